@@ -13,7 +13,7 @@ public sealed class ComparisonTests
 
         await new Comparison(settings, [store, silo], samples, _ => { }).RunAsync(() => { }, CancellationToken.None);
 
-        Assert.Equal(["start", "1 0 8", "start", "1 0 8", "start", "256 0 8", "start", "256 0 8"], store.Did);
+        Assert.Equal(["start", "1 0 4", "start", "1 0 4", "start", "256 0 8", "start", "256 0 8"], store.Did);
         Assert.Empty(silo.Did);
         Assert.Equal(
             [("doozer", Measures.FirstWritesP50), ("doozer second", Measures.FirstWritesP50), ("doozer", Measures.FirstWrites), ("doozer second", Measures.FirstWrites)],

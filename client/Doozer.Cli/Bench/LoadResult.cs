@@ -35,7 +35,7 @@ internal sealed record LoadResult
         string workload, LoadSettings settings, SessionPool sessions, TimeSpan elapsed, long operations, Recorder recorder) => new()
         {
             Workload = workload,
-            Protocol = settings.Protocol == WireProtocol.Tcp ? "tcp" : "orleans",
+            Protocol = settings.Protocol.ToString().ToLowerInvariant(),
             Clients = settings.Clients,
             Connections = sessions.Count,
             Seconds = elapsed.TotalSeconds,

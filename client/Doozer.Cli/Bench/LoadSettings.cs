@@ -37,4 +37,7 @@ internal enum WireProtocol
 {
     Orleans,
     Tcp,
+
+    /// <summary>The .NET client through Doozer's own port.</summary>
+    Port,
 }

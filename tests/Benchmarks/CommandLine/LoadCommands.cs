@@ -61,7 +61,7 @@ internal static class LoadCommands
         {
             if (options.ReadSettings(parsed).Protocol == WireProtocol.Tcp)
             {
-                throw new UsageException("lock: only --protocol orleans takes locks");
+                throw new UsageException("lock: only the library takes locks; use --protocol orleans or port");
             }
 
             var isHot = parsed.GetValue(hot);
@@ -70,7 +70,7 @@ internal static class LoadCommands
                 parsed,
                 context => CreateRun(context).MeasureAsync(
                     isHot ? "hot lock" : "lock",
-                    (client, _) => ((OrleansSession)context.Sessions[client]).LockAsync(isHot ? "bench/hot" : $"bench/{client}"),
+                    (client, _) => ((LibrarySession)context.Sessions[client]).LockAsync(isHot ? "bench/hot" : $"bench/{client}"),
                     token),
                 token);
         });

@@ -15,7 +15,7 @@ internal sealed class LoadOptions
 
     private readonly Option<string> _protocol = new("--protocol")
     {
-        Description = "orleans (the .NET library over Orleans' gateways) or tcp (Doozer's protocol)",
+        Description = "orleans (the .NET library over Orleans' gateways), port (the library with SinglePort) or tcp (Doozer's protocol, bare)",
         DefaultValueFactory = _ => "orleans",
     };
 
@@ -57,7 +57,8 @@ internal sealed class LoadOptions
         {
             "orleans" => WireProtocol.Orleans,
             "tcp" => WireProtocol.Tcp,
-            var other => throw new UsageException($"--protocol: '{other}' is neither orleans nor tcp"),
+            "port" => WireProtocol.Port,
+            var other => throw new UsageException($"--protocol: '{other}' is none of orleans, port, tcp"),
         },
         Clients = AtLeast(1, "--clients", parsed.GetValue(_clients)),
         Connections = AtLeast(1, "--conns", parsed.GetValue(_connections)),

@@ -24,6 +24,7 @@ internal sealed class Comparison(ComparisonSettings settings, IReadOnlyList<ISys
         new("scale", 3, ScaleMeasurements.RunAsync),
         new("rest", 3, RestMeasurements.RunAsync) { IsWithoutLoad = true },
         new("start", 3, StartMeasurements.OneClient(0), StartMeasurements.OneClient(1), StartMeasurements.ManyClients(0), StartMeasurements.ManyClients(1)),
+        new("doors", 3, [.. DoorMeasurements.Parts]),
     ];
 
     public static IEnumerable<string> GroupNames => AllGroups.Select(group => group.Name);

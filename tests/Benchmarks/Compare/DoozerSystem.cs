@@ -28,6 +28,8 @@ internal sealed class DoozerSystem(string doozerd, string data, int connections)
 
         public IReadOnlyList<string> Protocols => ["orleans", "tcp"];
 
+        public IReadOnlyList<string> Doors => ["orleans", "port"];
+
         public async Task<LoadResult?> RunAsync(
             string protocol, LoadPlan plan, TimeSpan warmUp, TimeSpan duration, CancellationToken cancellationToken)
         {
@@ -37,7 +39,7 @@ internal sealed class DoozerSystem(string doozerd, string data, int connections)
                 Workload.LinearizableGet => ["range"],
                 Workload.LocalGet when protocol == "orleans" => ["range", "--consistency", "s"],
                 Workload.Null => ["null"],
-                Workload.Lock when protocol == "orleans" => ["lock"],
+                Workload.Lock when protocol != "tcp" => ["lock"],
                 Workload.HotLock when protocol == "orleans" => ["lock", "--hot"],
                 Workload.WatchLatency when protocol == "orleans" =>
                     ["watch-latency", "--streams", "1", "--watch-per-stream", Text(plan.Watches), "--put-total", Text(WatchPuts), "--put-rate", "2"],

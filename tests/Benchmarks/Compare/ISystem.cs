@@ -47,6 +47,9 @@ internal interface IRunningSystem : IAsyncDisposable
     /// <summary>The ways in, each measured on its own; the first is the one that the targets are about.</summary>
     IReadOnlyList<string> Protocols { get; }
 
+    /// <summary>The ways in that its library has.</summary>
+    IReadOnlyList<string> Doors => [Protocols[0]];
+
     /// <summary>Runs a load against it; null when it has no such thing.</summary>
     Task<LoadResult?> RunAsync(string protocol, LoadPlan plan, TimeSpan warmUp, TimeSpan duration, CancellationToken cancellationToken);
 

@@ -25,7 +25,7 @@ internal static class Measures
     public const string RestWriteP90 = "at rest: a write each 100 ms, p90 ms";
     public const string RareWriteP50 = "at rest: a write each 770 ms, p50 ms";
     public const string RareWriteP90 = "at rest: a write each 770 ms, p90 ms";
-    public const string FirstWritesP50 = "first 8 s: writes at 1 clients, p50 ms";
+    public const string FirstWritesP50 = "first 4 s: writes at 1 clients, p50 ms";
     public const string FirstWrites = "first 8 s: writes at 256 clients, ops/s";
 
     /// <summary>Locks that are taken and let go per second, each client its own.</summary>

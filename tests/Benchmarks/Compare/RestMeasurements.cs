@@ -43,20 +43,21 @@ internal static class RestMeasurements
 /// <summary>The first seconds after three nodes serve; the load is just started too.</summary>
 internal static class StartMeasurements
 {
-    private static readonly TimeSpan First = TimeSpan.FromSeconds(8);
+    /// <summary>How long nodes and load count as cold.</summary>
+    public static readonly TimeSpan First = TimeSpan.FromSeconds(4);
 
     /// <summary>Of one client.</summary>
     /// <param name="door">The number of a protocol; each is measured with nodes of its own, since they would be warm for the second.</param>
     public static Func<Bench, CancellationToken, Task> OneClient(int door) =>
-        (bench, cancellationToken) => MeasureAsync(bench, door, 1, result => [(Measures.FirstWritesP50, result.Latency.P50)], cancellationToken);
+        (bench, cancellationToken) => MeasureAsync(bench, door, 1, First, result => [(Measures.FirstWritesP50, result.Latency.P50)], cancellationToken);
 
     /// <summary>Of many clients.</summary>
     /// <param name="door">As above.</param>
     public static Func<Bench, CancellationToken, Task> ManyClients(int door) =>
-        (bench, cancellationToken) => MeasureAsync(bench, door, 256, result => [(Measures.FirstWrites, result.OperationsPerSecond)], cancellationToken);
+        (bench, cancellationToken) => MeasureAsync(bench, door, 256, 2 * First, result => [(Measures.FirstWrites, result.OperationsPerSecond)], cancellationToken);
 
     private static Task MeasureAsync(
-        Bench bench, int door, int clients, Func<LoadResult, IEnumerable<(string, double)>> read, CancellationToken cancellationToken) =>
+        Bench bench, int door, int clients, TimeSpan duration, Func<LoadResult, IEnumerable<(string, double)>> read, CancellationToken cancellationToken) =>
         bench.Running.Protocols.ElementAtOrDefault(door) is not { } protocol ? Task.CompletedTask
-            : bench.Lasting(First, TimeSpan.Zero).MeasureAsync(new LoadPlan(Workload.Put, clients, 1000), read, cancellationToken, protocol);
+            : bench.Lasting(duration, TimeSpan.Zero).MeasureAsync(new LoadPlan(Workload.Put, clients, 1000), read, cancellationToken, protocol);
 }

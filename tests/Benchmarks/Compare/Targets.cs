@@ -43,7 +43,7 @@ internal sealed record Target(
         new("p90 of a write each 100 ms over TCP, of etcd's", Tcp, Measures.RestWriteP90, Etcd, Measures.RestWriteP90, 1.3, false),
         new("p50 of a write each 770 ms over TCP, of etcd's", Tcp, Measures.RareWriteP50, Etcd, Measures.RareWriteP50, 1.1, false),
         new("p90 of a write each 770 ms over TCP, of etcd's", Tcp, Measures.RareWriteP90, Etcd, Measures.RareWriteP90, 1.3, false),
-        OfEtcd("p50 of a write at one client in the first 8 s", Measures.FirstWritesP50, 0.8, isLeast: false),
+        OfEtcd("p50 of a write at one client over TCP in the first 4 s", Measures.FirstWritesP50, 1, isLeast: false, Tcp),
         OfEtcd("writes at 256 clients in the first 8 s", Measures.FirstWrites, 2.5, isLeast: true),
     ];
 

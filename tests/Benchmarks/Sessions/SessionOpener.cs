@@ -12,9 +12,12 @@ internal static class SessionOpener
         {
             return await SessionPool.OpenAsync(
                 connections,
-                async index => protocol == WireProtocol.Tcp
-                    ? await TcpSession.OpenAsync(endpoints[index % endpoints.Count].Address, cancellationToken)
-                    : await OrleansSession.OpenAsync(endpoints, clusterName, cancellationToken),
+                async index => protocol switch
+                {
+                    WireProtocol.Tcp => await TcpSession.OpenAsync(endpoints[index % endpoints.Count].Address, cancellationToken),
+                    WireProtocol.Port => await PortSession.OpenAsync(endpoints, cancellationToken),
+                    _ => await OrleansSession.OpenAsync(endpoints, clusterName, cancellationToken),
+                },
                 exception => exception is DoozerException refusal ? refusal.Code.ToString() : null);
         }
         catch (Exception exception) when (!cancellationToken.IsCancellationRequested)

@@ -1,0 +1,25 @@
+namespace Orleans.Doozer.Benchmarks.Sessions;
+
+/// <summary>The library with <see cref="DoozerClientOptions.SinglePort"/>.</summary>
+internal sealed class PortSession(DoozerClient client) : LibrarySession(client)
+{
+    /// <summary>Connects; fails when no node answers.</summary>
+    public static async Task<PortSession> OpenAsync(IReadOnlyList<Endpoint> endpoints, CancellationToken cancellationToken)
+    {
+        var session = new PortSession(DoozerClient.Connect(UriOf(endpoints), new() { SinglePort = true }));
+        try
+        {
+            await session.NullAsync().WaitAsync(cancellationToken);
+            return session;
+        }
+        catch
+        {
+            await session.DisposeAsync();
+            throw;
+        }
+    }
+
+    public override Task NullAsync() => client.StatAsync("/", DoozerRead.Local);
+
+    public override ValueTask DisposeAsync() => client.DisposeAsync();
+}
