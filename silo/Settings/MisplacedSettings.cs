@@ -11,7 +11,7 @@ internal static class MisplacedSettings
     // A letter may be missing, or one too many.
     private static readonly int[] Surplus = [0, -1, 1];
     private static readonly string[] Sections = [SiloConfiguration.Section];
-    private static readonly string[] Files = [Path.GetFileNameWithoutExtension(SiloConfiguration.FileName)];
+    private static readonly string[] Files = [Path.GetFileNameWithoutExtension(SiloConfiguration.FileName), "doozerd", "settings", "config"];
 
     // Editors add .txt. A copy that was put aside, as appsettings.json.bak, is not meant to be read.
     private static readonly string[] Endings = [".json", ".jsonc", ".txt"];
@@ -40,9 +40,15 @@ internal static class MisplacedSettings
             {
                 yield return $"{section.Key} in {SiloConfiguration.FileName} is not read there; put it into the section \"{SiloConfiguration.Section}\"";
             }
+
+            // A brace in the wrong place.
+            if (!section.Key.Equals(SiloConfiguration.Section, StringComparison.OrdinalIgnoreCase) && FindList(section) is { } nested)
+            {
+                yield return $"{nested} in {SiloConfiguration.FileName} is not read there; put the section \"{SiloConfiguration.Section}\" at the top, beside \"{section.Key}\"";
+            }
         }
 
-        // As appsettings.Production.json, Appsettings.json or appsettings.json.txt.
+        // As appsettings.Production.json, Appsettings.json, appsettings.json.txt or doozerd.json.
         string[] files = Directory.Exists(directory) ? [.. Directory.GetFiles(directory).Select(file => Path.GetFileName(file))] : [];
 
         // Some file systems find appsettings.json under each of its spellings.
@@ -57,6 +63,10 @@ internal static class MisplacedSettings
             }
         }
     }
+
+    /// <summary>The key that names other nodes in a section for doozerd, however deep it lies; null when there is none.</summary>
+    private static string? FindList(IConfigurationSection within) => within.AsEnumerable().Select(entry => entry.Key).FirstOrDefault(key =>
+        key.Split(':') is [.., var parent, var name] && parent.Equals(SiloConfiguration.Section, StringComparison.OrdinalIgnoreCase) && SettingNames.Find(name) is Setting.Attach or Setting.BootUri);
 
     /// <summary>Whether two letters of the whole name are wrong at most. What is longer, or ends in a sign or digit as appsettings.json~ does, is a copy that was put aside.</summary>
     private static bool IsMisspelt(string file) =>

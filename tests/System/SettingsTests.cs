@@ -145,6 +145,10 @@ public sealed partial class SettingsTests : IDisposable
     [InlineData("appsettings.jsn", "{ \"Doozer\": { \"Attach\": \"db1\" } }", "appsettings.jsn is not read")]
     [InlineData("appsetings.josn", "{ \"Doozer\": { \"Attach\": \"db1\" } }", "appsetings.josn is not read")]
     [InlineData("appsettingsjson", "{ \"Doozer\": { \"Attach\": \"db1\" } }", "appsettingsjson is not read")]
+    [InlineData("doozerd.json", "{ \"Doozer\": { \"Attach\": \"db1\" } }", "doozerd.json is not read")]
+    [InlineData("doozer.json", "{ \"Doozer\": { \"Attach\": \"db1\" } }", "doozer.json is not read")]
+    [InlineData("config.json", "{ \"Doozer\": { \"Attach\": \"db1\" } }", "config.json is not read")]
+    [InlineData("appsettings.json", "{ \"Logging\": { \"Doozer\": { \"Attach\": [\"db1\"] } } }", "Logging:Doozer:Attach in appsettings.json is not read there")]
     public void File_SettingsWhereNobodyLooks_AreDoubted(string file, string content, string expected)
     {
         File.WriteAllText(Path.Combine(_root, file), content);
