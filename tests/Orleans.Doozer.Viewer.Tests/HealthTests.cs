@@ -36,7 +36,7 @@ public sealed class HealthTests
         site.Shown.State.Serving!.Verdict = new(Standing.Stopped, "Nobody can write: the store is full.", "Delete files.") { TakesDeletes = true };
         Assert.Equal((HttpStatusCode.OK, "ok"), await AskAsync(site, "/readyz"));
         (_, text) = await AskAsync(site, "/readyz?verbose");
-        Assert.Contains("[-]writes failed: Nobody can write: the store is full. Delete files.\n", text, StringComparison.Ordinal);
+        Assert.Contains("[!]writes warns: Nobody can write: the store is full. Delete files.\n", text, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -142,7 +142,7 @@ public sealed class HealthTests
 
         await using var crowded = await Site.StartAsync(small);
         Assert.Equal((HttpStatusCode.OK, "ok"), await AskAsync(crowded, "/readyz"));
-        Assert.Matches(@"\[-\]writes failed: .* has too little memory: ", (await AskAsync(crowded, "/readyz?verbose")).Text);
+        Assert.Matches(@"\[!\]writes warns: .* has too little memory: ", (await AskAsync(crowded, "/readyz?verbose")).Text);
     }
 
     private static async Task<(HttpStatusCode Status, string Text)> AskAsync(Site site, string address)

@@ -129,6 +129,10 @@ internal sealed class ClusterState
     /// <summary>No node takes more than deletes. While one does, the store is merely too large for the others.</summary>
     internal bool IsStoreFull => Nodes.Any(IsCrowded) && Nodes.All(node => IsCrowded(node) || node.Report is not { Joined: true, Broken: "" });
 
+    /// <summary>The voter without which the store would be too large for all that can lead; null when there is no such one.</summary>
+    internal NodeState? LastWithRoom =>
+        Nodes.Where(node => node.Votes && CanVote(node.Id)).ToList() is var voters && voters.Exists(IsCrowded) && voters.FindAll(node => !IsCrowded(node)) is [var last] ? last : null;
+
     /// <summary>All can be written that a user may want to.</summary>
     internal bool TakesWrites => IsHealthy && !IsStoreFull;
 

@@ -37,7 +37,7 @@ internal sealed record Verdict(Standing Standing, string Sentence, string Next)
         !state.IsHealthy ? OfStopped(state)
         : state.IsStoreFull ? new(Standing.Stopped, "Nobody can write: the store is full and takes only deletes.", "Delete files, or give the nodes more memory.") { TakesDeletes = true }
         : state.Reserve.MayFail == false && (state.Voters.Count > 1 || VotersOf(state).Any(IsIll)) ? OfThin(state)
-        : state.Reserve.MayFail is null ? new(Standing.Warning, "The cluster can write, but this node cannot reach all others.", "Look at it from another node too, and at the network between them.")
+        : state.Reserve.MayFail is null ? OfUnseen(state)
         : OfGood(state);
 
     /// <summary>Where a node is: whoever is to do something there needs its address. Machines may all have the same name.</summary>
@@ -54,12 +54,17 @@ internal sealed record Verdict(Standing Standing, string Sentence, string Next)
             : new(state.Notices.Any() ? Standing.Warning : Standing.Good, sentence, state.Notices.FirstOrDefault() ?? "");
     }
 
+    private static Verdict OfUnseen(ClusterState state) => VotersOf(state).Where(node => node.IsRefusal).ToList() is { Count: > 0 } refusing
+        ? new(Standing.Warning, $"The cluster can write, but {Describe(state, refusing)}.", StepFor(state, refusing))
+        : new(Standing.Warning, "The cluster can write, but this node cannot reach all others.", "Look at it from another node too, and at the network between them.");
+
     private static string NoticeOf(string name, string notice) => notice.Contains(name, StringComparison.Ordinal) ? notice : $"{name}: {notice}";
 
     private static Verdict OfThin(ClusterState state)
     {
         List<NodeState> ill = [.. VotersOf(state).Where(IsIll)];
         return ill.Count > 0 ? new(Standing.Warning, $"The cluster can write, but no other node may fail now: {Describe(state, ill)}.", StepFor(state, ill))
+            : state.LastWithRoom is { } roomy ? new(Standing.Warning, $"The cluster can write, but {NameOf(state, roomy)} must not fail: no other voter has memory enough for the store.", "Give the others more memory, or delete files.")
             : state.Voters.Count == 2 ? new(Standing.Warning, "The cluster can write, but no node may fail: there are only 2 voters.", "Add a third node.")
             : new(Standing.Warning, $"The cluster can write, but do not stop a node yet: {state.Reserve.Reason}.", "Wait some seconds.");
     }
@@ -109,6 +114,7 @@ internal sealed record Verdict(Standing Standing, string Sentence, string Next)
         return nodes[0].Health switch
         {
             _ when nodes[0].IsReplaced => $"Wait: {names} {(same.Count == 1 ? "copies" : "copy")} the data, and {(same.Count == 1 ? "gets" : "get")} a vote after a minute (--timeout).",
+            _ when nodes[0].IsRefusal && nodes[0].Reason.Contains(" ended on ", StringComparison.Ordinal) => "Replace the certificate that has ended: the new file is read without a restart. Nothing is lost.",
             _ when nodes[0].IsRefusal => "Give all nodes the same secret, or certificates of one authority. Nothing is lost.",
             _ when nodes[0].OtherCluster.Length > 0 => $"{state.WayHome}.",
             NodeHealth.DiskFull => $"Free space on {names}; {(same.Count == 1 ? "it goes" : "they go")} on without a restart.",

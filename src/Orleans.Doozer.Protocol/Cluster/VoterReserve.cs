@@ -53,6 +53,12 @@ internal sealed record VoterReserve(bool? MayFail, string Reason, IReadOnlyList<
             return new(false, problems.Length > 0 ? problems : state.Voters.Count == 1 ? "there is only 1 voter" : $"there are only {state.Voters.Count} voters", []);
         }
 
+        // The leader's memory says how large the store may be.
+        if (state.LastWithRoom is { } roomy)
+        {
+            return new(false, $"only {state.Short(roomy.Id)} has memory enough for the store", []);
+        }
+
         ILookup<string, string> zones = help.ToLookup(voter => state.Find(voter)?.Zone ?? "", StringComparer.Ordinal);
         return new(true, "", [.. zones.Where(zone => zone.Key.Length > 0 && help.Count - zone.Count() < state.Quorum).Select(zone => zone.Key).Order(StringComparer.Ordinal)]);
     }

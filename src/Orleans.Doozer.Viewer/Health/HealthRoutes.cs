@@ -39,7 +39,12 @@ internal static class HealthRoutes
         var text = new StringBuilder();
         foreach (var (check, entry) in report.Entries)
         {
-            text.Append(entry.Status == HealthStatus.Healthy ? $"[+]{check} ok\n" : $"[-]{check} failed: {entry.Description}\n");
+            text.Append(entry.Status switch
+            {
+                HealthStatus.Healthy => $"[+]{check} ok\n",
+                HealthStatus.Degraded => $"[!]{check} warns: {entry.Description}\n",
+                _ => $"[-]{check} failed: {entry.Description}\n",
+            });
         }
 
         text.Append(name).Append(passed ? " check passed\n" : " check failed\n");

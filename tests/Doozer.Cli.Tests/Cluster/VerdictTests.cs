@@ -20,6 +20,7 @@ public sealed class VerdictTests
     [InlineData("broken 2", "warning", "The cluster can write, but no other node may fail now: 10.0.0.2:8046 is broken.", "Start 10.0.0.2:8046 again.")]
     [InlineData("leaderless", "stopped", "Nobody can write now: no node leads.", "The nodes elect a leader")]
     [InlineData("crowded 3", "warning", "The cluster can write, and one more node may fail.", "10.0.0.3:8046 has too little memory: the store has 3000 bytes, and this node takes 2000 (")]
+    [InlineData("crowded 2 3", "warning", "The cluster can write, but 10.0.0.1:8046 must not fail: no other voter has memory enough for the store.", "Give the others more memory")]
     [InlineData("crowded 1 2, silent 3", "stopped", "Nobody can write: the store is full and takes only deletes.", "Delete files")]
     [InlineData("crowded 1 2 3", "stopped", "Nobody can write: the store is full and takes only deletes.", "Delete files")]
     [InlineData("certificate 3", "warning", "The cluster can write, and one more node may fail.", "the certificate of 10.0.0.3:8046 ends tomorrow")]
@@ -99,6 +100,20 @@ public sealed class VerdictTests
 
         Assert.Equal("Nobody can write: 10.0.0.2:8046 and 10.0.0.3:8046 run and do not let this program in: it has another secret.", verdict.Sentence);
         Assert.StartsWith("Give all nodes the same secret", verdict.Next, StringComparison.Ordinal);
+    }
+
+    /// <summary>Its connections to the other nodes are older than the end.</summary>
+    [Fact]
+    public void Verdict_CertificateOfTheLeaderHasEnded_SaysToReplaceIt()
+    {
+        int[] all = [1, 2, 3];
+        var control = new MemberFiles(States.Now, [.. all.Select(node => States.Slot(node, node))], [.. all.Select(States.Entry)]);
+        NodeAnswer ended = States.Silent(1, "its certificate is not accepted here: 'db1' ended on 2026-12-25") with { IsRefusal = true };
+
+        Verdict verdict = Verdict.Of(ClusterState.From(control, [ended, .. all[1..].Select(node => States.Answers(States.Report(node, 1, all)))], States.Now, decides: true));
+
+        Assert.StartsWith("The cluster can write, but 10.0.0.1:8046 runs and does not let this program in: its certificate", verdict.Sentence, StringComparison.Ordinal);
+        Assert.StartsWith("Replace the certificate that has ended", verdict.Next, StringComparison.Ordinal);
     }
 
     /// <summary>They were started with an empty data directory and without the list of nodes, and founded clusters of their own.</summary>
