@@ -14,6 +14,11 @@ internal static class InputText
     /// <exception cref="CommandException">It is no text; the message names the line.</exception>
     internal static ReadOnlyMemory<byte> Read(ReadOnlyMemory<byte> input)
     {
+        if (input.Span.StartsWith("DZS1\0"u8))
+        {
+            throw new CommandException("this is a backup, and no text; 'doozerd --restore FILE' founds a cluster with it; nothing was written");
+        }
+
         ReadOnlyMemory<byte> text = ToUtf8(input);
         if (!Utf8.IsValid(text.Span) || text.Span.Contains((byte)0))
         {

@@ -163,7 +163,7 @@ internal sealed class GatewayConnection
                 var goesOn = status == FrameStatus.Complete
                     ? await StartAsync(frame)
                     : Protest(_session.Rights is { Token: not null, CanWrite: false } rights
-                        ? rights.RefuseAnyWrite()!.ErrDetail : $"a frame has the length {length}; the limit is {limit} bytes");
+                        ? rights.RefuseAnyWrite()!.ErrDetail : FrameReader.DescribeLength(length, limit));
                 if (!goesOn)
                 {
                     input.AdvanceTo(buffer.Start);

@@ -22,6 +22,14 @@ internal static class FrameReader
     /// <summary>The bytes of a length.</summary>
     public const int HeaderBytes = sizeof(int);
 
+    // The first two bytes of every TLS handshake.
+    private const int Handshake = 0x1603;
+
+    /// <summary>What is wrong with a length.</summary>
+    public static string DescribeLength(int length, int limit) => length >> 16 == Handshake
+        ? "the caller has a secret or certificate, and this node has none; if this node is to belong to the caller's cluster, start it with that secret and -a"
+        : $"a frame has the length {length}; the limit is {limit} bytes";
+
     /// <summary>Takes the next frame off the front of a buffer. The length is judged as soon as it is there, before the frame is
     /// waited for, let alone stored.</summary>
     /// <param name="buffer">What has arrived; moved behind the frame when there is one.</param>
