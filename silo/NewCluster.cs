@@ -1,5 +1,6 @@
 using Orleans.Doozer.Clustering;
 using Orleans.Doozer.KeyStore;
+using Orleans.Doozer.Runtime;
 using Orleans.Doozer.Runtime.Stores;
 
 namespace Doozer.Silo;
@@ -15,8 +16,20 @@ internal sealed class NewCluster(bool isNew, NodeFault fault, TimeProvider time)
 {
     private static readonly TimeSpan Youth = TimeSpan.FromDays(1);
 
+    // A cluster that misses a node calls for it four times a second.
+    private static readonly TimeSpan CallTime = TimeSpan.FromMilliseconds(500);
+
     /// <summary>The store knows when it was founded. Null until it is there.</summary>
     public Func<StoreView?> Store { get; set; } = () => null;
+
+    /// <summary>Says so while none of the other nodes on the list has joined: after a restore, or a recovery, they may still have their old data.</summary>
+    public static IEnumerable<string> NoticesOf(SiloSettings settings, IStoreNode node) =>
+        settings.Attach.Count >= 3 && settings.Voters > 1 && node.HasJoined && ControlFiles.Nodes(node.Current).Count == 1
+            ? [$"The disk of {settings.Name} has the only copy: no other node on its list has joined. Start them, with empty data directories."] : [];
+
+    /// <summary>Waits until a cluster that runs would have called: what this one acknowledged before it gave way would be lost.</summary>
+    public Task AwaitCallAsync(SiloSettings settings, CancellationToken cancellationToken) =>
+        isNew && settings is { Attach.Count: 0, Boot: null } ? Task.Delay(CallTime, time, cancellationToken) : Task.CompletedTask;
 
     /// <summary>Another cluster calls for a node at this address.</summary>
     public void GiveWay(string other)

@@ -25,7 +25,6 @@ internal sealed partial class RegisterKeeper(
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(500);
     private const int TurnsPerLookAround = 2;
     private const int FirstTurns = 200;
-    private const int TurnsPerClaim = 4;
 
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
@@ -50,8 +49,8 @@ internal sealed partial class RegisterKeeper(
                     LogKept(voters.Count);
                 }
 
-                // Not waited for: a machine that is gone takes its time.
-                if (voters is not null && turn % TurnsPerClaim == 0 && claim.IsCompleted)
+                // In each turn: a stray node must hear of it before it serves. Not waited for: a machine that is gone takes its time.
+                if (voters is not null && claim.IsCompleted)
                 {
                     claim = register.ClaimPlacesAsync(stoppingToken);
                 }

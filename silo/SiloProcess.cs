@@ -137,12 +137,12 @@ internal static class SiloProcess
         await using var door = new WaitingDoor(settings, identity, () => journal.Journal.IsFull, shown, settings.Attach.Count > 0
             ? $"it looks for its cluster at {string.Join(", ", settings.Attach.Select(register => register.Minus(SiloSettings.RegisterOffset)))}"
             : settings.Boot is not null ? "it looks for its cluster in the boot cluster" : "the node is starting", TimeProvider.System, text => Console.Error.WriteLine($"doozerd: {text}"));
+        var beginning = new NewCluster(identity.ClusterId is null, fault, TimeProvider.System);
         var join = await MustJoinAsync(settings, identity, names, stop);
         await journal.FoundClusterAsync(join, stop);
         DeathWatch? death = null;
         var options = CreateRegisterOptions(settings, identity, journal, names);
         options.Replaced = () => death?.OnReplaced();
-        var beginning = new NewCluster(identity.ClusterId is null, fault, TimeProvider.System);
         options.Displaces = beginning.GiveWay;
         await using var register = new RegisterNode(options, loggers.CreateLogger<RegisterNode>());
         door.Register = register;
@@ -150,7 +150,8 @@ internal static class SiloProcess
         // It asks the register, and so ends before it.
         await using var first = door;
         await register.StartAsync(stop);
-        await identity.AdoptClusterAsync(register.ClusterId, stop);
+        await identity.AdoptClusterAsync(register.ClusterId, CancellationToken.None);
+        var called = beginning.AwaitCallAsync(settings, stop);
 
         builder.Services.AddSingleton(fault).AddSingleton(identity).AddSingleton(journal).AddSingleton(metrics);
         builder.Services.AddSingleton<DeathWatch>().AddSingleton<IFatalErrorHandler>(services => services.GetRequiredService<DeathWatch>());
@@ -187,6 +188,7 @@ internal static class SiloProcess
         death = app.Services.GetRequiredService<DeathWatch>();
         try
         {
+            await called;
             await app.StartAsync(stop);
         }
         catch (Exception cut) when (cut is OperationCanceledException or OrleansLifecycleCanceledException
@@ -236,6 +238,7 @@ internal static class SiloProcess
             return new NodeWords(
                 () => SecurityNotices.Of(settings, TimeProvider.System)
                     .Concat(TokenNotices.Of(settings.Identity, stores.Value.Get("default")))
+                    .Concat(NewCluster.NoticesOf(settings, stores.Value.Get("default")))
                     .Concat(DiskNotices.Of($"{settings.Name}", settings.DataDirectory)),
                 () => register.Acceptors.Select(acceptor => acceptor.Node.Value))
             {

@@ -56,7 +56,8 @@ internal static class Refounding
         ];
         var microseconds = (DateTimeOffset.UtcNow - DateTimeOffset.UnixEpoch).Ticks / TimeSpan.TicksPerMicrosecond;
         var state = Backup.Refound(files, microseconds, genesis, kept);
-        var clusterId = replaced is null ? ClusterLineage.Restored(DataDirectory.NewClusterId(), FindPlaces(files, settings)) : ClusterLineage.Next(replaced, state.Revision.Value);
+        var clusterId = replaced is null ? RestoredId.Create(DataDirectory.NewClusterId(), state.Revision.Value, settings.Attach.Select(address => address.ToString()))
+            : ClusterLineage.Next(replaced, state.Revision.Value);
 
         // A node that has these asks nobody whether there is a cluster.
         var votes = RegisterVotes.Founding(new(identity.Self, settings.RegisterAddress), clusterId, settings.ClusterName);
@@ -74,13 +75,5 @@ internal static class Refounding
         }
 
         return (state.View.FileCount - genesis.Count, state.Revision);
-    }
-
-    /// <summary>The old nodes at the addresses that the new cluster is given. A backup that is only tried out, elsewhere or without the others, shuts out nobody.</summary>
-    private static IEnumerable<string> FindPlaces(StoreView files, SiloSettings settings)
-    {
-        var places = settings.Attach.Select(address => address.ToString()).ToHashSet();
-        return ControlFiles.Voters(files).Concat(ControlFiles.Nodes(files)).Distinct()
-            .Where(node => ControlFiles.Text(files, ControlFiles.NodeFile(node, RegisterKeeper.AddressFile)) is { } address && places.Contains(address)).Select(node => node.Value);
     }
 }

@@ -61,7 +61,7 @@ internal static class Restoration
                     + "and nothing is missing. Only to go back to the backup on all nodes, stop all nodes first, and move their data directories away";
 
                 // Each node was given the backup. A service would try again and again, and found a second cluster as soon as the first one is away.
-                throw new SettingsException(ClusterLineage.IsRestored(member.ClusterId) ? await Refusal.NoteAsync(settings.DataDirectory!, reason) : reason);
+                throw new SettingsException(RestoredId.Is(member.ClusterId) ? await Refusal.NoteAsync(settings.DataDirectory!, reason) : reason);
             }
         }
     }
@@ -75,7 +75,8 @@ internal static class Restoration
         }
         catch (InvariantViolationException exception)
         {
-            throw new SettingsException($"--restore: '{file}' is not a whole backup, and nothing was restored; use another one: {exception.Message}");
+            throw new SettingsException($"--restore: '{file}' is not a whole backup, and nothing was restored; use another one: {exception.Message}. "
+                + "A backup is what 'doozer backup' writes; the text of 'doozer dump' goes into a cluster that runs, with 'doozer load'");
         }
         catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
         {

@@ -46,7 +46,7 @@ internal sealed class ClusterFinder(
 
     /// <summary>Whether a cluster was founded by one node and never had more voters. What it has can only be little, or of long ago.</summary>
     public static bool IsAlone(string clusterId, long version, ImmutableArray<RegisterPeer> acceptors) =>
-        version <= 1 && acceptors.Length <= 1 && clusterId.Length > 0 && !ClusterLineage.IsSuccessor(clusterId) && !ClusterLineage.IsRestored(clusterId);
+        version <= 1 && acceptors.Length <= 1 && clusterId.Length > 0 && !ClusterLineage.IsSuccessor(clusterId) && !RestoredId.Is(clusterId);
 
     /// <summary>Another node asks whether it may found a cluster.</summary>
     public void HeardAsk(RegisterPeer founder)
@@ -156,29 +156,14 @@ internal sealed class ClusterFinder(
         {
             for (var began = time.GetTimestamp(); await FindStrangerAsync(address, cancellationToken) is { } stranger;)
             {
-                // A new disk, and a start without the list of nodes, while this node was down.
-                if (await ClaimAsync(address, stranger, cancellationToken) && time.GetElapsedTime(began) < FarewellTime)
+                // The other may be about to end: it gives way to a claim, or starts now, too. Were both refused, none would be left.
+                var patience = await ClaimAsync(address, stranger, cancellationToken) ? FarewellTime : GivesWay(stranger) ? options.OperationTimeout : TimeSpan.Zero;
+                if (time.GetElapsedTime(began) >= patience)
                 {
-                    await Task.Delay(Pause, time, cancellationToken);
-                    continue;
+                    throw await RefuseAsync(address, stranger, cancellationToken);
                 }
 
-                // Each node was given the backup, and each founded a cluster. They meet when they start together: were all of them refused, none would be left.
-                var isTwin = ClusterLineage.IsRestored(ClusterId) && ClusterLineage.IsRestored(stranger.ClusterId);
-                if (isTwin && GivesWay(stranger) && time.GetElapsedTime(began) < options.OperationTimeout)
-                {
-                    await Task.Delay(Pause, time, cancellationToken);
-                    continue;
-                }
-
-                throw ClusterLineage.ShutsOut(stranger.ClusterId, peers.Self.Node.Value)
-                    ? IsOver($"the node at {options.NameOf(address)} belongs to one that was restored from a backup in its place")
-                    : isTwin && peers.Acceptors.Length <= 1
-                    ? IsOver($"it was restored from a backup, and so was the one of the node at {options.NameOf(address)}. One node restores, and the others start without --restore: only one such cluster can go on")
-                    : new RegisterConfigurationException(
-                        $"This node belongs to cluster {ClusterId}, but the node at {address} belongs to cluster {stranger.ClusterId}. Both keep their data. Stop the one that should not be "
-                        + "here, perhaps with a disk from before a restore, and start the others again. To let this node join that cluster, start it with another, empty data directory, "
-                        + "and keep this one until you have seen that nothing is missing.");
+                await Task.Delay(Pause, time, cancellationToken);
             }
         }
 
@@ -195,11 +180,11 @@ internal sealed class ClusterFinder(
         }
     }
 
-    /// <summary>Asks the nodes that run where this cluster has others whether they founded one of their own there, and lets them give way.</summary>
+    /// <summary>Asks the addresses at which no node of this cluster answered last whether one has founded a cluster of its own there, and lets it give way.</summary>
     public async Task ClaimPlacesAsync(CancellationToken cancellationToken)
     {
-        var addresses = (await FindAddressesAsync(new Problems(), cancellationToken)).Concat(peers.Acceptors.Select(peer => peer.Address)).Concat(peers.Greeted);
-        await Task.WhenAll(addresses.Where(address => address != peers.Self.Address).Distinct(StringComparer.Ordinal).Select(async address =>
+        var addresses = options.Attach.Concat(peers.Acceptors.Select(peer => peer.Address)).Concat(peers.Greeted);
+        await Task.WhenAll(addresses.Where(address => address != peers.Self.Address && !client.HasMemberAt(address)).Distinct(StringComparer.Ordinal).Select(async address =>
             await FindStrangerAsync(address, cancellationToken) is { } stranger && await ClaimAsync(address, stranger, cancellationToken)));
     }
 
@@ -265,9 +250,41 @@ internal sealed class ClusterFinder(
         return true;
     }
 
-    /// <summary>Whether a node that starts now, too, ends at the sight of this one: of two clusters the one that nobody has joined, and of two such the one with the higher id.</summary>
-    private bool GivesWay(WelcomeReply other) =>
-        other.KnownAcceptors.Length <= 1 && (peers.Acceptors.Length > 1 || string.CompareOrdinal(ClusterId, other.ClusterId) < 0);
+    /// <summary>Whether a node that starts now, too, ends at the sight of this restored one. Of two restored clusters it is the one that nobody has joined, and of two such the one with the
+    /// higher id: each node may have been given the backup.</summary>
+    private bool GivesWay(WelcomeReply other) => RestoredId.Is(ClusterId)
+        && (!RestoredId.Is(other.ClusterId) || (other.KnownAcceptors.Length <= 1 && (peers.Acceptors.Length > 1 || string.CompareOrdinal(ClusterId, other.ClusterId) < 0)));
+
+    /// <summary>Why this node does not start beside another cluster. Where both are meant for the same addresses it is for good: else they would serve in turn, and each lose what the other was given.</summary>
+    private async Task<RegisterConfigurationException> RefuseAsync(string address, WelcomeReply stranger, CancellationToken cancellationToken)
+    {
+        var name = options.NameOf(address);
+        var isUnjoined = RestoredId.Is(ClusterId) && peers.Acceptors.Length <= 1;
+        return isUnjoined && RestoredId.Is(stranger.ClusterId) && stranger.KnownAcceptors.Length <= 1
+            ? IsOver($"it was restored from a backup, and so was the one of the node at {name}. One node restores, and the others start without --restore: only one such cluster can go on")
+            : RestoredId.ShutsOut(stranger.ClusterId, ClusterId, options.Attach.Append(peers.Self.Address).Where(other => other != address))
+            ? IsOver($"the node at {name} belongs to one that was restored from a backup in its place")
+            : isUnjoined && (RestoredId.Is(stranger.ClusterId) || await DecidesAsync(address, cancellationToken))
+            ? IsOver($"it was restored from a backup and nobody has joined it, and the node at {name} belongs to another one that has gone on meanwhile")
+            : new RegisterConfigurationException(
+                $"This node belongs to cluster {ClusterId}, but the node at {name} belongs to cluster {stranger.ClusterId}. Both keep their data. Stop the one that should not be "
+                + "here, perhaps with a disk from before a restore, and start the others again. To let this node join that cluster, start it with another, empty data directory, "
+                + "and keep this one until you have seen that nothing is missing: 'doozerd --dump' prints its files.");
+    }
+
+    /// <summary>Whether the cluster of a node has its majority.</summary>
+    private async Task<bool> DecidesAsync(string address, CancellationToken cancellationToken)
+    {
+        try
+        {
+            return await client.CallAsync(address, "", new ReadRequest(), cancellationToken) is ReadReply;
+        }
+        catch (IOException)
+        {
+            // Without one, it does not answer.
+            return false;
+        }
+    }
 
     private static RegisterConfigurationException IsOver(string why) => new(
         $"This node's cluster is over: {why}. To let this node join that one, start it with another, empty data directory, and keep this one until you have seen "

@@ -13,10 +13,6 @@ public static class ClusterLineage
 #endif
 {
     private const char Mark = '~';
-    private const char Place = '!';
-
-    // The id travels with every message, and the membership table has 1,024 characters for it and a node's name.
-    private const int MostPlaces = 12;
 
     /// <summary>The id of the cluster that takes another's place.</summary>
     /// <param name="clusterId">The other.</param>
@@ -33,14 +29,8 @@ public static class ClusterLineage
     /// <summary>Whether the cluster took the place of another one at all.</summary>
     public static bool IsSuccessor(string clusterId) => Split(clusterId).Epoch > 0;
 
-    /// <summary>The id of a cluster that was restored from a backup: it names the nodes of the old one whose places it takes, if there are any.</summary>
-    internal static string Restored(string clusterId, IEnumerable<string> nodes) => string.Join(Place, nodes.Take(MostPlaces).DefaultIfEmpty("").Prepend(clusterId));
-
-    /// <summary>Whether the cluster was restored from a backup.</summary>
-    internal static bool IsRestored(string clusterId) => Split(clusterId).Root.Contains(Place);
-
-    /// <summary>Whether the cluster was restored from a backup in the place of a node's own.</summary>
-    internal static bool ShutsOut(string clusterId, string node) => Split(clusterId).Root.Split(Place).Skip(1).Contains(node);
+    /// <summary>When it did; 0 when it took nobody's.</summary>
+    internal static long EpochOf(string clusterId) => Split(clusterId).Epoch;
 
     private static (string Root, long Epoch) Split(string clusterId) =>
         clusterId.LastIndexOf(Mark) is var mark and >= 0

@@ -21,18 +21,21 @@ public sealed class ReplacedClusterTests
         Assert.True(ClusterLineage.IsSuccessor(ClusterLineage.Next(later, 9)));
     }
 
-    [Fact]
-    public void ShutsOut_ClusterWasRestored_TellsItToTheNodesWhosePlacesItTook()
+    [Theory]
+    [InlineData("old", "b", true)]
+    [InlineData("old~6", "B", true)]
+    [InlineData("old-restored-6-", "b", true)]
+    [InlineData("old", "elsewhere", false)]
+    [InlineData("old~9", "b", false)]
+    [InlineData("old-restored-9-", "b", false)]
+    [InlineData("old-restored-6-~9", "b", false)]
+    public void ShutsOut_ClusterWasRestored_TellsItToEarlierOnesAtItsAddresses(string other, string address, bool expected)
     {
-        var restored = ClusterLineage.Restored("new", ["A", "B"]);
+        var restored = RestoredId.Create("new", 7, ["a", "b"]);
 
-        foreach (var id in (string[])[restored, ClusterLineage.Next(restored, 7)])
-        {
-            Assert.Equal([true, true, false, false], new[] { "A", "B", "C", "new" }.Select(node => ClusterLineage.ShutsOut(id, node)));
-        }
-
+        Assert.All([restored, ClusterLineage.Next(restored, 8)], id => Assert.Equal(expected, RestoredId.ShutsOut(id, other, [address])));
         Assert.False(ClusterLineage.IsSuccessor(restored));
-        Assert.Equal([true, true, false], new[] { restored, ClusterLineage.Restored("new", []), "new" }.Select(ClusterLineage.IsRestored));
+        Assert.Equal([true, true, false], new[] { restored, RestoredId.Create("new", 7, []), "new" }.Select(RestoredId.Is));
     }
 
     [Fact]
@@ -80,14 +83,14 @@ public sealed class ReplacedClusterTests
 
     /// <summary>Where another cluster is by mistake, the old one goes on once that is gone.</summary>
     [Theory]
-    [InlineData("NODE0", true)]
-    [InlineData("NODE1", false)]
-    public async Task OldNode_ThatMeetsARestoredCluster_IsOverOnlyIfThatTookItsPlace(string place, bool expected)
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task OldNode_ThatMeetsARestoredCluster_IsOverOnlyIfThatTookItsPlace(bool expected)
     {
         await using var cluster = await RegisterCluster.StartAsync(1);
+        var (address, place) = (RegisterCluster.NewAddress(), expected ? cluster.Nodes[0].Address : "elsewhere:1");
         await cluster.StopAsync(0);
-        var address = RegisterCluster.NewAddress();
-        await using var restored = await StartSurvivorAsync(ClusterLineage.Restored("new", [place]), address);
+        await using var restored = await StartSurvivorAsync(RestoredId.Create("new", 7, [$"{address}", place]), address);
 
         var refusal = await Assert.ThrowsAsync<RegisterConfigurationException>(() => cluster.StartNodeAsync(0, options => options.Attach.Add($"{address}")));
 
@@ -101,13 +104,31 @@ public sealed class ReplacedClusterTests
     public async Task RestoredNode_AnotherOneServes_IsOverForGood(string first, string second)
     {
         var address = RegisterCluster.NewAddress();
-        await using var serving = await StartSurvivorAsync(ClusterLineage.Restored(first, []), address);
+        await using var serving = await StartSurvivorAsync(RestoredId.Create(first, 7, []), address);
 
         var refusal = await Assert.ThrowsAsync<RegisterConfigurationException>(
-            () => StartSurvivorAsync(ClusterLineage.Restored(second, []), RegisterCluster.NewAddress(), $"{address}"));
+            () => StartSurvivorAsync(RestoredId.Create(second, 7, []), RegisterCluster.NewAddress(), $"{address}"));
 
         Assert.True(refusal.IsReplaced);
         Assert.Contains($"so was the one of the node at {address}. One node restores, and the others start without --restore", refusal.Message, StringComparison.Ordinal);
+    }
+
+    /// <summary>The old nodes kept their data, and started while the restored one was down.</summary>
+    [Theory]
+    [InlineData(0, true)]
+    [InlineData(2, false)]
+    public async Task RestoredNode_TheOldClusterIsBack_IsOverOnlyIfThatHasItsMajority(int stopped, bool expected)
+    {
+        await using var cluster = await RegisterCluster.StartAsync(3);
+        for (var i = 1; i <= stopped; i++)
+        {
+            await cluster.StopAsync(i);
+        }
+
+        var refusal = await Assert.ThrowsAsync<RegisterConfigurationException>(
+            () => StartSurvivorAsync(RestoredId.Create("new", 7, []), RegisterCluster.NewAddress(), cluster.Nodes[0].Address));
+
+        Assert.Equal(expected, refusal.IsReplaced);
     }
 
     [Fact]
@@ -119,7 +140,7 @@ public sealed class ReplacedClusterTests
         {
             try
             {
-                return await StartSurvivorAsync(ClusterLineage.Restored($"{index}", []), address, [.. addresses.Select(other => $"{other}")]);
+                return await StartSurvivorAsync(RestoredId.Create($"{index}", 7, []), address, [.. addresses.Select(other => $"{other}")]);
             }
             catch (RegisterConfigurationException refusal) when (refusal.IsReplaced)
             {
@@ -165,6 +186,22 @@ public sealed class ReplacedClusterTests
         await cluster.Nodes[1].ClaimPlacesAsync(default);
 
         Assert.Equal([cluster.ClusterId], told);
+    }
+
+    /// <summary>Its connection was open when it ended, and nobody has called it since.</summary>
+    [Fact]
+    public async Task ClaimPlaces_ANewClusterFollowsAMemberAtOnce_IsToldAtTheFirstTurn()
+    {
+        await using var cluster = await RegisterCluster.StartAsync(3);
+        var (address, told) = (IPEndPoint.Parse(cluster.Nodes[2].Address), new List<string>());
+        await cluster.StopAsync(0);
+        await cluster.StartNodeAsync(0, options => Attach(options, address));
+        await cluster.StopAsync(2);
+        await using var alone = await StartAloneAsync(address, told.Add);
+
+        await cluster.Nodes[0].ClaimPlacesAsync(default);
+
+        Assert.Contains(cluster.ClusterId, told);
     }
 
     private static void Attach(RegisterNodeOptions options, IPEndPoint address)

@@ -53,5 +53,12 @@ public sealed class NewClusterTests
         Assert.Equal(1, await forgetful.EndAsync());
         Assert.Contains("start it with another, empty data directory, and -a", forgetful.Log, StringComparison.Ordinal);
         Assert.Contains("/new", (await Programs.RunAsync(Programs.Doozerd, ["-d", cluster.DataOf(2), "--dump"])).Output, StringComparison.Ordinal);
+
+        // Now that the others run, the same mistake serves nobody.
+        cluster.Wipe(2);
+        var again = await Programs.RunAsync(Programs.Doozerd, ["-l", $"127.0.0.1:{cluster.Nodes[2].Port}", "-w", "false", "-d", cluster.DataOf(2)]);
+        Assert.Equal(1, again.ExitCode);
+        Assert.Contains("calls for a node at this address", again.Error, StringComparison.Ordinal);
+        Assert.DoesNotContain("serves on", again.Error, StringComparison.Ordinal);
     }
 }

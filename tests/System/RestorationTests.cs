@@ -66,15 +66,10 @@ public sealed class RestorationTests : IDisposable
 
     /// <summary>A backup that is tried out, without the other nodes' addresses, must not shut out anybody.</summary>
     [Fact]
-    public async Task Restore_OldNodesAtAddressesOfTheList_AreNamedInTheClustersIdAndNoOthers()
+    public async Task Restore_NodesThatTheBackupDoesNotKnow_AreShutOutAtTheAddressesOfTheListAndNoOthers()
     {
         var (file, data) = (Path.Combine(_root, "backup"), Path.Combine(_root, "data"));
-        var old = StateMachine.CreateGenesis(
-            [
-                new(null, WriteKind.Set, "/ctl/node/OLD/register", "127.0.0.1:23047"u8.ToArray(), Revision.Missing),
-                new(null, WriteKind.Set, "/ctl/node/ELSEWHERE/register", "127.0.0.1:23048"u8.ToArray(), Revision.Missing),
-            ],
-            new());
+        var old = new StateMachine(new StateMachineOptions());
         await File.WriteAllBytesAsync(file, [.. Backup.Encode(old.Current, Glob.Everything).SelectMany(chunk => chunk)]);
 
         await RestoreAsync(file, "-d", data, "-a", "127.0.0.1:8047");
@@ -83,7 +78,8 @@ public sealed class RestorationTests : IDisposable
         using var identity = NodeIdentity.Open(new DoozerOptions { DataDirectory = data });
         await using var journal = new NodeJournal(identity, new NodeFault(() => { }), metrics, NullLoggerFactory.Instance);
         await journal.FoundClusterAsync(join: true, default);
-        Assert.Equal(["OLD"], identity.ClusterId!.Split('!')[1..]);
+        Assert.True(RestoredId.ShutsOut(identity.ClusterId!, "old", ["127.0.0.1:23047"]));
+        Assert.False(RestoredId.ShutsOut(identity.ClusterId!, "old", ["127.0.0.1:23048"]));
     }
 
     /// <summary>Started while the new cluster is down, it would serve the old one, and what it is given would be lost.</summary>
@@ -103,7 +99,7 @@ public sealed class RestorationTests : IDisposable
 
     /// <summary>A service starts it again and again: as soon as the first one is away, it would found a second cluster.</summary>
     [Theory]
-    [InlineData("first!", true)]
+    [InlineData("first-restored-7-", true)]
     [InlineData("old", false)]
     public async Task Restore_ItsClusterRuns_IsRefusedForGoodIfThatWasRestoredToo(string clusterId, bool expected)
     {

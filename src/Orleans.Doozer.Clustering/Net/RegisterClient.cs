@@ -16,6 +16,7 @@ namespace Orleans.Doozer.Clustering;
 public sealed class RegisterClient(TimeSpan connectTimeout, TimeSpan callTimeout, TimeProvider time, ClusterIdentity? identity = null) : IDisposable
 {
     private readonly ConcurrentDictionary<string, Connection> _connections = new(StringComparer.Ordinal);
+    private readonly ConcurrentDictionary<string, bool> _isMember = new(StringComparer.Ordinal);
     private volatile bool _disposed;
 
     /// <summary>Called when a node answers for the cluster that took the place of the caller's.</summary>
@@ -29,6 +30,9 @@ public sealed class RegisterClient(TimeSpan connectTimeout, TimeSpan callTimeout
 
     /// <summary>By address, the id of another cluster whose node answered there last.</summary>
     internal ConcurrentDictionary<string, string> Strangers { get; } = new(StringComparer.Ordinal);
+
+    /// <summary>Whether the last call to an address was answered by a node of the caller's cluster, and its connection is still open.</summary>
+    internal bool HasMemberAt(string address) => _isMember.GetValueOrDefault(address) && _connections.GetValueOrDefault(address)?.IsOpen == true;
 
     /// <summary>Calls the listener at <paramref name="address"/>, whoever that is, or only if it is <paramref name="to"/>.</summary>
     /// <exception cref="IOException">There was no answer, or one that is none; the message says which.</exception>
@@ -44,6 +48,7 @@ public sealed class RegisterClient(TimeSpan connectTimeout, TimeSpan callTimeout
             // Nobody would close a connection that is opened now.
             ObjectDisposedException.ThrowIf(_disposed, this);
             reply = await connection.CallAsync(new RequestFrame(clusterId, to, request), linked.Token);
+            _isMember[address] = clusterId.Length > 0 && reply is not RejectedReply && (reply as WelcomeReply)?.ClusterId is var other && (other ?? clusterId) == clusterId;
             NoteRefusal(address, reply is RejectedReply { Reason: Handshake.Wanted } ? Handshake.Wanted : null);
         }
         catch (InvalidDataException exception)
@@ -106,7 +111,24 @@ public sealed class RegisterClient(TimeSpan connectTimeout, TimeSpan callTimeout
     {
         private readonly SemaphoreSlim _turn = new(1);
         private Stream? _stream;
+        private Socket? _socket;
         private volatile bool _closed;
+
+        /// <summary>Between two calls there is something to read only when the other side has closed it.</summary>
+        public bool IsOpen
+        {
+            get
+            {
+                try
+                {
+                    return _stream is not null && (_turn.CurrentCount == 0 || _socket?.Poll(0, SelectMode.SelectRead) == false);
+                }
+                catch (Exception exception) when (exception is ObjectDisposedException or SocketException)
+                {
+                    return false;
+                }
+            }
+        }
 
         public async Task<RegisterReply> CallAsync(RequestFrame request, CancellationToken cancellationToken)
         {
@@ -166,7 +188,7 @@ public sealed class RegisterClient(TimeSpan connectTimeout, TimeSpan callTimeout
                 using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
                 deadline.CancelAfter(connectTimeout);
                 await client.ConnectAsync(host, port, deadline.Token);
-                FrameStream.Tune(client.Client);
+                FrameStream.Tune(_socket = client.Client);
                 return identity is null ? client.GetStream() : await Handshake.AsClientAsync(client.GetStream(), identity, host, deadline.Token);
             }
             catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
