@@ -15,6 +15,7 @@ internal sealed class CommandJob(VerbContext context, SessionStore doozer, strin
     private const string Application = "doozer job";
     private readonly JobStore store = new(doozer);
     private bool isSharedTold;
+    private JobPlan? toldPlan;
 
     /// <summary>Goes on until somebody interrupts it.</summary>
     /// <returns>The status of the command that ran then.</returns>
@@ -55,6 +56,12 @@ internal sealed class CommandJob(VerbContext context, SessionStore doozer, strin
         {
             isSharedTold = true;
             context.Console.WriteError($"doozer: the application {other} has a job of this name too, so each run is done by only one of them; choose another name, unless both do the same work");
+        }
+
+        if (board.FindReplanned().FirstOrDefault().Plan is { } replanned && replanned != toldPlan)
+        {
+            toldPlan = replanned;
+            context.Console.WriteError($"doozer: the job is due at {replanned} now, as a process that started later said; that stays when it ends, until this command is started again");
         }
 
         if (job.Owner is not null)

@@ -3,7 +3,7 @@ using Microsoft.Extensions.Diagnostics.HealthChecks;
 
 namespace Orleans.Doozer;
 
-/// <summary>Tells of jobs that failed when they last ran, or are late, and of a cluster that is away: then none runs. An application whose report failed can still serve.</summary>
+/// <summary>Tells of jobs that failed when they last ran, are late or have got another schedule, and of a cluster that is away: then none runs. An application whose report failed can still serve.</summary>
 internal sealed class JobHealthCheck(IServiceProvider services) : IHealthCheck
 {
     private static readonly TimeSpan Tolerance = TimeSpan.FromMinutes(1);
@@ -19,6 +19,7 @@ internal sealed class JobHealthCheck(IServiceProvider services) : IHealthCheck
         var (late, failed) = jobs.FindTroubles();
         var troubles = new[] { cluster }.Where(result => result.Status != HealthStatus.Healthy).Select(result => $"no job begins: {result.Description}")
             .Concat(late.Where(job => job.Delay > Tolerance).Select(job => $"{job.Job} is late by {(job.Delay.Days > 0 ? $"{job.Delay.Days} days and " : "")}{job.Delay:hh\\:mm\\:ss}"))
+            .Concat(jobs.FindReplanned().Select(job => $"{job.Job} is due at {job.Plan}, as another process said"))
             .Concat(failed.Select(job => $"{job.Job} failed: {job.Error}")).ToList();
         return troubles.Count == 0 ? HealthCheckResult.Healthy("all jobs are well") : HealthCheckResult.Degraded(string.Join("; ", troubles));
     }

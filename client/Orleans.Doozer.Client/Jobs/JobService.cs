@@ -32,6 +32,7 @@ internal sealed partial class JobService(
     private readonly JobBoard _board = new(all.ToDictionary(job => job.Directory, job => job.Plan), Random.Shared, environment?.ApplicationName);
     private readonly StoreClock _time = new(doozer.GetTimeAsync, clock ?? TimeProvider.System);
     private readonly HashSet<string> _shared = [];
+    private readonly HashSet<(string Name, JobPlan Plan)> _replanned = [];
     private readonly Lock _lock = new();
     private int _running;
 
@@ -41,6 +42,15 @@ internal sealed partial class JobService(
         lock (_lock)
         {
             return ([.. _board.FindLate(_time.Now).Select(late => (_jobs[late.Name].Name, late.Delay))], [.. _board.FindFailed().Select(failed => (_jobs[failed.Name].Name, failed.Error))]);
+        }
+    }
+
+    /// <summary>The jobs that are not due when this process says, by their names.</summary>
+    public IReadOnlyList<(string Job, JobPlan Plan)> FindReplanned()
+    {
+        lock (_lock)
+        {
+            return [.. _board.FindReplanned().Select(job => (_jobs[job.Name].Name, job.Plan))];
         }
     }
 
@@ -122,6 +132,11 @@ internal sealed partial class JobService(
         {
             LogShared(_jobs[shared].Name, environment!.ApplicationName, other);
         }
+
+        foreach (var (job, plan) in _board.FindReplanned().Where(_replanned.Add))
+        {
+            LogReplanned(_jobs[job].Name, plan, _jobs[job].Plan);
+        }
     }
 
     private async Task WorkAsync(JobMeter meter, CancellationToken stop)
@@ -188,7 +203,7 @@ internal sealed partial class JobService(
             Tell(() => _board.Wrote(step.Name, result.Revision.Value, _time.Now));
             if (step.Replaced is { } old)
             {
-                LogReplaced(_jobs[step.Name].Name, $"{old.Cron} ({old.Zone})", $"{step.State.Plan.Cron} ({step.State.Plan.Zone})");
+                LogReplaced(_jobs[step.Name].Name, old, step.State.Plan);
             }
         }
     }
@@ -238,7 +253,11 @@ internal sealed partial class JobService(
     private partial void LogCannotRead(string path, string reason);
 
     [LoggerMessage(3, LogLevel.Information, "The job '{Job}' was due at {Old}. From now on it is due at {New}, for all processes.")]
-    private partial void LogReplaced(string job, string old, string @new);
+    private partial void LogReplaced(string job, JobPlan old, JobPlan @new);
+
+    [LoggerMessage(6, LogLevel.Warning,
+        "The job '{Job}' is due at {New} now, not at {Own} as this process has it: a process that started later said so. That stays when the other process ends; to go back, start this one again.")]
+    private partial void LogReplanned(string job, JobPlan @new, JobPlan own);
 
     [LoggerMessage(5, LogLevel.Warning,
         "The applications {Own} and {Other} both have a job '{Job}', so each of its runs is done by only one of them. Give the job another name in one application, unless both do the same work.")]

@@ -112,6 +112,28 @@ public sealed class JobBoardTests
         Assert.IsType<JobStep.Rest>(shop.Next(Ten, true));
     }
 
+    /// <summary>A new version that is taken back leaves its schedule behind.</summary>
+    [Fact]
+    public void Plan_ReplacedByAProcessThatStartedLater_IsToldToTheEarlierOneOnly()
+    {
+        var old = NewBoard("Shop");
+        var created = Assert.IsType<JobStep.Save>(old.Next(Ten, true)).State;
+        See(old, created);
+        old.Wrote(Name, _revision, Ten);
+        var canary = NewBoard("Shop", "0 3 * * *");
+        See(canary, created);
+        Assert.Empty(canary.FindReplanned());
+
+        var replaced = Assert.IsType<JobStep.Save>(canary.Next(Ten, true)).State;
+        canary.Wrote(Name, _revision + 1, Ten);
+        Assert.Empty(canary.FindReplanned());
+        See(canary, replaced);
+        See(old, replaced);
+
+        Assert.Empty(canary.FindReplanned());
+        Assert.Equal([(Name, replaced.Plan)], old.FindReplanned());
+    }
+
     [Fact]
     public void State_OfAnEarlierVersion_IsTakenForTheOwnApplicationOnce()
     {

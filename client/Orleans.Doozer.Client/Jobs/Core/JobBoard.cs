@@ -155,6 +155,12 @@ internal sealed class JobBoard(IReadOnlyDictionary<string, JobPlan> plans, Rando
         where application is not null && other is not null && other != application
         select (job.Name, other);
 
+    /// <summary>The jobs to which a process that started later gave another plan. That process may be gone: a version that was taken back leaves its plan behind.</summary>
+    public IEnumerable<(string Name, JobPlan Plan)> FindReplanned() =>
+        from job in _jobs.Values
+        where job.IsPlanned && job.Seen >= job.Awaited && job.State is not null && job.State.Plan != job.Plan
+        select (job.Name, job.State!.Plan);
+
     private (Job Job, bool IsState)? Find(string path, long revision)
     {
         if (JobFiles.Find(path) is not var (name, isState) || !_jobs.TryGetValue(name, out var job))

@@ -7,7 +7,11 @@ namespace Orleans.Doozer;
 /// <param name="Cron">The cron expression.</param>
 /// <param name="Zone">Its time zone.</param>
 /// <param name="StartWithin">How late a run may begin; later it is left out. Null: however late.</param>
-internal sealed record JobPlan(string Cron, string Zone, TimeSpan? StartWithin = null);
+internal sealed record JobPlan(string Cron, string Zone, TimeSpan? StartWithin = null)
+{
+    /// <summary>For people.</summary>
+    public override string ToString() => $"{Cron} ({Zone}{(StartWithin is { } within ? $", within {within}" : "")})";
+}
 
 /// <summary>What the store knows of a job (<see cref="JobFiles.StateOf"/>).</summary>
 internal sealed record JobState
