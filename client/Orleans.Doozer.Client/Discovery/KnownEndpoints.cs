@@ -27,8 +27,12 @@ internal sealed partial class KnownEndpoints(
     private readonly Lock _lock = new();
     private ILookup<string, Uri> _addresses = AddressesIn([]);
     private CancellationTokenSource _changed = new();
+    private Task? _known;
     private Task? _first;
     private bool _isKnown;
+
+    /// <summary>Whether the cluster has ever said where the services are.</summary>
+    public bool IsKnown => Volatile.Read(ref _isKnown);
 
     public bool TryCreateProvider(ServiceEndpointQuery query, [NotNullWhen(true)] out IServiceEndpointProvider? provider)
     {
@@ -53,11 +57,27 @@ internal sealed partial class KnownEndpoints(
     /// <exception cref="HttpRequestException">Nobody knows the name: of the type that an HTTP call throws for an unknown host, so whoever tries such a call again does so here too.</exception>
     public async Task RequireHostAsync(string service, CancellationToken cancellationToken)
     {
-        if (!Volatile.Read(ref _isKnown) && await (describeHost ?? DescribeHostAsync)(service, cancellationToken).ConfigureAwait(false) is { } problem)
+        if (!IsKnown && await (describeHost ?? DescribeHostAsync)(service, cancellationToken).ConfigureAwait(false) is { } problem)
         {
             var reason = doozer is DoozerClient client ? client.Trouble : "it has not answered yet";
             throw new HttpRequestException(
                 HttpRequestError.NameResolutionError, $"The cluster cannot say where the service '{service}' is: {reason}. There is no host of that name either: {problem}");
+        }
+    }
+
+    /// <summary>Follows the addresses from now on, and is over when they are known.</summary>
+    public Task KnownAsync()
+    {
+        lock (_lock)
+        {
+            if (_known is null)
+            {
+                var known = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+                _ = Task.Run(() => FollowAsync(known));
+                _known = known.Task;
+            }
+
+            return _known;
         }
     }
 
@@ -81,14 +101,7 @@ internal sealed partial class KnownEndpoints(
     {
         lock (_lock)
         {
-            if (_first is null)
-            {
-                var known = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-                _ = Task.Run(() => FollowAsync(known));
-                _first = WaitAsync(known.Task);
-            }
-
-            return _first;
+            return _first ??= WaitAsync(KnownAsync());
         }
     }
 

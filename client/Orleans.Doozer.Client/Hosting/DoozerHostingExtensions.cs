@@ -64,9 +64,10 @@ public static class DoozerHostingExtensions
 
     /// <summary>Lets <c>Microsoft.Extensions.ServiceDiscovery</c> find the processes that <see cref="AnnounceDoozerEndpoint(IServiceCollection, string)"/> told of:
     /// <c>http://shop</c> in an HTTP client goes to one of them.</summary>
-    public static IServiceCollection AddDoozerEndpoints(this IServiceCollection services) =>
-        services.AddSingleton<IServiceEndpointProviderFactory>(
-            provider => ActivatorUtilities.CreateInstance<KnownEndpoints>(provider, Prerequisites.RequireClient(provider, nameof(AddDoozerEndpoints))));
+    public static IServiceCollection AddDoozerEndpoints(this IServiceCollection services) => services
+        .AddSingleton(provider => ActivatorUtilities.CreateInstance<KnownEndpoints>(provider, Prerequisites.RequireClient(provider, nameof(AddDoozerEndpoints))))
+        .AddSingleton<IServiceEndpointProviderFactory>(provider => provider.GetRequiredService<KnownEndpoints>())
+        .AddWorker(provider => new EndpointFollower(provider));
 
     /// <summary>Adds a check that the cluster answers and can decide. An application that can do without it for a while is better off with
     /// <see cref="HealthStatus.Degraded"/> as <paramref name="failure"/>.</summary>

@@ -215,6 +215,20 @@ public sealed class ApplicationTests(SharedCluster shared)
     }
 
     [Fact]
+    public async Task Endpoints_FirstAskedForWhenTheClusterIsAway_AreThoseKnownSinceTheStart()
+    {
+        await shared.Client.SetAsync($"{ServiceFiles.DirectoryOf(_name)}/one", "http://10.0.0.7", Revision.Clobber);
+        using var host = Start(services => services.AddDoozerEndpoints());
+        var known = host.Services.GetRequiredService<KnownEndpoints>();
+        await host.StartAsync();
+        await shared.Cluster.UntilAsync(() => known.IsKnown, "nothing is asked");
+
+        await ((IAsyncDisposable)host.Services.GetRequiredService<IDoozer>()).DisposeAsync();
+
+        Assert.Single((await FindAsync(known, _name)).Endpoints);
+    }
+
+    [Fact]
     public async Task HealthCheck_WithAndWithoutACluster_TellsWhich()
     {
         Assert.Equal(HealthStatus.Healthy, (await CheckAsync(shared.Client)).Status);
