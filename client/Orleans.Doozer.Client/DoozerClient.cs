@@ -280,7 +280,7 @@ public sealed class DoozerClient : IDoozer, ILockStore, IAsyncDisposable, IDispo
     internal ClusterConnection Connection => _connection;
 
     /// <summary>Why a cluster that does not answer may not do so, in one clause.</summary>
-    internal string Trouble => OwnTrouble.Describe() ?? _connection.Away ?? (_connection.Opened.IsCompleted ? "no majority of its nodes answers" : _connection.Problem);
+    internal string Trouble => _connection.Unstarted ?? OwnTrouble.Describe() ?? _connection.Away ?? (_connection.Opened.IsCompleted ? "no majority of its nodes answers" : _connection.Problem);
 
     /// <summary>Renews no lease any more until there is a lock that needs one.</summary>
     internal Task EndIdleLeaseAsync() => _lease.EndIdleAsync();

@@ -52,13 +52,14 @@ public static class DoozerServiceCollectionExtensions
             return services;
         }
 
-        services.AddSingleton<IHostedService, LeaseFarewell>();
+        services.AddSingleton<OwnHostService>().AddSingleton<IHostedService>(provider => provider.GetRequiredService<OwnHostService>());
 
         // A silo has these services too. There is nothing to wait for: it is a part of the cluster itself.
         services.AddSingleton(provider => new ClusterConnection(
             provider.GetService<ILocalSiloDetails>() is null ? provider.GetService<IServiceLifecycle>()?.Started.WaitAsync() : null)
         {
             DescribeEnd = OwnHost.Watch(provider),
+            IsUnstarted = OwnHost.WatchStart(provider),
         });
         // By a factory, for it needs what only a client has, and the validation of services would miss it in a silo.
         services.AddSingleton<IClientConnectionRetryFilter>(provider => ActivatorUtilities.CreateInstance<ConnectionRetry>(provider));

@@ -212,7 +212,9 @@ internal sealed class StoreCaller
 
         if (!_connection.Refused.IsCompleted)
         {
+            var started = _time.GetTimestamp();
             await _attempts.PauseAsync(attempt, cancellationToken, limit.Left).ConfigureAwait(false);
+            OwnTrouble.Woke(_time, started, Attempts.LongestPause);
         }
 
         return !limit.IsOver && !_connection.Refused.IsCompleted;
@@ -226,7 +228,7 @@ internal sealed class StoreCaller
         _connection.Refused.IsCompleted ? Refusal() : new DoozerUnavailableException(Silence(limit, failure));
 
     private string Silence(TimeLimit limit, string? failure) =>
-        $"store '{_options.Store}' did not answer within {limit}; {OwnTrouble.Describe(limit) ?? _connection.Away ?? $"last error: {failure}"}";
+        $"store '{_options.Store}' did not answer within {limit}; {_connection.Unstarted ?? OwnTrouble.Describe(limit) ?? _connection.Away ?? $"last error: {failure}"}";
 
     /// <summary>An attempt was lost.</summary>
     /// <returns>Why, for people.</returns>
@@ -356,6 +358,13 @@ internal sealed class StoreCaller
         {
             Attempts.Abandon(call);
             throw;
+        }
+        finally
+        {
+            if (!call.IsCompletedSuccessfully)
+            {
+                OwnTrouble.Woke(_time, started, patience);
+            }
         }
 
         _doors.Answered(attempt.Door);

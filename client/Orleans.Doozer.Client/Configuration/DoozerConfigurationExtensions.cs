@@ -24,7 +24,8 @@ public static class DoozerConfigurationExtensions
         return builder.Add(new DoozerConfigurationSource(uri, directory, () => DoozerClient.Connect(uri, loggers: NullLoggerFactory.Instance)) { OwnsClient = true }, configure);
     }
 
-    /// <summary>The same, over a client that is there already: that of a test's cluster, for example.</summary>
+    /// <summary>The same, over a client that is there already: that of a test's cluster, or of silos that have the store themselves.</summary>
+    /// <exception cref="InvalidOperationException">The client needs a host that is not started yet, and the settings are not optional.</exception>
     public static IConfigurationBuilder AddDoozer(
         this IConfigurationBuilder builder, IDoozer doozer, string directory, Action<DoozerConfigurationSource>? configure = null)
     {

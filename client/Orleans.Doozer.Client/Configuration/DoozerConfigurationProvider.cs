@@ -7,6 +7,7 @@ namespace Orleans.Doozer;
 internal sealed class DoozerConfigurationProvider(DoozerConfigurationSource source, Func<IDoozer> connect) : ConfigurationProvider, IDisposable
 {
     private static readonly TimeSpan Pause = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan StartPatience = TimeSpan.FromMilliseconds(500);
 
     // No wait of a thread can be longer.
     private static readonly TimeSpan Longest = TimeSpan.FromMilliseconds(int.MaxValue);
@@ -39,7 +40,16 @@ internal sealed class DoozerConfigurationProvider(DoozerConfigurationSource sour
         // .NET loads configuration synchronously, by a thread that has nothing else to do.
         var copy = _copy?.Read();
         var timeout = source.TimeoutWith(copy is not null);
-        AwaitFirst(doozer, timeout);
+        var isEarly = IsBeforeItsHost(doozer);
+        if (isEarly && copy is null && !source.Optional)
+        {
+            Dispose();
+            throw new InvalidOperationException(
+                $"The settings below {source.Directory} cannot be read yet: they come through this application's own silo or Orleans client, and its host is not started. "
+                + "Add them after 'await app.StartAsync()', or set Optional or LastCopy: then they follow as soon as the host runs.");
+        }
+
+        AwaitFirst(doozer, isEarly ? TimeSpan.Zero : timeout);
 
         lock (_lock)
         {
@@ -58,14 +68,14 @@ internal sealed class DoozerConfigurationProvider(DoozerConfigurationSource sour
             if (copy is not null)
             {
                 Data = copy;
-                source.Say($"The cluster at {source.Cluster} does not answer{ReasonOf(doozer)}. The settings below {source.Directory} are those of the last copy, {source.LastCopy}, until it does.");
+                SayUnless(isEarly, $"The cluster at {source.Cluster} does not answer{ReasonOf(doozer)}. The settings below {source.Directory} are those of the last copy, {source.LastCopy}, until it does.");
                 return;
             }
         }
 
         if (source.Optional)
         {
-            source.Say($"The cluster at {source.Cluster} does not answer{ReasonOf(doozer)}. There are no settings from {source.Directory} until it does.");
+            SayUnless(isEarly, $"The cluster at {source.Cluster} does not answer{ReasonOf(doozer)}. There are no settings from {source.Directory} until it does.");
             return;
         }
 
@@ -76,6 +86,18 @@ internal sealed class DoozerConfigurationProvider(DoozerConfigurationSource sour
             $"The settings below {source.Directory} cannot be read: the cluster at {source.Cluster} did not answer within {timeout.TotalSeconds:0.#} s{reason}. "
             + (source.LastCopy is { } path ? $"There is no last copy in {path} to start from. Start the cluster" : "Start it, or set LastCopy to start from the last settings")
             + ", or set Optional to start without.");
+    }
+
+    /// <summary>The start would wait for the settings, and they for the start. Another thread may be about to begin it.</summary>
+    private static bool IsBeforeItsHost(IDoozer doozer) =>
+        doozer is DoozerClient { Connection: var connection } && !SpinWait.SpinUntil(() => !connection.IsUnstarted(), StartPatience);
+
+    private void SayUnless(bool isExpected, string message)
+    {
+        if (!isExpected)
+        {
+            source.Say(message);
+        }
     }
 
     /// <summary>Waits for the first settings, and says so when that takes longer than it does where all is well.</summary>

@@ -19,7 +19,8 @@ internal static class SettingFiles
             var key = KeyOf(directory, file.Path);
             if (paths.TryGetValue(key, out var other))
             {
-                report($"The files {other} and {file.Path} are the same setting to .NET, which does not tell capital from small letters. The second one counts; delete one of them.");
+                report($"The files {other} and {file.Path} are the same setting to .NET, '{key}'{(other.Equals(file.Path, StringComparison.OrdinalIgnoreCase) ? ": it does not tell capital from small letters" : "")}. "
+                    + "The second one counts; delete one of them.");
             }
 
             var text = TextOf(file);
@@ -31,7 +32,7 @@ internal static class SettingFiles
             }
             else if (text.StartsWith("[\"", StringComparison.Ordinal) && text.EndsWith("\"]", StringComparison.Ordinal))
             {
-                report($"The file {file.Path} is one text to .NET, which makes an empty list of it. Give each entry of a list a file of its own: {file.Path}/0, {file.Path}/1.");
+                report($"The file {file.Path} is one text to .NET, which makes an empty list of it. Delete it, and give each entry of a list a file of its own: {file.Path}/0, {file.Path}/1.");
             }
 
             (settings[key], paths[key]) = (text, file.Path);

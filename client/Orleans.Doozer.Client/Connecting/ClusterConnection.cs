@@ -40,6 +40,12 @@ internal sealed class ClusterConnection(Task? opened = null)
     /// <summary>Why no call can be made any more, though nobody has disposed of the client; null while they can.</summary>
     public Func<string?> DescribeEnd { get; init; } = () => null;
 
+    /// <summary>Whether the application has not begun to start the host, whose silo or Orleans client the calls go through.</summary>
+    public Func<bool> IsUnstarted { get; init; } = () => false;
+
+    /// <summary>That in one clause; null when it has.</summary>
+    public string? Unstarted => IsUnstarted() ? "this application's host is not started, and calls go through its own silo or Orleans client; call after 'await app.StartAsync()'" : null;
+
     /// <summary>When the first connection last came a step further. The time of a call counts from then: a processor that has too much to do makes a start slow, and no outage.</summary>
     public long AdvancedAt => Volatile.Read(ref _advancedAt);
 

@@ -49,6 +49,9 @@ internal static partial class ConnectionLog
     [LoggerMessage(11, LogLevel.Warning, "This program does not hear its cluster, which may be well: {Reason}.")]
     public static partial void HeldUp(this ILogger logger, string reason);
 
+    [LoggerMessage(13, LogLevel.Information, "This program hears its cluster again.")]
+    public static partial void HearsAgain(this ILogger logger);
+
     [LoggerMessage(12, LogLevel.Warning, "The lock '{Name}' is lost: this program was cut off from the cluster or stood still for too long, or somebody took the lock away. What it guards must end; IDoozerLock.Lost says so to your code.")]
     public static partial void LockLost(this ILogger logger, string name);
 

@@ -25,6 +25,7 @@ internal sealed class ConnectionNews(ILogger logger, ClusterConnection connectio
 
     private bool _isNew;
     private bool _isUndecided;
+    private volatile bool _wasHeldUp;
     private int _round;
     private int _asking;
 
@@ -108,7 +109,9 @@ internal sealed class ConnectionNews(ILogger logger, ClusterConnection connectio
 
     private void Tell(bool isAnyThere)
     {
-        if (OwnTrouble.Describe() is { } own)
+        var own = OwnTrouble.Describe();
+        _wasHeldUp = own is not null;
+        if (own is not null)
         {
             logger.HeldUp(own);
         }
@@ -127,7 +130,11 @@ internal sealed class ConnectionNews(ILogger logger, ClusterConnection connectio
         var wasUndecided = Interlocked.Exchange(ref _isUndecided, false);
         if (!Interlocked.Exchange(ref _isNew, false))
         {
-            if (wasUndecided)
+            if (wasUndecided && _wasHeldUp)
+            {
+                logger.HearsAgain();
+            }
+            else if (wasUndecided)
             {
                 logger.DecidesAgain();
             }

@@ -1,4 +1,5 @@
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
 
 namespace Orleans.Doozer;
 
@@ -7,6 +8,11 @@ internal static class OwnHost
 {
     /// <summary>Says whether it has ended, and how; null while it has not, or where that is not known.</summary>
     public static Func<string?> Watch(IServiceProvider? services) => services?.GetService<IServiceLifecycle>() is { } lifecycle ? () => Describe(services, lifecycle) : () => null;
+
+    /// <summary>Says whether nobody has begun to start it. Orleans' client can also be started without a host.</summary>
+    public static Func<bool> WatchStart(IServiceProvider services) =>
+        services.GetService<IServiceLifecycle>() is { } lifecycle && services.GetService<IHostApplicationLifetime>() is not null && services.GetService<OwnHostService>() is { } host
+            ? () => !host.HasBegun && !lifecycle.Started.Token.IsCancellationRequested : () => false;
 
     private static string? Describe(IServiceProvider services, IServiceLifecycle lifecycle)
     {

@@ -23,15 +23,22 @@ internal static class OwnTrouble
             ThreadPool.UnsafeQueueUserWorkItem(
                 static _ =>
                 {
-                    if (Stopwatch.GetElapsedTime(Volatile.Read(ref _asked)) is var late && late >= Pause)
-                    {
-                        Volatile.Write(ref _lateTicks, late.Ticks);
-                        Volatile.Write(ref _lateAt, Stopwatch.GetTimestamp());
-                    }
-
+                    WasLate(Stopwatch.GetElapsedTime(Volatile.Read(ref _asked)));
                     Volatile.Write(ref _asked, 0);
                 },
                 null);
+        }
+    }
+
+    /// <summary>A wait has ended. Timers need a thread of the pool too: where all are blocked, this is the first that a call learns of it.</summary>
+    /// <param name="time">The clock. That of tests goes as it likes.</param>
+    /// <param name="started">When the wait began.</param>
+    /// <param name="longest">How long it was to take at most.</param>
+    public static void Woke(TimeProvider time, long started, TimeSpan longest)
+    {
+        if (ReferenceEquals(time, TimeProvider.System))
+        {
+            WasLate(time.GetElapsedTime(started) - longest);
         }
     }
 
@@ -50,4 +57,13 @@ internal static class OwnTrouble
     internal static string? Describe(long items, TimeSpan late) => late < Pause ? null
         : items < ManyItems ? $"this program itself stood still for {late.TotalSeconds:0} s, or had all its threads blocked"
         : $"{items} work items of this program wait for a thread, and so do the cluster's answers; do not block threads: use await, and neither Wait nor Result";
+
+    private static void WasLate(TimeSpan late)
+    {
+        if (late >= Pause)
+        {
+            Volatile.Write(ref _lateTicks, late.Ticks);
+            Volatile.Write(ref _lateAt, Stopwatch.GetTimestamp());
+        }
+    }
 }

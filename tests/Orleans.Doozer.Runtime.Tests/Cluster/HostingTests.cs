@@ -1,6 +1,8 @@
+using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Primitives;
 using Orleans.Doozer.Runtime.Stores;
 using Orleans.Doozer.Testing;
 using Orleans.Doozer.TestingHost;
@@ -55,6 +57,31 @@ public sealed class HostingTests
         Assert.Single(log.Of(typeof(StoreHosts).FullName!), line => line.Contains("in the memory of one silo (UseLocalhostClustering)", StringComparison.Ordinal));
         await host.StopAsync();
         directory.Delete(recursive: true);
+    }
+
+    /// <summary>The start would wait for the settings, and they for the start.</summary>
+    [Fact]
+    public async Task Settings_ReadThroughASiloThatIsNotStarted_AreToldAsSuchOrFollowIfOptional()
+    {
+        var said = new List<string>();
+        var builder = Host.CreateApplicationBuilder();
+        builder.Logging.ClearProviders();
+        builder.UseOrleans(silo => silo.UseLocalhostClustering(TestPorts.Take(), TestPorts.Take()).AddDoozer(node => node.InMemory = true));
+        builder.Services.AddDoozerClient();
+        using var host = builder.Build();
+        var doozer = host.Services.GetRequiredService<IDoozer>();
+
+        var error = Assert.Throws<InvalidOperationException>(new ConfigurationBuilder().AddDoozer(doozer, "/config").Build);
+        using var settings = (ConfigurationRoot)new ConfigurationBuilder().AddDoozer(doozer, "/config", source => (source.Optional, source.Report) = (true, said.Add)).Build();
+        var changed = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        using var listening = ChangeToken.OnChange(settings.GetReloadToken, () => _ = settings["a"] == "1" && changed.TrySetResult());
+        await host.StartAsync();
+        await doozer.SetAsync("/config/a", "1", Revision.Clobber);
+
+        await changed.Task.WaitAsync(TimeSpan.FromMinutes(1));
+        Assert.Contains("its host is not started. Add them after 'await app.StartAsync()'", error.Message, StringComparison.Ordinal);
+        Assert.Empty(said);
+        await host.StopAsync();
     }
 
     /// <summary>The host validates all services at the start, in the Development environment.</summary>
