@@ -280,6 +280,19 @@ public sealed class VoterKeeperTests
         Assert.Equal("ABD", Voters());
     }
 
+    /// <summary>It has asked nobody meanwhile. The node that it would give the vote to may be dead, and of two voters none can be spared.</summary>
+    [Fact]
+    public void Votes_TheLeaderStoodStillForLongerThanAVoterMayBeSilent_StayWhereTheyAre()
+    {
+        var keeper = new VoterKeeper(Options with { SilenceMs = 1_000, SteadyMs = 0 }, new ConsensusTimes { ElectionMinMs = 2_000, ElectionMaxMs = 3_000, LeaderSilenceMs = 3_000 });
+        _store.Apply(Set("/ctl/cal/1", "B"));
+        keeper.Begin(0);
+        keeper.Heard(Node("B"), true, 0);
+        keeper.Heard(Node("C"), true, 0);
+
+        Assert.Empty(keeper.Plan(_store.Current, Node("A"), 1_100));
+    }
+
     private void Register(params string[] nodes) => _store.Apply([.. nodes.Select(node => Set($"/ctl/node/{node}/addr", node))]);
 
     /// <summary>Time passes; the named nodes answer every heartbeat, and what the keeper plans is applied at once.</summary>

@@ -143,8 +143,10 @@ internal sealed class VoterKeeper(VoterOptions options, ConsensusTimes times)
             && !ControlFiles.IsDiskBad(view, node);
     }
 
-    // Whom a new leader has not heard yet is not silent for long, but nothing may rest on it either.
-    private bool IsAnswering(NodeId node, long nowMs) => _seen.TryGetValue(node, out var seen) && nowMs - seen.HeardMs <= times.LeaderSilenceMs;
+    // Whom a new leader has not heard yet is not silent for long, but nothing may rest on it either. Nor on a node that may lose its vote for its silence: after a pause of the
+    // leader all are silent, and a voter that lives would give its place to a node that has died.
+    private bool IsAnswering(NodeId node, long nowMs) =>
+        _seen.TryGetValue(node, out var seen) && nowMs - seen.HeardMs <= times.LeaderSilenceMs && !IsSilent(node, options.SilenceMs, nowMs);
 
     /// <summary>Whether another node answers at a node's address: its disk was replaced, and nobody need wait for it. While it is a voter no other may fail.</summary>
     private bool IsReplaced(StoreView view, NodeId gone, IReadOnlyList<NodeId> registered, long nowMs) =>
