@@ -12,6 +12,7 @@ using Orleans.Doozer.Protocol;
 using Orleans.Doozer.Protocol.Wire;
 using Orleans.Doozer.Runtime;
 using Orleans.Doozer.Runtime.Access;
+using Orleans.Doozer.Runtime.Journal;
 using Orleans.Doozer.Runtime.Placement;
 using Orleans.Doozer.Runtime.Stores;
 using Orleans.Serialization;
@@ -45,13 +46,24 @@ internal sealed class Rehearsal(
                 await Task.Delay(Pause, time, stoppingToken);
             }
 
+            var began = node.Current.Revision.Value;
+            bool IsBusy() => node.Current.Revision.Value - began > RealWrites;
             await Task.Delay(Settling, time, stoppingToken);
+            if (IsBusy())
+            {
+                return;
+            }
+
             using var ending = CancellationTokenSource.CreateLinkedTokenSource(stoppingToken);
             ending.CancelAfter(Limit);
             await using var store = await RehearsalStore.StartAsync(grains, locator, serializer, time);
-            var began = node.Current.Revision.Value;
-            var players = Task.WhenAll(store.Nodes.Select(player => PlayAsync(player, () => node.Current.Revision.Value - began > RealWrites, ending.Token)));
+            var players = Task.WhenAll(store.Nodes.Select(player => PlayAsync(store, player, IsBusy, ending.Token)));
             await await Task.WhenAny(players, store.Fault);
+            if (!IsBusy())
+            {
+                JournalRehearsal.Play(node.Self, Rounds);
+                await RehearsalStore.CallPeersAsync(node, grains, locator, Rounds, ending.Token);
+            }
         }
         catch (Exception exception) when (exception is OperationCanceledException or DoozerException || stoppingToken.IsCancellationRequested)
         {
@@ -65,10 +77,11 @@ internal sealed class Rehearsal(
     }
 
     /// <summary>One client's requests.</summary>
+    /// <param name="store">The store.</param>
     /// <param name="node">Who answers.</param>
     /// <param name="isBusy">Whether real clients do the same, and better.</param>
     /// <param name="cancellationToken">Ends it.</param>
-    private async Task PlayAsync(IStoreNode node, Func<bool> isBusy, CancellationToken cancellationToken)
+    private async Task PlayAsync(RehearsalStore store, IStoreNode node, Func<bool> isBusy, CancellationToken cancellationToken)
     {
         using var listener = new TcpListener(IPAddress.Loopback, 0);
         listener.Start();
@@ -92,6 +105,7 @@ internal sealed class Rehearsal(
             await AskAsync(new() { Verb = DoozerVerb.Wait, Path = path, Rev = written.Rev });
             await AskAsync(new() { Verb = DoozerVerb.Transaction, Value = locking });
             await AskAsync(new() { Verb = DoozerVerb.Lease, Value = lookAtLease });
+            await store.PlayOrleansAsync(node, path, time, cancellationToken);
         }
 
         client.Dispose();
