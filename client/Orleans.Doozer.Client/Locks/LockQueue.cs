@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Diagnostics;
 
 namespace Orleans.Doozer;
@@ -10,7 +11,13 @@ internal sealed class LockQueue(ILockStore doozer, SharedLease leases, string ow
 {
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(200);
 
+    // By then a place has gone with its lease, which the client ends as soon as it is heard.
+    private static readonly TimeSpan Memory = TimeSpan.FromMinutes(1);
+
     private static readonly byte[] Released = "released"u8.ToArray();
+
+    // Places that were given up and may still be there, by lock. Behind one of them, the next call would take the lock for somebody else's.
+    private readonly ConcurrentDictionary<string, Remnant> _remnants = new(StringComparer.Ordinal);
 
     /// <summary>Takes a lock; null when somebody else has had it until <paramref name="timeout"/> was over.</summary>
     /// <exception cref="DoozerUnavailableException">The cluster did not say whether it is free.</exception>
@@ -46,7 +53,7 @@ internal sealed class LockQueue(ILockStore doozer, SharedLease leases, string ow
         using var late = new CancellationTokenSource(mayWait ? timeout : Timeout.InfiniteTimeSpan, time);
         while (true)
         {
-            if (await UseLeaseAsync(silent.Token, cancellationToken).ConfigureAwait(false) is not { } lease)
+            if (await UseLeaseAsync(target, silent.Token, cancellationToken).ConfigureAwait(false) is not { } lease)
             {
                 throw doozer.Unanswered(target);
             }
@@ -56,7 +63,7 @@ internal sealed class LockQueue(ILockStore doozer, SharedLease leases, string ow
             // Not silent: once this process is in the queue, the store has answered. The lock is somebody else's until its time is over.
             using var stop = CancellationTokenSource.CreateLinkedTokenSource(late.Token, cancellationToken, lease.Lost);
             var joining = JoinAsync(target, lease, onlyIfFree: !mayWait && target.Directory == target.Path && target.Places == 1);
-            Task LeaveAsync(bool wasHolder) => this.LeaveAsync(target.Directory, lease, joining, wasHolder);
+            Task LeaveAsync(bool wasHolder) => this.LeaveAsync(target, lease, joining, wasHolder);
             try
             {
                 var place = await joining.WaitAsync(ending.Token).ConfigureAwait(false);
@@ -64,7 +71,7 @@ internal sealed class LockQueue(ILockStore doozer, SharedLease leases, string ow
                     && (place.IsFree || await WaitForTurnAsync(target, place, mayWait, stop.Token).ConfigureAwait(false)))
                 {
                     var path = DoozerWrite.AppendedPath(target.Directory, place.Revision);
-                    var holding = await HoldAsync(path, place, lease, stop.Token).ConfigureAwait(false);
+                    var holding = await HoldAsync(path, place, lease, place.IsFree ? ending.Token : stop.Token).ConfigureAwait(false);
                     return new HeldLock(own, target, taken, holding, path, place.Revision, lease.Id, () => doozer.Farewell.WaitAsync(LeaveAsync(wasHolder: true)));
                 }
 
@@ -80,7 +87,7 @@ internal sealed class LockQueue(ILockStore doozer, SharedLease leases, string ow
                     throw;
                 }
 
-                if (late.IsCancellationRequested && joining.IsCompletedSuccessfully)
+                if (late.IsCancellationRequested && joining is { IsCompletedSuccessfully: true, Result.IsFree: false })
                 {
                     return null;
                 }
@@ -98,12 +105,24 @@ internal sealed class LockQueue(ILockStore doozer, SharedLease leases, string ow
     /// <summary>How long the cluster may take to say whether a lock is free.</summary>
     private TimeSpan PatienceWith(TimeSpan timeout) => timeout > TimeSpan.Zero && timeout < doozer.AnswerPatience ? doozer.AnswerPatience : timeout;
 
-    /// <summary>The client's lease, if it can be had in time: perhaps the cluster is away.</summary>
-    private async Task<Lease?> UseLeaseAsync(CancellationToken late, CancellationToken cancellationToken)
+    /// <summary>The client's lease, once its last place in the queue is gone, if it can be had in time: perhaps the cluster is away.</summary>
+    private async Task<Lease?> UseLeaseAsync(LockTarget target, CancellationToken late, CancellationToken cancellationToken)
     {
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(late, cancellationToken);
         try
         {
+            if (_remnants.TryGetValue(target.Path, out var remnant))
+            {
+                await Task.WhenAny(remnant.Joining).WaitAsync(stop.Token).ConfigureAwait(false);
+                if (remnant.Joining is { IsCompletedSuccessfully: true, Result.Revision.IsFile: true })
+                {
+                    await TryDeleteAsync(DoozerWrite.AppendedPath(remnant.Directory, remnant.Joining.Result.Revision), remnant.Lease, wasHolder: false, stop.Token).ConfigureAwait(false);
+                }
+
+                stop.Token.ThrowIfCancellationRequested();
+                _remnants.TryRemove(KeyValuePair.Create(target.Path, remnant));
+            }
+
             return await leases.UseAsync(stop.Token).ConfigureAwait(false);
         }
         catch (OperationCanceledException) when (late.IsCancellationRequested && !cancellationToken.IsCancellationRequested)
@@ -194,9 +213,15 @@ internal sealed class LockQueue(ILockStore doozer, SharedLease leases, string ow
     }
 
     /// <summary>Takes the file away again, as soon as it is known whether there is one. If that never is, its lease must end.</summary>
-    private async Task LeaveAsync(string directory, Lease lease, Task<Place> joining, bool wasHolder)
+    private async Task LeaveAsync(LockTarget target, Lease lease, Task<Place> joining, bool wasHolder)
     {
-        var isClean = false;
+        var (directory, isClean) = (target.Directory, false);
+        var remnant = KeyValuePair.Create(target.Path, new Remnant(directory, lease.Id, joining));
+        if (!joining.IsCompleted)
+        {
+            _remnants[target.Path] = remnant.Value;
+        }
+
         try
         {
             var place = await joining.ConfigureAwait(false);
@@ -216,7 +241,23 @@ internal sealed class LockQueue(ILockStore doozer, SharedLease leases, string ow
             // The client ended first, and with it the lease.
         }
 
+        if (isClean)
+        {
+            _remnants.TryRemove(remnant);
+        }
+        else
+        {
+            _ = RememberAsync(remnant);
+        }
+
         await leases.GiveBackAsync(lease, isClean || lease.Lost.IsCancellationRequested).ConfigureAwait(false);
+    }
+
+    private async Task RememberAsync(KeyValuePair<string, Remnant> remnant)
+    {
+        _remnants[remnant.Key] = remnant.Value;
+        await Task.Delay(Memory, time).ConfigureAwait(false);
+        _remnants.TryRemove(remnant);
     }
 
     /// <summary>Deletes the file, if it is there still. Who waits for it sees from its last value that the lock was held, and need not ask who else is
@@ -235,6 +276,9 @@ internal sealed class LockQueue(ILockStore doozer, SharedLease leases, string ow
             return false;
         }
     }
+
+    /// <summary>A place that was given up.</summary>
+    private sealed record Remnant(string Directory, LeaseId Lease, Task<Place> Joining);
 
     /// <summary>A place in the queue.</summary>
     /// <param name="Revision">Of the file; none when the lock is not free and only that was wanted.</param>

@@ -73,6 +73,24 @@ public sealed class LockLossTests : IAsyncDisposable
         await Assert.ThrowsAsync<DoozerUnavailableException>(() => taking);
     }
 
+    /// <summary>Behind its own place it would be told that somebody else has the lock.</summary>
+    [Fact]
+    public async Task TryAcquire_AnEarlierCallLostItsLeaseAndLeftItsPlace_TakesThatAwayFirst()
+    {
+        var held = await _client.AcquireLockAsync("x");
+        var (lost, renewal) = (new TaskCompletionSource(), _store.OnLeases);
+        await using var registration = held.Lost.Register(lost.SetResult);
+        _store.OnLeases = _ => Task.FromResult(new LeaseReply(Status, [-1]));
+        await _time.PassUntilAsync(lost.Task);
+        await held.DisposeAsync();
+        (_store.OnLeases, var before) = (renewal, _store.Writes.Count);
+
+        await using var again = await _client.TryAcquireLockAsync("x", TimeSpan.Zero);
+
+        var writes = _store.Writes.Skip(before).SelectMany(write => write.Transaction.Then).Where(write => write.Path.StartsWith("/lock/x", StringComparison.Ordinal));
+        Assert.Equal([WriteKind.Delete, WriteKind.Append], writes.Select(write => write.Kind));
+    }
+
     /// <summary>Each request has a time limit of its own, and speaks of a file that the caller does not know.</summary>
     [Fact]
     public async Task Call_OfSeveralRequestsAndTheClusterIsAway_TakesAsLongAsOneAndSaysWhatWasNotTold()
