@@ -81,7 +81,7 @@ public sealed class DoozerClient : IDoozer, ILockStore, IAsyncDisposable, IDispo
             {
                 if (Volatile.Read(ref _isDisposed) == 0)
                 {
-                    logger.LockLost(name);
+                    logger.LockLost(name, OwnTrouble.Describe() ?? "this program was cut off from the cluster or stood still for too long, or somebody took the lock away");
                 }
             },
         });

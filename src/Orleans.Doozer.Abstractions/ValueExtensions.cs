@@ -63,7 +63,8 @@ public static class ValueExtensions
 
     private static JsonTypeInfo<T> TypeOf<T>() => JsonSerializer.IsReflectionEnabledByDefault
         ? (JsonTypeInfo<T>)JsonSerializerOptions.Web.GetTypeInfo(typeof(T))
-        : SimpleValues.Default.GetTypeInfo(typeof(T)) as JsonTypeInfo<T> ?? throw new NotSupportedException($"This program cannot look at the type {typeof(T).Name} while it runs, because of PublishAot or trimming. {NeedsType}");
+        : SimpleValues.Default.GetTypeInfo(typeof(T)) as JsonTypeInfo<T> ?? throw new NotSupportedException($"This program cannot look at the type {typeof(T).Name} while it runs, because of PublishAot or trimming. {NeedsType} "
+            + "For 'dotnet run file.cs' the line '#:property PublishAot=false' helps too.");
 
     private static T Read<T>(DoozerEntry entry, JsonTypeInfo<T> type)
     {

@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Text;
 using Microsoft.Extensions.Configuration;
 
@@ -30,7 +31,7 @@ internal static class SettingFiles
                 report($"The file {file.Path} is one setting, '{key}', and the JSON in it is not read as settings. Give each of them a file of its own: "
                     + $"{DoozerPath.Combine(directory, "Prices/Discount")} is Prices:Discount.");
             }
-            else if (text.StartsWith("[\"", StringComparison.Ordinal) && text.EndsWith("\"]", StringComparison.Ordinal))
+            else if (IsList(text))
             {
                 report($"The file {file.Path} is one text to .NET, which makes an empty list of it. Delete it, and give each entry of a list a file of its own: {file.Path}/0, {file.Path}/1.");
             }
@@ -40,6 +41,10 @@ internal static class SettingFiles
 
         return settings;
     }
+
+    /// <summary>Whether it is a list of texts, or of several numbers, in JSON. Patterns such as [0-9] and addresses such as [::1] are none.</summary>
+    private static bool IsList(string text) => text is ['[', .. var inner, ']'] && inner.Trim() is var entries
+        && (entries is ['"', .., '"'] || (entries.Contains(',', StringComparison.Ordinal) && entries.Split(',').All(entry => double.TryParse(entry, CultureInfo.InvariantCulture, out _))));
 
     /// <summary>The setting of a file: <c>Prices:Discount</c>, and <c>My Key</c> for <c>My%20Key</c>.</summary>
     private static string KeyOf(string directory, string path) => string.Join(

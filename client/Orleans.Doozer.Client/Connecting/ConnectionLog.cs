@@ -52,8 +52,8 @@ internal static partial class ConnectionLog
     [LoggerMessage(13, LogLevel.Information, "This program hears its cluster again.")]
     public static partial void HearsAgain(this ILogger logger);
 
-    [LoggerMessage(12, LogLevel.Warning, "The lock '{Name}' is lost: this program was cut off from the cluster or stood still for too long, or somebody took the lock away. What it guards must end; IDoozerLock.Lost says so to your code.")]
-    public static partial void LockLost(this ILogger logger, string name);
+    [LoggerMessage(12, LogLevel.Warning, "The lock '{Name}' is lost: {Reason}. What it guards must end; IDoozerLock.Lost says so to your code.")]
+    public static partial void LockLost(this ILogger logger, string name, string reason);
 
     [LoggerMessage(9, LogLevel.Warning, "No node of the cluster answers any more, though some connections are open. Calls wait for it; this goes on as soon as a majority answers.")]
     public static partial void Silenced(this ILogger logger);

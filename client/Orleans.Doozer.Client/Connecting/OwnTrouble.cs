@@ -11,22 +11,24 @@ internal static class OwnTrouble
     // So long an answer that came late may still be why a call failed.
     private static readonly TimeSpan Memory = TimeSpan.FromSeconds(15);
     private const int ManyItems = 40;
+
+    // Where threads are blocked, the pool adds one or two a second, and each takes one step before it is blocked too. An answer needs several.
+    private const int Steps = 6;
+    private static readonly TimeSpan Step = TimeSpan.FromMilliseconds(5);
     private static long _asked;
+    private static long _askedWork;
+    private static long _stepAt;
     private static long _lateAt;
     private static long _lateTicks;
 
-    /// <summary>Something takes longer than it should: finds out how long a work item waits for a thread of the pool.</summary>
+    /// <summary>Something takes longer than it should: finds out how long a few steps wait for a thread of the pool.</summary>
     public static void Suspect()
     {
         if (Interlocked.CompareExchange(ref _asked, Stopwatch.GetTimestamp(), 0) == 0)
         {
-            ThreadPool.UnsafeQueueUserWorkItem(
-                static _ =>
-                {
-                    WasLate(Stopwatch.GetElapsedTime(Volatile.Read(ref _asked)));
-                    Volatile.Write(ref _asked, 0);
-                },
-                null);
+            Volatile.Write(ref _askedWork, Environment.CpuUsage.TotalTime.Ticks);
+            Volatile.Write(ref _stepAt, Stopwatch.GetTimestamp());
+            _ = ProbeAsync();
         }
     }
 
@@ -46,9 +48,8 @@ internal static class OwnTrouble
     /// <param name="limit">A time limit that is over, if there was one.</param>
     public static string? Describe(TimeLimit? limit = null)
     {
-        var waits = Volatile.Read(ref _asked) is not 0 and var asked ? Stopwatch.GetElapsedTime(asked) : TimeSpan.Zero;
         var waited = Volatile.Read(ref _lateAt) is not 0 and var at && Stopwatch.GetElapsedTime(at) < Memory ? new TimeSpan(Volatile.Read(ref _lateTicks)) : TimeSpan.Zero;
-        return Describe(ThreadPool.PendingWorkItemCount, new[] { waits, waited, limit?.Overdue ?? TimeSpan.Zero }.Max());
+        return Describe(ThreadPool.PendingWorkItemCount, new[] { Waits(), waited, limit?.Overdue ?? TimeSpan.Zero }.Max());
     }
 
     /// <summary>The same.</summary>
@@ -57,6 +58,24 @@ internal static class OwnTrouble
     internal static string? Describe(long items, TimeSpan late) => late < Pause ? null
         : items < ManyItems ? $"this program itself stood still for {late.TotalSeconds:0} s, or had all its threads blocked"
         : $"{items} work items of this program wait for a thread, and so do the cluster's answers; do not block threads: use await, and neither Wait nor Result";
+
+    private static async Task ProbeAsync()
+    {
+        await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
+        for (var step = 0; step < Steps; step++)
+        {
+            await Task.Delay(Step).ConfigureAwait(false);
+            WasLate(Waits());
+            Volatile.Write(ref _stepAt, Stopwatch.GetTimestamp());
+        }
+
+        Volatile.Write(ref _asked, 0);
+    }
+
+    /// <summary>How long the probe has waited. Its steps add up only in a program that hardly works: in a busy one each is a little late, and answers come all the same.</summary>
+    private static TimeSpan Waits() => Volatile.Read(ref _asked) is var asked && asked == 0 ? TimeSpan.Zero
+        : Stopwatch.GetElapsedTime(asked) is var all && Environment.CpuUsage.TotalTime.Ticks - Volatile.Read(ref _askedWork) < all.Ticks / 2 ? all
+        : new[] { all, Stopwatch.GetElapsedTime(Volatile.Read(ref _stepAt)) }.Min();
 
     private static void WasLate(TimeSpan late)
     {

@@ -49,12 +49,14 @@ public sealed class SettingFilesTests : IDisposable
         Assert.StartsWith("The file /c/Shop.json is one setting", Assert.Single(_reports), StringComparison.Ordinal);
     }
 
-    [Fact]
-    public void Value_ThatIsAListInJson_IsItsTextAndIsTold()
+    [Theory]
+    [InlineData("[\"q\", \"r\"]")]
+    [InlineData("[ 1, 2.5 ]")]
+    public void Value_ThatIsAListInJson_IsItsTextAndIsTold(string list)
     {
-        var settings = Read(("/c/Suppliers", "[\"q\", \"r\"]\n"u8.ToArray()), ("/c/Pattern", "[a-z]"u8.ToArray()));
+        var settings = Read(("/c/Suppliers", Encoding.UTF8.GetBytes(list + "\n")), ("/c/Pattern", "[0-9]"u8.ToArray()));
 
-        Assert.Equal("[\"q\", \"r\"]", settings["Suppliers"]);
+        Assert.Equal(list, settings["Suppliers"]);
         Assert.Contains("/c/Suppliers/0", Assert.Single(_reports), StringComparison.Ordinal);
     }
 

@@ -16,6 +16,7 @@ internal static class ScriptCommands
         CreateCuts(),
         CreateLocks(),
         CreateHolder(),
+        CreateBlocked(),
         CreateJobs(),
         CreateMidnight(),
         CreateStates(),
@@ -120,6 +121,15 @@ internal static class ScriptCommands
         command.Hidden = true;
         command.SetAction((parsed, stop) => LockHolder.RunAsync(
             parsed.GetRequiredValue(uri), TimeSpan.FromSeconds(parsed.GetValue(lease)), stop));
+        return command;
+    }
+
+    private static Command CreateBlocked()
+    {
+        var uri = new Option<string>("--uri") { Required = true };
+        var command = new Command("blocked") { uri };
+        command.Hidden = true;
+        command.SetAction(parsed => BlockedProgram.Run(parsed.GetRequiredValue(uri)));
         return command;
     }
 

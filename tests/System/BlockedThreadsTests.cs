@@ -1,0 +1,18 @@
+namespace Orleans.Doozer.SystemTests;
+
+[Collection(NodeTests.Name)]
+public sealed class BlockedThreadsTests(SharedNode shared)
+{
+    [Fact]
+    [Trait("Category", "Drill")]
+    public async Task Calls_TheProgramBlocksItsThreads_BlameNeitherTheClusterNorAnotherHolder()
+    {
+        var cluster = await shared.StartAsync();
+
+        var result = await Programs.RunAsync(Path.ChangeExtension(typeof(BlockedThreadsTests).Assembly.Location, null), ["blocked", "--uri", cluster.Uri]);
+
+        Assert.Equal(0, result.ExitCode);
+        Assert.All(result.Output.Split('\n', StringSplitOptions.RemoveEmptyEntries), line => Assert.Matches("^held$|thread", line));
+        Assert.DoesNotContain("majority", result.Error, StringComparison.Ordinal);
+    }
+}
