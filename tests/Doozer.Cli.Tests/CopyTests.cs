@@ -241,6 +241,18 @@ public sealed class CopyTests : IAsyncLifetime
         Assert.Equal(("blue ü", ""), (_host.Store.Current.GetEntry("/a")?.Text, _host.Store.Current.GetEntry("/b")?.Text));
     }
 
+    [Theory]
+    [InlineData("/dir C:\\temp\\new\r\n", 0, "doozer: /dir looks like a path of Windows")]
+    [InlineData("# a \n/empty \n/a blue \r\n", 0, "doozer: line 3 ends in a space")]
+    [InlineData("DZS1\0\0\0\0", 2, "Error: this is a backup, and no text")]
+    public async Task Load_OfSomethingElseThanItSeems_SaysWhatItIs(string input, int exitCode, string error)
+    {
+        CommandResult result = await new CommandRun().RunAsync(["-a", $"doozer:?ca={_host.Address}", "load"], Encoding.UTF8.GetBytes(input));
+
+        Assert.Equal(exitCode, result.ExitCode);
+        Assert.StartsWith(error, result.Error, StringComparison.Ordinal);
+    }
+
     [Fact]
     public async Task Load_InAnotherCodePage_IsRefusedWithTheLine()
     {

@@ -109,7 +109,7 @@ internal sealed class CommandTree
 
         if (given.Length < verb.ArgumentsMin || given.Length > verb.ArgumentsMax || (verb.TakesCommand && commandLength == 0))
         {
-            throw new UsageException($"{verb.Name}: wrong number of arguments, usage: doozer {verb.Usage}", verb.Name);
+            throw new UsageException($"{verb.Name}: wrong number of arguments, usage: doozer {verb.Usage}{(verb is LoadCommand or TxnCommand ? " < FILE" : "")}", verb.Name);
         }
     }
 

@@ -35,6 +35,24 @@ internal static class InputText
         return lines;
     }
 
+    /// <summary>What to say of the first line whose value ends in a space, which nobody sees in an editor and 'dump' writes as \x20; null when there is none.</summary>
+    internal static string? DescribeTrailingSpace(ReadOnlyMemory<byte> input)
+    {
+        ReadOnlySpan<byte> text = Read(input).Span;
+        int number = 0;
+        foreach (Range range in text.Split(LineFeed))
+        {
+            number++;
+            ReadOnlySpan<byte> line = text[range].TrimEnd(CarriageReturn).TrimStart(" \t"u8);
+            if (line is [not (byte)'#', .., (byte)' ' or (byte)'\t'] && line.TrimEnd(" \t"u8).Contains((byte)' '))
+            {
+                return $"doozer: line {number} ends in a space, which is a part of its value";
+            }
+        }
+
+        return null;
+    }
+
     // A text begins with a character of ASCII: where the other half of it is zero, it is UTF-16 without a mark.
     private static ReadOnlyMemory<byte> ToUtf8(ReadOnlyMemory<byte> input) => input.Span switch
     {

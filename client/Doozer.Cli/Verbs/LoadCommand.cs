@@ -40,7 +40,18 @@ internal sealed class LoadCommand : Verb
 
     internal override async Task<int> RunAsync(VerbContext context, CancellationToken cancellationToken)
     {
-        List<TreeFile> files = TreeText.Parse((await context.ReadBodyAsync(cancellationToken, InputBytesMax)).Memory);
+        ReadOnlyMemory<byte> input = (await context.ReadBodyAsync(cancellationToken, InputBytesMax)).Memory;
+        List<TreeFile> files = TreeText.Parse(input);
+        if (InputText.DescribeTrailingSpace(input) is { } space)
+        {
+            context.Console.WriteError(space);
+        }
+
+        if (files.Find(file => file.Value.Span is [>= (byte)'A' and <= (byte)'Z', (byte)':', (byte)'\t' or (byte)'\n' or (byte)'\r', ..]) is { } windows)
+        {
+            context.Console.WriteError($@"doozer: {windows.Path} looks like a path of Windows, and is read with a tab or line end in it; if it is one, write each backslash as \\");
+        }
+
         using Session session = await context.OpenSessionAsync(cancellationToken);
         int bytesMax = await session.GetBytesMaxAsync(cancellationToken);
         if (files.Find(file => file.Value.Length > bytesMax) is { } large)
