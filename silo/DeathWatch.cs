@@ -1,4 +1,5 @@
 using Microsoft.Extensions.Options;
+using Orleans.Doozer.Clustering;
 
 namespace Doozer.Silo;
 
@@ -9,6 +10,8 @@ namespace Doozer.Silo;
 internal sealed partial class DeathWatch(IHostApplicationLifetime lifetime, IOptions<HostOptions> host, ILogger<DeathWatch> logger) : IFatalErrorHandler
 {
     private static readonly TimeSpan Farewell = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(2);
+    private volatile bool _isReplaced;
 
     /// <summary>Whether the silo was declared dead.</summary>
     public bool HasDied { get; private set; }
@@ -24,11 +27,29 @@ internal sealed partial class DeathWatch(IHostApplicationLifetime lifetime, IOpt
     /// <summary>A node says that another cluster took the place of this one. A node that starts finds out whether it is so.</summary>
     public void OnReplaced()
     {
+        _isReplaced = true;
         if (!HasDied)
         {
             LogReplaced();
             End();
         }
+    }
+
+    /// <summary>Greets all other nodes, as at a start: one of them may say that another cluster took the place of this one.</summary>
+    public async Task<bool> MayGoOnAsync(RegisterNode register)
+    {
+        using var patience = new CancellationTokenSource(Patience);
+        try
+        {
+            await register.LookAroundAsync(patience.Token);
+            await register.ClaimPlacesAsync(patience.Token);
+        }
+        catch (OperationCanceledException)
+        {
+            // Nobody has said so.
+        }
+
+        return !_isReplaced;
     }
 
     private void End()

@@ -38,7 +38,7 @@ internal sealed class NewCluster(bool isNew, NodeFault fault, TimeProvider time)
         {
             fault.Report(new RegisterConfigurationException(
                 $"This node founded a cluster of its own, but cluster {other} calls for a node at this address, whose disk was perhaps replaced. "
-                + "To let it join that one, start it with another, empty data directory, and -a with the list of all nodes.")
+                + "To let it join that one, start it with another, empty data directory, and -a with the list of all nodes. What clients have written here since it started is only here.")
             { IsReplaced = true });
         }
     }

@@ -49,8 +49,8 @@ internal sealed partial class RegisterKeeper(
                     LogKept(voters.Count);
                 }
 
-                // In each turn: a stray node must hear of it before it serves. Not waited for: a machine that is gone takes its time.
-                if (voters is not null && claim.IsCompleted)
+                // The leader in each turn: a stray node must hear of it before it serves. Not waited for: a machine that is gone takes its time.
+                if ((voters is not null || turn % TurnsPerLookAround == 0) && claim.IsCompleted)
                 {
                     claim = register.ClaimPlacesAsync(stoppingToken);
                 }

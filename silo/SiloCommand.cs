@@ -55,12 +55,17 @@ internal static class SiloCommand
 
             var settings = await SettingsReader.ReadAsync(
                 () => SiloCommandLine.Read(result, outside), Console.Error.WriteLine, TimeProvider.System, stop);
+            _ = CompilerThread.HoldBackAsync(TimeProvider.System, stop);
             return await SiloProcess.RunAsync(settings, stop) ? 0 : Stopped;
         }
         catch (Exception exception) when (exception is OperationCanceledException or OutputClosedException)
         {
             // Asked to stop before it served, for example while it waited for somebody to join; or nobody reads on what it prints.
             return 0;
+        }
+        catch (Exception exception) when (exception.GetBaseException() is OutOfMemoryException)
+        {
+            return Complain(Orleans.Doozer.ProcessLimits.OutOfMemory, Stopped);
         }
         catch (Microsoft.AspNetCore.Connections.AddressInUseException)
         {

@@ -16,10 +16,15 @@ internal static class SiloConfiguration
     {
         var variables = new ConfigurationBuilder().AddEnvironmentVariables(SettingNames.Prefix).Build();
         configuration
-            .AddInMemoryCollection(ReadFile(directory).GetSection(Logging).AsEnumerable())
-            .AddInMemoryCollection(variables.GetSection(Logging).AsEnumerable());
+            .AddInMemoryCollection(ReadFile(directory).GetSection(Logging).AsEnumerable().Where(entry => !IsWrongLevel(entry)))
+            .AddInMemoryCollection(variables.GetSection(Logging).AsEnumerable().Where(entry => !IsWrongLevel(entry)));
         return configuration;
     }
+
+    /// <summary>A sentence for each level of the log that is none. .NET would end the process at it.</summary>
+    /// <param name="entries">Keys and their values.</param>
+    public static IEnumerable<string> DescribeLevels(IEnumerable<KeyValuePair<string, string?>> entries) =>
+        entries.Where(IsWrongLevel).Select(entry => $"{entry.Key}: '{entry.Value}' is no level of the log; write one of {string.Join(", ", Enum.GetNames<LogLevel>())}");
 
     /// <summary>Whether a variable, without its prefix, is about logging.</summary>
     public static bool IsForLogging(string variable) => variable.StartsWith(Logging + "__", StringComparison.OrdinalIgnoreCase);
@@ -59,4 +64,7 @@ internal static class SiloConfiguration
             return null;
         }
     }
+
+    private static bool IsWrongLevel(KeyValuePair<string, string?> entry) => entry.Key.StartsWith(Logging + ":", StringComparison.OrdinalIgnoreCase)
+        && entry.Key.Contains(":LogLevel:", StringComparison.OrdinalIgnoreCase) && !string.IsNullOrEmpty(entry.Value) && !Enum.TryParse<LogLevel>(entry.Value, ignoreCase: true, out _);
 }

@@ -63,7 +63,7 @@ internal static class SiloProcess
             var (again, reason) = await LiveOrJoinAnewAsync(settings, metrics, shown, web, stop);
             if (reason is not null)
             {
-                Console.Error.WriteLine($"doozerd: this node had to stop: {(reason is OutOfMemoryException ? ProcessLimits.OutOfMemory : reason.Message.ReplaceLineEndings(" "))}");
+                Console.Error.WriteLine($"doozerd: this node had to stop: {(reason.GetBaseException() is OutOfMemoryException ? ProcessLimits.OutOfMemory : reason.Message.ReplaceLineEndings(" "))}");
             }
 
             if (!again)
@@ -243,6 +243,8 @@ internal static class SiloProcess
                 () => register.Acceptors.Select(acceptor => acceptor.Node.Value))
             {
                 FindReplaced = async cancellationToken => (await register.CountAcceptorsAsync(cancellationToken)).Replaced,
+                MayGoOn = () => services.GetRequiredService<DeathWatch>().MayGoOnAsync(register),
+                IsSilent = register.IsSilent,
                 WhyRefused = register.WhyRefused,
                 OtherClusterAt = register.OtherClusterAt,
             };

@@ -44,6 +44,9 @@ internal sealed class OutsideSettings
             .Select(variable => KeyValuePair.Create(variable.Name.Replace("__", ":", StringComparison.Ordinal), (string?)variable.Value)));
         var section = SiloConfiguration.ReadFile(directory).GetSection(SiloConfiguration.Section);
         settings.Add(Source.File, section.AsEnumerable(makePathsRelative: true).Select(entry => IsNull(section, entry) ? KeyValuePair.Create(entry.Key, (string?)"") : entry));
+        settings._notices.AddRange(SiloConfiguration.DescribeLevels(SiloConfiguration.ReadFile(directory).AsEnumerable().Concat(all
+            .Where(variable => variable.Name.StartsWith(SettingNames.Prefix, StringComparison.OrdinalIgnoreCase))
+            .Select(variable => KeyValuePair.Create(variable.Name[SettingNames.Prefix.Length..].Replace("__", ":", StringComparison.Ordinal), (string?)variable.Value)))));
         settings._doubts.AddRange(MisplacedSettings.OfVariables(all));
         settings._doubts.AddRange(MisplacedSettings.OfFiles(directory));
         return settings;

@@ -26,6 +26,8 @@ internal static class ProcessLimits
     // What a file takes beside its path and value.
     private const long FileMemory = 100;
 
+    private const string History = ". Deleted files take memory too, for as long as they are in the history";
+
     private static readonly int Files = (int)ReadLimit("Max open files", int.MaxValue);
     private static readonly long AddressSpace = ReadLimit("Max address space", long.MaxValue);
 
@@ -42,7 +44,7 @@ internal static class ProcessLimits
     public static string? Doubt => Memory < SafeMemory ? $"{DescribeMemory()}; below {SafeMemory >> 20} large values that others write can end this node: {MoreMemory}" : null;
 
     /// <summary>What to tell when memory ran out.</summary>
-    public static string OutOfMemory => $"{DescribeMemory()}, and that was too little: {MoreMemory}";
+    public static string OutOfMemory => $"{DescribeMemory()}, and that was too little: {MoreMemory}{History}";
 
     /// <summary>Why a store cannot be held in this process, and what to do; null if it may fit. Only what never could is ruled out.</summary>
     /// <param name="files">How many files it has.</param>
@@ -51,7 +53,7 @@ internal static class ProcessLimits
     public static string? DescribeLack(long files, long bytes, long? memory = null)
     {
         var data = bytes + (files * FileMemory);
-        return OwnMemory + data <= (memory ?? Memory) ? null : $"{DescribeMemory()}, and with the data of this store it needs about {(LeastMemory + (3 * data)) >> 20}: {MoreMemory}";
+        return OwnMemory + data <= (memory ?? Memory) ? null : $"{DescribeMemory()}, and with the data of this store it needs about {(LeastMemory + (3 * data)) >> 20}: {MoreMemory}{History}";
     }
 
     // .NET reserves half of the addresses for what it may allocate.

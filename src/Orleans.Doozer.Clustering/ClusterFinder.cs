@@ -180,12 +180,20 @@ internal sealed class ClusterFinder(
         }
     }
 
-    /// <summary>Asks the addresses at which no node of this cluster answered last whether one has founded a cluster of its own there, and lets it give way.</summary>
+    /// <summary>Asks who is at the addresses at which no node of this cluster answered last. One that has founded a cluster of its own there is told to give way. This one gives way to
+    /// a cluster that was restored in its place and serves, or has been joined: nobody told it, if it stood still meanwhile or started while that one was away.</summary>
     public async Task ClaimPlacesAsync(CancellationToken cancellationToken)
     {
         var addresses = options.Attach.Concat(peers.Acceptors.Select(peer => peer.Address)).Concat(peers.Greeted);
-        await Task.WhenAll(addresses.Where(address => address != peers.Self.Address && !client.HasMemberAt(address)).Distinct(StringComparer.Ordinal).Select(async address =>
-            await FindStrangerAsync(address, cancellationToken) is { } stranger && await ClaimAsync(address, stranger, cancellationToken)));
+        await Task.WhenAll(addresses.Where(address => address != peers.Self.Address && !client.HasMemberAt(address, ClusterId)).Distinct(StringComparer.Ordinal).Select(async address =>
+        {
+            // Only an address on the list is asked again at the next start.
+            if (await FindStrangerAsync(address, cancellationToken) is { } stranger && !await ClaimAsync(address, stranger, cancellationToken)
+                && options.Attach.Contains(address) && IsShutOut(address, stranger) && (stranger.KnownAcceptors.Length > 1 || await DecidesAsync(address, cancellationToken)))
+            {
+                options.Replaced?.Invoke();
+            }
+        }));
     }
 
     /// <summary>Where another process answers as this node; null when there is none, as far as the acceptors' addresses tell.</summary>
@@ -262,7 +270,7 @@ internal sealed class ClusterFinder(
         var isUnjoined = RestoredId.Is(ClusterId) && peers.Acceptors.Length <= 1;
         return isUnjoined && RestoredId.Is(stranger.ClusterId) && stranger.KnownAcceptors.Length <= 1
             ? IsOver($"it was restored from a backup, and so was the one of the node at {name}. One node restores, and the others start without --restore: only one such cluster can go on")
-            : RestoredId.ShutsOut(stranger.ClusterId, ClusterId, options.Attach.Append(peers.Self.Address).Where(other => other != address))
+            : IsShutOut(address, stranger)
             ? IsOver($"the node at {name} belongs to one that was restored from a backup in its place")
             : isUnjoined && (RestoredId.Is(stranger.ClusterId) || await DecidesAsync(address, cancellationToken))
             ? IsOver($"it was restored from a backup and nobody has joined it, and the node at {name} belongs to another one that has gone on meanwhile")
@@ -271,6 +279,9 @@ internal sealed class ClusterFinder(
                 + "here, perhaps with a disk from before a restore, and start the others again. To let this node join that cluster, start it with another, empty data directory, "
                 + "and keep this one until you have seen that nothing is missing: 'doozerd --dump' prints its files.");
     }
+
+    private bool IsShutOut(string address, WelcomeReply stranger) =>
+        RestoredId.ShutsOut(stranger.ClusterId, ClusterId, options.Attach.Append(peers.Self.Address).Where(other => other != address));
 
     /// <summary>Whether the cluster of a node has its majority.</summary>
     private async Task<bool> DecidesAsync(string address, CancellationToken cancellationToken)

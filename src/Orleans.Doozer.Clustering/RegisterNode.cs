@@ -24,6 +24,7 @@ public sealed class RegisterNode : ISiloList, IAsyncDisposable
     private readonly PeerDoor _door;
     private RegisterListener? _listener;
     private volatile bool _isLeaving;
+    private volatile bool _hasEntered;
 
     /// <summary>Makes a node that is not started yet.</summary>
     public RegisterNode(RegisterNodeOptions options, ILogger<RegisterNode>? logger = null, TimeProvider? time = null)
@@ -200,6 +201,9 @@ public sealed class RegisterNode : ISiloList, IAsyncDisposable
     /// <summary>What this node waits for while it has no cluster, in a sentence for the operator; null when it has one, or has not looked yet.</summary>
     internal string? WaitsForCluster => ClusterId.Length == 0 ? _finder.Waits : null;
 
+    /// <summary>Whether an acceptor did not answer when it was called last. That is known without a majority too.</summary>
+    internal bool IsSilent(NodeId node) => node != Self && Acceptors.Any(peer => peer.Node == node && !_client.HasMemberAt(_peers.AddressOf(peer), ClusterId));
+
     /// <summary>Why the node that others call by this name runs, and does not let this one in; null when that is not known.</summary>
     internal string? WhyRefused(string name) => _client.Refusals.FirstOrDefault(refusal => _options.NameOf(refusal.Key) == name).Value;
 
@@ -213,7 +217,9 @@ public sealed class RegisterNode : ISiloList, IAsyncDisposable
         var all = Acceptors;
         var here = all.Where(peer => found.ContainsValue(peer.Node)).ToList();
         var replaced = all.Except(here).Where(peer => found.TryGetValue(peer.Address, out var other) && all.All(known => known.Node != other)).ToList();
-        return new(Names(here), Names(replaced), Names(all.Except(here).Except(replaced)));
+
+        // A node that has moved is named where it is: the register learns that only from a majority.
+        return new(Names(here.Select(peer => peer with { Address = found.First(place => place.Value == peer.Node).Key })), Names(replaced), Names(all.Except(here).Except(replaced)));
 
         List<string> Names(IEnumerable<RegisterPeer> peers) => [.. peers.Select(peer => _options.NameOf(peer.Address))];
     }
@@ -322,6 +328,7 @@ public sealed class RegisterNode : ISiloList, IAsyncDisposable
         }
 
         LearnFromVotes();
+        _hasEntered = true;
     }
 
     private void LearnFromVotes() => _peers.Learn(_acceptor.Votes.KnownVersion, _acceptor.Votes.KnownAcceptors);
@@ -395,6 +402,10 @@ public sealed class RegisterNode : ISiloList, IAsyncDisposable
             case HeartbeatRequest heartbeat:
                 // Who names no cluster only looks.
                 return _heartbeats.Answer(clusterId.Length > 0 ? heartbeat.Alive : []);
+
+            // A cluster that runs would take the answer for that of one that serves, and give way to a node that is about to give way itself.
+            case ReadRequest when !_hasEntered && RestoredId.Is(ClusterId):
+                return new RejectedReply($"node {Self} is starting");
             case ReadRequest:
                 return new ReadReply(await ReadAsync(cancellationToken));
             default:

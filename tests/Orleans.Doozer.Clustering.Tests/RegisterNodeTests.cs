@@ -89,7 +89,23 @@ public sealed class RegisterNodeTests
         {
             var turnout = await node.CountAcceptorsAsync(default);
             Assert.Equal((here, replaced, silent), (Assert.Single(turnout.Here), Assert.Single(turnout.Replaced), Assert.Single(turnout.Silent)));
+            Assert.Equal((false, true), (node.IsSilent(cluster.Nodes[0].Self), node.IsSilent(NodeId.Parse("NODE2"))));
         }
+    }
+
+    /// <summary>The operator is told to recover from it, and must find it.</summary>
+    [Fact]
+    public async Task CountAcceptors_TheOnlyOneLeftHasMoved_NamesItWhereItIs()
+    {
+        await using var cluster = await RegisterCluster.StartAsync(3);
+        foreach (var index in (int[])[0, 1, 2])
+        {
+            await cluster.StopAsync(index);
+        }
+
+        var moved = await cluster.StartNodeAsync(0, options => options.ListenEndpoint = RegisterCluster.NewAddress());
+
+        Assert.Equal(moved.Address, Assert.Single((await moved.CountAcceptorsAsync(default)).Here));
     }
 
     /// <summary>It looks like silence, and no start of a node mends it.</summary>

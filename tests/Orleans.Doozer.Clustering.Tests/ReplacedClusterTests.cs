@@ -1,4 +1,5 @@
 using System.Net;
+using Microsoft.Extensions.Logging.Abstractions;
 using Orleans.Doozer.Consensus;
 
 namespace Orleans.Doozer.Clustering.Tests;
@@ -186,6 +187,55 @@ public sealed class ReplacedClusterTests
         await cluster.Nodes[1].ClaimPlacesAsync(default);
 
         Assert.Equal([cluster.ClusterId], told);
+    }
+
+    /// <summary>The old node started while the restored cluster was away.</summary>
+    [Theory]
+    [InlineData(1, false)]
+    [InlineData(3, true)]
+    public async Task ClaimPlaces_ARestoredClusterWaits_EndsTheOldOneOnlyIfOthersHadJoinedIt(int acceptors, bool expected)
+    {
+        await using var cluster = await RegisterCluster.StartAsync(1);
+        await cluster.StopAsync(0);
+        var (address, isTold) = (RegisterCluster.NewAddress(), false);
+        var old = await cluster.StartNodeAsync(0, options =>
+        {
+            options.Attach.Add($"{address}");
+            options.Replaced = () => isTold = true;
+        });
+        var id = RestoredId.Create("new", 7, [$"{address}", old.Address]);
+        RegisterPeer[] keepers = [.. Enumerable.Range(1, acceptors).Select(node => new RegisterPeer(NodeId.Parse($"NEW{node}"), $"127.0.0.1:{node}"))];
+        await using var restored = new RegisterListener(
+            address, (_, _, _, _) => Task.FromResult<RegisterReply>(new WelcomeReply(id, "test", keepers[0].Node, acceptors, [.. keepers], 1)), NullLogger.Instance);
+        restored.Start();
+
+        await old.ClaimPlacesAsync(default);
+
+        Assert.Equal(expected, isTold);
+    }
+
+    /// <summary>A restored node that starts beside the old cluster ends itself. One that started while the old nodes stood still has taken writes.</summary>
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task ClaimPlaces_ARestoredNodeIsAlone_EndsTheOldClusterOnlyOnceItServes(bool serves)
+    {
+        await using var cluster = await RegisterCluster.StartAsync(1);
+        await cluster.StopAsync(0);
+        var (address, isTold) = (RegisterCluster.NewAddress(), false);
+        var old = await cluster.StartNodeAsync(0, options =>
+        {
+            options.Attach.Add($"{address}");
+            options.Replaced = () => isTold = true;
+        });
+        var starting = StartSurvivorAsync(RestoredId.Create("new", 7, [$"{address}", old.Address]), address, serves ? [] : [old.Address]);
+        await using var restored = serves ? await starting : null;
+
+        await old.ClaimPlacesAsync(default);
+
+        Assert.Equal(serves, isTold);
+        await cluster.StopAsync(0);
+        await using var late = serves ? null : await starting;
     }
 
     /// <summary>Its connection was open when it ended, and nobody has called it since.</summary>

@@ -126,6 +126,7 @@ public sealed class HealthTests
         Assert.StartsWith("Nobody can write: ", cluster.GetProperty("sentence").GetString(), StringComparison.Ordinal);
         Assert.StartsWith("NO QUORUM: 1 of 3 voters reachable", cluster.GetProperty("summary").GetString(), StringComparison.Ordinal);
         Assert.Equal(2, cluster.GetProperty("nodes").EnumerateArray().Count(node => node.TryGetProperty("awaySince", out _)));
+        Assert.Matches("""\ndoozer_voters_missing\{[^}]*\} 2[ \n]""", (await AskAsync(site, "/metrics")).Text);
         Assert.Matches("""\ndoozer_writable\{[^}]*\} 0[ \n]""", (await AskAsync(site, "/metrics")).Text);
     }
 

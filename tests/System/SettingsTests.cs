@@ -157,6 +157,17 @@ public sealed partial class SettingsTests : IDisposable
     }
 
     [Fact]
+    public void Logging_ALevelThatIsNone_IsToldAndLeftOut()
+    {
+        Write("""{ "Logging": { "LogLevel": { "Orleans.Doozer": "Warn", "Doozer": "debug" } } }""");
+
+        var configuration = SiloConfiguration.AddLogging(new Microsoft.Extensions.Configuration.ConfigurationManager(), _root);
+
+        Assert.StartsWith("Logging:LogLevel:Orleans.Doozer: 'Warn' is no level of the log; write one of Trace, ", Assert.Single(Outside.In(_root).Notices), StringComparison.Ordinal);
+        Assert.Equal((null, "debug"), (configuration["Logging:LogLevel:Orleans.Doozer"], configuration["Logging:LogLevel:Doozer"]));
+    }
+
+    [Fact]
     public void File_OfAnotherProgram_IsNobodysBusiness()
     {
         Write("""{ "Logging": {}, "ConnectionStrings": { "Data": "x" }, "Data": "x", "Timeout": 5, "Doors": { "Width": 1 } }""");

@@ -16,7 +16,7 @@ namespace Orleans.Doozer.Clustering;
 public sealed class RegisterClient(TimeSpan connectTimeout, TimeSpan callTimeout, TimeProvider time, ClusterIdentity? identity = null) : IDisposable
 {
     private readonly ConcurrentDictionary<string, Connection> _connections = new(StringComparer.Ordinal);
-    private readonly ConcurrentDictionary<string, bool> _isMember = new(StringComparer.Ordinal);
+    private readonly ConcurrentDictionary<string, string> _clusters = new(StringComparer.Ordinal);
     private volatile bool _disposed;
 
     /// <summary>Called when a node answers for the cluster that took the place of the caller's.</summary>
@@ -31,8 +31,8 @@ public sealed class RegisterClient(TimeSpan connectTimeout, TimeSpan callTimeout
     /// <summary>By address, the id of another cluster whose node answered there last.</summary>
     internal ConcurrentDictionary<string, string> Strangers { get; } = new(StringComparer.Ordinal);
 
-    /// <summary>Whether the last call to an address was answered by a node of the caller's cluster, and its connection is still open.</summary>
-    internal bool HasMemberAt(string address) => _isMember.GetValueOrDefault(address) && _connections.GetValueOrDefault(address)?.IsOpen == true;
+    /// <summary>Whether the last call to an address was answered by a node of a cluster, and its connection is still open.</summary>
+    internal bool HasMemberAt(string address, string clusterId) => _clusters.GetValueOrDefault(address) == clusterId && _connections.GetValueOrDefault(address)?.IsOpen == true;
 
     /// <summary>Calls the listener at <paramref name="address"/>, whoever that is, or only if it is <paramref name="to"/>.</summary>
     /// <exception cref="IOException">There was no answer, or one that is none; the message says which.</exception>
@@ -48,7 +48,7 @@ public sealed class RegisterClient(TimeSpan connectTimeout, TimeSpan callTimeout
             // Nobody would close a connection that is opened now.
             ObjectDisposedException.ThrowIf(_disposed, this);
             reply = await connection.CallAsync(new RequestFrame(clusterId, to, request), linked.Token);
-            _isMember[address] = clusterId.Length > 0 && reply is not RejectedReply && (reply as WelcomeReply)?.ClusterId is var other && (other ?? clusterId) == clusterId;
+            _clusters[address] = reply is RejectedReply ? "" : (reply as WelcomeReply)?.ClusterId ?? clusterId;
             NoteRefusal(address, reply is RejectedReply { Reason: Handshake.Wanted } ? Handshake.Wanted : null);
         }
         catch (InvalidDataException exception)
@@ -63,6 +63,7 @@ public sealed class RegisterClient(TimeSpan connectTimeout, TimeSpan callTimeout
         }
         catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
         {
+            _clusters.TryRemove(address, out _);
             throw new IOException($"{address}: no answer within {callTimeout.TotalSeconds:0.#} s");
         }
 

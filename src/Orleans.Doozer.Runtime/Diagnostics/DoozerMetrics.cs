@@ -1,4 +1,5 @@
 using System.Diagnostics.Metrics;
+using Orleans.Doozer.Consensus;
 using Orleans.Doozer.Runtime.Front;
 
 namespace Orleans.Doozer.Runtime.Diagnostics;
@@ -79,6 +80,7 @@ public sealed class DoozerMetrics : IDisposable
         Gauge("doozer.slot.decided", "The highest slot that this node knows to be decided.", status => status.Decided.Value);
         Gauge("doozer.slot.accepted", "The highest slot in this node's acceptor.", status => status.Accepted.Value);
         Gauge("doozer.ballot.round", "The round of the leader's ballot.", status => status.BallotRound);
+        Gauge("doozer.voters.missing", "Voters that do not answer this node, or were declared dead.", status => status.Voters.Count(IsMissing));
         Sign("doozer.joined", "1 when the node follows the store.", status => status.HasJoined);
         Sign("doozer.voter", "1 when the node votes.", status => status.IsVoter);
         Sign("doozer.leader", "1 when the node leads.", status => status.Leader == status.Node);
@@ -108,6 +110,9 @@ public sealed class DoozerMetrics : IDisposable
 
     /// <summary>The stores that this node has as soon as it serves.</summary>
     internal IEnumerable<string> Expected { get; set; } = [];
+
+    /// <summary>Whether a node is not among those that run.</summary>
+    internal Func<NodeId, bool> IsMissing { get; set; } = _ => false;
 
     /// <summary>The stores whose gauges are shown; null while none is open.</summary>
     internal void Show(Func<IEnumerable<NodeStatus>>? stores) => _stores = stores;

@@ -1,3 +1,5 @@
+using Orleans.Doozer.Consensus;
+
 namespace Orleans.Doozer.Runtime.Diagnostics;
 
 /// <summary>What a node's host knows and its store does not; told with the node's status.</summary>
@@ -13,4 +15,10 @@ internal sealed record NodeWords(Func<IEnumerable<string>> Notices, Func<IEnumer
 
     /// <summary>The id of another cluster whose node runs at an address; null when none is known.</summary>
     public Func<string, string?> OtherClusterAt { get; init; } = _ => null;
+
+    /// <summary>Whether a node does not answer. Without a majority nobody is declared dead.</summary>
+    public Func<NodeId, bool> IsSilent { get; init; } = _ => false;
+
+    /// <summary>Asks the other nodes whether this one's cluster still is the one, after it stood still.</summary>
+    public Func<Task<bool>>? MayGoOn { get; init; }
 }

@@ -19,6 +19,9 @@ namespace Orleans.Doozer.Runtime.Stores;
 internal sealed partial class StoreHost : IReplicaHost, IAsyncDisposable
 {
     private const int InputsPerStep = 512;
+
+    // Nobody founds another cluster in less.
+    private const long LongPauseMs = 5_000;
     private readonly Channel<StoreInput> _mailbox = Channel.CreateUnbounded<StoreInput>(new() { SingleReader = true });
     private readonly PeerSender _peers;
     private readonly JournalReads _journalReads;
@@ -27,6 +30,7 @@ internal sealed partial class StoreHost : IReplicaHost, IAsyncDisposable
     private readonly ILogger _logger;
     private readonly DoozerMetrics _metrics;
     private readonly Action<Exception> _onFault;
+    private readonly Func<Task<bool>>? _mayGoOn;
     private readonly long _started;
     private readonly Replica _replica;
     private readonly ReplicaDriver _driver;
@@ -51,6 +55,7 @@ internal sealed partial class StoreHost : IReplicaHost, IAsyncDisposable
         _logger = services.Logger;
         _metrics = services.Metrics;
         _onFault = services.OnFault;
+        _mayGoOn = services.MayGoOn;
         _started = _time.GetTimestamp();
         _replica = new Replica(Self, options, persisted, snapshot, services.Seed);
         _driver = new ReplicaDriver(Self, _replica, this);
@@ -192,8 +197,16 @@ internal sealed partial class StoreHost : IReplicaHost, IAsyncDisposable
     {
         try
         {
-            while (await _mailbox.Reader.WaitToReadAsync())
+            for (var lastMs = NowMs; await _mailbox.Reader.WaitToReadAsync();)
             {
+                // Nodes that were frozen together are still a majority, though the operator may have given them up: what they acknowledged now would be lost.
+                if (NowMs - lastMs > LongPauseMs && _timer is not null && _mayGoOn is not null && !await _mayGoOn())
+                {
+                    Stop(new DoozerUnavailableException("it stood still, and the other nodes have gone on without it"));
+                    break;
+                }
+
+                lastMs = NowMs;
                 _replica.WallMs = _time.GetUtcNow().ToUnixTimeMilliseconds();
                 for (var taken = 0; taken < InputsPerStep && _mailbox.Reader.TryRead(out var input); taken++)
                 {

@@ -24,6 +24,9 @@ internal sealed class StoreHostServices(
 
     public IPeers Peers { get; init; } = new GrainPeers(grains, locator);
 
+    /// <summary>Whether a node that stood still may go on; null where no other cluster can take the place of its own.</summary>
+    public Func<Task<bool>>? MayGoOn { get; init; }
+
     public IGrainFactory Grains => grains;
 
     /// <summary>Where the nodes are.</summary>

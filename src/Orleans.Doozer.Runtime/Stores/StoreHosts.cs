@@ -99,7 +99,10 @@ internal sealed class StoreHosts : IStoreNodes, IStoreInspectors, ILifecyclePart
         foreach (var store in _options.Stores.Distinct(StringComparer.Ordinal))
         {
             var services = new StoreHostServices(
-                _identity, _grains, _locator, _journal.Journal, _options, _time, _logger, _metrics, NewSeed(), Fault);
+                _identity, _grains, _locator, _journal.Journal, _options, _time, _logger, _metrics, NewSeed(), Fault)
+            {
+                MayGoOn = _words?.MayGoOn,
+            };
             var (host, founds) = await OpenWithinMemoryAsync(store, services, isFounder, cancellationToken);
             var node = new StoreNode(host, services, _audit);
             _hosts.Add(store, host);
@@ -123,6 +126,7 @@ internal sealed class StoreHosts : IStoreNodes, IStoreInspectors, ILifecyclePart
             }
         }
 
+        _metrics.IsMissing = voter => voter != Self && (_locator.Find(voter.Value) is null || _words?.IsSilent(voter) == true);
         _metrics.Show(() => _nodes.Values.Select(node => node.Status));
     }
 
@@ -133,7 +137,7 @@ internal sealed class StoreHosts : IStoreNodes, IStoreInspectors, ILifecyclePart
         {
             return await OpenAsync(store, services, isFounder, cancellationToken);
         }
-        catch (OutOfMemoryException)
+        catch (Exception exception) when (exception.GetBaseException() is OutOfMemoryException)
         {
             throw new OrleansConfigurationException(ProcessLimits.DescribeLack(0, DiskSpace.DataBytes(_identity.Directory?.Path) ?? 0, memory: 0)!);
         }
