@@ -184,7 +184,8 @@ internal sealed class ClusterFinder(
     /// a cluster that was restored in its place and serves, or has been joined: nobody told it, if it stood still meanwhile or started while that one was away.</summary>
     public async Task ClaimPlacesAsync(CancellationToken cancellationToken)
     {
-        var addresses = options.Attach.Concat(peers.Acceptors.Select(peer => peer.Address)).Concat(peers.Greeted);
+        // Not from where others once greeted: a node that was retired leaves its address to anybody.
+        var addresses = options.Attach.Concat(peers.Acceptors.Select(peer => peer.Address));
         await Task.WhenAll(addresses.Where(address => address != peers.Self.Address && !client.HasMemberAt(address, ClusterId)).Distinct(StringComparer.Ordinal).Select(async address =>
         {
             // Only an address on the list is asked again at the next start.
