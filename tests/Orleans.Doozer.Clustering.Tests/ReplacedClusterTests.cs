@@ -108,7 +108,7 @@ public sealed class ReplacedClusterTests
         await using var serving = await StartSurvivorAsync(RestoredId.Create(first, 7, []), address);
 
         var refusal = await Assert.ThrowsAsync<RegisterConfigurationException>(
-            () => StartSurvivorAsync(RestoredId.Create(second, 7, []), RegisterCluster.NewAddress(), $"{address}"));
+            () => StartSurvivorAsync(RestoredId.Create(second, 7, []), RegisterCluster.NewAddress(), Impatient, $"{address}"));
 
         Assert.True(refusal.IsReplaced);
         Assert.Contains($"so was the one of the node at {address}. One node restores, and the others start without --restore", refusal.Message, StringComparison.Ordinal);
@@ -127,7 +127,7 @@ public sealed class ReplacedClusterTests
         }
 
         var refusal = await Assert.ThrowsAsync<RegisterConfigurationException>(
-            () => StartSurvivorAsync(RestoredId.Create("new", 7, []), RegisterCluster.NewAddress(), cluster.Nodes[0].Address));
+            () => StartSurvivorAsync(RestoredId.Create("new", 7, []), RegisterCluster.NewAddress(), Impatient, cluster.Nodes[0].Address));
 
         Assert.Equal(expected, refusal.IsReplaced);
     }
@@ -269,10 +269,15 @@ public sealed class ReplacedClusterTests
         return node;
     }
 
-    private static async Task<RegisterNode> StartSurvivorAsync(string clusterId, IPEndPoint address, params string[] attach)
+    private static void Impatient(RegisterNodeOptions options) => options.OperationTimeout = options.CallTimeout;
+
+    private static Task<RegisterNode> StartSurvivorAsync(string clusterId, IPEndPoint address, params string[] attach) => StartSurvivorAsync(clusterId, address, _ => { }, attach);
+
+    private static async Task<RegisterNode> StartSurvivorAsync(string clusterId, IPEndPoint address, Action<RegisterNodeOptions> configure, params string[] attach)
     {
         var options = new RegisterNodeOptions { Self = NodeId.Parse($"SURVIVOR{address.Port}"), ClusterName = "test", ListenEndpoint = address };
         Array.ForEach(attach, options.Attach.Add);
+        configure(options);
         await options.Storage.SaveAsync(RegisterVotes.Founding(new(options.Self, $"{address}"), clusterId, "test"), default);
         var node = new RegisterNode(options);
         await node.StartAsync();
