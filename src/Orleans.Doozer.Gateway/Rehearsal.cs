@@ -12,7 +12,6 @@ using Orleans.Doozer.Protocol;
 using Orleans.Doozer.Protocol.Wire;
 using Orleans.Doozer.Runtime;
 using Orleans.Doozer.Runtime.Access;
-using Orleans.Doozer.Runtime.Journal;
 using Orleans.Doozer.Runtime.Placement;
 using Orleans.Doozer.Runtime.Stores;
 using Orleans.Serialization;
@@ -57,13 +56,8 @@ internal sealed class Rehearsal(
             using var ending = CancellationTokenSource.CreateLinkedTokenSource(stoppingToken);
             ending.CancelAfter(Limit);
             await using var store = await RehearsalStore.StartAsync(grains, locator, serializer, time);
-            var players = Task.WhenAll(store.Nodes.Select(player => PlayAsync(store, player, IsBusy, ending.Token)));
+            var players = Task.WhenAll(store.Nodes.Select(player => PlayAsync(player, IsBusy, ending.Token)));
             await await Task.WhenAny(players, store.Fault);
-            if (!IsBusy())
-            {
-                JournalRehearsal.Play(node.Self, Rounds);
-                await RehearsalStore.CallPeersAsync(node, grains, locator, Rounds, ending.Token);
-            }
         }
         catch (Exception exception) when (exception is OperationCanceledException or DoozerException || stoppingToken.IsCancellationRequested)
         {
@@ -77,11 +71,10 @@ internal sealed class Rehearsal(
     }
 
     /// <summary>One client's requests.</summary>
-    /// <param name="store">The store.</param>
     /// <param name="node">Who answers.</param>
     /// <param name="isBusy">Whether real clients do the same, and better.</param>
     /// <param name="cancellationToken">Ends it.</param>
-    private async Task PlayAsync(RehearsalStore store, IStoreNode node, Func<bool> isBusy, CancellationToken cancellationToken)
+    private async Task PlayAsync(IStoreNode node, Func<bool> isBusy, CancellationToken cancellationToken)
     {
         using var listener = new TcpListener(IPAddress.Loopback, 0);
         listener.Start();
@@ -105,7 +98,6 @@ internal sealed class Rehearsal(
             await AskAsync(new() { Verb = DoozerVerb.Wait, Path = path, Rev = written.Rev });
             await AskAsync(new() { Verb = DoozerVerb.Transaction, Value = locking });
             await AskAsync(new() { Verb = DoozerVerb.Lease, Value = lookAtLease });
-            await store.PlayOrleansAsync(node, path, time, cancellationToken);
         }
 
         client.Dispose();

@@ -67,27 +67,6 @@ internal sealed class RehearsalStore : IPeers, IAsyncDisposable
         return store;
     }
 
-    /// <summary>A write and a read as they come through Orleans, and go back.</summary>
-    public async Task PlayOrleansAsync(IStoreNode node, string path, TimeProvider time, CancellationToken cancellationToken)
-    {
-        var write = new WriteRequest(node.NewRequestId(), DoozerTransaction.OfOne(new(WriteKind.Set, path, new byte[128]), Revision.Clobber, CompareKind.At));
-        Sent(_serializer, await node.WriteAsync(Sent(_serializer, write), cancellationToken));
-        Sent(_serializer, await new ReadRequests(node, time).GetAsync(Sent(_serializer, new PathRequest(path, DoozerRead.Linearizable)), cancellationToken));
-    }
-
-    /// <summary>The calls that carry writes between the real nodes, with nothing in them: only those go through Orleans' own code for them.</summary>
-    public static async Task CallPeersAsync(IStoreNode real, IGrainFactory grains, NodeLocator locator, int rounds, CancellationToken cancellationToken)
-    {
-        var (envelope, peers) = (new Envelope(real.Status.ClusterId, real.Self), new GrainPeers(grains, locator));
-        var others = locator.ActiveNodes().Where(node => node != real.Self).Take(2).Select(node => peers.Find(real.Store, node)).OfType<IPeer>().ToList();
-        for (var round = 0; round < rounds && !cancellationToken.IsCancellationRequested; round++)
-        {
-            // A call that fails is a lost message, and the protocol tells of a node that is away.
-            await Task.WhenAll(others.SelectMany(peer => (Task[])[peer.AcceptAsync(envelope, []), peer.ProposeAsync(envelope, new([]))]))
-                .WaitAsync(cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        }
-    }
-
     IPeer? IPeers.Find(string store, NodeId node) => _hosts.TryGetValue(node, out var host) ? new Peer(host, _serializer) : null;
 
     public async ValueTask DisposeAsync()
@@ -97,8 +76,6 @@ internal sealed class RehearsalStore : IPeers, IAsyncDisposable
             await part.DisposeAsync();
         }
     }
-
-    private static T Sent<T>(Serializer serializer, T message) => serializer.Deserialize<T>(serializer.SerializeToArray(message))!;
 
     private sealed class Peer(StoreHost host, Serializer serializer) : IPeer
     {
@@ -111,6 +88,6 @@ internal sealed class RehearsalStore : IPeers, IAsyncDisposable
 
         public async Task<int[]?> AskLeasesAsync(Envelope envelope, LeaseRequest request) => Sent(await host.AskLeasesAsync(Sent(request)));
 
-        private T Sent<T>(T message) => RehearsalStore.Sent(serializer, message);
+        private T Sent<T>(T message) => serializer.Deserialize<T>(serializer.SerializeToArray(message))!;
     }
 }
