@@ -22,15 +22,17 @@ internal sealed partial class JobRun(ScheduledJob job, JobClaim claim, IServiceS
         {
             await WorkAsync(turn, end.Token).ConfigureAwait(false);
         }
-        catch (OperationCanceledException) when (end.IsCancellationRequested && (claim.Lost.IsCancellationRequested || stopping.IsCancellationRequested))
+        catch (Exception exception) when (claim.Lost.IsCancellationRequested || stopping.IsCancellationRequested)
         {
-            LogLeft(job.Name, turn.Due, claim.Lost.IsCancellationRequested ? "it was cut off from the cluster, or stood still" : "it stops");
+            // Libraries such as gRPC and SqlClient report a cancellation with exception types of their own.
+            var reason = claim.Lost.IsCancellationRequested ? "it was cut off from the cluster, or stood still" : "it stops";
+            LogLeft(exception is OperationCanceledException ? null : exception, job.Name, turn.Due, reason);
             return;
         }
-        catch (OperationCanceledException) when (limit.IsCancellationRequested)
+        catch (Exception exception) when (limit.IsCancellationRequested)
         {
             (error, type) = ($"it took longer than {job.TimeLimit}", "timeout");
-            LogFailed(null, job.Name, turn.Due, error);
+            LogFailed(exception is OperationCanceledException ? null : exception, job.Name, turn.Due, error);
         }
         catch (Exception exception)
         {
@@ -70,7 +72,7 @@ internal sealed partial class JobRun(ScheduledJob job, JobClaim claim, IServiceS
     private partial void LogBegins(string job, DateTimeOffset due, int attempt);
 
     [LoggerMessage(12, LogLevel.Warning, "This process leaves the job '{Job}' of {Due} to another one, which begins it anew: {Reason}.")]
-    private partial void LogLeft(string job, DateTimeOffset due, string reason);
+    private partial void LogLeft(Exception? exception, string job, DateTimeOffset due, string reason);
 
     [LoggerMessage(13, LogLevel.Error, "The job '{Job}' of {Due} failed, and is done again when it is next due: {Reason}")]
     private partial void LogFailed(Exception? exception, string job, DateTimeOffset due, string reason);

@@ -101,14 +101,16 @@ public sealed class JobTests(SharedCluster shared) : IAsyncLifetime
         Assert.InRange(measured.Of("doozer.job.delay").Single().Value, 120, 180);
     }
 
-    [Fact]
-    public async Task Job_ItsProcessStops_GoesOnInAnotherOneAtOnce()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Job_ItsProcessStops_GoesOnInAnotherOneAtOnce(bool wrapsCancellation)
     {
         var begun = new TaskCompletionSource();
         var first = await StartAsync((_, stopping) =>
         {
             begun.TrySetResult();
-            return Task.Delay(Timeout.Infinite, stopping);
+            return WaitForCancellationAsync(wrapsCancellation, stopping);
         });
         var asked = await AskAsync();
         await begun.Task.WaitAsync(Patience);
@@ -126,10 +128,14 @@ public sealed class JobTests(SharedCluster shared) : IAsyncLifetime
         await EndAsync(asked);
     }
 
-    [Fact]
-    public async Task Job_TakesTooLong_IsToldAndHasFailed()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Job_TakesTooLong_IsToldAndHasFailed(bool wrapsCancellation)
     {
-        await StartAsync((_, stopping) => Task.Delay(Timeout.Infinite, stopping), options => options.TimeLimit = TimeSpan.FromMilliseconds(1));
+        await StartAsync(
+            (_, stopping) => WaitForCancellationAsync(wrapsCancellation, stopping),
+            options => options.TimeLimit = TimeSpan.FromMilliseconds(1));
 
         Assert.Equal("it took longer than 00:00:00.0010000", (await EndAsync(await AskAsync())).Last!.Error);
     }
@@ -144,6 +150,18 @@ public sealed class JobTests(SharedCluster shared) : IAsyncLifetime
 
         await _log.UntilAsync(line => line.StartsWith($"The applications Billing and Shop both have a job '{_name}'", StringComparison.Ordinal));
         await _log.UntilAsync(line => line.StartsWith($"The applications Shop and Billing both have a job '{_name}'", StringComparison.Ordinal));
+    }
+
+    private static async Task WaitForCancellationAsync(bool wrapsCancellation, CancellationToken stopping)
+    {
+        try
+        {
+            await Task.Delay(Timeout.Infinite, stopping);
+        }
+        catch (OperationCanceledException exception) when (wrapsCancellation)
+        {
+            throw new AggregateException(exception);
+        }
     }
 
     private static string Check(IHost host)
