@@ -85,8 +85,9 @@ internal sealed class JobClaim : IAsyncDisposable
                 // Somebody has paused the job or changed its plan; or an earlier attempt was carried out after all.
                 revision = result.Found[0].Stat.Revision;
                 var now = JobState.Parse(result.Found[0].Value.Span);
-                if (!result.Found[1].Stat.IsFile || now is null)
+                if (result.Found[1].Stat.Revision != Token || now is null)
                 {
+                    // The claim is gone, or it belongs to another process.
                     return now?.Last == end;
                 }
 

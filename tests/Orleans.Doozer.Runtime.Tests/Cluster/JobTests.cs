@@ -74,6 +74,22 @@ public sealed class JobTests(SharedCluster shared) : IAsyncLifetime
     }
 
     [Fact]
+    public async Task End_ClaimBelongsToAnotherProcess_FailsWithoutRetrying()
+    {
+        var state = JobRules.Ask(new JobState { Plan = new(Never, "UTC") }, DateTimeOffset.UtcNow)!;
+        var created = await shared.Client.CreateAsync(JobFiles.StateOf(_name), state.Format());
+        await using var first = await TakeAsync(created);
+        await shared.Client.DeleteAsync(JobFiles.ClaimOf(_name), first.Token);
+        await using var second = await TakeAsync(first.Revision);
+
+        Assert.False(await first.TryEndAsync(new(state.Turn!, default, default, "first", null)).WaitAsync(Patience));
+        Assert.True(await second.TryEndAsync(new(state.Turn!, default, default, "second", null)));
+
+        async Task<JobClaim> TakeAsync(Revision revision) => (await JobClaim.TryTakeAsync(
+            shared.Client, new(_name, revision.Value, state), default, TimeSpan.FromHours(1), "me", TimeProvider.System, default))!;
+    }
+
+    [Fact]
     public async Task Job_Throws_HasEndedIsNotRepeatedAndIsToldAsFailed()
     {
         using var measured = Measure();
