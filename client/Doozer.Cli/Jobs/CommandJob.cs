@@ -36,6 +36,12 @@ internal sealed class CommandJob(VerbContext context, SessionStore doozer, strin
             if (step is JobStep.Save save && await store.TrySaveAsync(name, new(save.Revision), save.State, interrupted))
             {
                 board.Wrote(name, 0, clock.Now);
+                if (save.RewoundFrom is { } ahead)
+                {
+                    context.Console.WriteError(
+                        $"doozer: the cluster's clock was set back, so the job is next due at {save.State.Next:u} instead of {ahead:u}; "
+                        + "due times that ran early run again");
+                }
             }
             else if (step is JobStep.Run run && await RunAsync(run, clock, interrupted) is { } status)
             {
@@ -77,19 +83,18 @@ internal sealed class CommandJob(VerbContext context, SessionStore doozer, strin
         {
             DateTimeOffset now = clock.Now;
             JobStep step = board.Next(now, hasPlace: true);
-            DateTimeOffset? until = step is JobStep.Rest rest ? rest.Until : now;
-            if (clock.IsTooOldFor(until))
+            if (clock.IsTooOldFor(step))
             {
                 await clock.AskAsync(interrupted);
                 continue;
             }
 
-            if (step is not JobStep.Rest || changing.IsCompleted)
+            if (step is not JobStep.Rest rest || changing.IsCompleted)
             {
                 return step;
             }
 
-            TimeSpan time = until is { } due && due - now < LongestRest ? due - now + Instant : LongestRest;
+            TimeSpan time = rest.Until is { } due && due - now < LongestRest ? due - now + Instant : LongestRest;
             await changing.WaitAsync(time, context.Console.Time, interrupted).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             interrupted.ThrowIfCancellationRequested();
         }

@@ -145,7 +145,7 @@ internal sealed partial class JobService(
         {
             stop.ThrowIfCancellationRequested();
             var (step, now) = Decide();
-            if (_time.IsTooOldFor(step is JobStep.Rest rest ? rest.Until : now))
+            if (_time.IsTooOldFor(step))
             {
                 await _time.AskAsync(stop).ConfigureAwait(false);
                 continue;
@@ -205,6 +205,11 @@ internal sealed partial class JobService(
             {
                 LogReplaced(_jobs[step.Name].Name, old, step.State.Plan);
             }
+
+            if (step.RewoundFrom is { } ahead)
+            {
+                LogRewound(_jobs[step.Name].Name, step.State.Next, ahead);
+            }
         }
     }
 
@@ -262,6 +267,10 @@ internal sealed partial class JobService(
     [LoggerMessage(5, LogLevel.Warning,
         "The applications {Own} and {Other} both have a job '{Job}', so each of its runs is done by only one of them. Give the job another name in one application, unless both do the same work.")]
     private partial void LogShared(string job, string own, string other);
+
+    [LoggerMessage(7, LogLevel.Warning,
+        "The cluster's clock was set back, so the job '{Job}' is next due at {Next} instead of {Old}. Due times that ran early run again.")]
+    private partial void LogRewound(string job, DateTimeOffset? next, DateTimeOffset old);
 
     [LoggerMessage(4, LogLevel.Debug, "Another process was faster to begin the job '{Job}'.")]
     private partial void LogRefused(string job);

@@ -79,6 +79,29 @@ public sealed class JobBoardTests
     }
 
     [Fact]
+    public void Next_ComputedByAClockThatWasAhead_IsMovedBack()
+    {
+        var (board, state) = Start(AtTwo);
+        See(board, state with { Next = state.Next!.Value.AddYears(1) });
+
+        Assert.IsType<JobStep.CheckClock>(board.Next(Ten, true));
+        var saved = Assert.IsType<JobStep.Save>(board.Next(Ten, true));
+
+        Assert.Equal((state, state.Next.Value.AddYears(1)), (saved.State, saved.RewoundFrom));
+    }
+
+    [Fact]
+    public void Next_ComputedAfterTheClockJumpedForward_IsKept()
+    {
+        var (board, state) = Start(AtTwo);
+        See(board, state with { Next = state.Next!.Value.AddYears(1) });
+
+        Assert.IsType<JobStep.CheckClock>(board.Next(Ten, true));
+
+        Assert.IsType<JobStep.Rest>(board.Next(Ten.AddYears(1), true));
+    }
+
+    [Fact]
     public void State_WithWhatALaterVersionWrote_KeepsIt()
     {
         var state = JobState.Parse("""{"plan":{"cron":"0 2 * * *","zone":"UTC"},"colour":"blue"}"""u8)!;

@@ -116,7 +116,7 @@ internal sealed class ModelProcess
         _rest++;
         var now = _clock.Now;
         var step = _board.Next(now, _running < _places);
-        if (_clock.IsTooOldFor(step is JobStep.Rest rest ? rest.Until : now))
+        if (_clock.IsTooOldFor(step))
         {
             Wait(() => _world.Now, _clock.Set);
             return;

@@ -117,6 +117,11 @@ internal sealed class JobBoard(IReadOnlyDictionary<string, JobPlan> plans, Rando
 
             if (job.IsNew)
             {
+                if (Rewind(job, now) is { } rewind)
+                {
+                    return rewind;
+                }
+
                 job.IsNew = false;
                 job.Start = job is { IsClaimed: false, State: { } state, Schedule: { } schedule }
                     ? JobRules.FindStart(state, schedule, now) + (random.NextDouble() * Courtesy)
@@ -168,7 +173,7 @@ internal sealed class JobBoard(IReadOnlyDictionary<string, JobPlan> plans, Rando
             return null;
         }
 
-        (job.Seen, job.IsNew) = (revision, true);
+        (job.Seen, job.IsNew, job.IsClockChecked) = (revision, true, false);
         return (job, isState);
     }
 
@@ -211,6 +216,24 @@ internal sealed class JobBoard(IReadOnlyDictionary<string, JobPlan> plans, Rando
         return job.State.Next is null && job.Schedule?.After(now) is { } next ? new(job.Name, job.Revision, job.State with { Next = next }, null) : null;
     }
 
+    /// <summary>Moves the next due time back after the store's clock was corrected. Due times that ran early run again.</summary>
+    private static JobStep? Rewind(Job job, DateTimeOffset now)
+    {
+        if (job is not { State: { } state, Schedule: { } schedule } || !JobRules.IsScheduledAhead(state, schedule, now))
+        {
+            return null;
+        }
+
+        if (!job.IsClockChecked)
+        {
+            // The store's clock may have jumped forward instead. Only a time that was read after the state rules that out.
+            job.IsClockChecked = true;
+            return new JobStep.CheckClock();
+        }
+
+        return new JobStep.Save(job.Name, job.Revision, state with { Next = schedule.After(now) }, null) { RewoundFrom = state.Next };
+    }
+
     private static DateTimeOffset? Earlier(DateTimeOffset? left, DateTimeOffset? right) => left < right || right is null ? left : right;
 
     private static void Await(Job job, long revision, DateTimeOffset now) => (job.Awaited, job.AwaitedUntil) = (revision, now + Patience);
@@ -241,6 +264,9 @@ internal sealed class JobBoard(IReadOnlyDictionary<string, JobPlan> plans, Rando
         /// <summary>Whether its files have changed since its start was found out.</summary>
         public bool IsNew { get; set; } = true;
 
+        /// <summary>Whether the store's time was requested after its files last changed.</summary>
+        public bool IsClockChecked { get; set; }
+
         /// <summary>When this process begins it if no other one does; null: not by itself.</summary>
         public DateTimeOffset? Start { get; set; }
 
@@ -261,6 +287,9 @@ internal abstract record JobStep
     /// <summary>Nothing until then, or until a file changes; null: until a file changes.</summary>
     public sealed record Rest(DateTimeOffset? Until) : JobStep;
 
+    /// <summary>Read the store's time before the next decision.</summary>
+    public sealed record CheckClock : JobStep;
+
     /// <summary>Write a job's state, if it has this revision.</summary>
     /// <param name="Name">The job.</param>
     /// <param name="Revision">The revision that the state must have; 0: there is none.</param>
@@ -272,7 +301,11 @@ internal abstract record JobStep
     /// <param name="Revision">The revision of its state.</param>
     /// <param name="State">The new one.</param>
     /// <param name="Replaced">The plan that was in force; null when there was none.</param>
-    public sealed record Save(string Name, long Revision, JobState State, JobPlan? Replaced) : Write(Name, Revision, State);
+    public sealed record Save(string Name, long Revision, JobState State, JobPlan? Replaced) : Write(Name, Revision, State)
+    {
+        /// <summary>The next due time that this write corrects, because it came from a clock that was ahead.</summary>
+        public DateTimeOffset? RewoundFrom { get; init; }
+    }
 
     /// <summary>Write the claim with it, if there is none; then run the job.</summary>
     public sealed record Run(string Name, long Revision, JobState State) : Write(Name, Revision, State);

@@ -3,6 +3,9 @@ namespace Orleans.Doozer;
 /// <summary>What may become of a job's state. Each due time is in exactly one turn, unless the job was paused or the run may not begin so late.</summary>
 internal static class JobRules
 {
+    // The store's time never moves back by less than this; it pauses instead.
+    private static readonly TimeSpan ClockTolerance = TimeSpan.FromMinutes(1);
+
     /// <summary>A job that the store did not know. What was due before does not count.</summary>
     public static JobState Create(JobPlan plan, JobSchedule schedule, DateTimeOffset now) => new() { Plan = plan, Next = schedule.After(now) };
 
@@ -18,6 +21,13 @@ internal static class JobRules
         var due = FindDue(state, old, now);
         return state.Turn is not null && due is not null ? null : state with { Plan = plan, Next = schedule.After(now), Turn = state.Turn ?? due };
     }
+
+    /// <summary>
+    /// Whether <see cref="JobState.Next"/> skips a due time that is still to come. That happens when it was computed while the
+    /// store's clock was ahead.
+    /// </summary>
+    public static bool IsScheduledAhead(JobState state, JobSchedule schedule, DateTimeOffset now) =>
+        state.Next > schedule.After(now + ClockTolerance);
 
     /// <summary>When a job that nobody runs may be begun; null: when somebody asks for it.</summary>
     public static DateTimeOffset? FindStart(JobState state, JobSchedule schedule, DateTimeOffset now) => state switch
