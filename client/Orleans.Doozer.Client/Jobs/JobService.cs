@@ -29,7 +29,12 @@ internal sealed partial class JobService(
     // What the board is told before it decides.
     private readonly Channel<Action> _news = Channel.CreateUnbounded<Action>(new() { SingleReader = true });
     private readonly HashSet<Task> _runs = [];
-    private readonly JobBoard _board = new(all.ToDictionary(job => job.Directory, job => job.Plan), Random.Shared, environment?.ApplicationName);
+
+    // The seed only has to differ between processes. Taking it from the clock makes a run in virtual time repeatable.
+    private readonly JobBoard _board = new(
+        all.ToDictionary(job => job.Directory, job => job.Plan),
+        new Random((clock ?? TimeProvider.System).GetTimestamp().GetHashCode()),
+        environment?.ApplicationName);
     private readonly StoreClock _time = new(doozer.GetTimeAsync, clock ?? TimeProvider.System);
     private readonly HashSet<string> _shared = [];
     private readonly HashSet<(string Name, JobPlan Plan)> _replanned = [];
@@ -232,11 +237,13 @@ internal sealed partial class JobService(
             _board.Wrote(step.Name, claim.Revision.Value, _time.Now);
         });
         _runs.RemoveWhere(run => run.IsCompleted);
-        _runs.Add(Task.Run(() => RunAsync(_jobs[step.Name], claim, meter, stop), CancellationToken.None));
+        _runs.Add(RunAsync(_jobs[step.Name], claim, meter, stop));
     }
 
     private async Task RunAsync(ScheduledJob job, JobClaim claim, JobMeter meter, CancellationToken stop)
     {
+        // A job that blocks before its first await must not delay the other jobs.
+        await Task.Yield();
         await using (claim.ConfigureAwait(false))
         {
             await new JobRun(job, claim, scopes, _time, _clock, meter, logger).RunAsync(stop).ConfigureAwait(false);
