@@ -35,7 +35,7 @@ internal sealed class CommandJob(VerbContext context, SessionStore doozer, strin
             await changing.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             if (step is JobStep.Save save && await store.TrySaveAsync(name, new(save.Revision), save.State, interrupted))
             {
-                board.Wrote(name, 0, clock.Now);
+                board.Saved(save, 0, clock.Now);
                 if (save.RewoundFrom is { } ahead)
                 {
                     context.Console.WriteError(

@@ -205,7 +205,7 @@ internal sealed partial class JobService(
         var result = await doozer.If(path).IsAt(new(step.Revision)).Set(path, step.State.Format()).CommitAsync(stop).ConfigureAwait(false);
         if (result.Succeeded)
         {
-            Tell(() => _board.Wrote(step.Name, result.Revision.Value, _time.Now));
+            Tell(() => _board.Saved(step, result.Revision.Value, _time.Now));
             if (step.Replaced is { } old)
             {
                 LogReplaced(_jobs[step.Name].Name, old, step.State.Plan);

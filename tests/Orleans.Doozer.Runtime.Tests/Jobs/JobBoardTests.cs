@@ -118,11 +118,12 @@ public sealed class JobBoardTests
     public void Start_AnotherApplicationHasTheJob_IsToldToBoth(string cron)
     {
         var shop = NewBoard("Shop");
-        var created = Assert.IsType<JobStep.Save>(shop.Next(Ten, true)).State;
+        var creation = Assert.IsType<JobStep.Save>(shop.Next(Ten, true));
+        var created = creation.State;
         var billing = NewBoard("Billing", cron);
         See(billing, created);
         See(shop, created);
-        shop.Wrote(Name, _revision, Ten);
+        shop.Saved(creation, _revision, Ten);
         Assert.Equal([(Name, "Shop")], billing.FindShared());
         Assert.Empty(shop.FindShared());
 
@@ -140,21 +141,39 @@ public sealed class JobBoardTests
     public void Plan_ReplacedByAProcessThatStartedLater_IsToldToTheEarlierOneOnly()
     {
         var old = NewBoard("Shop");
-        var created = Assert.IsType<JobStep.Save>(old.Next(Ten, true)).State;
+        var creation = Assert.IsType<JobStep.Save>(old.Next(Ten, true));
+        var created = creation.State;
         See(old, created);
-        old.Wrote(Name, _revision, Ten);
+        old.Saved(creation, _revision, Ten);
         var canary = NewBoard("Shop", "0 3 * * *");
         See(canary, created);
         Assert.Empty(canary.FindReplanned());
 
-        var replaced = Assert.IsType<JobStep.Save>(canary.Next(Ten, true)).State;
-        canary.Wrote(Name, _revision + 1, Ten);
+        var replacement = Assert.IsType<JobStep.Save>(canary.Next(Ten, true));
+        var replaced = replacement.State;
+        canary.Saved(replacement, _revision + 1, Ten);
         Assert.Empty(canary.FindReplanned());
         See(canary, replaced);
         See(old, replaced);
 
         Assert.Empty(canary.FindReplanned());
         Assert.Equal([(Name, replaced.Plan)], old.FindReplanned());
+    }
+
+    [Fact]
+    public void Plan_InterruptedRunAndNextRunAreDue_IsSavedAfterTheInterruptedRun()
+    {
+        var interrupted = new JobTurn(Ten.AddHours(-32), Ten.AddHours(-32), 1, 1);
+        var board = NewBoard("Shop", "0 3 * * *");
+        See(board, new() { Plan = AtTwo, Turn = interrupted, Next = Ten.AddHours(-8) });
+
+        var retry = FindRun(board, Ten);
+        board.Wrote(Name, _revision + 1, Ten);
+        See(board, JobRules.End(retry.State, new(retry.State.Turn!, Ten, Ten, "me", null)));
+        var saved = Assert.IsType<JobStep.Save>(board.Next(Ten, true)).State;
+
+        Assert.Equal(interrupted with { Attempt = 2 }, retry.State.Turn);
+        Assert.Equal(("0 3 * * *", Ten.AddHours(-8), Ten.AddHours(17)), (saved.Plan.Cron, saved.Turn?.Due, saved.Next));
     }
 
     [Fact]

@@ -126,7 +126,7 @@ internal sealed class ModelProcess
         {
             case JobStep.Save save:
                 _board.Refused(save.Name, now);
-                Wait(() => _journal.Save(save, now), revision => Wrote(save.Name, revision));
+                Wait(() => _journal.Save(save, now), revision => Saved(save, revision));
                 break;
             case JobStep.Run run:
                 _board.Refused(run.Name, now);
@@ -159,6 +159,14 @@ internal sealed class ModelProcess
             _isBusy = false;
             then();
             Decide();
+        }
+    }
+
+    private void Saved(JobStep.Save step, long? revision)
+    {
+        if (revision is { } written)
+        {
+            _board.Saved(step, written, _clock.Now);
         }
     }
 

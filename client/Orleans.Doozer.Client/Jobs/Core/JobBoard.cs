@@ -76,10 +76,13 @@ internal sealed class JobBoard(IReadOnlyDictionary<string, JobPlan> plans, Rando
     /// <param name="name">The job.</param>
     /// <param name="revision">The revision of the last change.</param>
     /// <param name="now">The store's time.</param>
-    public void Wrote(string name, long revision, DateTimeOffset now)
+    public void Wrote(string name, long revision, DateTimeOffset now) => Await(_jobs[name], revision, now);
+
+    /// <summary>Records a successful <see cref="JobStep.Save"/>. Unlike a run, it can have stored this process's plan.</summary>
+    public void Saved(JobStep.Save step, long revision, DateTimeOffset now)
     {
-        _jobs[name].IsPlanned = true;
-        Await(_jobs[name], revision, now);
+        _jobs[step.Name].IsPlanned |= step.State.Plan == _jobs[step.Name].Plan;
+        Wrote(step.Name, revision, now);
     }
 
     /// <summary>It could not write them: they are newer than what it has seen, or nobody knows what became of it.</summary>
