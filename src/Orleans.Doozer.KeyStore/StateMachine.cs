@@ -96,7 +96,8 @@ public sealed class StateMachine
     public static StateMachine Restore(StoreSnapshot snapshot, StateMachineOptions options) =>
         new(options, snapshot.View, snapshot.TimeMs, snapshot.ChainHash, new(snapshot.RequestLimit, snapshot.Requests, snapshot.Forgotten), snapshot.Leased);
 
-    /// <summary>A new store that begins with the effects of some commands: slot 0, one revision for each.</summary>
+    /// <summary>Creates a store that begins with the effects of some commands, one revision for each. Its first slot is the position
+    /// of <paramref name="files"/>, or 0; requests from before that slot count as forgotten.</summary>
     /// <param name="commands">The commands.</param>
     /// <param name="options">The limits.</param>
     /// <param name="files">What is there before them, none of it bound to a lease; null for nothing.</param>
@@ -104,14 +105,15 @@ public sealed class StateMachine
     /// <exception cref="InvariantViolationException">A command is refused.</exception>
     public static StateMachine CreateGenesis(IReadOnlyList<Command> commands, StateMachineOptions options, StoreView? files = null, long timeMs = 0)
     {
-        var machine = new StateMachine(options, files ?? StoreView.Empty, 0, 0, new RequestTable(options.Requests), []);
+        files ??= StoreView.Empty;
+        var machine = new StateMachine(options, files, 0, 0, new RequestTable(options.Requests, [], forgotten: files.Position), []);
         var encoded = new List<byte[]>();
         foreach (var command in commands)
         {
             encoded.Add(CommandCodec.Encode(command));
         }
 
-        foreach (var outcome in machine.ApplyCommands(Slot.Zero, BatchCodec.Encode(encoded, timeMs)))
+        foreach (var outcome in machine.ApplyCommands(files.Position, BatchCodec.Encode(encoded, timeMs)))
         {
             Invariant.Require(outcome.Error == DoozerErrorCode.None, $"the first commands of a store are good: {outcome.Error}");
         }

@@ -29,8 +29,40 @@ public sealed class BackupTests
                 $"/ctl/ns/new/NEW=10.0.0.9:8046@{First + 9}",
             ],
             restored.View.Walk(Glob.Everything).Select(file => file.Show()));
-        Assert.Equal((Slot.Zero, First + 9), (restored.Slot, restored.Revision.Value));
+        Assert.Equal(First + 9, restored.Revision.Value);
     }
+
+    [Theory]
+    [InlineData(false, Microseconds)]
+    [InlineData(true, Microseconds)]
+    [InlineData(false, 0)]
+    [InlineData(true, 0)]
+    public void Refound_RequestOfTheOldClusterIsRetried_IsNotAppliedAgain(bool isBackup, long microseconds)
+    {
+        var old = Filled();
+        var append = Append(Request(1, since: old.Applied.Value));
+        old.Apply(append);
+        var machine = Start(Backup.Refound(isBackup ? Copy(old.Current) : old.Current, microseconds, Genesis));
+        var position = machine.Applied.Value;
+
+        Assert.Equal(DoozerErrorCode.OutcomeUnknown, machine.ApplyOne(append).Error);
+        Assert.Single(machine.Current.Walk(Glob.Parse("/orders/*")));
+        Assert.Equal(DoozerErrorCode.None, machine.ApplyOne(Append(Request(2, since: position))).Error);
+    }
+
+    [Fact]
+    public void Refound_BackupOfARestoredCluster_StartsAboveThatClustersSlots()
+    {
+        var first = Backup.Refound(Copy(Filled().Current), Microseconds, Genesis);
+
+        var second = Backup.Refound(Copy(first.View), Microseconds + Second, Genesis);
+
+        Assert.Equal(4_000, second.Slot - first.Slot);
+    }
+
+    [Fact]
+    public void Refound_ClockIsCenturiesAhead_LeavesRoomForTheLog() =>
+        Assert.Equal(1L << 43, Backup.Refound(Copy(Filled().Current), Microseconds + (100_000 * Day), Genesis).Slot.Value);
 
     /// <summary>A lock's token, and what a write expects, must not come a second time. The restore knows nothing of the clusters since its backup.</summary>
     /// <param name="daysAhead">How far older versions have led the store ahead of the clock.</param>
@@ -66,7 +98,7 @@ public sealed class BackupTests
     public void Refounded_Store_TakesWritesAndGoesThroughASnapshot()
     {
         var state = Backup.Refound(Copy(Filled().Current), Microseconds, Genesis);
-        var machine = StateMachine.Restore(SnapshotCodec.Decode(SnapshotCodec.Encode(state, [])), new());
+        var machine = Start(state);
         Assert.Equal((machine.Current.FileCount, machine.Current.SizeBytes), SnapshotCodec.ReadSize(SnapshotCodec.Encode(state, [])));
 
         // The revision that a client knew is good for nothing now.
@@ -96,6 +128,11 @@ public sealed class BackupTests
         Assert.Equal(["/a/b", "/a/c", "/ctl/lease/0000000000000007", "/ctl/name", "/lock/x"], copy.View.Walk(Glob.Everything).Select(file => file.Path));
         Assert.Equal((Lease, LeaseId.None), (copy.View.LeaseOf("/lock/x"), copy.View.LeaseOf("/a/b")));
     }
+
+    private static Command Append(Grains.RequestId id) => new(id, new DoozerTransaction([], [new(WriteKind.Append, "/orders")], []));
+
+    private static StateMachine Start(CapturedState state) =>
+        StateMachine.Restore(SnapshotCodec.Decode(SnapshotCodec.Encode(state, [])), new());
 
     private static long Oldest(CapturedState state) => state.View.Walk(Glob.Everything).Min(file => file.Revision.Value);
 

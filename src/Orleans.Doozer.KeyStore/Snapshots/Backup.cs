@@ -17,12 +17,25 @@ public static class Backup
     /// <summary>So far a store goes on above its old revisions when the clock is wrong: more changes than lost nodes can have had alone.</summary>
     private const long MoreThanWereLost = 1_000_000_000_000;
 
+    /// <summary>The start of 2020 in microseconds since 1970. The first slot of a successor cluster counts from there.</summary>
+    private const long SlotEpoch = 1_577_836_800_000_000;
+
+    /// <summary>No cluster averages 4,000 slots per second over its lifetime, because each slot needs a disk sync.</summary>
+    private const long MicrosecondsPerSlot = 250;
+
+    /// <summary>Half of the slots that a journal can store, so that a clock far in the future leaves room for the log.</summary>
+    private const long MaxClockSlot = 1L << 43;
+
+    /// <summary>More slots than lost nodes can have decided without the survivor.</summary>
+    private const long LostSlots = 1_000_000_000;
+
     /// <summary>Encodes the files that match a glob, with what they are bound to; lazily, on any thread. The same files at the same revision give
     /// the same chunks on every node.</summary>
     public static IEnumerable<byte[]> Encode(StoreView view, Glob glob)
     {
         var options = new StateMachineOptions();
-        var files = glob.Pattern == Glob.Everything.Pattern ? view : Build(new WalkPlan(glob).Walk(view.Root, null), view.Revision, new(view.Authors.Names));
+        var files = glob.Pattern == Glob.Everything.Pattern ? view
+            : Build(new WalkPlan(glob).Walk(view.Root, null), view.Revision, Slot.Zero, new(view.Authors.Names));
 
         // Other nodes may be a little further, with other numbers of authors: nothing of what they know by now is in it.
         var state = new CapturedState(files.MoveTo(Slot.Zero), 0, null, 0, new RequestTable(options.Requests).Window, options.Requests)
@@ -53,8 +66,9 @@ public static class Backup
         var clock = microseconds + AheadOfClock;
         var first = clock > backup.Revision.Value ? clock : backup.Revision.Value + MoreThanWereLost;
         var files = found.Select(file => (file.Path, new StoredFile(file.File.Value.Span, RevisionOf(file.File), default, StampOf(file.File))));
-        var store = Build(files, new(first + order.Length), new(backup.Authors.Names));
-        return StateMachine.CreateGenesis(genesis, new(), store, microseconds / 1000).CaptureAt(Slot.Zero);
+        var slot = FirstSlot(backup.Position, microseconds);
+        var store = Build(files, new(first + order.Length), slot, new(backup.Authors.Names));
+        return StateMachine.CreateGenesis(genesis, new(), store, microseconds / 1000).CaptureAt(slot);
 
         // With its new revision a file would be of whoever has the number now.
         Stamp StampOf(StoredFile file) =>
@@ -63,7 +77,16 @@ public static class Backup
         Revision RevisionOf(StoredFile file) => new(first + 1 + Array.BinarySearch(order, file.Revision.Value));
     }
 
-    private static StoreView Build(IEnumerable<(string Path, StoredFile File)> files, Revision revision, AuthorTable authors)
+    /// <summary>
+    /// Chooses a slot above every position of the old cluster. A request carries a position from before its first attempt, so the
+    /// new cluster recognizes a retry whose effect may already be in the files and answers it with
+    /// <see cref="DoozerErrorCode.OutcomeUnknown"/>. A backup has no position, so the clock supplies the bound.
+    /// </summary>
+    private static Slot FirstSlot(Slot known, long microseconds) =>
+        Slot.Max(known + LostSlots, new(Math.Clamp((microseconds - SlotEpoch) / MicrosecondsPerSlot, 0, MaxClockSlot)));
+
+    private static StoreView Build(
+        IEnumerable<(string Path, StoredFile File)> files, Revision revision, Slot slot, AuthorTable authors)
     {
         var builder = new TreeBuilder(authors);
         foreach (var (path, file) in files)
@@ -71,6 +94,6 @@ public static class Backup
             builder.Add(path, file);
         }
 
-        return builder.Build(revision, Slot.Zero);
+        return builder.Build(revision, slot);
     }
 }

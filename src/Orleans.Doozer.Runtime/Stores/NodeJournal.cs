@@ -87,8 +87,8 @@ public sealed class NodeJournal : INodeRecords, IAsyncDisposable
     /// <summary>Writes what a store begins with; this node is its only voter.</summary>
     internal Task SaveFirstStateAsync(string store, CapturedState state, CancellationToken cancellationToken)
     {
-        ConfigurationChange[] first = [new(new Slot(1), new VotingConfiguration([_identity.Self]))];
-        return Journal.SaveSnapshotAsync(store, Slot.Zero, SnapshotCodec.Encode(state, first, Backup.ChunkBytes), cancellationToken);
+        ConfigurationChange[] first = [new(state.Slot.Next, new VotingConfiguration([_identity.Self]))];
+        return Journal.SaveSnapshotAsync(store, state.Slot, SnapshotCodec.Encode(state, first, Backup.ChunkBytes), cancellationToken);
     }
 
     /// <inheritdoc/>
