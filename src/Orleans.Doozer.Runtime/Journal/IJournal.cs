@@ -13,6 +13,10 @@ public interface IJournal : IAsyncDisposable
     /// it; it goes on by itself when there is room again.</summary>
     bool IsFull { get; }
 
+    /// <summary>Gets whether too much data is waiting for a disk that is slow, full or hung. <see cref="Append"/> still works, so
+    /// callers must apply backpressure until the backlog has been written.</summary>
+    bool IsBacklogged => false;
+
     /// <summary>What is wrong with its disk while it can still write; null when nothing is known to be.</summary>
     string? Problem => null;
 

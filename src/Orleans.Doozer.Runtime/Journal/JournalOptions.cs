@@ -8,6 +8,9 @@ internal sealed record JournalOptions
     /// <summary>How long writes for which nobody waits may stay in memory when nothing else is committed.</summary>
     public TimeSpan LazyFlush { get; init; } = TimeSpan.FromSeconds(1);
 
+    /// <summary>The memory of unwritten data above which the journal is backlogged.</summary>
+    public long MaxBacklogBytes { get; init; } = 64L << 20;
+
     /// <summary>The rows of a truncated log that one commit removes: about 1 ms, so that votes hardly wait.</summary>
     public int TruncateRows { get; init; } = 1_000;
 

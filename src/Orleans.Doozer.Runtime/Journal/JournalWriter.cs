@@ -15,8 +15,8 @@ internal sealed class JournalWriter(
     // One line for so many pauses: half a minute.
     private const int FullNotice = 60;
 
-    // While there is no room, the other nodes may go on and send this one all they write.
-    private const long MostQueuedBytes = 64L << 20;
+    // The approximate memory of a queued write apart from its payload, including the replies that wait for it.
+    private const long WorkBytes = 1024;
     private readonly TaskCompletionSource _stopped = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     // Monitor, not Lock: the thread waits on it.
@@ -28,6 +28,7 @@ internal sealed class JournalWriter(
     private List<Work> _batch = new(256);
     private long _queuedBytes;
     private long _batchBytes;
+    private long _backlogBytes;
     private bool _isAwaited;
     private bool _stopping;
     private bool _isFull;
@@ -38,6 +39,9 @@ internal sealed class JournalWriter(
 
     /// <summary>Whether its disk has no room for more than what is under way.</summary>
     public bool IsFull => AskForRoom() != Room.Enough;
+
+    /// <summary>See <see cref="IJournal.IsBacklogged"/>.</summary>
+    public bool IsBacklogged => Volatile.Read(ref _backlogBytes) > options.MaxBacklogBytes;
 
     /// <summary>What is wrong with its disk while it can still write; null when nothing is known to be.</summary>
     public string? Problem => storage.Problem ?? _clock.Problem;
@@ -53,9 +57,12 @@ internal sealed class JournalWriter(
         lock (_gate)
         {
             ThrowIfClosed();
-            _queuedBytes += bytes;
+            _queuedBytes += WorkBytes + bytes;
+            Interlocked.Add(ref _backlogBytes, WorkBytes + bytes);
             _queue.Add(new(write, completed));
-            if (completed is not null)
+
+            // A node that catches up awaits none of its writes. They must not become a backlog while the disk is idle.
+            if (completed is not null || _queuedBytes > options.MaxBacklogBytes / 8)
             {
                 _isAwaited = true;
                 Monitor.Pulse(_gate);
@@ -129,6 +136,7 @@ internal sealed class JournalWriter(
 
             Commit(_batch, JournalStep.BeforeCommit, JournalStep.AfterCommit);
             _batch.Clear();
+            Interlocked.Add(ref _backlogBytes, -_batchBytes);
             if (piece is { } work)
             {
                 Commit([work], JournalStep.BeforePieceCommit, JournalStep.AfterPieceCommit);
@@ -214,11 +222,6 @@ internal sealed class JournalWriter(
 
             lock (_gate)
             {
-                if (_queuedBytes + _batchBytes > MostQueuedBytes)
-                {
-                    throw new JournalException($"The disk of '{place}' is full, and too much waits to be written. Free space there and restart the node.");
-                }
-
                 Monitor.Wait(_gate, options.RoomPause);
             }
         }

@@ -63,6 +63,9 @@ public sealed class SqliteJournal : IJournal
     public bool IsFull => _writer.IsFull;
 
     /// <inheritdoc/>
+    public bool IsBacklogged => _writer.IsBacklogged;
+
+    /// <inheritdoc/>
     public string? Problem => _writer.Problem;
 
     /// <inheritdoc/>

@@ -133,6 +133,12 @@ internal sealed partial class StoreHost : IReplicaHost, IAsyncDisposable
     /// <summary>A request of a peer (or of this node's own replica): completes with the reply once what it rests on is durable.</summary>
     public Task<Message> ReceiveAsync(NodeId from, PeerRequest request)
     {
+        // The replies to these wait for the disk. The sender treats a refusal as a lost message and sends it again.
+        if (request is Prepare or Accept or AppliedQuery && _journal.IsBacklogged)
+        {
+            throw new DoozerUnavailableException($"node {Self} is not voting because its disk has a backlog of writes");
+        }
+
         var (share, bytes) = Peers.Enter(from, request is Accept { Entry.Batch: { } batch } ? batch.Length : 0);
         var reply = new TaskCompletionSource<Message>(TaskCreationOptions.RunContinuationsAsynchronously);
 
@@ -239,6 +245,10 @@ internal sealed partial class StoreHost : IReplicaHost, IAsyncDisposable
         var effects = _driver.Effects;
         switch (input)
         {
+            case MessageInput { Message: Fetched { Entries.Length: > 0 } } fetched when _journal.IsBacklogged:
+                // Dropped like a lost reply, so that catching up proceeds at the speed of the disk.
+                fetched.Taken();
+                break;
             case MessageInput message:
                 message.Taken();
                 var reply = _replica.Receive(message.From, message.Message, now, effects);
@@ -273,7 +283,7 @@ internal sealed partial class StoreHost : IReplicaHost, IAsyncDisposable
             case TickInput:
                 Volatile.Write(ref _tickQueued, 0);
                 Tap.Expire();
-                _replica.MayLead = !_isLeaving && !_journal.IsFull;
+                _replica.MayLead = !_isLeaving && !_journal.IsFull && !_journal.IsBacklogged;
                 _replica.Tick(now, effects);
                 _timer?.Change(TimeSpan.FromMilliseconds(_replica.NextTickMs(now) - now), Timeout.InfiniteTimeSpan);
                 break;

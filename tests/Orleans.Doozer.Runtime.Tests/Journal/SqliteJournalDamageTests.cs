@@ -144,16 +144,31 @@ public sealed class SqliteJournalDamageTests : IDisposable
     }
 
     [Fact]
-    public async Task Write_DiskFullAndTooMuchWaits_StopsBeforeTheMemoryIsFull()
+    public async Task Write_DiskFullAndTooMuchWaits_IsBackloggedUntilThereIsRoom()
     {
-        var faults = new List<JournalException>();
-        var options = new JournalOptions { Room = () => Room.None, RoomPause = TimeSpan.FromMilliseconds(1) };
-        await using var open = new OpenJournal(_scratch.Path, options, faults.Add);
+        var room = Room.None;
+        var options = new JournalOptions { Room = () => room, RoomPause = TimeSpan.FromMilliseconds(1), MaxBacklogBytes = 1 << 20 };
+        await using var open = new OpenJournal(_scratch.Path, options);
 
-        var writes = Enumerable.Range(1, 80).Select(slot => open.Journal.AppendAsync("a", Accept(slot, batch: new byte[1 << 20]))).ToList();
+        var writes = Enumerable.Range(1, 20).Select(slot => open.Journal.AppendAsync("a", Accept(slot, batch: new byte[1 << 16]))).ToList();
+        Assert.True(open.Journal.IsBacklogged);
+        room = Room.Enough;
 
-        await Assert.ThrowsAsync<JournalException>(() => Task.WhenAll(writes).WaitAsync(TimeSpan.FromSeconds(20)));
-        Assert.Contains("too much waits", Assert.Single(faults).Message, StringComparison.Ordinal);
+        await Task.WhenAll(writes);
+        Assert.True(SpinWait.SpinUntil(() => !open.Journal.IsBacklogged, Patience));
+        Assert.Equal(20, open.Journal.Load("a").Entries.Count);
+    }
+
+    [Fact]
+    public async Task Write_ManyThatNobodyAwaits_AreWrittenWithoutWaitingForTheTimer()
+    {
+        var options = new JournalOptions { LazyFlush = TimeSpan.FromHours(1), MaxBacklogBytes = 1 << 20 };
+        await using var open = new OpenJournal(_scratch.Path, options);
+
+        open.Journal.Append("a", [Accept(1, batch: new byte[2 << 20])], null);
+
+        Assert.True(SpinWait.SpinUntil(() => !open.Journal.IsBacklogged, Patience));
+        Assert.Single(open.Journal.Load("a").Entries);
     }
 
     private static async Task FillUntilFaultAsync(SqliteJournal journal, List<long> acknowledged)
