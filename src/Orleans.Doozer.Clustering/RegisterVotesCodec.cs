@@ -19,6 +19,11 @@ public static class RegisterVotesCodec
     /// <exception cref="InvalidDataException">They are damaged or of another version: the node must stop, never guess.</exception>
     public static RegisterVotes Decode(ReadOnlySpan<byte> bytes)
     {
+        if (bytes is [RegisterVotesVersion1.Version, ..])
+        {
+            return RegisterVotesVersion1.Decode(bytes) ?? throw Damaged();
+        }
+
         if (bytes is [not Version, ..])
         {
             throw new InvalidDataException(
@@ -29,10 +34,12 @@ public static class RegisterVotesCodec
         var end = bytes.Length - SHA256.HashSizeInBytes;
         if (end <= 0 || !bytes[end..].SequenceEqual(SHA256.HashData(bytes[..end])))
         {
-            throw new InvalidDataException(
-                "The register's votes are damaged: their checksum is wrong. Give the node an empty data directory: it joins as a new node.");
+            throw Damaged();
         }
 
         return JsonText.Read(bytes[1..end], RegisterJson.Default.RegisterVotes);
     }
+
+    private static InvalidDataException Damaged() => new(
+        "The register's votes are damaged: their checksum is wrong. Give the node an empty data directory: it joins as a new node.");
 }

@@ -206,7 +206,7 @@ public sealed class StateMachine
     {
         if (command.Request is not { } id)
         {
-            return Apply(command, slot, byNode: true, ref view) with { TimeMs = TimeMs };
+            return Apply(command, slot, ref view) with { TimeMs = TimeMs };
         }
 
         var key = new RequestKey(id.Client, id.Sequence);
@@ -220,12 +220,12 @@ public sealed class StateMachine
             return new(DoozerErrorCode.OutcomeUnknown, view.Revision, Duplicate: false) { TimeMs = TimeMs };
         }
 
-        var outcome = Apply(command, slot, byNode: false, ref view) with { TimeMs = TimeMs };
+        var outcome = Apply(command, slot, ref view) with { TimeMs = TimeMs };
         _requests.Remember(new(key, slot, outcome));
         return outcome;
     }
 
-    private CommandOutcome Apply(Command command, Slot slot, bool byNode, ref StoreView view)
+    private CommandOutcome Apply(Command command, Slot slot, ref StoreView view)
     {
         var transaction = command.Transaction;
         var holds = CommandRules.Hold(view, transaction.If);
@@ -242,17 +242,17 @@ public sealed class StateMachine
             {
                 foreach (var path in BoundTo(lease))
                 {
-                    _ = Change(new(WriteKind.Delete, path), slot, edit, byNode, stamp, ref after);
+                    _ = Change(new(WriteKind.Delete, path), slot, edit, command, stamp, ref after);
                 }
             }
 
-            if (Change(write, slot, edit, byNode, stamp, ref after) is var error and not DoozerErrorCode.None)
+            if (Change(write, slot, edit, command, stamp, ref after) is var error and not DoozerErrorCode.None)
             {
                 return new(error, view.Revision, Duplicate: false);
             }
         }
 
-        if (ControlRules.LeavesNoVoter(writes, view, after))
+        if (!command.IsLegacy && ControlRules.LeavesNoVoter(writes, view, after))
         {
             return new(DoozerErrorCode.VoteNeeded, view.Revision, Duplicate: false);
         }
@@ -271,9 +271,9 @@ public sealed class StateMachine
         return new(holds ? DoozerErrorCode.None : DoozerErrorCode.RevisionMismatch, view.Revision, Duplicate: false);
     }
 
-    private DoozerErrorCode Change(DoozerWrite write, Slot slot, uint edit, bool byNode, Stamp stamp, ref StoreView view)
+    private DoozerErrorCode Change(DoozerWrite write, Slot slot, uint edit, Command command, Stamp stamp, ref StoreView view)
     {
-        var error = CommandRules.Judge(view, write, slot, Leases, byNode, stamp, out var change);
+        var error = CommandRules.Judge(view, write, slot, Leases, command, stamp, out var change);
         if (change is not null)
         {
             view = change.ApplyTo(view, edit);

@@ -41,13 +41,43 @@ public sealed class EncodingTests
     }
 
     [Fact]
-    public void Votes_OfVersion1_AreRefusedWithTheWayToGoOn()
+    public void Votes_OfVersion1_AreRead()
     {
-        byte[] votes = [1, 1, 0, 0, 0, (byte)'A', .. new byte[80]];
+        // Saved by the first of three nodes of commit e18b6ce.
+        var bytes = Convert.FromBase64String("""
+            ARAAAABWMktPTkI0TkxZNTdRQ1M1IAAAADNkMGRkZGNlNTZjYWQyODk5OWVkZTdjNmMyMjg3NWZjBQAAAGxvY2FsFAAAAAAAAAAQAAAAVVhERkZaWlBO
+            UkVJTERXNRQAAAAAAAAAEAAAAFVYREZGWlpQTlJFSUxEVzUBDAAAAAAAAAAKAAAAAgAAADEyBAAAABkAAAAxMjcuMC4wLjE6MTczMTFAMTU3MjQ2OTky
+            AQAAADIDAAAAEAAAAFYyS09OQjROTFk1N1FDUzUCAAAAdm0HAAAAZG9vemVyZK9qAAAAAAAAAAAAAMJcidbgYt8Iht4x1+Bi3wgBAAAAABkAAAAxMjcu
+            MC4wLjE6MTczMTJAMTU3MjQ2OTk0AQAAADQDAAAAEAAAAENHNUNTRE00VzVNNkhYV1UCAAAAdm0HAAAAZG9vemVyZLBqAAAAAAAAAAAAAGw/49fgYt8I
+            mw3s2OBi3wgBAAAAABkAAAAxMjcuMC4wLjE6MTczMTNAMTU3MjQ2OTk3AgAAADEwBgAAABAAAABVWERGRlpaUE5SRUlMRFc1AgAAAHZtBwAAAGRvb3pl
+            cmSxagAAAAAAAAAAAAAh1pXZ4GLfCB0pL+LgYt8IAQEAAAAZAAAAMTI3LjAuMC4xOjE3MzEzQDE1NzI0Njk5Nx0pL+LgYt8IGQAAADEyNy4wLjAuMTox
+            NzMxM0AxNTcyNDcwMTMCAAAAMTIDAAAAEAAAAFVYREZGWlpQTlJFSUxEVzUCAAAAdm0HAAAAZG9vemVyZLFqAAAAAAAAAAAAACV6CuPgYt8I3iWA5OBi
+            3wgBAAAAAAMAAAAAAAAAAwAAABAAAABDRzVDU0RNNFc1TTZIWFdVDwAAADEyNy4wLjAuMToyMjMxMhAAAABVWERGRlpaUE5SRUlMRFc1DwAAADEyNy4w
+            LjAuMToyMjMxMxAAAABWMktPTkI0TkxZNTdRQ1M1DwAAADEyNy4wLjAuMToyMjMxMQwAAACxOqdbxn3zoG9RyulmmnOR/631bG+g0EsCQiIfuTDn2fmf
+            NbT73lphZVYoQ/G6e7zD7taiQQhCYzxfvSp+meNW705J3QlNJBWQRM4T1/63zlqZ4ogt7gL4XSuDSi459soDAAAAEAAAAENHNUNTRE00VzVNNkhYV1UP
+            AAAAMTI3LjAuMC4xOjIyMzEyEAAAAFVYREZGWlpQTlJFSUxEVzUPAAAAMTI3LjAuMC4xOjIyMzEzEAAAAFYyS09OQjROTFk1N1FDUzUPAAAAMTI3LjAu
+            MC4xOjIyMzExAwAAAAAAAAB6dH00e32bVg==
+            """);
+
+        var votes = RegisterVotesCodec.Decode(bytes);
+
+        Assert.Equal(("V2KONB4NLY57QCS5", "3d0dddce56cad28999ede7c6c22875fc", "local"), (votes.Node.Value, votes.ClusterId, votes.ClusterName));
+        Assert.Equal(["127.0.0.1:22312", "127.0.0.1:22313", "127.0.0.1:22311"], votes.Accepted!.Acceptors.Select(peer => peer.Address));
+        Assert.Equal([27311, 27312, 27313], votes.Accepted.Rows.Values.Select(row => row.ProxyPort).Distinct());
+        Assert.Equal(votes.Accepted.AcceptorsVersion, votes.KnownVersion);
+        Assert.Equal(votes.Promised, RegisterVotesCodec.Decode(RegisterVotesCodec.Encode(votes)).Promised);
+        bytes[100] ^= 1;
+        Assert.Throws<InvalidDataException>(() => RegisterVotesCodec.Decode(bytes));
+    }
+
+    [Fact]
+    public void Votes_OfAnUnknownVersion_AreRefusedWithTheRemedy()
+    {
+        byte[] votes = [3, 1, 0, 0, 0, (byte)'A', .. new byte[80]];
 
         var refusal = Assert.Throws<InvalidDataException>(() => RegisterVotesCodec.Decode(votes));
 
-        Assert.Contains("are of version 1", refusal.Message, StringComparison.Ordinal);
+        Assert.Contains("are of version 3", refusal.Message, StringComparison.Ordinal);
         Assert.Contains("empty data directory", refusal.Message, StringComparison.Ordinal);
     }
 

@@ -77,7 +77,10 @@ public sealed class CodecTests
 
     [Theory]
     [InlineData("", "version 0")]
-    [InlineData("0801", "version 1")]
+    [InlineData("0863", "version 99")]
+    [InlineData("08011803", "cannot read")]
+    [InlineData("08013801", "cannot read")]
+    [InlineData("0801FFFF", "cannot be decoded")]
     [InlineData("080222020809", "cannot read")]
     [InlineData("08021A021009", "cannot read")]
     [InlineData("08023801", "cannot read")]

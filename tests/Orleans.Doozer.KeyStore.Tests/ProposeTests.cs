@@ -35,6 +35,17 @@ public sealed class ProposeTests
     }
 
     [Fact]
+    public void Propose_LegacyCommand_IsRefusedButReadableInAVote()
+    {
+        var legacyNop = Convert.FromHexString("0801");
+
+        Run(effects => _replica.Propose(1, legacyNop, effects));
+
+        Assert.Equal([(1, CommandFate.Unreadable)], Fates);
+        Assert.True(new ReadBatches(StoreFormat.Newest).TryRead(new(new(1), new(1, Self), BatchCodec.Encode([legacyNop]))));
+    }
+
+    [Fact]
     public void Propose_WhatOnlyANewerVersionReads_IsRefusedUntilAllMembersRunIt()
     {
         var (a, newer) = (ControlFiles.NodeFile(Self, "addr"), CommandCodec.Encode(Set("/a")));

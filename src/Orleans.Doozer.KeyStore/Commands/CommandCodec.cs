@@ -11,6 +11,7 @@ namespace Orleans.Doozer.KeyStore;
 /// <summary>The encoding of commands in the log and in the journal (commands.proto).</summary>
 public static class CommandCodec
 {
+    private const string Unreadable = "holds something that this program cannot read";
     private static readonly MessageParser<CommandMessage> Parser = CommandMessage.Parser.WithDiscardUnknownFields(true);
 
     /// <summary>Encodes a command.</summary>
@@ -59,6 +60,12 @@ public static class CommandCodec
         CommandMessage message;
         try
         {
+            if (LegacyCommand.Is(bytes))
+            {
+                problem = Unreadable;
+                return LegacyCommand.Read(bytes);
+            }
+
             message = Parser.ParseFrom(bytes);
         }
         catch (InvalidProtocolBufferException exception)
@@ -69,7 +76,7 @@ public static class CommandCodec
 
         // Unknown fields were dropped; then the rest is shorter. A newer program would have meant something by them.
         problem = message.Version < StoreFormat.First || message.Version > newest ? $"has version {message.Version}, this program reads version {newest}: run a newer one"
-            : message.CalculateSize() != bytes.Length || !IsKnown(message) ? "holds something that this program cannot read"
+            : message.CalculateSize() != bytes.Length || !IsKnown(message) ? Unreadable
             : null;
         return problem is null
             ? new(ToRequestId(message.Request), ToTransaction(message)) { Author = message.Author.Length == 0 ? null : message.Author }
@@ -140,6 +147,6 @@ public static class CommandCodec
         return new Guid(bytes);
     }
 
-    private static RequestId? ToRequestId(RequestMessage? message) =>
+    internal static RequestId? ToRequestId(RequestMessage? message) =>
         message is null ? null : new(FromHalves(message.ClientLow, message.ClientHigh), message.Sequence, message.Since);
 }

@@ -25,11 +25,11 @@ internal static class CommandRules
     /// <param name="write">What to do.</param>
     /// <param name="slot">The slot of the command.</param>
     /// <param name="leases">The leases before the command.</param>
-    /// <param name="byNode">Whether a node writes it of itself, and no client.</param>
+    /// <param name="command">The command that contains the write.</param>
     /// <param name="stamp">When, and by whom.</param>
     /// <param name="record">The change; null when it is refused.</param>
     public static DoozerErrorCode Judge(
-        StoreView view, DoozerWrite write, Slot slot, LeaseTable leases, bool byNode, Stamp stamp, out HistoryRecord? record)
+        StoreView view, DoozerWrite write, Slot slot, LeaseTable leases, Command command, Stamp stamp, out HistoryRecord? record)
     {
         record = null;
         var revision = view.Revision.Next;
@@ -47,8 +47,13 @@ internal static class CommandRules
         }
 
         var item = FileTree.Find(view.Root, path, out var key, out var belowFile);
-        var error = Check(view, write, path, item, belowFile, leases);
-        error = error == DoozerErrorCode.None ? ControlRules.Check(view, write, path, byNode) : error;
+        var error = CheckTree(write, path, item, belowFile);
+        if (error == DoozerErrorCode.None && !command.IsLegacy)
+        {
+            error = write.Kind == WriteKind.Delete ? DoozerErrorCode.None : LeaseRules.Check(view, write, path, leases);
+            error = error == DoozerErrorCode.None ? ControlRules.Check(view, write, path, byNode: command.Request is null) : error;
+        }
+
         if (error == DoozerErrorCode.None)
         {
             // A rewritten file keeps its path's text, so the history of a busy file holds it once.
@@ -82,8 +87,7 @@ internal static class CommandRules
         };
     }
 
-    private static DoozerErrorCode Check(
-        StoreView view, DoozerWrite write, string path, object? item, bool belowFile, LeaseTable leases)
+    private static DoozerErrorCode CheckTree(DoozerWrite write, string path, object? item, bool belowFile)
     {
         if (write.Kind == WriteKind.Delete)
         {
@@ -94,7 +98,7 @@ internal static class CommandRules
 
         return belowFile ? DoozerErrorCode.NotDirectory
             : IsDirectory() ? DoozerErrorCode.IsDirectory
-            : LeaseRules.Check(view, write, path, leases);
+            : DoozerErrorCode.None;
 
         bool IsDirectory() => item is NameMap || path == DoozerPath.Root;
     }

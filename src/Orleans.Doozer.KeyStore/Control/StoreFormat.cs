@@ -14,6 +14,9 @@ namespace Orleans.Doozer.KeyStore;
 /// </remarks>
 public static class StoreFormat
 {
+    /// <summary>The format of commands and snapshots in migrated data. It is read but never written.</summary>
+    public const int Legacy = 1;
+
     /// <summary>What every version reads, also those whose nodes wrote no number yet.</summary>
     public const int First = 2;
 

@@ -154,6 +154,8 @@ public sealed partial class Replica
         CommandFate? refusal = !IsLeading || !MayLead ? CommandFate.NotProposed
             // Until it has applied what leaders before it proposed, the store may have come further than it knows.
             : !CommandCodec.TryDecode(command, out var decoded, _format) ? (Applied < _proposer.FillTo ? CommandFate.NotProposed : CommandFate.Unreadable)
+            // Old votes may hold such a command, but a new one would bypass the rules for /ctl.
+            : decoded.IsLegacy ? CommandFate.Unreadable
             : _keeper.AwaitsVoters(_machine!, Voters!, decoded) ? CommandFate.NotProposed
             : _keeper.LosesQuorum(_machine!.Current, decoded, _self) ? CommandFate.LosesQuorum
             : _commands.TryAdd(token, command, decoded) ? null

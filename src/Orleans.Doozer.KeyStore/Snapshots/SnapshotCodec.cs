@@ -133,7 +133,8 @@ public static class SnapshotCodec
     {
         var header = reader.Read(SnapshotHeader.Parser);
         ChunkReader.Require(
-            header.Version is FirstVersion or StampedVersion, $"it has version {header.Version}, this program reads version {StampedVersion}: run a newer one");
+            header.Version is StoreFormat.Legacy or FirstVersion or StampedVersion,
+            $"it has version {header.Version}, this program reads version {StampedVersion}: run a newer one");
         ChunkReader.Require(
             header is { Slot: >= 0, Revision: >= 0, Files: >= 0, RequestLimit: > 0 }
             && header.Requests >= 0 && header.Requests <= header.RequestLimit

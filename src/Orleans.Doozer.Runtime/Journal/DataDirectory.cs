@@ -34,7 +34,10 @@ public sealed class DataDirectory : IDisposable
     /// <summary>The cluster the node belongs to; null until it created or joined one.</summary>
     public string? ClusterId => Volatile.Read(ref _adoption) is { IsCompletedSuccessfully: true } adoption ? adoption.Result : null;
 
-    /// <summary>Opens a data directory, or makes it with a new identity.</summary>
+    /// <summary>Whether opening the directory migrated its journal from format 3.</summary>
+    internal bool WasMigrated { get; private init; }
+
+    /// <summary>Opens a data directory, or creates it with a new identity. Migrates a journal of format 3.</summary>
     /// <exception cref="JournalException">It cannot be used; the message says why and the remedy.</exception>
     public static DataDirectory Open(string path)
     {
@@ -50,6 +53,7 @@ public sealed class DataDirectory : IDisposable
         {
             MakeDirectory(path);
             taken = DirectoryLock.Take(path);
+            var wasMigrated = Format3Migration.Run(path);
             using var connection = JournalDatabase.OpenWriter(path, out var isNew);
             if (isNew)
             {
@@ -58,7 +62,7 @@ public sealed class DataDirectory : IDisposable
 
             var reader = new SqliteReader(connection, path);
             var cluster = reader.Record(JournalRecords.Cluster) is { } value ? Encoding.UTF8.GetString(value) : null;
-            return new DataDirectory(path, taken, ReadNode(reader, path), cluster);
+            return new DataDirectory(path, taken, ReadNode(reader, path), cluster) { WasMigrated = wasMigrated };
         }
         catch (Exception error)
         {
@@ -160,7 +164,7 @@ public sealed class DataDirectory : IDisposable
         }
     }
 
-    private static NodeId ReadNode(SqliteReader reader, string path)
+    internal static NodeId ReadNode(SqliteReader reader, string path)
     {
         var value = reader.Record(JournalRecords.Node)
             ?? throw JournalErrors.Missing(path, $"record(name '{JournalRecords.Node}'), the node's identity,");

@@ -39,7 +39,8 @@ internal static class JournalDatabase
     /// <summary>Opens the one connection that writes. The caller holds the directory's lock.</summary>
     /// <param name="directory">The data directory.</param>
     /// <param name="isNew">Whether the database has no tables yet; <see cref="Create"/> makes them.</param>
-    public static SqliteConnection OpenWriter(string directory, out bool isNew)
+    /// <param name="alsoAccepted">An earlier format that the caller can read.</param>
+    public static SqliteConnection OpenWriter(string directory, out bool isNew, long alsoAccepted = Format)
     {
         var file = Path.Combine(directory, FileName);
         PrivateFile.Require(file);
@@ -52,7 +53,7 @@ internal static class JournalDatabase
         try
         {
             // First of all, and before anything is written: is it ours?
-            isNew = CheckFormat(connection, directory);
+            isNew = CheckFormat(connection, directory, alsoAccepted);
             if (Pragma(connection, "journal_mode=WAL") is not "wal")
             {
                 throw new JournalException($"The file system of '{directory}' cannot hold a write-ahead log. Use a local disk.");
@@ -149,7 +150,7 @@ internal static class JournalDatabase
         }
     }
 
-    private static bool CheckFormat(SqliteConnection connection, string directory)
+    private static bool CheckFormat(SqliteConnection connection, string directory, long alsoAccepted)
     {
         var application = long.Parse(Pragma(connection, "application_id"), CultureInfo.InvariantCulture);
         var format = long.Parse(Pragma(connection, "user_version"), CultureInfo.InvariantCulture);
@@ -172,6 +173,11 @@ internal static class JournalDatabase
             throw new JournalException(
                 $"The journal in '{directory}' was written by a newer version (format {format}, this one knows {Format}). "
                 + "Start the node with the newer version.");
+        }
+
+        if (!isEmpty && format == alsoAccepted)
+        {
+            return false;
         }
 
         if (!isEmpty && format is > 0 and < Format)

@@ -9,6 +9,11 @@ internal static partial class JournalLog
         Message = "Journal '{Path}' opened: node {Node}, cluster {Cluster}")]
     public static partial void Opened(ILogger logger, string path, string node, string cluster);
 
+    [LoggerMessage(EventId = 2007, Level = LogLevel.Information,
+        Message = "Journal '{Path}' was migrated from format 3. The old data is in {Backup} and votes-*.log; "
+            + "delete these files after you have verified the upgrade")]
+    public static partial void Migrated(ILogger logger, string path, string backup);
+
     [LoggerMessage(EventId = 2002, Level = LogLevel.Warning,
         Message = "Journal '{Path}': a commit took {Milliseconds} ms; writes are slow while the disk is this slow")]
     public static partial void SlowSync(ILogger logger, string path, long milliseconds);

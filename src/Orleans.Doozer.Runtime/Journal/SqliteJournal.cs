@@ -44,6 +44,11 @@ public sealed class SqliteJournal : IJournal
             _saver = new SnapshotSaver(_writer);
             directory.Attach(_writer);
             _writer.Start();
+            if (directory.WasMigrated)
+            {
+                JournalLog.Migrated(logger, directory.Path, Format3Migration.BackupName);
+            }
+
             JournalLog.Opened(
                 logger, directory.Path, directory.Node.Value, directory.ClusterId ?? "none yet; if this node had data before, start it with that data directory");
         }

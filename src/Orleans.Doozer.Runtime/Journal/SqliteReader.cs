@@ -115,7 +115,8 @@ internal sealed class SqliteReader(SqliteConnection connection, string place)
 
     private AcceptorRow? Acceptor(string store) => AcceptorRows().FirstOrDefault(row => row.Store == store) is { } found ? WithNewest(found) : null;
 
-    private IEnumerable<AcceptorRow> AcceptorRows()
+    /// <summary>Reads the rows of the acceptor table without consulting the log.</summary>
+    public IEnumerable<AcceptorRow> AcceptorRows()
     {
         using var rows = Prepare("SELECT store, number, round, node, truncated, decided, checksum FROM acceptor ORDER BY number");
         while (rows.Step())

@@ -206,7 +206,7 @@ public sealed class DataDirectoryTests : IDisposable
 
     [Theory]
     [InlineData("PRAGMA user_version=6", "was written by a newer version (format 6, this one knows 5)")]
-    [InlineData("PRAGMA user_version=3", "doozer -a doozer:?ca=OLD-NODE dump '/**' | doozer -a doozer:?ca=NEW-NODE load")]
+    [InlineData("PRAGMA user_version=2", "doozer -a doozer:?ca=OLD-NODE dump '/**' | doozer -a doozer:?ca=NEW-NODE load")]
     [InlineData("PRAGMA application_id=7", "is not the database of a node")]
     [InlineData("UPDATE record SET value = CAST('AAAAAAAAAAAAAAAA' AS BLOB) WHERE name = 'identity/node'", "record(name 'identity/node')")]
     [InlineData("UPDATE record SET checksum = checksum + 1 WHERE name = 'identity/cluster'", "record(name 'identity/cluster')")]

@@ -24,6 +24,7 @@ internal static class ScriptCommands
         CreateInstance(),
         CreateSoak(),
         CreateUpgrade(),
+        CreateMigrate(),
         CreateKeep(),
         CreateSilos(),
     };
@@ -188,6 +189,19 @@ internal static class ScriptCommands
         var command = new Command("soak", "Full load, watched for silos that live and are declared dead.") { minutes, callers, nodes, doozerd };
         command.SetAction((parsed, stop) => Soak.RunAsync(
             Plan(parsed.GetValue(nodes), parsed.GetValue(doozerd)), parsed.GetValue(minutes), parsed.GetValue(callers), stop));
+        return command;
+    }
+
+    private static Command CreateMigrate()
+    {
+        var old = new Option<string>("--old") { Description = "The doozerd of commit e18b6ce.", Required = true };
+        var doozerd = Doozerd();
+        var command = new Command("migrate", "Kills three nodes with journal format 3 under load and restarts them as this version.")
+        {
+            old, doozerd,
+        };
+        command.SetAction((parsed, stop) =>
+            Migration.RunAsync(Path.GetFullPath(parsed.GetRequiredValue(old)), Program(parsed.GetValue(doozerd)), stop));
         return command;
     }
 
