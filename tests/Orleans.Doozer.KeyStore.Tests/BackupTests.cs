@@ -62,7 +62,8 @@ public sealed class BackupTests
 
     [Fact]
     public void Refound_ClockIsCenturiesAhead_LeavesRoomForTheLog() =>
-        Assert.Equal(1L << 43, Backup.Refound(Copy(Filled().Current), Microseconds + (100_000 * Day), Genesis).Slot.Value);
+        Assert.Equal(
+            MessageRules.MostSlots / 2, Backup.Refound(Copy(Filled().Current), Microseconds + (100_000 * Day), Genesis).Slot.Value);
 
     /// <summary>A lock's token, and what a write expects, must not come a second time. The restore knows nothing of the clusters since its backup.</summary>
     /// <param name="daysAhead">How far older versions have led the store ahead of the clock.</param>

@@ -23,8 +23,8 @@ public static class Backup
     /// <summary>No cluster averages 4,000 slots per second over its lifetime, because each slot needs a disk sync.</summary>
     private const long MicrosecondsPerSlot = 250;
 
-    /// <summary>Half of the slots that a journal can store, so that a clock far in the future leaves room for the log.</summary>
-    private const long MaxClockSlot = 1L << 43;
+    /// <summary>Half of the slots that nodes accept, so that a clock far in the future leaves room for the log.</summary>
+    private const long MaxClockSlot = MessageRules.MostSlots / 2;
 
     /// <summary>More slots than lost nodes can have decided without the survivor.</summary>
     private const long LostSlots = 1_000_000_000;
