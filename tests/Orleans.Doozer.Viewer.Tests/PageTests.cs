@@ -46,9 +46,9 @@ public sealed class PageTests(OneNode one)
     }
 
     [Theory]
-    [InlineData("/API.md")]
-    [InlineData("/..%2fAPI.md")]
-    [InlineData("/%2e%2e/API.md")]
+    [InlineData("/http-api.md")]
+    [InlineData("/..%2fhttp-api.md")]
+    [InlineData("/%2e%2e/http-api.md")]
     [InlineData("/wwwroot/index.html")]
     [InlineData("/none.js")]
     public async Task File_ThatIsNotOfThePage_IsNotFound(string address)

@@ -2,7 +2,7 @@ using System.Text.Json.Serialization;
 
 namespace Orleans.Doozer.Viewer.Api;
 
-// The JSON of API.md, in its order.
+// The JSON of http-api.md, in its order.
 internal sealed record ErrorInfo(string Code, string Message, long? Oldest = null, long? Revision = null);
 
 internal sealed record ErrorReply(ErrorInfo Error, FileInfoReply? Current = null, bool? Directory = null);

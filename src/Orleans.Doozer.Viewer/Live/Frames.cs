@@ -2,7 +2,7 @@ using Orleans.Doozer.Viewer.Api;
 
 namespace Orleans.Doozer.Viewer.Live;
 
-/// <summary>Whatever a page may send; which fields belong to which type is in API.md.</summary>
+/// <summary>Whatever a page may send; which fields belong to which type is in http-api.md.</summary>
 internal sealed record PageMessage(
     string? Type, string? Id, string? Glob, long? From, string? Mode, string[]? Directories, string[]? On);
 

@@ -12,7 +12,7 @@ internal sealed class EmbeddedFiles
 {
     private const string Folder = "wwwroot/";
     private const string Page = "index.html";
-    private const string Description = "API.md";
+    private const string Description = "http-api.md";
     private readonly Dictionary<string, EmbeddedFile> _files = new(StringComparer.Ordinal);
 
     public EmbeddedFiles()
@@ -36,7 +36,7 @@ internal sealed class EmbeddedFiles
     /// <summary>The page itself.</summary>
     public IResult Index => Answer(_files[Page]);
 
-    /// <summary>What API.md says.</summary>
+    /// <summary>What http-api.md says.</summary>
     public IResult Api => Answer(_files[Description]);
 
     /// <summary>A file by its name below wwwroot.</summary>

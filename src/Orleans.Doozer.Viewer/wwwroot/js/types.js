@@ -1,5 +1,5 @@
 // @ts-check
-// The shapes of the API (see ../../API.md), for the type checker only: nothing here runs.
+// The shapes of the API (see docs/reference/http-api.md), for the type checker only: nothing here runs.
 
 /**
  * @typedef {'none' | 'read' | 'write'} Access

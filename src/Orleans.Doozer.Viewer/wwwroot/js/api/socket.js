@@ -3,7 +3,7 @@
 
 import { Signal } from '../lib/signal.js';
 
-/** No frame for this long means that the connection is dead (API.md): the server says its state every second. */
+/** No frame for this long means that the connection is dead (http-api.md): the server says its state every second. */
 const SILENCE_MS = 5000;
 const FIRST_RETRY_MS = 200;
 const LAST_RETRY_MS = 4000;

@@ -16,7 +16,7 @@ import { createDiffView } from './diff-view.js';
  * @typedef {{ at: number, path: string, from: number, count: number, short?: boolean, files: Difference[] }} Comparison
  */
 
-/** One transaction changes at most so many files (API.md). */
+/** One transaction changes at most so many files (http-api.md). */
 const TOGETHER = 64;
 const MINUTE = 60_000;
 const SPANS = [['10 minutes', 10 * MINUTE], ['1 hour', 60 * MINUTE], ['1 day', 1440 * MINUTE], ['1 week', 10_080 * MINUTE]];
