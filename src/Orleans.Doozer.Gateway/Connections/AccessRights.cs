@@ -73,6 +73,12 @@ internal sealed class AccessRights
     /// <summary>Why not all files of a pattern may be read; null when they may be.</summary>
     public Response? RefuseRead(Glob files) => _token is null || files.IsCoveredBy(_token.Readable) ? null : _token.Refuse("read all of", files.Pattern);
 
+    /// <summary>Returns why a directory must not be listed, or null if it may be. A path that does not form a valid pattern cannot
+    /// be compared with a token's patterns, so it is denied.</summary>
+    public Response? RefuseList(string directory) => _token is null ? null
+        : Glob.TryParse(DoozerPath.Combine(directory, "*"), out var names) ? RefuseRead(names)
+        : _token.Refuse("read", "an invalid path");
+
     /// <summary>Why a file must not be written; null when it may be.</summary>
     public Response? RefuseWrite(string path) => _token is null || IsLeaseOfWriter(path)
         || ((_token.Operates || !ControlFiles.Contains(path)) && _token.Writable.Any(glob => glob.IsMatch(path)))

@@ -69,7 +69,7 @@ internal static class PageVerbs
     {
         _ when !Enum.IsDefined((ReadConsistency)call.Consistency) => Unknown(),
         ReadKind.File or ReadKind.Stat => rights.RefuseRead(call.Path),
-        ReadKind.Names => Glob.TryParse(DoozerPath.Combine(call.Path, "*"), out var names) ? rights.RefuseRead(names) : null,
+        ReadKind.Names => rights.RefuseList(call.Path),
         ReadKind.Files when owner is not null => null,
         ReadKind.Files => GlobArgument.TryParse(call.Path, out var files, out var refusal) ? rights.RefuseRead(files) : refusal,
         ReadKind.Position => null,

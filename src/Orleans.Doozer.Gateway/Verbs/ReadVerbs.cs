@@ -50,7 +50,7 @@ internal static class ReadVerbs
             return Refusals.MissingArgument();
         }
 
-        if (Glob.TryParse(DoozerPath.Combine(path, "*"), out var names) && request.Session.Rights.RefuseRead(names) is { } refusal)
+        if (request.Session.Rights.RefuseList(path) is { } refusal)
         {
             return refusal;
         }

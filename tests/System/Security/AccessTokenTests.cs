@@ -30,6 +30,7 @@ public sealed class AccessTokenTests(PrivateNode shared)
         Assert.Contains(Denied, await Ask(DoozerVerb.Get, "/other"), StringComparison.Ordinal);
         Assert.Contains(Denied, await Ask(DoozerVerb.Stat, "/other"), StringComparison.Ordinal);
         Assert.Contains(Denied, await Ask(DoozerVerb.GetDirectory, "/"), StringComparison.Ordinal);
+        Assert.Contains(Denied, await Ask(DoozerVerb.GetDirectory, "/other/"), StringComparison.Ordinal);
         Assert.Contains(Denied, await Ask(DoozerVerb.Walk, "/**"), StringComparison.Ordinal);
         Assert.Contains(Denied, await Ask(DoozerVerb.Wait, "/**"), StringComparison.Ordinal);
         Assert.Contains(Denied, await Ask(DoozerVerb.Snapshot, "/**"), StringComparison.Ordinal);
