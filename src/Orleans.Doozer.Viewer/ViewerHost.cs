@@ -14,6 +14,7 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using OpenTelemetry;
+using OpenTelemetry.Logs;
 using OpenTelemetry.Metrics;
 using OpenTelemetry.Resources;
 using Orleans.Doozer.Runtime.Access;
@@ -149,10 +150,15 @@ public sealed class ViewerHost : IAsyncDisposable
             && CollectorVariables.Any(static name => !string.IsNullOrEmpty(Environment.GetEnvironmentVariable(name))))
         {
             services.AddHostedService<CollectorReport>();
+
+            // Only UseOtlpExporter reads the OTEL_EXPORTER_OTLP_METRICS_* variables, but it also exports logs, which contain
+            // client addresses. No traces are exported, because no activity source is registered.
             telemetry.UseOtlpExporter();
+            services.AddLogging(logs => logs.AddFilter<OpenTelemetryLoggerProvider>(category: null, LogLevel.None));
         }
 
         services.AddSingleton<TokenDoor>().AddSingleton<Rights>().AddSingleton<KnownHosts>().AddSingleton<GuessLimiter>().AddSingleton<AuditTrail>().AddSingleton<SessionRoutes>();
+        services.AddSingleton<ReadBarrier>();
         services.AddSingleton<ReadRoutes>().AddSingleton<RecentChanges>().AddSingleton<HistoryRoutes>().AddSingleton<WriteRoutes>().AddSingleton<LeaseRoutes>().AddSingleton<CompareRoutes>();
         services.AddSingleton<ClusterFeed>().AddSingleton<LockFeed>().AddSingleton<PaxosFeed>().AddSingleton<Series>().AddSingleton<FeedRoutes>().AddSingleton<LiveRoutes>();
         services.AddSingleton<EmbeddedFiles>().AddSingleton<PageRoutes>();
@@ -177,8 +183,9 @@ public sealed class ViewerHost : IAsyncDisposable
         services.GetRequiredService<CompareRoutes>().Map(app);
         services.GetRequiredService<FeedRoutes>().Map(app);
         services.GetRequiredService<LiveRoutes>().Map(app);
+        ApiRouting.MapUnknown(app);
         HealthRoutes.Map(app);
-        app.MapPrometheusScrapingEndpoint("/metrics").WithMetadata(Needs.Read);
+        app.MapPrometheusScrapingEndpoint("/metrics").WithMetadata(Needs.ReadMetrics);
         services.GetRequiredService<PageRoutes>().Map(app);
     }
 }

@@ -51,7 +51,7 @@ public sealed class AccessTests(OneNode one)
     {
         using var node = new ViewerNode();
         var rights = new Rights(
-            new() { AllowRemote = allowed, ReadOnlySecret = readSecret, ReadWriteSecret = "rw" }, new(node), new(TimeProvider.System), new(NullLoggerFactory.Instance));
+            new() { AllowRemote = allowed, ReadOnlySecret = readSecret, ReadWriteSecret = "rw" }, new(node, null!), new(TimeProvider.System), new(NullLoggerFactory.Instance));
         var context = new DefaultHttpContext();
         context.Connection.RemoteIpAddress = remote is null ? null : IPAddress.Parse(remote);
         Assert.Equal(expected, rights.Anonymous(context).Level);
@@ -59,12 +59,12 @@ public sealed class AccessTests(OneNode one)
 
     /// <summary>Whoever is refused reads what to send, and where it stands.</summary>
     [Theory]
-    [InlineData(null, null, false, AccessLevel.Read, "start doozerd with DOOZER_RWSECRET")]
+    [InlineData(null, null, false, AccessLevel.Read, "start doozerd with DOOZER_SECRET or DOOZER_RWSECRET")]
     [InlineData(null, null, true, AccessLevel.Read, "with this node's DOOZER_SECRET, or")]
     [InlineData("w", null, false, AccessLevel.Read, "with this node's DOOZER_RWSECRET, or")]
     [InlineData("w", "r", true, AccessLevel.Read, "with this node's DOOZER_ROSECRET or DOOZER_RWSECRET, or")]
     [InlineData(null, "r", true, AccessLevel.Write, "with this node's DOOZER_SECRET, or")]
-    [InlineData(null, "r", false, AccessLevel.Write, "start doozerd with DOOZER_RWSECRET")]
+    [InlineData(null, "r", false, AccessLevel.Write, "start doozerd with DOOZER_SECRET or DOOZER_RWSECRET")]
     internal void Remedy_BySecretsThatAreSet_NamesThoseThatHelp(string? readWrite, string? readOnly, bool isPrivate, AccessLevel needed, string expected)
     {
         var options = new DoozerViewerOptions { ReadWriteSecret = readWrite, ReadOnlySecret = readOnly, Cluster = isPrivate ? ClusterIdentity.FromSecret(ClusterSecret.Create()) : null };

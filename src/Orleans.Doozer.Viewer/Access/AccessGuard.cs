@@ -1,5 +1,6 @@
 using Microsoft.AspNetCore.Antiforgery;
 using Microsoft.AspNetCore.Http;
+using Orleans.Doozer.Viewer.Api;
 
 namespace Orleans.Doozer.Viewer.Access;
 
@@ -31,11 +32,13 @@ internal sealed class AccessGuard(
         var bearer = await FindBearerAsync(context);
         var caller = bearer ?? SessionStore.FindCaller(context.User) ?? rights.Anonymous(context);
         context.Features.Set(caller);
-        await RequireOwnPageAsync(context, isProgram: bearer is not null);
         var needs = metadata?.GetMetadata<Needs>();
+        var lacksSecret = needs?.Level == AccessLevel.Write && caller.Session is null;
+        await RequireOwnPageAsync(context, isProgram: bearer is not null, lacksSecret);
         if (caller.Token is not null && needs is { TakesTokens: false })
         {
-            throw ViewerException.Forbidden("token", "an access token opens only the routes for files, transactions and leases; for this one send a secret of the node");
+            throw ViewerException.Forbidden(
+                "token", "access tokens are accepted only for files, transactions, leases and metrics; this route requires a secret");
         }
 
         RequireRights(caller, needs?.Level ?? AccessLevel.None);
@@ -50,10 +53,10 @@ internal sealed class AccessGuard(
     private static bool HasBearer(HttpRequest request) => request.Headers.Authorization.ToString().StartsWith(BearerScheme, StringComparison.OrdinalIgnoreCase);
 
     /// <summary>A browser sends cookies along with what foreign pages make it send.</summary>
-    private async Task RequireOwnPageAsync(HttpContext context, bool isProgram)
+    private async Task RequireOwnPageAsync(HttpContext context, bool isProgram, bool lacksSecret)
     {
         var request = context.Request;
-        var changes = !HttpMethods.IsGet(request.Method) && !HttpMethods.IsHead(request.Method);
+        var changes = !request.IsRead();
         if (!changes && !context.WebSockets.IsWebSocketRequest)
         {
             return;
@@ -65,15 +68,22 @@ internal sealed class AccessGuard(
             && !(Uri.TryCreate(origin, UriKind.Absolute, out var page)
                 && page.Authority.Equals(request.Host.Value, StringComparison.OrdinalIgnoreCase)))
         {
-            throw ViewerException.Forbidden("origin", "the request comes from a page of another site; send it from a page of this node, or without the header Origin");
+            throw ViewerException.Forbidden(
+                "origin",
+                $"cross-origin request rejected: Origin '{Shorten(origin)}' does not match Host '{Shorten(request.Host.Value)}'; "
+                + "send it from this node's web UI or without Origin. A proxy must forward Host unchanged, including the port");
         }
 
         if (changes && !isProgram && !await antiforgery.IsRequestValidAsync(context))
         {
-            throw ViewerException.Forbidden(
-                "csrf", $"the header {ViewerHost.CsrfHeader} is missing or no longer valid; send the csrf of GET /api/session");
+            // A valid CSRF header would not help a caller who has not signed in.
+            throw ViewerException.Forbidden("csrf", lacksSecret
+                ? $"writing requires a secret, and the request has none; {rights.RemedyFor(AccessLevel.Write)}"
+                : $"the header {ViewerHost.CsrfHeader} is missing or has expired; send the csrf value from GET /api/session");
         }
     }
+
+    private static string? Shorten(string? header) => header is { Length: > 100 } ? header[..100] : header;
 
     private void RequireRights(Caller caller, AccessLevel needed)
     {

@@ -38,6 +38,9 @@ internal sealed record Needs(AccessLevel Level)
     /// <summary>Likewise.</summary>
     public static Needs WriteFiles { get; } = new(AccessLevel.Write) { TakesTokens = true };
 
+    /// <summary>Open to every access token that can read something: metrics contain no paths or values.</summary>
+    public static Needs ReadMetrics { get; } = new(AccessLevel.Read) { TakesTokens = true };
+
     public bool TakesTokens { get; private init; }
 }
 

@@ -38,7 +38,8 @@ internal sealed class Rights(DoozerViewerOptions options, TokenDoor tokens, Gues
     /// <summary>What somebody has to do who lacks the right.</summary>
     public string RemedyFor(AccessLevel level) => SecretsFor(level) is { Length: > 0 } names
         ? $"send the header 'Authorization: Bearer SECRET' with this node's {names}, or sign in with it in a browser"
-        : "start doozerd with DOOZER_RWSECRET, and sign in with that secret";
+        : "start doozerd with DOOZER_SECRET or DOOZER_RWSECRET, then send the header 'Authorization: Bearer SECRET' with that "
+            + "secret, or sign in with it in a browser";
 
     /// <summary>What a secret signs in for. Whoever guesses waits for the answer.</summary>
     public async Task<AccessLevel> JudgeAsync(HttpContext context, string? secret)
@@ -55,7 +56,7 @@ internal sealed class Rights(DoozerViewerOptions options, TokenDoor tokens, Gues
         Caller? caller = level == AccessLevel.None ? null : new(level, null) { Secret = text };
         await TryAsync(context, async () =>
         {
-            caller ??= await tokens.FindAsync(text, context.RequestAborted) is { } token
+            caller ??= await tokens.FindAsync(context, text) is { } token
                 ? new(token.CanWrite ? AccessLevel.Write : token.CanRead ? AccessLevel.Read : AccessLevel.None, null) { Secret = text, Token = token } : null;
             return caller is not null;
         });

@@ -16,7 +16,7 @@ internal sealed class SessionRoutes(
     public void Map(IEndpointRouteBuilder routes)
     {
         // As delegates: a method of an HttpContext alone would be taken for one that answers by itself.
-        routes.MapGet("/api/session", (Delegate)Get);
+        routes.MapMethods("/api/session", ApiRouting.ReadMethods, (Delegate)Get);
         routes.MapPost("/api/session", (Delegate)SignInAsync);
         routes.MapDelete("/api/session", (Delegate)SignOutAsync);
     }

@@ -1,27 +1,49 @@
 using System.Collections.Concurrent;
+using Microsoft.AspNetCore.Http;
 using Orleans.Doozer.Gateway.Connections;
+using Orleans.Doozer.KeyStore;
 using Orleans.Doozer.Security;
+using Orleans.Doozer.Viewer.Api;
 
 namespace Orleans.Doozer.Viewer.Access;
 
-/// <summary>Knows the holders of access tokens, and what a majority says that they may do now.</summary>
-internal sealed class TokenDoor(ViewerNode node)
+/// <summary>Authenticates access tokens against the state that the request reads; a write always needs a quorum.</summary>
+internal sealed class TokenDoor(ViewerNode node, ReadBarrier barrier)
 {
     private const int KeysMax = 1000;
 
     // A token's key is made from it, which costs more than all else.
     private readonly ConcurrentDictionary<string, string> _keys = new(StringComparer.Ordinal);
 
-    /// <summary>The rights of a token; null when the text is none that this cluster knows.</summary>
-    /// <exception cref="DoozerUnavailableException">No majority answers.</exception>
-    public async Task<AccessRights?> FindAsync(string text, CancellationToken cancellationToken)
+    /// <summary>Returns the rights of a request's token, or null if the cluster does not know the token.</summary>
+    /// <exception cref="DoozerUnavailableException">The check needs a quorum, and none responds.</exception>
+    public async Task<AccessRights?> FindAsync(HttpContext context, string text)
     {
         if (TryParse(text) is not { } token)
         {
             return null;
         }
 
-        var view = await node.Require().Store.ReadAsync(DoozerRead.Linearizable, cancellationToken);
+        var serving = node.Require();
+        if (context.Request.IsRead())
+        {
+            // Local state that lacks the token's revocation also lacks every later write, so a stale read reveals only what the
+            // token was allowed to read. A token that stale state does not know may be new, and only a quorum can reject it.
+            var rights = Find(token, await barrier.ReadLatestAsync(context, serving));
+            if (rights is not null || !ReadBarrier.IsStale(context))
+            {
+                return rights;
+            }
+        }
+
+        return Find(token, await serving.Store.ReadAsync(DoozerRead.Linearizable, context.RequestAborted));
+    }
+
+    /// <summary>Returns the rights that a token has in the given state, or null if that state does not know the token.</summary>
+    public AccessRights? Find(string text, StoreView view) => TryParse(text) is { } token ? Find(token, view) : null;
+
+    private AccessRights? Find(AccessToken token, StoreView view)
+    {
         var key = KeyOf(token);
         foreach (var path in AccessEntry.PathsOf(token.Name))
         {

@@ -13,6 +13,10 @@ internal static class TokenLimits
     /// <exception cref="ViewerException">It does not allow to read all files of the pattern.</exception>
     public static void RequireRead(this HttpContext context, Glob files) => Require(CallerOf(context).Token?.RefuseRead(files));
 
+    /// <exception cref="ViewerException">The token does not allow listing the directory.</exception>
+    public static void RequireList(this HttpContext context, string directory) =>
+        Require(CallerOf(context).Token?.RefuseList(directory));
+
     /// <exception cref="ViewerException">It does not allow to write the file.</exception>
     public static void RequireWrite(this HttpContext context, string path) => Require(CallerOf(context).Token?.RefuseWrite(path));
 

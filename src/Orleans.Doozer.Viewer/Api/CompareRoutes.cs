@@ -8,12 +8,13 @@ using Orleans.Doozer.Viewer.Access;
 namespace Orleans.Doozer.Viewer.Api;
 
 /// <summary>What changed in a directory since a revision or a time: the first step to put it back.</summary>
-internal sealed class CompareRoutes(ViewerNode node)
+internal sealed class CompareRoutes(ViewerNode node, ReadBarrier barrier)
 {
     private const int FilesMax = 500;
     private const int PageEvents = 1000;
 
-    public void Map(IEndpointRouteBuilder routes) => routes.MapGet("/api/compare", CompareAsync).WithMetadata(Needs.ReadFiles);
+    public void Map(IEndpointRouteBuilder routes) =>
+        routes.MapMethods("/api/compare", ApiRouting.ReadMethods, CompareAsync).WithMetadata(Needs.ReadFiles);
 
     private async Task<IResult> CompareAsync(HttpContext context, string? path, long? revision, long? since)
     {
@@ -26,7 +27,7 @@ internal sealed class CompareRoutes(ViewerNode node)
             throw ViewerException.BadRequest("add revision, or since with a time in milliseconds since 1970");
         }
 
-        var view = serving.Store.Current;
+        var view = await barrier.ReadLatestAsync(context, serving);
         var oldest = serving.Store.Status.OldestRevision;
         if (revision < oldest.Value - 1)
         {

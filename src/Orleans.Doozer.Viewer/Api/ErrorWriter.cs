@@ -11,6 +11,12 @@ internal sealed partial class ErrorWriter(RequestDelegate next, ILogger<ErrorWri
         try
         {
             await next(context);
+            if (!context.Response.HasStarted && DescribeEmptyResponse(context.Response.StatusCode) is { } problem)
+            {
+                context.Response.ContentLength = null;
+                context.Response.Headers.ContentDisposition = default;
+                await WriteAsync(context, problem);
+            }
         }
         catch (OperationCanceledException) when (context.RequestAborted.IsCancellationRequested)
         {
@@ -26,9 +32,22 @@ internal sealed partial class ErrorWriter(RequestDelegate next, ILogger<ErrorWri
     {
         var response = context.Response;
         response.StatusCode = problem.Status;
+        if (problem.Status == StatusCodes.Status401Unauthorized)
+        {
+            response.Headers.WWWAuthenticate = "Bearer";
+        }
+
         var error = new ErrorInfo(problem.Code, problem.Message, problem.Oldest, problem.Revision);
         await response.WriteAsJsonAsync(new(error, current, directory), ViewerJson.Shapes.ErrorReply, cancellationToken: context.RequestAborted);
     }
+
+    /// <summary>Describes the errors that ASP.NET Core reports for a download with a status code alone.</summary>
+    private static ViewerException? DescribeEmptyResponse(int status) => status switch
+    {
+        StatusCodes.Status412PreconditionFailed => new(status, "conflict", "the ETag does not match If-Match; read the file again"),
+        StatusCodes.Status416RangeNotSatisfiable => new(status, "badRequest", "the range starts beyond the end of the value"),
+        _ => null,
+    };
 
     private ViewerException Describe(Exception exception)
     {

@@ -9,7 +9,8 @@ using Orleans.Doozer.Viewer.Access;
 namespace Orleans.Doozer.Viewer.Api;
 
 /// <summary>What happened: to one file, or to all.</summary>
-internal sealed class HistoryRoutes(ViewerNode node, RecentChanges changes, TokenDoor tokens, TimeProvider time)
+internal sealed class HistoryRoutes(
+    ViewerNode node, ReadBarrier barrier, RecentChanges changes, TokenDoor tokens, TimeProvider time)
 {
     private const int VersionsPage = 50;
     private const int VersionsMax = 200;
@@ -20,9 +21,9 @@ internal sealed class HistoryRoutes(ViewerNode node, RecentChanges changes, Toke
 
     public void Map(IEndpointRouteBuilder routes)
     {
-        routes.MapGet("/api/history", HistoryAsync).WithMetadata(Needs.ReadFiles);
-        routes.MapGet("/api/events", EventsAsync).WithMetadata(Needs.ReadFiles);
-        routes.MapGet("/api/changes", ChangesAsync).WithMetadata(Needs.ReadFiles);
+        routes.MapMethods("/api/history", ApiRouting.ReadMethods, HistoryAsync).WithMetadata(Needs.ReadFiles);
+        routes.MapMethods("/api/events", ApiRouting.ReadMethods, EventsAsync).WithMetadata(Needs.ReadFiles);
+        routes.MapMethods("/api/changes", ApiRouting.ReadMethods, ChangesAsync).WithMetadata(Needs.ReadFiles);
     }
 
     private async Task<IResult> HistoryAsync(HttpContext context, string? path, int? limit, long? before)
@@ -31,6 +32,7 @@ internal sealed class HistoryRoutes(ViewerNode node, RecentChanges changes, Toke
         var file = StoreReader.RequirePath(serving, path);
         context.RequireRead(file);
         var count = StoreReader.RequireLimit(limit, VersionsPage, VersionsMax);
+        await barrier.ReadLatestAsync(context, serving);
         var found = await ScanAsync(serving, file, before ?? long.MaxValue, count, context.RequestAborted);
         return TypedResults.Json(found, ViewerJson.Shapes.HistoryReply);
     }
@@ -77,7 +79,10 @@ internal sealed class HistoryRoutes(ViewerNode node, RecentChanges changes, Toke
         var count = StoreReader.RequireLimit(limit, RecentChanges.Usual, RecentChanges.Most);
         var files = glob is null ? null : StoreReader.RequireGlob(glob);
         context.RequireRead(files ?? Glob.Everything);
-        return TypedResults.Json(await changes.ReadAsync(serving, files, count, context.RequestAborted), ViewerJson.Shapes.ChangesReply);
+        var view = await barrier.ReadLatestAsync(context, serving);
+        var atLeast = ReadBarrier.IsStale(context) ? default : view.Revision;
+        var reply = await changes.ReadAsync(serving, files, count, atLeast, context.RequestAborted);
+        return TypedResults.Json(reply, ViewerJson.Shapes.ChangesReply);
     }
 
     private async Task<IResult> EventsAsync(HttpContext context, string? glob, long? from, int? limit, double? wait)
@@ -87,14 +92,15 @@ internal sealed class HistoryRoutes(ViewerNode node, RecentChanges changes, Toke
         context.RequireRead(pattern);
         var count = StoreReader.RequireLimit(limit, EventsPage, EventsMax);
         var patience = wait is null or (>= 0 and <= WaitMax) ? TimeSpan.FromSeconds(wait ?? 0) : throw ViewerException.BadRequest($"wait must be between 0 and {WaitMax} seconds");
+        var at = (await barrier.ReadLatestAsync(context, serving)).Revision;
         var oldest = serving.Store.Status.OldestRevision;
-        var first = from is { } wanted ? new Revision(Math.Max(wanted, 1)) : wait is null ? oldest : serving.Store.Current.Revision.Next;
-        var at = serving.Store.Current.Revision;
+        var first = from is { } wanted ? new Revision(Math.Max(wanted, 1)) : wait is null ? oldest : at.Next;
         var reply = await WaitAsync(serving, pattern.Pattern, first, patience, count, context.RequestAborted);
-        if (wait > 0 && TokenLimits.CallerOf(context) is { Token: not null, Secret: { } token })
+        if (TokenLimits.CallerOf(context) is { Token: not null, Secret: { } token })
         {
-            // It may have been taken back while it waited.
-            TokenLimits.Require((await tokens.FindAsync(token, context.RequestAborted) ?? throw ViewerException.Forbidden("token", AccessToken.Unknown)).RefuseRead(pattern));
+            // The token may have been revoked meanwhile. The local state is at least as new as every event in the reply.
+            var rights = tokens.Find(token, serving.Store.Current) ?? throw ViewerException.Forbidden("token", AccessToken.Unknown);
+            TokenLimits.Require(rights.RefuseRead(pattern));
         }
 
         var room = BytesMax;

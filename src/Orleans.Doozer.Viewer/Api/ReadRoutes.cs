@@ -1,6 +1,7 @@
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;
+using Microsoft.Net.Http.Headers;
 using Orleans.Doozer.KeyStore;
 using Orleans.Doozer.Runtime.Front;
 using Orleans.Doozer.Viewer.Access;
@@ -8,17 +9,17 @@ using Orleans.Doozer.Viewer.Access;
 namespace Orleans.Doozer.Viewer.Api;
 
 /// <summary>The tree and its files, now or as of a revision.</summary>
-internal sealed class ReadRoutes(ViewerNode node)
+internal sealed class ReadRoutes(ViewerNode node, ReadBarrier barrier)
 {
     private const int PageEntries = 200;
     private const int PageEntriesMax = 1000;
 
     public void Map(IEndpointRouteBuilder routes)
     {
-        routes.MapGet("/api/tree", ListAsync).WithMetadata(Needs.ReadFiles);
-        routes.MapGet("/api/find", FindAsync).WithMetadata(Needs.ReadFiles);
-        routes.MapGet("/api/file", GetAsync).WithMetadata(Needs.ReadFiles);
-        routes.MapMethods("/api/raw", [HttpMethods.Get, HttpMethods.Head], GetRawAsync).WithMetadata(Needs.ReadFiles);
+        routes.MapMethods("/api/tree", ApiRouting.ReadMethods, ListAsync).WithMetadata(Needs.ReadFiles);
+        routes.MapMethods("/api/find", ApiRouting.ReadMethods, FindAsync).WithMetadata(Needs.ReadFiles);
+        routes.MapMethods("/api/file", ApiRouting.ReadMethods, GetAsync).WithMetadata(Needs.ReadFiles);
+        routes.MapMethods("/api/raw", ApiRouting.ReadMethods, GetRawAsync).WithMetadata(Needs.ReadFiles);
     }
 
     private async Task<IResult> ListAsync(
@@ -26,8 +27,8 @@ internal sealed class ReadRoutes(ViewerNode node)
     {
         var serving = node.Require();
         var directory = StoreReader.RequirePath(serving, path ?? DoozerPath.Root);
-        context.RequireRead(Glob.Parse(DoozerPath.Combine(directory, "*")));
-        var view = await StoreReader.ReadAsync(serving, revision, context);
+        context.RequireList(directory);
+        var view = await ReadAsync(context, serving, revision);
         var count = StoreReader.RequireLimit(limit, PageEntries, PageEntriesMax);
         var stat = view.Stat(directory);
         if (!stat.IsDirectory)
@@ -57,7 +58,7 @@ internal sealed class ReadRoutes(ViewerNode node)
         var serving = node.Require();
         var pattern = StoreReader.RequireGlob(glob);
         context.RequireRead(pattern);
-        var view = await StoreReader.ReadAsync(serving, revision, context);
+        var view = await ReadAsync(context, serving, revision);
         var count = StoreReader.RequireLimit(limit, PageEntries, PageEntriesMax);
         return TypedResults.Json(await SearchAsync(view, pattern, after, count, context.RequestAborted), ViewerJson.Shapes.FindReply);
     }
@@ -103,7 +104,19 @@ internal sealed class ReadRoutes(ViewerNode node)
         context.Response.Headers.ContentSecurityPolicy = "sandbox; default-src 'none'";
         context.Response.Headers["Doozer-Revision"] = $"{file.Revision}";
         return Results.Bytes(
-            file.Value, "application/octet-stream", file.Path[(file.Path.LastIndexOf('/') + 1)..], enableRangeProcessing: true);
+            file.Value, "application/octet-stream", file.Path[(file.Path.LastIndexOf('/') + 1)..], enableRangeProcessing: true,
+            entityTag: new EntityTagHeaderValue($"\"{file.Revision}\""));
+    }
+
+    private async Task<StoreView> ReadAsync(HttpContext context, ServingNode serving, long? revision)
+    {
+        if (revision is not { } wanted)
+        {
+            return await barrier.ReadLatestAsync(context, serving);
+        }
+
+        await barrier.WaitForRevisionAsync(context, serving, wanted);
+        return await StoreReader.ReadAsync(serving, wanted, context.RequestAborted);
     }
 
     private async Task<(DoozerEntry File, long At)> ReadFileAsync(HttpContext context, string? path, long? revision)
@@ -113,10 +126,11 @@ internal sealed class ReadRoutes(ViewerNode node)
         context.RequireRead(name);
         if (revision is { } wanted)
         {
+            await barrier.WaitForRevisionAsync(context, serving, wanted);
             return (await StoreReader.FindEntryAsync(serving, name, wanted, context.RequestAborted) ?? throw NoFile(wanted, name), wanted);
         }
 
-        var view = await StoreReader.ReadAsync(serving, null, context);
+        var view = await barrier.ReadLatestAsync(context, serving);
         return (view.GetEntry(name) ?? throw NoFile(view.Revision.Value, name), view.Revision.Value);
     }
 

@@ -20,8 +20,10 @@ internal sealed class RecentChanges(TimeProvider time)
     /// <param name="serving">The node.</param>
     /// <param name="files">Which files; null for those of applications.</param>
     /// <param name="limit">How many.</param>
+    /// <param name="atLeast">The applied revision that the result must include; an older shared result is not used.</param>
     /// <param name="cancellationToken">Gives up.</param>
-    public async Task<ChangesReply> ReadAsync(ServingNode serving, Glob? files, int limit, CancellationToken cancellationToken)
+    public async Task<ChangesReply> ReadAsync(
+        ServingNode serving, Glob? files, int limit, Revision atLeast, CancellationToken cancellationToken)
     {
         if (files is not null)
         {
@@ -29,7 +31,9 @@ internal sealed class RecentChanges(TimeProvider time)
         }
 
         var all = await _shared.GetAsync(serving, () => LookBackAsync(serving, Glob.Everything.Pattern, IsOfApplication, Most, serving.Stopped)).WaitAsync(cancellationToken);
-        return all with { Changes = [.. all.Changes.Take(limit)] };
+        return all.At >= atLeast.Value
+            ? all with { Changes = [.. all.Changes.Take(limit)] }
+            : await LookBackAsync(serving, Glob.Everything.Pattern, IsOfApplication, limit, cancellationToken);
     }
 
     private static bool IsOfApplication(string path) => !Array.Exists(Others, other => path.StartsWith(other, StringComparison.Ordinal));

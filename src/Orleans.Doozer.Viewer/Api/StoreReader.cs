@@ -7,27 +7,12 @@ namespace Orleans.Doozer.Viewer.Api;
 /// <summary>The state that a request asks for.</summary>
 internal static class StoreReader
 {
-    /// <summary>The store as of a revision; without one, what this node has applied.</summary>
+    /// <summary>Returns the store as of a revision that this node has applied.</summary>
     /// <exception cref="ViewerException">The revision is gone, or still to come.</exception>
-    /// <param name="serving">The node.</param>
-    /// <param name="revision">The revision; null for now.</param>
-    /// <param name="context">Its parameter <c>fresh</c> asks a majority for the newest state.</param>
-    public static async Task<StoreView> ReadAsync(ServingNode serving, long? revision, HttpContext context)
-    {
-        var fresh = context.Request.Query["fresh"].ToString();
-        return (fresh, revision) switch
-        {
-            ("", _) or ("false", _) => await ReadAsync(serving, revision, context.RequestAborted),
-            ("true", null) => await serving.Store.ReadAsync(DoozerRead.Linearizable, context.RequestAborted),
-            _ => throw ViewerException.BadRequest("fresh must be true, and cannot be used together with revision"),
-        };
-    }
-
-    /// <summary>As above, for whoever has no such parameter.</summary>
-    public static async Task<StoreView> ReadAsync(ServingNode serving, long? revision, CancellationToken cancellationToken)
+    public static async Task<StoreView> ReadAsync(ServingNode serving, long wanted, CancellationToken cancellationToken)
     {
         var current = serving.Store.Current;
-        if (revision is not { } wanted || wanted == current.Revision.Value)
+        if (wanted == current.Revision.Value)
         {
             return current;
         }

@@ -25,6 +25,7 @@ internal sealed class WriteRoutes(ViewerNode node)
     {
         var serving = node.Require();
         var file = StoreReader.RequirePath(serving, path);
+        RequireWholeValue(context.Request);
         var body = await ViewerJson.ReadAsync(context.Request, ViewerJson.Shapes.WriteBody);
         if (body.Encoding is null || body.Value is null)
         {
@@ -38,6 +39,7 @@ internal sealed class WriteRoutes(ViewerNode node)
     {
         var serving = node.Require();
         var file = StoreReader.RequirePath(serving, path);
+        RequireWholeValue(context.Request);
         var seen = revision ?? throw ViewerException.BadRequest("add the parameter revision: the revision of the file that you replace, or 0 to create it");
         using var value = new MemoryStream();
         await context.Request.Body.CopyToAsync(value, context.RequestAborted);
@@ -111,6 +113,12 @@ internal sealed class WriteRoutes(ViewerNode node)
             throw new ViewerException(StatusCodes.Status413PayloadTooLarge, "limit", $"one transaction puts back 1 to {ChangesMax} files; choose a smaller directory");
         }
 
+        if (body.Revision > serving.Store.Current.Revision.Value)
+        {
+            // The revision may come from a node that is ahead of this one.
+            await serving.Store.ReadAsync(DoozerRead.Linearizable, context.RequestAborted);
+        }
+
         var changes = new List<FileChange>();
         foreach (var file in files)
         {
@@ -153,6 +161,15 @@ internal sealed class WriteRoutes(ViewerNode node)
         context.Response.WriteAsJsonAsync(new WriteResult(revision), ViewerJson.Shapes.WriteResult, cancellationToken: context.RequestAborted);
 
     private static ViewerException Conflict(string message) => new(StatusCodes.Status409Conflict, "conflict", message);
+
+    /// <summary>Rejects a resumed upload, whose fragment would otherwise replace the whole value (RFC 9110, 14.5).</summary>
+    private static void RequireWholeValue(HttpRequest request)
+    {
+        if (request.Headers.ContentRange.Count > 0)
+        {
+            throw ViewerException.BadRequest("partial uploads are not supported; send the whole value without Content-Range");
+        }
+    }
 
     private static void RequireSeen(long revision)
     {

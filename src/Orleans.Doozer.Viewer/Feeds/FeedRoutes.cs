@@ -7,13 +7,22 @@ using Orleans.Doozer.Viewer.Api;
 namespace Orleans.Doozer.Viewer.Feeds;
 
 /// <summary>The feeds, once each: for scripts, and for a page that has no socket yet.</summary>
-internal sealed class FeedRoutes(ViewerNode node, ClusterFeed cluster, LockFeed locks, Series series)
+internal sealed class FeedRoutes(ViewerNode node, ReadBarrier barrier, ClusterFeed cluster, LockFeed locks, Series series)
 {
     public void Map(IEndpointRouteBuilder routes)
     {
-        routes.MapGet("/api/cluster", ClusterAsync).WithMetadata(Needs.Read);
-        routes.MapGet("/api/locks", async () => TypedResults.Json(await locks.ReadAsync(node.Require()), ViewerJson.Shapes.LocksFrame)).WithMetadata(Needs.Read);
-        routes.MapGet("/api/series", () => TypedResults.Json(series.After(0), ViewerJson.Shapes.SeriesFrame)).WithMetadata(Needs.Read);
+        routes.MapMethods("/api/cluster", ApiRouting.ReadMethods, ClusterAsync).WithMetadata(Needs.Read);
+        routes.MapMethods("/api/locks", ApiRouting.ReadMethods, (Delegate)LocksAsync).WithMetadata(Needs.Read);
+        routes.MapMethods("/api/series", ApiRouting.ReadMethods, () => TypedResults.Json(series.After(0), ViewerJson.Shapes.SeriesFrame))
+            .WithMetadata(Needs.Read);
+    }
+
+    private async Task<IResult> LocksAsync(HttpContext context)
+    {
+        var serving = node.Require();
+        await barrier.ReadLatestAsync(context, serving);
+        var frame = await locks.ReadCurrentAsync(serving, askLeader: !ReadBarrier.IsStale(context));
+        return TypedResults.Json(frame, ViewerJson.Shapes.LocksFrame);
     }
 
     private async Task<IResult> ClusterAsync() => TypedResults.Json(

@@ -8,14 +8,18 @@ internal sealed class LockFeed(TimeProvider time)
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(1);
     private readonly SharedAsk<LocksFrame> _shared = new(TimeSpan.FromMilliseconds(900), time);
 
-    public Task<LocksFrame> ReadAsync(ServingNode serving) => _shared.GetAsync(serving, () => AskAsync(serving));
+    public Task<LocksFrame> ReadAsync(ServingNode serving) =>
+        _shared.GetAsync(serving, () => ReadCurrentAsync(serving, askLeader: true));
 
-    private async Task<LocksFrame> AskAsync(ServingNode serving)
+    /// <summary>Reads the current state instead of the result that the open pages share.</summary>
+    public async Task<LocksFrame> ReadCurrentAsync(ServingNode serving, bool askLeader)
     {
         var view = serving.Store.Current;
         var (count, waiting, locks) = new LockReader(view).Read();
         string[] leases = [.. locks.SelectMany(held => held.Queue).Select(place => place.Lease?.Id).OfType<string>().Distinct()];
-        var (left, problem) = await AskLeaderAsync(serving, leases);
+        var (left, problem) = leases.Length == 0 ? ([], null)
+            : askLeader ? await AskLeaderAsync(serving, leases)
+            : ([], "this response comes from local state, and only the leader tracks the remaining time of leases");
         return new(
             "locks", time.GetUtcNow().ToUnixTimeMilliseconds(), view.Revision.Value, view.Stat(LeaseId.Directory).Length, count, waiting, problem,
             [.. locks.Select(held => held with { Queue = [.. held.Queue.Select(place => place with { Lease = AddLeft(place.Lease, left) })] })]);
@@ -26,11 +30,6 @@ internal sealed class LockFeed(TimeProvider time)
 
     private async Task<(Dictionary<string, int> Left, string? Problem)> AskLeaderAsync(ServingNode serving, string[] leases)
     {
-        if (leases.Length == 0)
-        {
-            return ([], null);
-        }
-
         LeaseId[] ids = [.. leases.Select(name => LeaseId.TryParse(name, out var id) ? id : LeaseId.None)];
         try
         {

@@ -115,7 +115,7 @@ class OverviewView {
             return;
         }
         try {
-            const { changes } = await this.app.http.get('/api/changes', { limit: CHANGES });
+            const { changes } = await this.app.http.get('/api/changes', { limit: CHANGES, fresh: 'false' });
             this.#asked = revision;
             this.#drawChanges(changes);
         } catch (error) {

@@ -1,0 +1,174 @@
+using System.Net;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Time.Testing;
+using Orleans.Doozer.Fuzzing;
+using Orleans.Doozer.Gateway.Tests.Support;
+using Orleans.Doozer.Runtime;
+using Orleans.Doozer.Runtime.Diagnostics;
+using Orleans.Doozer.Security;
+using Orleans.Doozer.Viewer.Api;
+
+namespace Orleans.Doozer.Viewer.Tests;
+
+/// <summary>Reads at a node that lags behind the cluster or has no quorum. The store's read hook stands in for the other nodes.</summary>
+public sealed class ReadConsistencyTests : IAsyncLifetime, IDisposable
+{
+    private const string Marker = "acknowledged";
+    private readonly SingleNodeStore _store = new();
+    private readonly FakeTimeProvider _time = new();
+    private readonly ViewerNode _node = new();
+    private readonly DoozerMetrics _metrics = new();
+    private readonly HttpClient _client = new();
+    private ViewerHost _host = null!;
+
+    public static TheoryData<string> Routes =>
+    [
+        "/api/file?path=/app/x", "/api/raw?path=/app/x", "/api/tree?path=/app", "/api/find?glob=/app/**", "/api/history?path=/app/x",
+        "/api/events?glob=/app/**", "/api/changes?limit=9", "/api/changes?glob=/app/**", "/api/compare?path=/app&revision=6",
+        "/api/locks?",
+    ];
+
+    public async Task InitializeAsync()
+    {
+        _store.Set("/app/x", "old");
+        _store.Status = _store.Status with { OldestRevision = new(1) };
+        _node.Serve(new ServiceCollection().AddSingleton<IStoreNodes>(_store)
+            .AddSingleton<IStoreInspectors>(new SingleNodeInspector(_store)).AddSingleton(_metrics).AddOptions().BuildServiceProvider());
+        _host = await ViewerHost.StartAsync(_node, new() { Address = new(IPAddress.Loopback, 0) }, time: _time);
+        _client.BaseAddress = _host.Address;
+    }
+
+    public async Task DisposeAsync() => await _host.DisposeAsync();
+
+    public void Dispose()
+    {
+        _client.Dispose();
+        _node.Dispose();
+        _metrics.Dispose();
+    }
+
+    [Theory]
+    [MemberData(nameof(Routes))]
+    public async Task Read_AtALaggingNode_SeesTheAcknowledgedWriteUnlessItIsLocal(string route)
+    {
+        ApplyWritesAt(ReadConsistency.Linearizable);
+
+        var local = await GetAsync($"{route}&fresh=false");
+        var latest = await GetAsync(route);
+
+        Assert.Equal((HttpStatusCode.OK, true, false), (local.Status, local.IsStale, local.SeesWrite));
+        Assert.Equal((HttpStatusCode.OK, false, true), (latest.Status, latest.IsStale, latest.SeesWrite));
+    }
+
+    [Theory]
+    [MemberData(nameof(Routes))]
+    public async Task Read_WithoutAQuorum_FallsBackWithinASecondUnlessItIsFresh(string route)
+    {
+        LoseQuorum();
+        var fallback = await GetAsync(route);
+        var fresh = await GetAsync($"{route}&fresh=true");
+
+        Assert.Equal((HttpStatusCode.OK, true), (fallback.Status, fallback.IsStale));
+        Assert.Equal(HttpStatusCode.ServiceUnavailable, fresh.Status);
+    }
+
+    [Theory]
+    [InlineData("/api/file?path=/app/x")]
+    [InlineData("/api/raw?path=/app/x&fresh=false")]
+    [InlineData("/api/tree?path=/app&fresh=true")]
+    [InlineData("/api/find?glob=/app/**")]
+    public async Task Read_OfARevisionOnItsWay_WaitsForIt(string route)
+    {
+        ApplyWritesAt(ReadConsistency.AtLeast);
+        var read = await GetAsync($"{route}&revision={_store.Current.Revision.Value + 2}");
+        Assert.Equal((HttpStatusCode.OK, true), (read.Status, read.SeesWrite));
+    }
+
+    [Fact]
+    public async Task Read_WithoutAQuorum_MarksErrorsButNotAppliedRevisions()
+    {
+        LoseQuorum();
+        var revision = _store.Current.Revision.Value;
+        Assert.Equal((HttpStatusCode.OK, false, false), await GetAsync($"/api/file?path=/app/x&revision={revision}"));
+        Assert.Equal((HttpStatusCode.BadRequest, true, false), await GetAsync($"/api/file?path=/app/x&revision={revision + 1}"));
+        Assert.Equal((HttpStatusCode.NotFound, true, false), await GetAsync("/api/file?path=/app/missing"));
+        Assert.Equal(HttpStatusCode.BadRequest, (await GetAsync("/api/file?path=/app/x&fresh=yes")).Status);
+    }
+
+    [Fact]
+    public async Task AccessToken_WithoutAQuorum_ReadsAndScrapesButDoesNotWrite()
+    {
+        UseToken(reads: [], writes: ["/app/**"]);
+        LoseQuorum();
+
+        Assert.Equal((HttpStatusCode.OK, true, false), await GetAsync("/api/file?path=/app/x"));
+        Assert.Equal(HttpStatusCode.OK, (await GetAsync("/metrics")).Status);
+        using var write = await _client.PutAsync(new Uri("/api/raw?path=/app/y&revision=0", UriKind.Relative), null);
+        Assert.Equal(HttpStatusCode.ServiceUnavailable, write.StatusCode);
+    }
+
+    [Fact]
+    public async Task AccessToken_ReadOnly_ScrapesMetricsUntilItIsRevoked()
+    {
+        var path = UseToken(reads: ["/app/**"], writes: []);
+        Assert.Equal(HttpStatusCode.OK, (await GetAsync("/metrics")).Status);
+        Assert.Equal(HttpStatusCode.Forbidden, (await GetAsync("/api/cluster")).Status);
+
+        _store.Delete(path);
+        Assert.Equal(HttpStatusCode.Unauthorized, (await GetAsync("/metrics")).Status);
+    }
+
+    [Fact]
+    public async Task AccessToken_RevokedBeforeTheAwaitedRevision_IsRejected()
+    {
+        var path = UseToken(reads: ["/app/**"], writes: []);
+        ApplyWritesAt(ReadConsistency.AtLeast, first: () => _store.Delete(path));
+
+        var read = await GetAsync($"/api/file?path=/app/x&fresh=false&revision={_store.Current.Revision.Value + 3}");
+
+        Assert.Equal((HttpStatusCode.Unauthorized, false), (read.Status, read.SeesWrite));
+    }
+
+    /// <summary>Makes the node apply three writes only when a read waits for them.</summary>
+    private void ApplyWritesAt(ReadConsistency consistency, Action? first = null) => _store.OnRead = (read, _) =>
+    {
+        if (read.Consistency == consistency)
+        {
+            _store.OnRead = null;
+            first?.Invoke();
+            _store.Set("/app/x", Marker);
+            _store.Set($"/app/{Marker}", "");
+            _store.Set($"/lock/{Marker}/0000000000000001", "");
+        }
+
+        return Task.CompletedTask;
+    };
+
+    /// <summary>Makes each read that waits take just under a second, and then fail unless its caller has canceled it.</summary>
+    private void LoseQuorum() => _store.OnRead = (read, cancellationToken) =>
+    {
+        if (read.Consistency == ReadConsistency.At)
+        {
+            return Task.CompletedTask;
+        }
+
+        _time.Advance(TimeSpan.FromMilliseconds(999));
+        cancellationToken.ThrowIfCancellationRequested();
+        throw new DoozerException(DoozerErrorCode.Unavailable, "no quorum");
+    };
+
+    private string UseToken(string[] reads, string[] writes)
+    {
+        var token = AccessToken.Create("team", ClusterIdentity.FromSecret(ClusterSecret.Create()));
+        _store.Set(AccessEntry.PathOf(token.Name), new AccessEntry(token.Key, reads, writes, Operates: false).ToString());
+        _client.DefaultRequestHeaders.Authorization = new("Bearer", token.ToString());
+        return AccessEntry.PathOf(token.Name);
+    }
+
+    private async Task<(HttpStatusCode Status, bool IsStale, bool SeesWrite)> GetAsync(string route)
+    {
+        using var response = await _client.GetAsync(new Uri(route, UriKind.Relative));
+        var body = await response.Content.ReadAsStringAsync();
+        return (response.StatusCode, response.Headers.Contains(ReadBarrier.StaleHeader), body.Contains(Marker, StringComparison.Ordinal));
+    }
+}
