@@ -1,4 +1,5 @@
 using Doozer.Cli.CommandLine;
+using Doozer.Cli.Completion;
 using Doozer.Cli.Locks;
 using Orleans.Doozer;
 using Orleans.Doozer.Protocol.Wire;
@@ -17,7 +18,9 @@ internal static class Program
     {
         try
         {
-            return await new CommandTree(console).RunAsync(args, cancellationToken);
+            return args is [Completer.Word]
+                ? await Completer.RunAsync(console, cancellationToken)
+                : await new CommandTree(console).RunAsync(args, cancellationToken);
         }
         catch (OutputClosedException)
         {

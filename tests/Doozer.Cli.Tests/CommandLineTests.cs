@@ -18,6 +18,10 @@ public sealed class CommandLineTests
     [InlineData("Error: get: unknown option: -z", "doozer help get", "get", "-z")]
     [InlineData("Error: unknown command: statsu (did you mean status?)", "doozer -h", "statsu")]
     [InlineData("Error: unknown command: memebrs (did you mean members?)", "doozer -h", "help", "memebrs")]
+    [InlineData("Error: unknown command: improt (did you mean import?)", "doozer -h", "improt")]
+    [InlineData("Error: unknown command: delete (did you mean rm?)", "doozer -h", "delete", "/x")]
+    [InlineData("Error: unknown command: list (did you mean ls?)", "doozer -h", "list")]
+    [InlineData("Error: rm: wrong number of arguments, usage: doozer rm [--recursive] <path>", "doozer help rm", "rm", "-r", "/x")]
     [InlineData("Error: unknown option: --versoin (did you mean --version?)", "doozer -h", "--versoin")]
     [InlineData("Error: status: unknown option: --jsno (did you mean --json?)", "doozer help status", "status", "--jsno")]
     [InlineData("Error: get: unknown option: --timeuot=5s (did you mean --timeout?)", "doozer help get", "get", "/a", "--timeuot=5s")]
@@ -152,8 +156,9 @@ public sealed class CommandLineTests
     public void Verbs_OfTheOriginal_AreAllThereAndSomeOfOurs() =>
         Assert.Equal(
             [
-                "access", "add", "backup", "bench", "del", "delall", "dump", "elect", "find", "get", "help", "job", "jobs", "leader", "lease", "load", "lock", "locks", "log", "members", "nop",
-                "rev", "secret", "self", "set", "stat", "status", "touch", "txn", "wait", "watch",
+                "access", "add", "backup", "bench", "completion", "del", "delall", "dump", "elect", "export", "find", "get", "help",
+                "import", "job", "jobs", "leader", "lease", "load", "lock", "locks", "log", "ls", "members", "nop", "put", "rev", "rm",
+                "secret", "self", "set", "stat", "status", "touch", "txn", "wait", "watch",
             ],
             Verb.All.Select(verb => verb.Name));
 

@@ -197,7 +197,7 @@ public sealed class CopyTests : IAsyncLifetime
         CommandResult result = await RunAsync(text, "load");
 
         Assert.Equal(2, result.ExitCode);
-        Assert.EndsWith("; 101 of 103 files were written before\n", result.Error, StringComparison.Ordinal);
+        Assert.EndsWith("; 101 of 103 files were already written\n", result.Error, StringComparison.Ordinal);
         Assert.Equal((600_000, 0), (_host.Store.Current.Stat("/e/1").Length, _host.Store.Current.Stat("/e/2").Length));
     }
 
@@ -258,7 +258,7 @@ public sealed class CopyTests : IAsyncLifetime
     {
         CommandResult result = await new CommandRun().RunAsync(["-a", $"doozer:?ca={_host.Address}", "load"], [.. "/a 1\n/b bl"u8, 0xfc, .. "\n"u8]);
 
-        Assert.StartsWith("Error: line 2: it is not UTF-8", result.Error, StringComparison.Ordinal);
+        Assert.StartsWith("Error: line 2: the text is not valid UTF-8", result.Error, StringComparison.Ordinal);
         Assert.Equal(6, _host.Store.Current.Revision.Value);
     }
 

@@ -27,6 +27,9 @@ internal sealed class ClusterSurvey(DoozerUri uri, TimeSpan timeout) : IDisposab
         }
     }
 
+    /// <summary>The addresses that were asked and sent no report, each with the reason.</summary>
+    internal IReadOnlyList<NodeAnswer> Unanswered => Answers().FindAll(answer => answer.Report is null);
+
     /// <summary>Looks at all nodes.</summary>
     /// <exception cref="CommandException">None of the URI's addresses answers, or they are of different clusters.</exception>
     internal async Task<ClusterState> LookAsync(CancellationToken cancellationToken)

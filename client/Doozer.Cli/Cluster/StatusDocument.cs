@@ -42,11 +42,26 @@ internal sealed record StatusDocument(
     /// <summary>What to do next.</summary>
     public string? NextStep { get; init; }
 
-    internal static string Of(ClusterState state, LockCounts? locks = null)
+    internal static string Of(ClusterState state, LockCounts? locks = null) => Describe(state, locks).ToJson();
+
+    /// <summary>Returns the document for a cluster whose state could not be read. It has the same fields as any other.</summary>
+    internal static string OfFailure(string error, IReadOnlyList<NodeAnswer> unanswered) =>
+        (Describe(ClusterState.From(MemberFiles.None, unanswered, 0), null) with
+        {
+            Summary = $"UNKNOWN: {error}",
+            VoterMayFailReason = error,
+            Standing = null,
+            Sentence = $"The state of the cluster is unknown: {error}.",
+            NextStep = "Check the URI, the credentials, and that the nodes are running.",
+        }).ToJson();
+
+    private string ToJson() => JsonSerializer.Serialize(this, StatusJson.Default.StatusDocument) + "\n";
+
+    private static StatusDocument Describe(ClusterState state, LockCounts? locks)
     {
         Verdict verdict = Verdict.Of(state);
         VoterReserve reserve = state.IsHealthy ? state.Reserve : new VoterReserve(false, state.Summary, []);
-        var document = new StatusDocument(
+        return new StatusDocument(
             Known(state.Name),
             Known(state.ClusterId),
             state.TakesWrites,
@@ -73,7 +88,6 @@ internal sealed record StatusDocument(
             Sentence = verdict.Sentence,
             NextStep = Known(verdict.Next),
         };
-        return JsonSerializer.Serialize(document, StatusJson.Default.StatusDocument) + "\n";
     }
 
     private static NodeDocument Of(NodeState node, ClusterState state) => new(

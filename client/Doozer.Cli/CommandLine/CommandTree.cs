@@ -78,7 +78,13 @@ internal sealed class CommandTree
     }
 
     /// <summary>The library suggests words too, but only where it prints the errors itself.</summary>
-    internal static UsageException UnknownCommand(string name) => new($"unknown command: {name}{Suggest(Spelling.FindNearest(name, Verb.All.Select(verb => verb.Name)))}");
+    internal static UsageException UnknownCommand(string name)
+    {
+        string? meant = name == "version" ? "--version"
+            : Verb.All.FirstOrDefault(verb => verb.Synonyms.Contains(name, StringComparer.OrdinalIgnoreCase))?.Name
+            ?? Spelling.FindNearest(name, Verb.All.Select(verb => verb.Name));
+        return new($"unknown command: {name}{Suggest(meant)}");
+    }
 
     private static string Suggest(string option, IEnumerable<Option> known) => Suggest(option.Split(FreeText.Separators)[0] is { Length: > 2 } name
         ? Spelling.FindNearest(name, known.SelectMany(one => one.Aliases.Append(one.Name)).Where(one => one.Length > 2).OrderByDescending(one => one.Length)) : null);

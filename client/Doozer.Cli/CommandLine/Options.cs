@@ -45,6 +45,12 @@ internal sealed class Options
 
     internal Option<bool> DryRun { get; } = Flag("--dry-run");
 
+    internal Option<string?> Prefix { get; } = Value("--prefix");
+
+    internal Option<string?> Format { get; } = Value("--format");
+
+    internal Option<bool> Recursive { get; } = Flag("--recursive");
+
     internal Option<bool> Long { get; } = Flag("--long");
 
     internal Option<string[]> Reads { get; } = Values("--read");
@@ -76,6 +82,9 @@ internal sealed class Options
         Watch = parsed.GetValue(Watch),
         Overwrite = parsed.GetValue(Overwrite),
         DryRun = parsed.GetValue(DryRun),
+        Prefix = parsed.GetValue(Prefix),
+        Format = parsed.GetValue(Format),
+        Recursive = parsed.GetValue(Recursive),
         Long = parsed.GetValue(Long),
         Slot = parsed.GetValue(Slot) is { } slot ? ParseSlot(slot, verb) : null,
         Access = TeamRights.Add(
@@ -159,6 +168,15 @@ internal sealed record OptionValues(string Uri, string? BootUri, long Revision, 
 
     /// <summary>Say what would happen, and change nothing.</summary>
     internal bool DryRun { get; init; }
+
+    /// <summary>The directory to import into; null for the root.</summary>
+    internal string? Prefix { get; init; }
+
+    /// <summary>The format of the file to import; null to detect it.</summary>
+    internal string? Format { get; init; }
+
+    /// <summary>Delete a directory with everything below it.</summary>
+    internal bool Recursive { get; init; }
 
     /// <summary>Also print when, and by whom.</summary>
     internal bool Long { get; init; }

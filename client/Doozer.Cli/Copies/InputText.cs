@@ -22,7 +22,7 @@ internal static class InputText
         ReadOnlyMemory<byte> text = ToUtf8(input);
         if (!Utf8.IsValid(text.Span) || text.Span.Contains((byte)0))
         {
-            throw new CommandException($"line {FindBinary(text.Span)}: it is not UTF-8; save the text as UTF-8, or write the byte FF as \\xff where that is allowed; nothing was written");
+            throw new CommandException($"line {FindBinary(text.Span)}: the text is not valid UTF-8; save it as UTF-8; nothing was written");
         }
 
         if (!text.Span.Contains(CarriageReturn) || text.Span.Contains(LineFeed))

@@ -19,7 +19,10 @@ internal sealed record TreeFile(string Path, ByteString Value)
         """;
 
     /// <summary>Whether a file only means something in the cluster that it is in: it is one of the operator's, or vanishes with a lease.</summary>
-    internal static bool IsOfCluster(SnapshotFile file) => file.Lease != 0 || file.Path.StartsWith("/ctl/", StringComparison.Ordinal);
+    internal static bool IsOfCluster(SnapshotFile file) => file.Lease != 0 || IsControl(file.Path);
+
+    /// <summary>Whether a path is /ctl or below it.</summary>
+    internal static bool IsControl(string path) => path == "/ctl" || path.StartsWith("/ctl/", StringComparison.Ordinal);
 }
 
 /// <summary>Writes and reads trees as text.</summary>

@@ -18,6 +18,8 @@ internal sealed class BackupCommand : Verb
 
     internal override string Summary => "copy the whole store into a local file";
 
+    internal override IEnumerable<string> Synonyms => ["snapshot", "restore"];
+
     internal override string Details => """
         Copies all files of the cluster, as they are at one moment, into a local file. The
         cluster works on meanwhile; any node will do. At the end it prints the revision:

@@ -17,6 +17,8 @@ internal sealed class BenchCommand : Verb
 
     internal override string Summary => "measure how fast the cluster is";
 
+    internal override IEnumerable<string> Choices => ["put", "range", "watch", "watch-latency"];
+
     internal override string Details => """
         Sends many requests to the cluster. Prints how many it answered per second and
         how long they took. The workloads and options have the names of etcd's own

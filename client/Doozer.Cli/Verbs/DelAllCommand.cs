@@ -66,7 +66,7 @@ internal sealed class DelAllCommand : Verb
         }
 
         int deleted = 0;
-        foreach (SnapshotFile[] page in files.Chunk(LoadCommand.FilesMax))
+        foreach (SnapshotFile[] page in files.Chunk(BatchWriter.FilesMax))
         {
             try
             {

@@ -13,6 +13,8 @@ internal sealed class GetCommand : Verb
 
     internal override string Summary => "print a file";
 
+    internal override IEnumerable<string> Synonyms => ["cat", "read", "show"];
+
     internal override string Details => """
         Prints the bytes of the file at <path> and nothing else. When there is no file,
         it prints nothing there, says so on standard error, and the exit code is 3:

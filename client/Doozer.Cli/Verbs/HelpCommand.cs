@@ -11,6 +11,8 @@ internal sealed class HelpCommand : Verb
 
     internal override string Summary => "explain a command";
 
+    internal override IEnumerable<string> Choices => All.Select(verb => verb.Name);
+
     internal override string Details => """
         Prints the help of <command>, or the list of all commands.
 

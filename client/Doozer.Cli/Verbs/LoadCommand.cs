@@ -3,7 +3,6 @@ using System.Globalization;
 using Doozer.Cli.CommandLine;
 using Doozer.Cli.Copies;
 using Doozer.Cli.Sessions;
-using Orleans.Doozer;
 using Orleans.Doozer.Protocol;
 using Orleans.Doozer.Protocol.Wire;
 
@@ -12,9 +11,6 @@ namespace Doozer.Cli.Verbs;
 /// <summary><c>doozer load</c></summary>
 internal sealed class LoadCommand : Verb
 {
-    /// <summary>Of one transaction: each has a condition and a write, and 128 of these are allowed.</summary>
-    internal const int FilesMax = 64;
-
     private const int InputBytesMax = 1 << 30;
 
     internal override string Name => "load";
@@ -60,19 +56,8 @@ internal sealed class LoadCommand : Verb
         }
 
         List<TreeFile> missing = await FindAsync(session, files, context.Options.Overwrite, cancellationToken);
-        int written = 0;
-        while (written < missing.Count)
-        {
-            try
-            {
-                written += await WriteAsync(session, missing.Skip(written), bytesMax, context.Options.Overwrite, cancellationToken);
-            }
-            catch (CommandException exception) when (exception is not OutcomeUnknownException)
-            {
-                throw new CommandException($"{exception.Message}; {written} of {missing.Count} files were written before", exception.ExitCode);
-            }
-        }
-
+        await new BatchWriter(session, bytesMax, context.Console).WriteAsync(missing, context.Options.Overwrite, cancellationToken);
+        int written = missing.Count;
         string others = files.Count > written ? $"; {files.Count - written} had the same content already" : "";
         context.Output.Write(string.Create(CultureInfo.InvariantCulture, $"wrote {written} files{others}\n"));
         return ExitCode.Success;
@@ -84,7 +69,7 @@ internal sealed class LoadCommand : Verb
     {
         var missing = new List<TreeFile>();
         var others = new List<string>();
-        foreach (TreeFile[] page in files.Chunk(FilesMax))
+        foreach (TreeFile[] page in files.Chunk(BatchWriter.FilesMax))
         {
             Response[] found = await Task.WhenAll(
                 page.Select(file => session.ReadAsync(new Request { Verb = DoozerVerb.Get, Path = file.Path }, cancellationToken)));
@@ -105,31 +90,5 @@ internal sealed class LoadCommand : Verb
         return others.Count == 0 || overwrite ? missing : throw new CommandException(
             $"{others.Count} of {files.Count} files exist with another content, the first is {others[0]}; nothing was written; --overwrite replaces them",
             ExitCode.RevisionMismatch);
-    }
-
-    /// <summary>Writes as many files as one transaction takes; returns how many.</summary>
-    private static async Task<int> WriteAsync(
-        Session session, IEnumerable<TreeFile> files, int bytesMax, bool overwrite, CancellationToken cancellationToken)
-    {
-        var call = new TransactionCall();
-        long bytes = 0;
-        foreach (TreeFile file in files.Take(FilesMax))
-        {
-            bytes += file.Value.Length;
-            if (bytes > bytesMax && call.Then.Count > 0)
-            {
-                break;
-            }
-
-            call.Then.Add(new TransactionWrite { Kind = (int)WriteKind.Set, Path = file.Path, Value = file.Value });
-            if (!overwrite)
-            {
-                call.Compares.Add(new TransactionCompare { Path = file.Path, Kind = (int)CompareKind.At, Revision = DoozerRevision.Missing });
-            }
-        }
-
-        TransactionAnswer answer = await session.CommitAsync(call, null, cancellationToken);
-        return answer.Succeeded ? call.Then.Count : throw new CommandException(
-            "one of these files was created just now, by somebody else or by an attempt whose answer was lost; run the command again: it skips those with the same content", ExitCode.RevisionMismatch);
     }
 }

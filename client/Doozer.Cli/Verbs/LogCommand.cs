@@ -18,6 +18,8 @@ internal sealed class LogCommand : Verb
 
     internal override string Summary => "print what changed, when, and by whom";
 
+    internal override IEnumerable<string> Synonyms => ["history"];
+
     internal override string Details => $"""
         Prints the changes to a file, or to all files that match <glob>, the newest first:
 

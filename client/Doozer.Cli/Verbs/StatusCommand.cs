@@ -17,6 +17,8 @@ internal sealed class StatusCommand : Verb
 
     internal override bool HasOwnLimit => true;
 
+    internal override IEnumerable<string> Synonyms => ["health", "endpoint", "info"];
+
     internal override string Details => """
         Asks every node and prints one line for each, then how many leases and locks there
         are, if there are any, and one line about the cluster.
@@ -52,11 +54,24 @@ internal sealed class StatusCommand : Verb
     internal override async Task<int> RunAsync(VerbContext context, CancellationToken cancellationToken)
     {
         TimeSpan timeout = context.Options.Timeout > TimeSpan.Zero ? context.Options.Timeout : AnswerTimeout;
-        using var survey = new ClusterSurvey(await context.FindClusterAsync(cancellationToken), timeout);
-        ClusterState state = await survey.LookAsync(cancellationToken);
-        LockCounts? locks = await CountLocksAsync(context, survey, cancellationToken);
-        context.Output.Write(context.Options.Json ? StatusDocument.Of(state, locks) : StatusText.Of(state, locks));
-        return state.TakesWrites ? ExitCode.Success : ExitCode.Failure;
+        ClusterSurvey? survey = null;
+        try
+        {
+            survey = new ClusterSurvey(await context.FindClusterAsync(cancellationToken), timeout);
+            ClusterState state = await survey.LookAsync(cancellationToken);
+            LockCounts? locks = await CountLocksAsync(context, survey, cancellationToken);
+            context.Output.Write(context.Options.Json ? StatusDocument.Of(state, locks) : StatusText.Of(state, locks));
+            return state.TakesWrites ? ExitCode.Success : ExitCode.Failure;
+        }
+        catch (CommandException exception) when (context.Options.Json && exception is not UsageException)
+        {
+            context.Output.Write(StatusDocument.OfFailure(exception.Message, survey?.Unanswered ?? []));
+            throw;
+        }
+        finally
+        {
+            survey?.Dispose();
+        }
     }
 
     /// <summary>Null when they cannot be counted: that says nothing about the nodes.</summary>

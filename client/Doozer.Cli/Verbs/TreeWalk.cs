@@ -41,6 +41,9 @@ internal sealed class TreeWalk(Session session, long revision) : IDisposable
             : new TreeEntry(path, response.Rev == DoozerRevision.Directory, response.Len);
     }
 
+    /// <summary>Returns the entries of a directory, sorted by name.</summary>
+    internal Task<List<TreeEntry>> ListAsync(TreeEntry directory, CancellationToken cancellationToken) => Load(directory, cancellationToken);
+
     internal async Task VisitAsync(TreeEntry entry, Func<string, Task> visitAsync, CancellationToken cancellationToken)
     {
         await visitAsync(entry.Path);

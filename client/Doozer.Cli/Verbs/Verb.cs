@@ -9,9 +9,13 @@ internal abstract class Verb
     /// <summary>All verbs, in the order the help prints them.</summary>
     internal static IReadOnlyList<Verb> All { get; } =
     [
-        new AccessCommand(), new AddCommand(), new BackupCommand(), new BenchCommand(), new DelCommand(), new DelAllCommand(), new DumpCommand(), new ElectCommand(), new FindCommand(),
-        new GetCommand(), new HelpCommand(), new JobCommand(), new JobsCommand(), new LeaderCommand(), new LeaseCommand(), new LoadCommand(), new LockCommand(), new LocksCommand(), new LogCommand(), new MembersCommand(), new NopCommand(), new RevCommand(),
-        new SecretCommand(), new SelfCommand(), new SetCommand(), new StatCommand(), new StatusCommand(), new TouchCommand(), new TxnCommand(), new WaitCommand(), new WatchCommand(),
+        new AccessCommand(), new AddCommand(), new BackupCommand(), new BenchCommand(), new CompletionCommand(),
+        new DelCommand(), new DelAllCommand(), new DumpCommand(), new ElectCommand(), new ExportCommand(), new FindCommand(),
+        new GetCommand(), new HelpCommand(), new ImportCommand(), new JobCommand(), new JobsCommand(), new LeaderCommand(),
+        new LeaseCommand(), new LoadCommand(), new LockCommand(), new LocksCommand(), new LogCommand(), new LsCommand(),
+        new MembersCommand(), new NopCommand(), new PutCommand(), new RevCommand(), new RmCommand(), new SecretCommand(),
+        new SelfCommand(), new SetCommand(), new StatCommand(), new StatusCommand(), new TouchCommand(), new TxnCommand(),
+        new WaitCommand(), new WatchCommand(),
     ];
 
     internal abstract string Name { get; }
@@ -24,6 +28,14 @@ internal abstract class Verb
 
     /// <summary>The page that <c>doozer help</c> prints.</summary>
     internal abstract string Details { get; }
+
+    /// <summary>What other tools call this command. Typing one of these names suggests this command.</summary>
+    internal virtual IEnumerable<string> Synonyms => [];
+
+    /// <summary>The words that the first argument can be, for completion. By default they come from <see cref="Arguments"/>.</summary>
+    internal virtual IEnumerable<string> Choices => Arguments.Split(' ')[0] is ['[', .. var words] && !words.EndsWith(']') && words[0] != '-'
+        ? words.Split('|')
+        : [];
 
     internal virtual int ArgumentsMin => Arguments.Count(character => character == '<');
 

@@ -1,6 +1,7 @@
 using Doozer.Cli.CommandLine;
 using Doozer.Cli.Sessions;
 using Google.Protobuf;
+using Orleans.Doozer;
 using Orleans.Doozer.Protocol;
 using Orleans.Doozer.Protocol.Wire;
 
@@ -64,34 +65,51 @@ internal sealed record VerbContext(IReadOnlyList<string> Arguments, OptionValues
         }
     }
 
-    /// <summary>All of standard input, byte for byte.</summary>
-    internal async Task<ByteString> ReadBodyAsync(CancellationToken cancellationToken, int bytesMax = FrameReader.FrameBytesMax)
+    /// <summary>Validates the argument of a command that takes a directory, and drops a trailing slash.</summary>
+    internal static string DirectoryOf(string text, string verb)
     {
-        // A terminal's read cannot be cancelled; it is left behind so that Ctrl-C still ends the command.
-        return await Task.Run(() => ReadBody(Console.Input, bytesMax), cancellationToken).WaitAsync(cancellationToken);
+        string path = text is [_, .., '/'] ? text[..^1] : text;
+        return DoozerPath.Describe(path) is { } problem ? throw new UsageException($"{verb}: {ServerError.Printable(problem)}", verb) : path;
     }
 
-    private static ByteString ReadBody(Stream input, int bytesMax)
+    /// <summary>All of standard input, byte for byte.</summary>
+    internal async Task<ByteString> ReadBodyAsync(CancellationToken cancellationToken, int bytesMax = FrameReader.FrameBytesMax) =>
+        await ReadAllAsync(() => Console.Input, "standard input", bytesMax, cancellationToken) ?? throw new CommandException(
+            $"standard input is longer than {bytesMax >> 20} MiB; a value may have at most {Session.UsualBytesMax} bytes");
+
+    /// <summary>Reads a stream to its end; returns null if it is longer than the limit.</summary>
+    internal static Task<ByteString?> ReadAllAsync(Func<Stream> open, string name, int bytesMax, CancellationToken cancellationToken) =>
+        // A terminal's read cannot be cancelled; it is left behind so that Ctrl-C still ends the command.
+        Task.Run(() => ReadAll(open, name, bytesMax), cancellationToken).WaitAsync(cancellationToken);
+
+    private static ByteString? ReadAll(Func<Stream> open, string name, int bytesMax)
     {
-        using var body = new MemoryStream();
-        byte[] buffer = new byte[16 * 1024];
         try
         {
+            using Stream input = open();
+            long length = input.CanSeek ? input.Length : 0;
+            if (length > bytesMax)
+            {
+                return null;
+            }
+
+            using var body = new MemoryStream((int)length);
+            byte[] buffer = new byte[16 * 1024];
             for (int count = input.Read(buffer); count > 0; count = input.Read(buffer))
             {
-                body.Write(buffer, 0, count);
-                if (body.Length > bytesMax)
+                if (body.Length + count > bytesMax)
                 {
-                    throw new CommandException(
-                        $"standard input is longer than {bytesMax >> 20} MiB; a value may have at most {Session.UsualBytesMax} bytes");
+                    return null;
                 }
-            }
-        }
-        catch (IOException exception)
-        {
-            throw new CommandException($"cannot read standard input: {exception.Message}");
-        }
 
-        return UnsafeByteOperations.UnsafeWrap(body.GetBuffer().AsMemory(0, (int)body.Length));
+                body.Write(buffer, 0, count);
+            }
+
+            return UnsafeByteOperations.UnsafeWrap(body.GetBuffer().AsMemory(0, (int)body.Length));
+        }
+        catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
+        {
+            throw new CommandException($"cannot read {name}: {exception.Message}");
+        }
     }
 }

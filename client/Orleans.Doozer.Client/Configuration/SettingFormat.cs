@@ -12,11 +12,8 @@ internal static class SettingFormat
     public const char KeyDelimiter = ':';
 
     /// <summary>Returns the key of a file: <c>Prices:Discount</c> for <c>Prices/Discount</c>, <c>My Key</c> for <c>My%20Key</c>.</summary>
-    public static string KeyOf(string directory, string path) => string.Join(KeyDelimiter, SectionsOf(directory, path));
-
-    /// <summary>Returns the unescaped names of a path below a directory.</summary>
-    public static string[] SectionsOf(string directory, string path) =>
-        Array.ConvertAll(path[(directory == DoozerPath.Root ? 1 : directory.Length + 1)..].Split('/'), DoozerPath.Unescape);
+    public static string KeyOf(string directory, string path) => string.Join(
+        KeyDelimiter, path[(directory == DoozerPath.Root ? 1 : directory.Length + 1)..].Split('/').Select(DoozerPath.Unescape));
 
     /// <summary>Returns a path for which <see cref="KeyOf"/> returns the key, which must not be empty.</summary>
     public static string PathOf(string directory, string key)

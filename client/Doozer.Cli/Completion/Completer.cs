@@ -1,0 +1,128 @@
+using System.CommandLine;
+using System.Text;
+using Doozer.Cli.CommandLine;
+using Doozer.Cli.Importing;
+using Doozer.Cli.Verbs;
+using Orleans.Doozer;
+
+namespace Doozer.Cli.Completion;
+
+/// <summary>Prints the candidates for the last word of a partial command line, one per line. The shell scripts call it.</summary>
+internal static class Completer
+{
+    /// <summary>The hidden command.</summary>
+    internal const string Word = "__complete";
+
+    /// <summary>The environment variable with the command line up to the cursor.</summary>
+    internal const string LineVariable = "DOOZER_COMPLETE_LINE";
+
+    internal static async Task<int> RunAsync(CliConsole console, CancellationToken cancellationToken)
+    {
+        var output = new OutputWriter(console.Output);
+        if (Split(console.Variable(LineVariable) ?? "") is [_, .. var before, var current])
+        {
+            foreach (string candidate in await FindAsync(before, current, console, cancellationToken))
+            {
+                output.Write(candidate.StartsWith(current, StringComparison.Ordinal) ? $"{candidate}\n" : "");
+            }
+        }
+
+        await output.FlushAsync(cancellationToken);
+        return ExitCode.Success;
+    }
+
+    private static async Task<IEnumerable<string>> FindAsync(
+        string[] before, string current, CliConsole console, CancellationToken cancellationToken)
+    {
+        var options = new Options();
+        List<Option> known = [.. options.All];
+        List<string> cluster = [];
+        Verb? verb = null;
+        Option? pending = null;
+        int place = 0;
+        foreach (string word in before)
+        {
+            if (word == "--")
+            {
+                return [];
+            }
+
+            string name = word.Split(FreeText.Separators)[0];
+            Option? option = pending ?? known.Find(option => option.Name == name || option.Aliases.Contains(name));
+            if (option == options.Uri || option == options.BootUri)
+            {
+                cluster.Add(word);
+            }
+
+            pending = pending is null && name == word && option is { Arity.MaximumNumberOfValues: > 0 } ? option : null;
+            if (option is not null || FreeText.IsOption(word))
+            {
+                continue;
+            }
+
+            if (verb is not null)
+            {
+                place++;
+            }
+            else if ((verb = Verb.All.FirstOrDefault(verb => verb.Name == word)) is not null)
+            {
+                known.AddRange(verb.OptionsOf(options));
+            }
+        }
+
+        bool isPath = pending is null
+            ? place == 0 && verb is not null && (verb.Arguments.Contains("path", StringComparison.Ordinal) || verb.Arguments == "<glob>")
+            : pending == options.Prefix || pending == options.Reads || pending == options.Writes;
+        return pending is null && current.StartsWith('-') ? known.SelectMany(option => option.Aliases.Prepend(option.Name)).Where(IsDocumented)
+            : isPath ? await ListAsync(cluster, current[..(current.LastIndexOf('/') + 1)], console, cancellationToken)
+            : pending is not null ? pending == options.Format ? ImportFile.Formats.Keys : []
+            : verb is null ? Verb.All.Select(verb => verb.Name)
+            : place == 0 ? verb.Choices
+            : [];
+
+        static bool IsDocumented(string name) => name is ['-', _] or ['-', '-', ..];
+    }
+
+    /// <summary>Runs <c>doozer ls</c>. A failure only means no candidates: an error message would garble the prompt.</summary>
+    private static async Task<IEnumerable<string>> ListAsync(
+        List<string> cluster, string directory, CliConsole console, CancellationToken cancellationToken)
+    {
+        directory = directory.Length == 0 ? DoozerPath.Root : directory;
+        using var names = new MemoryStream();
+        await Program.RunAsync([.. cluster, "-t", "1s", "ls", directory], console with { Output = names, Error = Stream.Null }, cancellationToken);
+
+        // The shell inserts a candidate unquoted, so only what is a valid path is offered.
+        return Encoding.UTF8.GetString(names.ToArray()).Split('\n', StringSplitOptions.RemoveEmptyEntries)
+            .Select(name => directory + name).Where(path => DoozerPath.IsValid(path.TrimEnd('/')));
+    }
+
+    /// <summary>Splits at unquoted white space and removes quotes. The last word is the one at the cursor, and may be empty.</summary>
+    private static string[] Split(string line)
+    {
+        List<string> words = [];
+        var word = new StringBuilder();
+        char? quote = null;
+        bool isInWord = false;
+        foreach (char character in line)
+        {
+            bool isSeparator = quote is null && char.IsWhiteSpace(character);
+            if (isSeparator && isInWord)
+            {
+                words.Add(word.ToString());
+                word.Clear();
+            }
+            else if (character == quote || (quote is null && character is '\'' or '"'))
+            {
+                quote = quote is null ? character : null;
+            }
+            else if (!isSeparator)
+            {
+                word.Append(character);
+            }
+
+            isInWord = !isSeparator;
+        }
+
+        return [.. words, word.ToString()];
+    }
+}

@@ -1,0 +1,79 @@
+using System.Globalization;
+using System.Text.Json;
+using Orleans.Doozer;
+
+namespace Doozer.Cli.Importing;
+
+/// <summary>
+/// Flattens <c>appsettings.json</c> into the keys and values that <c>AddJsonFile</c> gives it. That provider reports no line for a
+/// key, so it is the tests' reference rather than a dependency.
+/// </summary>
+internal static class AppSettingsParser
+{
+    internal static void Parse(ReadOnlySpan<byte> text, ImportFile file)
+    {
+        var json = new JsonCursor(text);
+        if (json.Next() != JsonTokenType.StartObject)
+        {
+            throw json.Error("appsettings.json must be a JSON object");
+        }
+
+        ReadValue(ref json, null, file);
+        json.Next();
+    }
+
+    private static void ReadValue(ref JsonCursor json, string? key, ImportFile file)
+    {
+        int line = json.Line;
+        if (key?.Length > DoozerPath.DefaultMaxLength)
+        {
+            file.Reject(line, key, $"is longer than {DoozerPath.DefaultMaxLength} characters; shorten it");
+            json.Skip();
+            return;
+        }
+
+        int children = 0;
+        string? value = null;
+        switch (json.Token)
+        {
+            case JsonTokenType.StartObject:
+                for (; json.NextProperty() is { } name; children++)
+                {
+                    ReadValue(ref json, Combine(key, name), file);
+                }
+
+                break;
+            case JsonTokenType.StartArray:
+                for (; json.Next() != JsonTokenType.EndArray; children++)
+                {
+                    ReadValue(ref json, Combine(key, children.ToString(CultureInfo.InvariantCulture)), file);
+                }
+
+                value = "";
+                break;
+            case JsonTokenType.True or JsonTokenType.False:
+                value = json.Token == JsonTokenType.True ? bool.TrueString : bool.FalseString;
+                break;
+            case JsonTokenType.String or JsonTokenType.Number:
+                value = json.GetText();
+                break;
+        }
+
+        if (key is null || children > 0)
+        {
+            return;
+        }
+
+        if (value is null)
+        {
+            file.Count(line, key);
+            file.Warn(line, key, "is null or {} and is skipped; .NET reads a missing key as null too");
+        }
+        else
+        {
+            file.AddSetting(line, key, value);
+        }
+    }
+
+    private static string Combine(string? section, string name) => section is null ? name : $"{section}{SettingFormat.KeyDelimiter}{name}";
+}

@@ -1,0 +1,160 @@
+using Doozer.Cli.Copies;
+using Google.Protobuf;
+using Orleans.Doozer;
+using Orleans.Doozer.Protocol.Wire;
+
+namespace Doozer.Cli.Importing;
+
+/// <summary>A file that an import creates or replaces.</summary>
+/// <param name="Path">The file.</param>
+/// <param name="Value">Its new value.</param>
+/// <param name="Old">Its current value; null if it does not exist.</param>
+internal sealed record ImportChange(string Path, ByteString Value, ByteString? Old);
+
+/// <summary>Compares an input file with the store and decides what to write. It does no I/O.</summary>
+internal sealed class ImportPlan
+{
+    private readonly ImportFile file;
+    private readonly string prefix;
+    private readonly Dictionary<string, ByteString> stored = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, ImportEntry> targets = new(StringComparer.Ordinal);
+    private readonly List<(int Line, string Text)> problems;
+
+    /// <param name="file">The input.</param>
+    /// <param name="prefix">The directory to import into.</param>
+    /// <param name="existing">The files in and above <see cref="ScopeOf"/>.</param>
+    /// <param name="valueBytesMax">The cluster's limit for a value.</param>
+    internal ImportPlan(ImportFile file, string prefix, IEnumerable<TreeFile> existing, int valueBytesMax)
+    {
+        (this.file, this.prefix, problems) = (file, prefix, [.. file.Problems]);
+        foreach (TreeFile one in existing)
+        {
+            stored[one.Path] = one.Value;
+        }
+
+        PlaceEntries(valueBytesMax);
+        FindOverlaps();
+        foreach ((string path, ImportEntry entry) in targets)
+        {
+            ByteString? old = stored.GetValueOrDefault(path);
+            if (old is null || !IsSame(old, entry.Value))
+            {
+                Changes.Add(new(path, entry.Value, old));
+            }
+        }
+    }
+
+    /// <summary>Every reason why the file cannot be imported, in the order of its lines.</summary>
+    internal IReadOnlyList<string> Problems => [.. problems.OrderBy(problem => problem.Line).Select(problem => problem.Text).Distinct()];
+
+    internal List<ImportChange> Changes { get; } = [];
+
+    /// <summary>The number of keys that already have their value.</summary>
+    internal int Unchanged => targets.Count - Changes.Count;
+
+    /// <summary>Stored files that the input does not mention, such as the tail of a list that became shorter.</summary>
+    internal IEnumerable<string> Leftovers => stored.Keys.Where(path => !targets.ContainsKey(path) && !TreeFile.IsControl(path));
+
+    /// <summary>Returns the deepest directory that holds everything the plan depends on, so that an access token needs no more.</summary>
+    internal static string ScopeOf(ImportFile file, string prefix)
+    {
+        string? scope = null;
+        foreach (string path in file.HoldsSettings ? [] : file.Entries.Select(entry => ExportedPathOf(prefix, entry.Key)).OfType<string>())
+        {
+            scope ??= DoozerPath.Parent(path);
+            while (!IsBelow(scope, path))
+            {
+                scope = DoozerPath.Parent(scope);
+            }
+        }
+
+        return DoozerPath.IsValid(scope) ? scope : prefix;
+    }
+
+    /// <summary>Returns the directories above a path, nearest first, without the root.</summary>
+    internal static IEnumerable<string> AncestorsOf(string path)
+    {
+        for (path = DoozerPath.Parent(path); path != DoozerPath.Root; path = DoozerPath.Parent(path))
+        {
+            yield return path;
+        }
+    }
+
+    private static bool IsBelow(string directory, string path) =>
+        directory == DoozerPath.Root || (path.StartsWith(directory, StringComparison.Ordinal) && path.AsSpan(directory.Length) is ['/', ..]);
+
+    /// <summary>Returns the path for a key of etcd or Consul, or null if a part of the key is empty.</summary>
+    private static string? ExportedPathOf(string prefix, string key) =>
+        (key.StartsWith('/') ? key[1..] : key).Split('/') is var names && !names.Contains("")
+            ? DoozerPath.Combine(prefix, string.Join('/', names.Select(name => DoozerPath.Escape(name))))
+            : null;
+
+    private void PlaceEntries(int valueBytesMax)
+    {
+        // A setting may already be stored under another spelling. Writing a second file for it could leave the old value in effect.
+        var paths = new Dictionary<string, string>(StringComparer.OrdinalIgnoreCase);
+        foreach (string path in file.HoldsSettings ? stored.Keys.Where(path => IsBelow(prefix, path)).Order(StringComparer.Ordinal).ToList() : [])
+        {
+            paths[SettingFormat.KeyOf(prefix, path)] = path;
+        }
+
+        foreach (ImportEntry entry in file.Entries)
+        {
+            string? path = null;
+            if (!file.HoldsSettings)
+            {
+                path = ExportedPathOf(prefix, entry.Key);
+            }
+            else if (entry.Key.Length > 0 && !paths.TryGetValue(entry.Key, out path))
+            {
+                paths[entry.Key] = path = SettingFormat.PathOf(prefix, entry.Key);
+            }
+
+            string? problem = path is null ? "has an empty name in it (as in 'a//b' or 'a/'); rename it"
+                : DoozerPath.Describe(path) is { } invalid ? $"is not a valid path: {invalid}"
+                : TreeFile.IsControl(path) ? "would be written to /ctl, which is reserved for the cluster; use --prefix"
+                : !targets.TryAdd(path, entry) ? $"is the same key as {Name(targets[path])}; remove one"
+                : entry.Value.Length > valueBytesMax ? $"has a value of {entry.Value.Length} bytes; the cluster's limit is {valueBytesMax}"
+                : null;
+            if (problem is not null)
+            {
+                Reject(entry, problem);
+            }
+        }
+    }
+
+    /// <summary>Finds each path that would have to be both a file and a directory.</summary>
+    private void FindOverlaps()
+    {
+        var reported = new HashSet<string>(StringComparer.Ordinal);
+        foreach ((string path, ImportEntry entry) in targets)
+        {
+            foreach (string directory in AncestorsOf(path))
+            {
+                if (targets.TryGetValue(directory, out ImportEntry? parent) && reported.Add(directory))
+                {
+                    Reject(parent, $"has a value and also keys below it, such as {Name(entry)}; {directory} cannot be both a file and a directory");
+                }
+                else if (parent is null && stored.ContainsKey(directory) && reported.Add(directory))
+                {
+                    Reject(entry, $"needs the directory {directory}, which is a file in the cluster; delete that file or use another --prefix");
+                }
+            }
+        }
+
+        foreach (string directory in stored.Keys.SelectMany(AncestorsOf))
+        {
+            if (targets.TryGetValue(directory, out ImportEntry? entry) && reported.Add(directory))
+            {
+                Reject(entry, $"would be the file {directory}, which is a directory in the cluster; delete it or use another --prefix");
+            }
+        }
+    }
+
+    private bool IsSame(ByteString old, ByteString value) =>
+        old == value || (file.HoldsSettings && SettingFormat.TextOf(old.Memory) == SettingFormat.TextOf(value.Memory));
+
+    private void Reject(ImportEntry entry, string problem) => problems.Add((entry.Line, ImportFile.Describe(entry.Line, entry.Key, problem)));
+
+    private static string Name(ImportEntry entry) => $"'{ServerError.Printable(entry.Key)}' on line {entry.Line}";
+}

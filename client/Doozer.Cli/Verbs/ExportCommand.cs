@@ -1,0 +1,55 @@
+using Doozer.Cli.Copies;
+using Doozer.Cli.Importing;
+using Doozer.Cli.Sessions;
+using Orleans.Doozer;
+using Orleans.Doozer.KeyStore.Protocol;
+
+namespace Doozer.Cli.Verbs;
+
+/// <summary><c>doozer export</c></summary>
+internal sealed class ExportCommand : Verb
+{
+    internal override string Name => "export";
+
+    internal override string Arguments => "<path>";
+
+    internal override string Summary => "print a directory as appsettings.json";
+
+    internal override string Details => """
+        Prints the directory <path> as an appsettings.json that gives .NET the same settings
+        as AddDoozer does. Importing the result into the same directory changes nothing:
+
+          doozer export /config/shop > appsettings.json
+          doozer import appsettings.json --prefix /config/shop --overwrite
+
+        The export is a consistent snapshot of the current revision, or of the one given
+        with -r. It omits /ctl and ephemeral files, such as locks. It fails if a value is
+        binary; 'doozer dump' prints any value. The exit code is 3 if there are no files
+        below <path>.
+
+        """;
+
+    internal override async Task<int> RunAsync(VerbContext context, CancellationToken cancellationToken)
+    {
+        string directory = VerbContext.DirectoryOf(context.Path, Name);
+        using Session session = await context.OpenSessionAsync(cancellationToken);
+        var files = new List<TreeFile>();
+        var snapshot = new SnapshotReader(session, DoozerPath.Combine(directory, "**"), context.Options.Revision);
+        await foreach (SnapshotFile file in snapshot.ReadFilesAsync(cancellationToken))
+        {
+            if (!TreeFile.IsOfCluster(file))
+            {
+                files.Add(new(file.Path, file.Value));
+            }
+        }
+
+        if (files.Count == 0)
+        {
+            context.Console.WriteError($"No files to export below {directory}");
+            return ExitCode.NoFile;
+        }
+
+        context.Output.Write(AppSettingsWriter.Write(directory, files, warning => context.Console.WriteError($"doozer: {warning}")).Span);
+        return ExitCode.Success;
+    }
+}

@@ -1,0 +1,167 @@
+using System.CommandLine;
+using Doozer.Cli.CommandLine;
+using Doozer.Cli.Copies;
+using Doozer.Cli.Importing;
+using Doozer.Cli.Sessions;
+using Google.Protobuf;
+using Orleans.Doozer;
+using Orleans.Doozer.KeyStore.Protocol;
+using Orleans.Doozer.Protocol.Wire;
+
+namespace Doozer.Cli.Verbs;
+
+/// <summary><c>doozer import</c></summary>
+internal sealed class ImportCommand : Verb
+{
+    private const string StandardInput = "-";
+
+    internal override string Name => "import";
+
+    internal override string Arguments => "<file>";
+
+    internal override string Summary => "import appsettings.json, .env, or a Consul or etcd export";
+
+    internal override string Details => $$"""
+        Imports the keys of a local file, or of standard input if <file> is -. The format
+        is detected from the content:
+
+          doozer import appsettings.json --prefix /config/shop
+          doozer import .env --prefix /config/shop
+          consul kv export | doozer import -
+          etcdctl get --prefix '' -w json | doozer import -
+
+          --prefix PATH  the directory to import into (default /)
+          --format NAME  appsettings, env, consul or etcd, instead of detecting it
+          --dry-run      print the differences (- old value, + new value); write nothing
+          --overwrite    replace files that have a different value
+
+        Settings get the keys and values that .NET gives them: Prices:Discount, or
+        Prices__Discount in .env, becomes /config/shop/Prices/Discount. An application reads
+        them, and sees later changes, with:
+
+          builder.Configuration.AddDoozer("doozer:?ca=127.0.0.1:8046", "/config/shop");
+
+        JSON null and {} are skipped. Variables in .env are not expanded. Values from Consul
+        and etcd are imported byte for byte; etcd keys with a lease are skipped. Characters
+        that a path cannot contain are percent-encoded: 'My Key' becomes My%20Key.
+
+        The whole file is checked first, and every problem is listed. An import never
+        deletes. Up to {{BatchWriter.FilesMax}} changes ({{DoozerTransaction.MaxParts}} with --overwrite) that total at most the cluster's
+        value limit (1 MiB by default) are one transaction. A larger import takes several;
+        if it is interrupted, run it again.
+
+        Limits: {{ImportFile.BytesMax >> 20}} MiB, {{ImportFile.KeysMax}} keys, {{ImportFile.DepthMax}} levels of nesting.
+
+        Exit codes: 0 success, 1 a file has a different value and --overwrite is missing,
+        2 any other failure.
+
+        """;
+
+    internal override IEnumerable<Option> OptionsOf(Options options) => [options.Prefix, options.Format, options.DryRun, options.Overwrite];
+
+    internal override async Task<int> RunAsync(VerbContext context, CancellationToken cancellationToken)
+    {
+        string prefix = VerbContext.DirectoryOf(context.Options.Prefix ?? DoozerPath.Root, Name);
+        ImportFormat? format = context.Options.Format is not { } name ? null
+            : ImportFile.Formats.TryGetValue(name, out ImportFormat known) ? known
+            : throw new UsageException($"{Name}: unknown format \"{name}\": use one of {string.Join(", ", ImportFile.Formats.Keys)}", Name);
+        var file = ImportFile.Parse((await ReadInputAsync(context, cancellationToken)).Memory, format);
+
+        using Session session = await context.OpenSessionAsync(cancellationToken);
+        int bytesMax = await session.GetBytesMaxAsync(cancellationToken);
+        var plan = new ImportPlan(file, prefix, await ReadStoreAsync(session, ImportPlan.ScopeOf(file, prefix), cancellationToken), bytesMax);
+        Check(context, file, plan);
+
+        int replaced = plan.Changes.Count(change => change.Old is not null);
+        string counts = $"{plan.Changes.Count - replaced} new, {replaced} changed, {plan.Unchanged} unchanged";
+        if (context.Options.DryRun)
+        {
+            await PrintDifferencesAsync(context.Output, plan, cancellationToken);
+            context.Output.Write($"dry run for {prefix}: {counts}{(replaced > 0 && !context.Options.Overwrite ? "; needs --overwrite" : "")}\n");
+        }
+        else
+        {
+            await new BatchWriter(session, bytesMax, context.Console).WriteAsync(
+                plan.Changes.ConvertAll(change => new TreeFile(change.Path, change.Value)), context.Options.Overwrite, cancellationToken);
+            context.Output.Write($"imported into {prefix}: {counts}\n");
+        }
+
+        if (file.HoldsSettings && plan.Leftovers.ToList() is [var first, ..] kept)
+        {
+            context.Console.WriteError($"doozer: {first} is not in the input and is kept{(kept.Count > 1 ? $" (and {kept.Count - 1} more)" : "")}");
+        }
+
+        return ExitCode.Success;
+    }
+
+    private static async Task<ByteString> ReadInputAsync(VerbContext context, CancellationToken cancellationToken)
+    {
+        string name = context.Path == StandardInput ? "standard input" : context.Path;
+        return await VerbContext.ReadAllAsync(Open, name, ImportFile.BytesMax, cancellationToken)
+            ?? throw new CommandException($"{name} is larger than the limit of {ImportFile.BytesMax >> 20} MiB; import it in parts");
+
+        Stream Open() => context.Path == StandardInput ? context.Console.Input
+            : context.Path.Length == 0 ? throw new UsageException("import: the file name is empty", "import")
+            : Directory.Exists(context.Path) ? throw new IOException("it is a directory; name a file")
+            : new FileStream(context.Path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite);
+    }
+
+    /// <summary>Reads the files below a directory, or else the file that stands where the directory or an ancestor would be.</summary>
+    private static async Task<List<TreeFile>> ReadStoreAsync(Session session, string directory, CancellationToken cancellationToken)
+    {
+        var files = new List<TreeFile>();
+        var snapshot = new SnapshotReader(session, DoozerPath.Combine(directory, "**"), DoozerRevision.Current);
+        await foreach (SnapshotFile file in snapshot.ReadFilesAsync(cancellationToken))
+        {
+            files.Add(new(file.Path, file.Value));
+        }
+
+        foreach (string path in files.Count > 0 ? [] : ImportPlan.AncestorsOf(directory).Prepend(directory))
+        {
+            // An access token may not cover an ancestor. If that one is a file, the first transaction fails instead.
+            if (await session.AskAsync(new Request { Verb = DoozerVerb.Stat, Path = path }, cancellationToken) is { HasErrCode: false, Rev: > 0 })
+            {
+                files.Add(new(path, ByteString.Empty));
+            }
+        }
+
+        return files;
+    }
+
+    /// <summary>Prints the warnings, and throws if the plan must not be applied.</summary>
+    private static void Check(VerbContext context, ImportFile file, ImportPlan plan)
+    {
+        IReadOnlyList<string> problems = plan.Problems;
+        foreach (string line in file.Warnings.Select(warning => $"doozer: {warning}").Concat(problems))
+        {
+            context.Console.WriteError(line);
+        }
+
+        if (problems.Count > 0)
+        {
+            throw new CommandException($"the input has {problems.Count} problem{(problems.Count == 1 ? "" : "s")}; nothing was written");
+        }
+
+        if (context.Options is { Overwrite: false, DryRun: false } && plan.Changes.FindAll(change => change.Old is not null) is [var first, ..] all)
+        {
+            throw new CommandException(
+                $"{first.Path} exists with a different value{(all.Count > 1 ? $" (and {all.Count - 1} more)" : "")}; nothing was written; "
+                + "--dry-run shows the differences, and --overwrite applies them",
+                ExitCode.RevisionMismatch);
+        }
+    }
+
+    private static async Task PrintDifferencesAsync(OutputWriter output, ImportPlan plan, CancellationToken cancellationToken)
+    {
+        foreach (ImportChange change in plan.Changes)
+        {
+            if (change.Old is not null)
+            {
+                TreeText.Write(output, $"- {change.Path}", change.Old.Span);
+            }
+
+            TreeText.Write(output, $"+ {change.Path}", change.Value.Span);
+            await output.FlushIfLargeAsync(cancellationToken);
+        }
+    }
+}

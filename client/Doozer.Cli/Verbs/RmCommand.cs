@@ -1,0 +1,57 @@
+using System.CommandLine;
+using Doozer.Cli.CommandLine;
+using Doozer.Cli.Sessions;
+using Orleans.Doozer;
+using Orleans.Doozer.Protocol.Wire;
+
+namespace Doozer.Cli.Verbs;
+
+/// <summary><c>doozer rm</c></summary>
+internal sealed class RmCommand : Verb
+{
+    internal override string Name => "rm";
+
+    // The usage names the option because 'rm -r' is a habit, and -r means a revision here.
+    internal override string Arguments => "[--recursive] <path>";
+
+    internal override string Summary => "delete a file or a directory";
+
+    internal override IEnumerable<string> Synonyms => ["delete", "remove", "rmdir", "unset"];
+
+    internal override string Details => """
+        Deletes the file at <path>, whatever its revision. The exit code is 3 if it does not
+        exist. To delete only if the file has not changed since you read it, use 'doozer del'.
+
+          --recursive  delete a directory, as 'doozer delall <path>/**' does
+          --force      succeed also if <path> does not exist
+
+        """;
+
+    internal override IEnumerable<Option> OptionsOf(Options options) => [options.Recursive, options.Force];
+
+    internal override async Task<int> RunAsync(VerbContext context, CancellationToken cancellationToken)
+    {
+        string path = VerbContext.DirectoryOf(context.Path, Name);
+        if (path == DoozerPath.Root)
+        {
+            throw new CommandException("refusing to delete /; to delete every file, run: doozer delall --force '/**'");
+        }
+
+        using Session session = await context.OpenSessionAsync(cancellationToken);
+        switch ((await session.ReadAsync(new Request { Verb = DoozerVerb.Stat, Path = path }, cancellationToken)).Rev)
+        {
+            case DoozerRevision.Missing when context.Options.Force:
+                return ExitCode.Success;
+            case DoozerRevision.Missing:
+                context.Console.WriteError($"No such file or directory: {path}");
+                return ExitCode.NoFile;
+            case DoozerRevision.Directory when context.Options.Recursive:
+                return await new DelAllCommand().RunAsync(context with { Arguments = [$"{path}/**"] }, cancellationToken);
+            case DoozerRevision.Directory:
+                throw new CommandException($"{path} is a directory; add --recursive to delete it with everything below it");
+            default:
+                await new FileWriter(session).DeleteAsync(path, DoozerRevision.Any, cancellationToken);
+                return ExitCode.Success;
+        }
+    }
+}

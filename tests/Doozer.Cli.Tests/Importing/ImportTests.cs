@@ -1,0 +1,145 @@
+using System.Text;
+using Doozer.Cli.Importing;
+using Doozer.Cli.Tests.Support;
+
+namespace Doozer.Cli.Tests.Importing;
+
+public sealed class ImportTests : GatewayTest
+{
+    [Theory]
+    [InlineData("etcd.json")]
+    [InlineData("consul.json")]
+    public async Task Import_RealExport_KeepsEveryByte(string name)
+    {
+        CommandResult result = await RunAsync("import", Path.Combine(AppContext.BaseDirectory, "Importing", "Exports", name));
+
+        Assert.Equal((0, "imported into /: 5 new, 0 changed, 0 unchanged\n"), (result.ExitCode, result.Output));
+        Assert.Equal(name == "etcd.json", result.Error.Contains("'/app/leader' belongs to a lease", StringComparison.Ordinal));
+        Assert.Equal(Enumerable.Range(0, 256).Select(number => (byte)number), Store.Current.Get("/app/binary").Value.ToArray());
+        Assert.Equal(("one\r\ntwo\n\n", @"\\files\reports", ""), (TextAt("/app/lines"), TextAt("/app/share"), TextAt("/app/empty")));
+        Assert.Equal("Grüße 🙂", TextAt("/app/gr%C3%B6%C3%9Fe%20%E6%97%A5%E6%9C%AC"));
+        Assert.StartsWith("Error: cannot export /app/binary", (await RunAsync("export", "/app")).Error, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("utf-8", "// shop\r\n{ \"Db\": { \"Host\": \"ü\", /* old */ }, }")]
+    [InlineData("utf-16", "{\r\n\"Db:Host\": \"ü\"}\r\n")]
+    [InlineData("utf-16", "# shop\r\n\r\nexport Db__Host = \"ü\" # comment")]
+    [InlineData("utf-16BE", "[{\"key\": \"Db/Host\", \"value\": \"w7w=\"}]")]
+    public async Task Import_AsEditorsSaveIt_IsTheSameAsAClean(string encoding, string text)
+    {
+        Encoding format = Encoding.GetEncoding(encoding);
+
+        CommandResult result = await new CommandRun().RunAsync(["-a", Uri, "import", "-"], [.. format.Preamble, .. format.GetBytes(text)]);
+
+        Assert.Equal((0, "", "ü"), (result.ExitCode, result.Error, TextAt("/Db/Host")));
+    }
+
+    [Theory]
+    [InlineData(@"A=CORP\tom#1 # comment", @"CORP\tom#1")]
+    [InlineData(@"A='${B} \n'", @"${B} \n")]
+    [InlineData("A=\"one\\n\\\"two\\\"\r\ndb\\SQL\"", "one\n\"two\"\ndb\\SQL")]
+    [InlineData("A= # nothing", "")]
+    [InlineData("A=1\nA=x=y", "x=y")]
+    public async Task Import_EnvValue_FollowsItsQuotes(string text, string expected)
+    {
+        Assert.Equal(0, (await ImportAsync(text)).ExitCode);
+        Assert.Equal(expected, TextAt("/A"));
+    }
+
+    [Theory]
+    [InlineData("", "the input is empty")]
+    [InlineData("{\n\"a\": 1\n\"b\": 2}", "line 3: invalid JSON at column 1")]
+    [InlineData("{\"a\": tru, \"b\": \"hunter2\"}", "line 1: invalid JSON")]
+    [InlineData("{\"a\": [1,\n", "invalid JSON")]
+    [InlineData("{}\n{}", "line 2: invalid JSON")]
+    [InlineData("{\"a\": \"\\ud800\"}", "line 1: a \\u escape")]
+    [InlineData("[1]", "line 1: expected the output of 'consul kv export'")]
+    [InlineData("[{\"key\": \"a\", \"value\": \"hunter2!\"}]", "line 1: 'a' has a value that is not valid Base64")]
+    [InlineData("[{\"key\": \"a//b\", \"value\": \"\"}]", "line 1: 'a//b' has an empty name")]
+    [InlineData("{\"header\": {\"raft_term\": 2}, \"kvs\": [], \"more\": true}", "line 1: the export is incomplete")]
+    [InlineData("A=1\nhunter2", "line 2: expected NAME=VALUE")]
+    [InlineData("A=1\nB=\"hunter2\nC=3", "line 2: the value of B has no closing \"")]
+    [InlineData("A=${B}", "line 1: 'A' contains ${...}")]
+    [InlineData("A=\"C:\\temp\"", "line 1: 'A' looks like a Windows path")]
+    [InlineData("ctl__name=x", "reserved for the cluster")]
+    public async Task Import_BadInput_NamesLineAndCauseButNoValue(string text, string expected)
+    {
+        CommandResult result = await ImportAsync(text);
+
+        Assert.Equal((2, 0), (result.ExitCode, Store.Current.Revision.Value - 6));
+        Assert.Contains(expected, result.Error, StringComparison.Ordinal);
+        Assert.DoesNotContain("hunter2", result.Error, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData(ImportFile.DepthMax, 0)]
+    [InlineData(ImportFile.DepthMax + 1, 2)]
+    public async Task Import_Nesting_IsLimited(int depth, int exitCode) => Assert.Equal(
+        exitCode, (await ImportAsync($"{string.Concat(Enumerable.Repeat("{\"a\":", depth))}1{new string('}', depth)}")).ExitCode);
+
+    [Fact]
+    public async Task Import_SeveralProblems_ListsAllAndWritesNothing()
+    {
+        Store.Set("/c/file", "x");
+        long revision = Store.Set("/c/dir/x", "x");
+
+        CommandResult result = await ImportAsync($"ok=1\na=1\nA__b=1\na__c=1\nOK=2\nfile__x=1\ndir=1\nbig={new string('x', 2 << 20)}", "--prefix", "/c");
+
+        Assert.Equal(
+            ["line 2: 'a'", "line 5: 'OK'", "line 6: 'file:x'", "line 7: 'dir'", "line 8: 'big'", "Error: the input"],
+            result.Error.TrimEnd().Split('\n').Select(line => string.Join(' ', line.Split(' ')[..3])));
+        Assert.Equal((2, revision), (result.ExitCode, Store.Current.Revision.Value));
+        Assert.Contains("/c/file, which is a file", (await ImportAsync("a=1", "--prefix", "/c/file/y")).Error, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Import_ValuesDiffer_NeedsOverwriteAndIsOneTransaction()
+    {
+        Store.Set("/c/Same", "1\n");
+        Store.Set("/c/Kept", "1");
+        long revision = Store.Set("/c/db:host", "old");
+        const string Text = """{"Same": 1, "Db": {"Host": "new"}, "Port": 80}""";
+
+        Assert.Equal(1, (await ImportAsync(Text, "--prefix", "/c")).ExitCode);
+        Assert.Equal(
+            "- /c/db:host old\n+ /c/db:host new\n+ /c/Port 80\ndry run for /c: 1 new, 1 changed, 1 unchanged; needs --overwrite\n",
+            (await ImportAsync(Text, "--prefix", "/c", "--dry-run")).Output);
+        Assert.Equal(revision, Store.Current.Revision.Value);
+
+        int transactions = 0;
+        Store.OnWrite = _ =>
+        {
+            transactions++;
+            return Task.FromResult<Orleans.Doozer.Grains.WriteReply?>(null);
+        };
+        CommandResult result = await ImportAsync(Text, "--prefix", "/c/", "--overwrite");
+        Assert.Equal((1, "new", "doozer: /c/Kept is not in the input and is kept\n"), (transactions, TextAt("/c/db:host"), result.Error));
+    }
+
+    [Fact]
+    public async Task Import_FileIsCreatedConcurrently_DoesNotOverwriteIt()
+    {
+        Store.OnWrite = _ =>
+        {
+            Store.Set("/a", "theirs");
+            return Task.FromResult<Orleans.Doozer.Grains.WriteReply?>(null);
+        };
+
+        Assert.Equal((1, "theirs"), ((await ImportAsync("a=ours")).ExitCode, TextAt("/a")));
+    }
+
+    [Fact]
+    public async Task Export_Directory_IsNestedJsonThatImportsUnchanged()
+    {
+        await ImportAsync("On=True\nHosts__0=a+b\nHosts__1=007\nRate=1.50\n", "--prefix", "/c");
+
+        string json = (await RunAsync("export", "/c")).Output;
+
+        Assert.Equal("""{"Hosts":["a+b","007"],"On":true,"Rate":1.50}""", string.Concat(json.Where(character => character > ' ')));
+        Assert.Equal("imported into /c: 0 new, 0 changed, 4 unchanged\n", (await ImportAsync(json, "--prefix", "/c")).Output);
+        Assert.Equal(3, (await RunAsync("export", "/missing")).ExitCode);
+    }
+
+    private string? TextAt(string path) => Store.Current.GetEntry(path)?.Text;
+}
