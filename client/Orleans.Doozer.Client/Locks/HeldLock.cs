@@ -12,22 +12,24 @@ internal sealed class HeldLock : IDoozerLock
     private readonly Func<Task> _leave;
     private int _isReleased;
 
-    public HeldLock(OwnLocks all, LockTarget target, StackTrace? taken, Holding holding, string path, Revision token, LeaseId lease, Func<Task> leave)
+    public HeldLock(OwnLocks all, QueueEntry entry, StackTrace? taken, Holding holding, Revision token, Func<Task> leave)
     {
-        (_all, _holding, _path, Name, Token, Lease, _leave) = (all, holding, path, target.Name, token, lease, leave);
-        _own = all.Add(target, taken, holding.Lost);
+        (_all, Entry, _holding, _path, Token, _leave) = (all, entry, holding, entry.PathAt(token), token, leave);
+        _own = all.Add(entry.Target, taken, holding.Lost);
     }
 
     /// <summary>The lock stays held. A program that shall run only once takes one and never lets it go; but it may also be a mistake.</summary>
     ~HeldLock() => _all.Forgotten(_own);
 
-    public string Name { get; }
+    public QueueEntry Entry { get; }
+
+    public string Name => Entry.Target.Name;
 
     public Revision Token { get; }
 
     public CancellationToken Lost => _holding.Lost;
 
-    public LeaseId Lease { get; }
+    public LeaseId Lease => Entry.Lease.Id;
 
     // Not by its revision: in a store that was founded anew another's file may have the same.
     public TransactionBuilder Transaction() => new TransactionCondition(new(_holding.CommitAsync), _path).IsBoundTo(Lease);

@@ -1,4 +1,3 @@
-using System.Collections.Concurrent;
 using System.Diagnostics;
 
 namespace Orleans.Doozer;
@@ -10,14 +9,7 @@ namespace Orleans.Doozer;
 internal sealed class LockQueue(ILockStore doozer, SharedLease leases, string owner, TimeProvider time, OwnLocks own)
 {
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(200);
-
-    // By then a place has gone with its lease, which the client ends as soon as it is heard.
-    private static readonly TimeSpan Memory = TimeSpan.FromMinutes(1);
-
-    private static readonly byte[] Released = "released"u8.ToArray();
-
-    // Places that were given up and may still be there, by lock. Behind one of them, the next call would take the lock for somebody else's.
-    private readonly ConcurrentDictionary<string, Remnant> _remnants = new(StringComparer.Ordinal);
+    private readonly QueueEntries _entries = new(doozer, leases, time);
 
     /// <summary>Takes a lock; null when somebody else has had it until <paramref name="timeout"/> was over.</summary>
     /// <exception cref="DoozerUnavailableException">The cluster did not say whether it is free.</exception>
@@ -62,8 +54,8 @@ internal sealed class LockQueue(ILockStore doozer, SharedLease leases, string ow
 
             // Not silent: once this process is in the queue, the store has answered. The lock is somebody else's until its time is over.
             using var stop = CancellationTokenSource.CreateLinkedTokenSource(late.Token, cancellationToken, lease.Lost);
-            var joining = JoinAsync(target, lease, onlyIfFree: !mayWait && target.Directory == target.Path && target.Places == 1);
-            Task LeaveAsync(bool wasHolder) => this.LeaveAsync(target, lease, joining, wasHolder);
+            var entry = new QueueEntry(target, lease, LockFile.Format(time.GetUtcNow(), owner));
+            var joining = JoinAsync(entry, onlyIfFree: !mayWait && target.Directory == target.Path && target.Places == 1);
             try
             {
                 var place = await joining.WaitAsync(ending.Token).ConfigureAwait(false);
@@ -72,15 +64,18 @@ internal sealed class LockQueue(ILockStore doozer, SharedLease leases, string ow
                 {
                     var path = DoozerWrite.AppendedPath(target.Directory, place.Revision);
                     var holding = await HoldAsync(path, place, lease, place.IsFree ? ending.Token : stop.Token).ConfigureAwait(false);
-                    return new HeldLock(own, target, taken, holding, path, place.Revision, lease.Id, () => doozer.Farewell.WaitAsync(LeaveAsync(wasHolder: true)));
+                    entry.WasHolder = true;
+                    return new HeldLock(
+                        own, entry, taken, holding, place.Revision, () => doozer.Farewell.WaitAsync(_entries.RemoveAsync(entry)));
                 }
 
-                await LeaveAsync(wasHolder: false).ConfigureAwait(false);
+                await _entries.RemoveAsync(entry).ConfigureAwait(false);
                 return null;
             }
             catch (Exception exception)
             {
-                _ = LeaveAsync(wasHolder: false);
+                Attempts.Abandon(joining);
+                _ = _entries.RemoveAsync(entry);
                 if (cancellationToken.IsCancellationRequested
                     || exception is not (OperationCanceledException or DoozerTooLateException or DoozerException { Code: DoozerErrorCode.LeaseEnded }))
                 {
@@ -111,18 +106,7 @@ internal sealed class LockQueue(ILockStore doozer, SharedLease leases, string ow
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(late, cancellationToken);
         try
         {
-            if (_remnants.TryGetValue(target.Path, out var remnant))
-            {
-                await Task.WhenAny(remnant.Joining).WaitAsync(stop.Token).ConfigureAwait(false);
-                if (remnant.Joining is { IsCompletedSuccessfully: true, Result.Revision.IsFile: true })
-                {
-                    await TryDeleteAsync(DoozerWrite.AppendedPath(remnant.Directory, remnant.Joining.Result.Revision), remnant.Lease, wasHolder: false, stop.Token).ConfigureAwait(false);
-                }
-
-                stop.Token.ThrowIfCancellationRequested();
-                _remnants.TryRemove(KeyValuePair.Create(target.Path, remnant));
-            }
-
+            await _entries.ClearRemnantAsync(target, stop.Token).ConfigureAwait(false);
             return await leases.UseAsync(stop.Token).ConfigureAwait(false);
         }
         catch (OperationCanceledException) when (late.IsCancellationRequested && !cancellationToken.IsCancellationRequested)
@@ -132,10 +116,31 @@ internal sealed class LockQueue(ILockStore doozer, SharedLease leases, string ow
     }
 
     /// <summary>Appends the file. Not to be cancelled: what became of it must be known.</summary>
-    private async Task<Place> JoinAsync(LockTarget target, Lease lease, bool onlyIfFree)
+    private async Task<Place> JoinAsync(QueueEntry entry, bool onlyIfFree)
+    {
+        _entries.Add(entry);
+        Revision? appended = null;
+        try
+        {
+            var place = await AppendAsync(entry.Target, entry.Lease, entry.Content, onlyIfFree).ConfigureAwait(false);
+            appended = place.Revision;
+            return place;
+        }
+        catch (DoozerException exception)
+            when (exception is not (DoozerOutcomeUnknownException or DoozerTooLateException or { Code: DoozerErrorCode.LeaseEnded }))
+        {
+            appended = Revision.Missing;
+            throw;
+        }
+        finally
+        {
+            entry.Complete(appended);
+        }
+    }
+
+    private async Task<Place> AppendAsync(LockTarget target, Lease lease, byte[] content, bool onlyIfFree)
     {
         var sent = time.GetTimestamp();
-        var content = LockFile.Format(time.GetUtcNow(), owner);
         var transaction = onlyIfFree ? doozer.If(target.Path).IsMissing() : doozer.Transaction();
         transaction.Append(target.Directory, content, lease.Id).Read(target.Path);
         foreach (var directory in target.InTheWay)
@@ -202,7 +207,7 @@ internal sealed class LockQueue(ILockStore doozer, SharedLease leases, string ow
         while (true)
         {
             var change = await doozer.WaitAsync(path, from, cancellationToken).ConfigureAwait(false);
-            var wasHolder = change.Value.Span.SequenceEqual(Released);
+            var wasHolder = change.Value.Span.SequenceEqual(QueueEntries.Released);
             if (wasHolder || change.Kind == DoozerEventKind.Delete)
             {
                 return (change.Revision, wasHolder);
@@ -211,74 +216,6 @@ internal sealed class LockQueue(ILockStore doozer, SharedLease leases, string ow
             from = change.Revision.Next;
         }
     }
-
-    /// <summary>Takes the file away again, as soon as it is known whether there is one. If that never is, its lease must end.</summary>
-    private async Task LeaveAsync(LockTarget target, Lease lease, Task<Place> joining, bool wasHolder)
-    {
-        var (directory, isClean) = (target.Directory, false);
-        var remnant = KeyValuePair.Create(target.Path, new Remnant(directory, lease.Id, joining));
-        if (!joining.IsCompleted)
-        {
-            _remnants[target.Path] = remnant.Value;
-        }
-
-        try
-        {
-            var place = await joining.ConfigureAwait(false);
-            using var patience = new CancellationTokenSource(Farewell.Patience, time);
-            while (!isClean && !lease.Lost.IsCancellationRequested && !patience.IsCancellationRequested)
-            {
-                isClean = place.Revision == Revision.Missing || await TryDeleteAsync(
-                    DoozerWrite.AppendedPath(directory, place.Revision), lease.Id, wasHolder, patience.Token).ConfigureAwait(false);
-            }
-        }
-        catch (DoozerException exception)
-        {
-            isClean = exception is not (DoozerOutcomeUnknownException or DoozerTooLateException or { Code: DoozerErrorCode.LeaseEnded });
-        }
-        catch (ObjectDisposedException)
-        {
-            // The client ended first, and with it the lease.
-        }
-
-        if (isClean)
-        {
-            _remnants.TryRemove(remnant);
-        }
-        else
-        {
-            _ = RememberAsync(remnant);
-        }
-
-        await leases.GiveBackAsync(lease, isClean || lease.Lost.IsCancellationRequested).ConfigureAwait(false);
-    }
-
-    private async Task RememberAsync(KeyValuePair<string, Remnant> remnant)
-    {
-        _remnants[remnant.Key] = remnant.Value;
-        await Task.Delay(Memory, time).ConfigureAwait(false);
-        _remnants.TryRemove(remnant);
-    }
-
-    /// <summary>Deletes the file, if it is there still. Who waits for it sees from its last value that the lock was held, and need not ask who else is
-    /// before it.</summary>
-    private async Task<bool> TryDeleteAsync(string path, LeaseId lease, bool wasHolder, CancellationToken cancellationToken)
-    {
-        try
-        {
-            var transaction = doozer.If(path).IsBoundTo(lease);
-            await (wasHolder ? transaction.Set(path, Released) : transaction).Delete(path).CommitAsync(cancellationToken).ConfigureAwait(false);
-            return true;
-        }
-        catch (Exception exception) when (exception is DoozerException or OperationCanceledException)
-        {
-            await Task.Delay(Pause, time, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            return false;
-        }
-    }
-
-    /// <summary>A place that was given up.</summary>
-    private sealed record Remnant(string Directory, LeaseId Lease, Task<Place> Joining);
 
     /// <summary>A place in the queue.</summary>
     /// <param name="Revision">Of the file; none when the lock is not free and only that was wanted.</param>

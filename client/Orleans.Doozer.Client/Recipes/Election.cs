@@ -107,6 +107,21 @@ public sealed class Leadership : IAsyncDisposable
 
     private async Task ResignAsync()
     {
+        if (_held is HeldLock own)
+        {
+            own.Entry.Published = (_path, _published);
+        }
+        else
+        {
+            await TryUnpublishAsync().ConfigureAwait(false);
+        }
+
+        await _held.DisposeAsync().ConfigureAwait(false);
+    }
+
+    /// <summary>Deletes the leader's file when the lock comes from an application's own <see cref="IDoozer"/>.</summary>
+    private async Task TryUnpublishAsync()
+    {
         try
         {
             // Somebody may have broken the lock: then only what this leader wrote is taken away, not what the next one did.
@@ -118,7 +133,5 @@ public sealed class Leadership : IAsyncDisposable
         {
             // The next leader writes its own; if there is none, the lease takes it away.
         }
-
-        await _held.DisposeAsync().ConfigureAwait(false);
     }
 }

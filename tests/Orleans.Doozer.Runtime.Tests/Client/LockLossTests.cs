@@ -379,6 +379,29 @@ public sealed class LockLossTests : IAsyncDisposable
         Assert.Equal("the second", (await Assert.ThrowsAsync<DoozerUnavailableException>(() => later.WaitAsync(Patience))).Message);
     }
 
+    /// <summary>Another lock keeps the shared lease alive, so the files would never expire.</summary>
+    [Fact]
+    public async Task Resign_DuringAnOutageWhileAnotherLockIsHeld_DeletesItsFilesAfterward()
+    {
+        await using var other = await _client.AcquireLockAsync("other");
+        var leadership = await _client.CampaignAsync("x", default);
+        var (answer, deleted) = (_store.OnWrite, new TaskCompletionSource<IEnumerable<string>>());
+        _store.OnWrite = _ => throw new TimeoutException("away");
+        await _time.PassUntilAsync(leadership.DisposeAsync().AsTask());
+        _time.Advance(Farewell.Patience);
+
+        _store.OnWrite = number =>
+        {
+            var writes = _store.Writes.ElementAt(number).Transaction.Then;
+            deleted.TrySetResult(writes.Where(write => write.Kind == WriteKind.Delete).Select(write => write.Path));
+            return answer(number);
+        };
+
+        await _time.PassUntilAsync(deleted.Task);
+        var entry = DoozerWrite.AppendedPath(LockTarget.Exclusive("leader/x").Path, leadership.Lock.Token);
+        Assert.Equal(["/leader/x", entry], await deleted.Task);
+    }
+
     private async Task ForgetAsync()
     {
         var client = NewClient(TimeProvider.System, TimeSpan.FromSeconds(3));

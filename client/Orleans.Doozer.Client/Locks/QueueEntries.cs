@@ -1,0 +1,160 @@
+using System.Collections.Concurrent;
+
+namespace Orleans.Doozer;
+
+/// <summary>
+/// Tracks this client's queue entries, and removes those that it gives up. Other locks can keep the shared lease alive
+/// indefinitely, so a removal continues until it succeeds or the lease is lost.
+/// </summary>
+internal sealed class QueueEntries(IDoozer doozer, SharedLease leases, TimeProvider time)
+{
+    /// <summary>The last value of a holder's file. It tells the next waiter that no other entry precedes it.</summary>
+    public static readonly byte[] Released = "released"u8.ToArray();
+
+    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(200);
+
+    // The entry of a lost lease remains until the client has revoked that lease, which it does as soon as it can.
+    private static readonly TimeSpan Memory = TimeSpan.FromMinutes(1);
+    private readonly ConcurrentDictionary<QueueEntry, bool> _wanted = new();
+
+    // Abandoned entries that may still exist, by lock. The next acquisition would mistake one for another holder's.
+    private readonly ConcurrentDictionary<string, QueueEntry> _remnants = new(StringComparer.Ordinal);
+
+    /// <summary>Registers an entry before its file is appended.</summary>
+    public void Add(QueueEntry entry) => _wanted[entry] = true;
+
+    /// <summary>Tries once to delete the entry that an earlier acquisition of the lock may have left.</summary>
+    public async Task ClearRemnantAsync(LockTarget target, CancellationToken cancellationToken)
+    {
+        if (_remnants.TryGetValue(target.Path, out var remnant))
+        {
+            if (await remnant.Appended.WaitAsync(cancellationToken).ConfigureAwait(false) is { IsFile: true } revision)
+            {
+                await TryDeleteAsync(remnant, revision, cancellationToken).ConfigureAwait(false);
+            }
+
+            cancellationToken.ThrowIfCancellationRequested();
+            _remnants.TryRemove(KeyValuePair.Create(target.Path, remnant));
+        }
+    }
+
+    /// <summary>Removes an entry. If that does not succeed promptly, it continues in the background.</summary>
+    public async Task RemoveAsync(QueueEntry entry)
+    {
+        var (lease, remnant) = (entry.Lease, KeyValuePair.Create(entry.Target.Path, entry));
+        _wanted.TryRemove(entry, out _);
+        if (!entry.Appended.IsCompleted)
+        {
+            _remnants[remnant.Key] = entry;
+        }
+
+        var appended = await entry.Appended.ConfigureAwait(false);
+        var isGone = appended == Revision.Missing;
+        if (appended is { IsFile: true } revision && !lease.Lost.IsCancellationRequested)
+        {
+            using var timeout = new CancellationTokenSource(Farewell.Patience, time);
+            isGone = await DeleteAsync(entry, revision, timeout.Token).ConfigureAwait(false);
+        }
+
+        if (isGone)
+        {
+            _remnants.TryRemove(remnant);
+        }
+        else
+        {
+            // The lock may have passed on by now, so the next waiter checks the queue for itself.
+            entry.WasHolder = false;
+            _ = RememberAsync(remnant);
+            _ = appended is { } known ? DeleteAsync(entry, known, lease.Lost) : FindAndDeleteAsync(entry);
+        }
+
+        await leases.GiveBackAsync(lease, isGone || lease.Lost.IsCancellationRequested).ConfigureAwait(false);
+    }
+
+    private async Task RememberAsync(KeyValuePair<string, QueueEntry> remnant)
+    {
+        _remnants[remnant.Key] = remnant.Value;
+        await Task.Delay(Memory, time).ConfigureAwait(false);
+        _remnants.TryRemove(remnant);
+    }
+
+    /// <summary>Watches the queue while the lease lives, because an append with an unknown outcome can still be applied.</summary>
+    private async Task FindAndDeleteAsync(QueueEntry entry)
+    {
+        var (glob, lost) = (DoozerPath.Combine(entry.Target.Directory, "*"), entry.Lease.Lost);
+        while (!lost.IsCancellationRequested)
+        {
+            try
+            {
+                await foreach (var state in doozer.FollowAsync(glob, lost).ConfigureAwait(false))
+                {
+                    foreach (var change in state.Changes.Where(change => change.Value.Span.SequenceEqual(entry.Content)))
+                    {
+                        if (!await IsWantedAsync(entry, change.Revision).ConfigureAwait(false))
+                        {
+                            await DeleteAsync(entry, change.Revision, lost).ConfigureAwait(false);
+                        }
+                    }
+                }
+            }
+            catch (Exception exception) when (exception is DoozerException or OperationCanceledException or ObjectDisposedException)
+            {
+                await Task.Delay(entry.Lease.Interval, time, lost).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            }
+        }
+    }
+
+    /// <summary>Concurrent acquisitions of one lock can write the same content under the same lease.</summary>
+    private async Task<bool> IsWantedAsync(QueueEntry abandoned, Revision revision)
+    {
+        var others = _wanted.Keys.Where(other => other.Lease == abandoned.Lease && other.Target.Path == abandoned.Target.Path);
+        return (await Task.WhenAll(others.Select(other => other.Appended)).ConfigureAwait(false)).Contains(revision);
+    }
+
+    /// <summary>Retries until the file is gone; false if it is canceled or the lease is lost first.</summary>
+    private async Task<bool> DeleteAsync(QueueEntry entry, Revision revision, CancellationToken cancellationToken)
+    {
+        while (!cancellationToken.IsCancellationRequested && !entry.Lease.Lost.IsCancellationRequested)
+        {
+            if (await TryDeleteAsync(entry, revision, cancellationToken).ConfigureAwait(false))
+            {
+                return true;
+            }
+
+            await Task.Delay(Pause, time, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+
+        return false;
+    }
+
+    private async Task<bool> TryDeleteAsync(QueueEntry entry, Revision revision, CancellationToken cancellationToken)
+    {
+        var (path, lease, published) = (entry.PathAt(revision), entry.Lease.Id, entry.Published);
+        try
+        {
+            // With one transaction, no delayed write of the holder can recreate the published file.
+            var transaction = doozer.If(path).IsBoundTo(lease);
+            transaction = published is null ? transaction : transaction.Delete(published.Value.Path);
+            transaction = entry.WasHolder ? transaction.Set(path, Released) : transaction;
+            var deleted = await transaction.Delete(path).CommitAsync(cancellationToken).ConfigureAwait(false);
+            if (!deleted.Succeeded && published is var (file, written))
+            {
+                // The lock was broken, so the file may belong to the next holder.
+                await doozer.If(file).IsAt(written).If(file).IsBoundTo(lease).Delete(file)
+                    .CommitAsync(cancellationToken).ConfigureAwait(false);
+            }
+
+            return true;
+        }
+        catch (DoozerException exception) when (exception is not (DoozerUnavailableException or DoozerOutcomeUnknownException))
+        {
+            // A published file that this client may not delete must not keep the lock taken.
+            entry.Published = exception.Code == DoozerErrorCode.LimitExceeded ? published : null;
+            return false;
+        }
+        catch (Exception exception) when (exception is DoozerException or OperationCanceledException or ObjectDisposedException)
+        {
+            return false;
+        }
+    }
+}

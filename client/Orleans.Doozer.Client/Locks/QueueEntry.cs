@@ -1,0 +1,25 @@
+namespace Orleans.Doozer;
+
+/// <summary>One file that this client appends to the queue of a lock.</summary>
+internal sealed class QueueEntry(LockTarget target, Lease lease, byte[] content)
+{
+    private readonly TaskCompletionSource<Revision?> _appended = new();
+
+    public LockTarget Target => target;
+
+    public Lease Lease => lease;
+
+    public byte[] Content => content;
+
+    /// <summary>The file's revision: <see cref="Revision.Missing"/> if it was not created, null if the outcome is unknown.</summary>
+    public Task<Revision?> Appended => _appended.Task;
+
+    public bool WasHolder { get; set; }
+
+    /// <summary>A file that only the holder writes and that is deleted with the entry, and its last known revision.</summary>
+    public (string Path, Revision Revision)? Published { get; set; }
+
+    public void Complete(Revision? revision) => _appended.SetResult(revision);
+
+    public string PathAt(Revision revision) => DoozerWrite.AppendedPath(target.Directory, revision);
+}
