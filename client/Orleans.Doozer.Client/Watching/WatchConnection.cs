@@ -14,6 +14,7 @@ internal sealed class WatchConnection
     private readonly TaskCompletionSource _opened = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly TaskCompletionSource _failed = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private bool _isSending;
+    private (long Number, TaskCompletionSource Answered)? _sent;
 
     public WatchConnection(WatchNode node, Action<WatchConnection, long, RefusedGlob> onRefused)
     {
@@ -64,12 +65,25 @@ internal sealed class WatchConnection
             }
 
             var reply = await call.ConfigureAwait(false);
-            return reply.Status.Error == DoozerErrorCode.None ? reply : null;
+            return reply.Status.Error == DoozerErrorCode.None && await IsAnsweredAsync(reply.Changes).ConfigureAwait(false) ? reply : null;
         }
         catch (Exception exception) when (Attempts.IsLost(exception, CancellationToken.None))
         {
             return null;
         }
+    }
+
+    /// <summary>Waits for the answer to a change that a reply includes. The reply can overtake it, and it may refuse watches.</summary>
+    /// <returns>False when the answer is lost.</returns>
+    private async ValueTask<bool> IsAnsweredAsync(long change)
+    {
+        Task answered;
+        lock (_lock)
+        {
+            answered = _sent is { } sent && sent.Number <= change ? sent.Answered.Task : Task.CompletedTask;
+        }
+
+        return answered.IsCompleted || await Task.WhenAny(answered, _failed.Task).ConfigureAwait(false) == answered;
     }
 
     private void Send()
@@ -114,7 +128,10 @@ internal sealed class WatchConnection
     {
         lock (_lock)
         {
+            // The next change is taken only after the previous one was answered.
             var change = _changes.Take();
+            _sent?.Answered.SetResult();
+            _sent = change is null ? null : (change.Number, new(TaskCreationOptions.RunContinuationsAsynchronously));
             _isSending = change is not null;
             return change;
         }

@@ -90,6 +90,8 @@ internal sealed class WatchInterests
     {
         if (_byPattern.TryGetValue(pattern, out var interest))
         {
+            // The node did not go back to the refused revision, so that change covers no later watch.
+            interest.From = new(long.MaxValue);
             foreach (var subscription in interest.Subscriptions.Where(subscription => subscription.Change == change).ToList())
             {
                 subscription.End(refusal);

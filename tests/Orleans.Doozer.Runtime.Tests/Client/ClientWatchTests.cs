@@ -219,6 +219,46 @@ public sealed class ClientWatchTests
         Assert.NotEqual(_store.Polls.First().Key, _store.Polls.Last().Key);
     }
 
+    [Fact]
+    public void Watch_AfterAnEarlierRevisionOfItsPatternWasRefused_RewindsTheStream()
+    {
+        var (time, interests) = (new FakeTimeProvider(), new WatchInterests());
+        var node = new WatchNode("A", () => new HeldChanges(), new(new(), new(), time), TimeSpan.FromSeconds(1));
+        var connection = new WatchConnection(node, (_, _, _) => { });
+        Subscription Watch(long from) => new(Glob.Parse("/d/*"), new(from), 10);
+        var (first, refused, later) = (Watch(50), Watch(1), Watch(40));
+        interests.Add(first, null);
+        interests.Add(refused, connection);
+        interests.Refuse("/d/*", refused.Change, new("A", DoozerErrorCode.TooLate, null), connection);
+
+        // A full batch ensures that the next pattern goes into another change.
+        for (var i = 0; i < 2 * WatchStreamChange.MaxGlobs; i++)
+        {
+            connection.Remove($"/other/{i}");
+        }
+
+        interests.Add(later, connection);
+
+        Assert.True(later.Change > refused.Change);
+    }
+
+    [Fact]
+    public async Task Stream_AReplyOvertakesTheAnswerToAChange_WaitsForThatAnswer()
+    {
+        var (time, door) = (new FakeTimeProvider(), new HeldChanges());
+        var connection = new WatchConnection(new("A", () => door, new(new(), new(), time), TimeSpan.FromSeconds(1)), (_, _, _) => { });
+        connection.Add("/a", new(5));
+        await connection.FollowAsync(Patience, Patience, 10).WaitAsync(Patience);
+        connection.Add("/b", new(1));
+        await UntilAsync(() => door.Changes == 2);
+
+        var following = connection.FollowAsync(Patience, Patience, 10);
+
+        Assert.False(following.IsCompleted);
+        door.Answer.SetResult(new(default, []));
+        Assert.NotNull(await following.WaitAsync(Patience));
+    }
+
     private DoozerClient Client(TimeProvider time) => new((IGrainFactory)(object)_store, time: time);
 
     private static WatchStreamChanged RefuseAll(WatchStreamChange change) => new(
@@ -264,5 +304,22 @@ public sealed class ClientWatchTests
     {
         var parts = text.Split('@');
         return new(DoozerEventKind.Set, parts[0], default, new(long.Parse(parts[1], System.Globalization.CultureInfo.InvariantCulture)), null);
+    }
+
+    /// <summary>Applies each change at once, but answers only the first by itself.</summary>
+    private sealed class HeldChanges : IWatchDoor
+    {
+        private long _changes;
+
+        public long Changes => Volatile.Read(ref _changes);
+
+        public TaskCompletionSource<WatchStreamChanged> Answer { get; } = new();
+
+        public Task<WatchStreamChanged> Change(WatchStreamChange change) =>
+            Interlocked.Increment(ref _changes) == 1 ? Task.FromResult(new WatchStreamChanged(default, [])) : Answer.Task;
+
+        public Task<WatchStreamReply> Follow(WatchStreamRequest request, CancellationToken cancellationToken) => Told(9, Changes);
+
+        public Task<WatchReply> Wait(WatchRequest request, CancellationToken cancellationToken) => throw new NotSupportedException();
     }
 }
