@@ -183,7 +183,7 @@ internal sealed class TcpDoor(WireConnection wire, RouteAnswer route, Func<Cance
             var value = read.Value.Memory;
             if (!read.HasValue && read.Rev > 0)
             {
-                var file = await Get(new(paths[i], DoozerRead.At(new(answer.Revision))), CancellationToken.None).ConfigureAwait(false);
+                var file = await GetAfterCommitAsync(paths[i], new(answer.Revision)).ConfigureAwait(false);
                 if (file.Status.Error == DoozerErrorCode.TooLate)
                 {
                     return null;
@@ -196,6 +196,19 @@ internal sealed class TcpDoor(WireConnection wire, RouteAnswer route, Func<Cance
         }
 
         return found;
+    }
+
+    private async Task<GetReply> GetAfterCommitAsync(string path, Revision revision)
+    {
+        try
+        {
+            return await Get(new(path, DoozerRead.At(revision)), CancellationToken.None).ConfigureAwait(false);
+        }
+        catch (NotSentException exception)
+        {
+            // Only the read was not sent. The caller must not conclude that the transaction had no effect.
+            throw new IOException($"'{path}' could not be read after the transaction: {exception.Message}", exception);
+        }
     }
 
     private async Task<(ReadStatus Status, ReadAnswer Answer)> ReadAsync(ReadCall call, CancellationToken cancellationToken)
