@@ -34,7 +34,7 @@ public sealed class LongWorkTests
             await work.RestAsync(default);
         }
 
-        var range = HistoryRange.ReadAsync(machine, new(1), machine.History.Head, 1, _ => false, default);
+        var range = HistoryRange.ReadAsync(machine, new(1), machine.History.Head, 1, _ => false, TimeProvider.System, default);
         Assert.False(range.IsCompleted);
         working.ForEach(work => work.Dispose());
         Assert.Equal(machine.History.Head.Next, (await range).Next);

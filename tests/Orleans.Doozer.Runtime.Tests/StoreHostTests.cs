@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using System.Reflection;
 using Microsoft.Extensions.Logging.Abstractions;
+using Microsoft.Extensions.Time.Testing;
 using Orleans.Doozer.Consensus;
 using Orleans.Doozer.Grains;
 using Orleans.Doozer.KeyStore;
@@ -220,6 +221,25 @@ public sealed class StoreHostTests : IDisposable
         Task<WriteReply> WriteAsync(int length) => forwarder.WriteAsync(new byte[length], CancellationToken.None);
     }
 
+    [Fact]
+    public async Task Follow_TheNodeHasHadNoLeaderForSeconds_IsUnavailable()
+    {
+        var (time, stream) = (new FakeTimeProvider(), Guid.NewGuid());
+        await using var journal = new MemoryJournal();
+        var voters = new ConfigurationChange(new(1), new VotingConfiguration([_identity.Self, Other]));
+        var snapshot = SnapshotCodec.Decode(SnapshotCodec.Encode(_empty, [voters]));
+        await using var host = new StoreHost("default", Services(journal, new(), time: time), new(), PersistedState.Empty, snapshot);
+        host.WatchStreams.Change(new(stream, 1, [new("/a", new(1))], []));
+        var duringElection = host.WatchStreams.FollowAsync(new(stream, TimeSpan.FromSeconds(1), 1), default);
+        time.Advance(TimeSpan.FromSeconds(1));
+        Assert.Equal(DoozerErrorCode.None, (await duringElection).Status.Error);
+
+        var partitioned = host.WatchStreams.FollowAsync(new(stream, TimeSpan.FromSeconds(4), 1), default);
+        time.Advance(TimeSpan.FromSeconds(4));
+
+        Assert.Equal(DoozerErrorCode.Unavailable, (await partitioned).Status.Error);
+    }
+
     private StoreHost Start(IJournal journal, StoreSnapshot? snapshot)
     {
         var services = Services(journal, new() { RequestTimeout = TimeSpan.FromMilliseconds(20) });
@@ -228,9 +248,10 @@ public sealed class StoreHostTests : IDisposable
         return host;
     }
 
-    private StoreHostServices Services(IJournal journal, DoozerOptions options, Action<Exception>? onFault = null) => new(
+    private StoreHostServices Services(
+        IJournal journal, DoozerOptions options, Action<Exception>? onFault = null, TimeProvider? time = null) => new(
         _identity, DispatchProxy.Create<IGrainFactory, Slow>(), new NodeLocator(DispatchProxy.Create<IClusterMembershipService, Slow>()), journal, options,
-        TimeProvider.System, NullLogger.Instance, _metrics, 1, onFault ?? (error => Assert.Fail(error.ToString())));
+        time ?? TimeProvider.System, NullLogger.Instance, _metrics, 1, onFault ?? (error => Assert.Fail(error.ToString())));
 
     /// <summary>It tells that its disk is full, and nothing else.</summary>
     private sealed class FullPeer : IPeers, IPeer

@@ -14,9 +14,10 @@ internal readonly record struct HistoryRange(bool TooLate, IReadOnlyList<DoozerE
 
     /// <summary>Reads from a revision to another until there are enough events, or bytes.</summary>
     public static async ValueTask<HistoryRange> ReadAsync(
-        StateMachine machine, Revision from, Revision to, int limit, Func<DoozerEvent, bool> matches, CancellationToken cancellationToken)
+        StateMachine machine, Revision from, Revision to, int limit, Func<DoozerEvent, bool> matches, TimeProvider time,
+        CancellationToken cancellationToken)
     {
-        using var work = new LongWork();
+        using var work = new LongWork(time);
         var events = new List<DoozerEvent>();
         long bytes = 0;
         var next = from;

@@ -1,5 +1,3 @@
-using System.Diagnostics;
-
 namespace Orleans.Doozer.Runtime.Front;
 
 /// <summary>
@@ -11,11 +9,20 @@ public sealed class LongWork : IDisposable
 {
     private static readonly TimeSpan Piece = TimeSpan.FromMilliseconds(0.5);
     private static readonly SemaphoreSlim Places = new(Math.Max(1, Environment.ProcessorCount / 2));
-    private long _begun = Stopwatch.GetTimestamp();
+    private readonly TimeProvider _time;
+    private long _begun;
     private bool _hasPlace;
 
+    /// <summary>Begins work that is timed by the system's clock.</summary>
+    public LongWork()
+        : this(TimeProvider.System)
+    {
+    }
+
+    internal LongWork(TimeProvider time) => (_time, _begun) = (time, time.GetTimestamp());
+
     /// <summary>Whether it is time to rest. To be asked after each small step.</summary>
-    public bool IsRestDue => Stopwatch.GetElapsedTime(_begun) > Piece;
+    public bool IsRestDue => _time.GetElapsedTime(_begun) > Piece;
 
     /// <summary>Lets all others go first, and goes on when it is its turn.</summary>
     public async Task RestAsync(CancellationToken cancellationToken)
@@ -28,7 +35,7 @@ public sealed class LongWork : IDisposable
 
         // A thread prefers what it has queued itself. Only this goes behind what the consensus waits for.
         await Task.Yield();
-        _begun = Stopwatch.GetTimestamp();
+        _begun = _time.GetTimestamp();
     }
 
     /// <inheritdoc/>

@@ -69,7 +69,7 @@ internal sealed class ReadRequests(IStoreNode node, TimeProvider time)
         var limit = request.Limit <= 0 ? EntriesPerPage : Math.Min(request.Limit, EntriesPerPage);
         var entries = new List<DoozerEntry>();
         long bytes = 0;
-        using var work = new LongWork();
+        using var work = new LongWork(time);
         foreach (var step in view.WalkSteps(glob, request.After))
         {
             if (work.IsRestDue)

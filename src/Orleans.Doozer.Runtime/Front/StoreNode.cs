@@ -178,8 +178,8 @@ internal sealed class StoreNode(StoreHost host, StoreHostServices services, Audi
     {
         if (Current.Revision < revision)
         {
-            using var patience = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-            patience.CancelAfter(services.Options.RequestTimeout);
+            using var timeout = new CancellationTokenSource(services.Options.RequestTimeout, services.Time);
+            using var patience = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, timeout.Token);
             try
             {
                 await WaitForAsync(revision, patience.Token).ConfigureAwait(false);

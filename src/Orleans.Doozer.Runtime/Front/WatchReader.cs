@@ -57,7 +57,7 @@ internal sealed class WatchReader(StoreHost host, TimeProvider time)
         {
             var machine = host.Served;
             var page = await HistoryRange.ReadAsync(
-                machine, from, machine.History.Head, limit, change => glob.IsMatch(change.Path), cancellationToken);
+                machine, from, machine.History.Head, limit, change => glob.IsMatch(change.Path), time, cancellationToken);
             var reply = new WatchReply(page.StatusOf(machine, from), [.. page.Events], page.Next);
             var isWaiting = !page.TooLate && page.Events.Count == 0;
             var watched = host.Watches.Take(watcher);

@@ -7,6 +7,9 @@ namespace Orleans.Doozer.Runtime.Front;
 internal sealed class WatchStream(StoreHost host, TimeProvider time)
 {
     private const int EventsMax = 1000;
+
+    // An election takes less, so a healthy change of leader moves no stream.
+    private static readonly TimeSpan LeaderlessMax = TimeSpan.FromSeconds(2);
     private readonly Lock _lock = new();
     private readonly Dictionary<string, Glob> _globs = new(StringComparer.Ordinal);
     private readonly Watcher _watcher = new();
@@ -50,8 +53,8 @@ internal sealed class WatchStream(StoreHost host, TimeProvider time)
         Interlocked.Increment(ref _asking);
         try
         {
-            using var patience = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-            patience.CancelAfter(request.MaxWait);
+            using var patience = new CancellationTokenSource(request.MaxWait, time);
+            using var canceled = cancellationToken.UnsafeRegister(static source => ((CancellationTokenSource)source!).Cancel(), patience);
             var limit = Math.Clamp(request.Limit, 1, EventsMax);
             while (true)
             {
@@ -63,6 +66,12 @@ internal sealed class WatchStream(StoreHost host, TimeProvider time)
                     {
                         return reply;
                     }
+                }
+                else if (host.Leaderless >= LeaderlessMax || host.IsBacklogged)
+                {
+                    // This node cannot know that nothing has changed. The client reopens the stream at another node.
+                    var detail = $"node {host.Self} may be missing changes: it has no leader, or its disk is stalled; use another node";
+                    return new(HistoryRange.StatusOf(host.Served, DoozerErrorCode.Unavailable, detail), [], default, 0);
                 }
                 else if (patience.IsCancellationRequested)
                 {
@@ -143,7 +152,7 @@ internal sealed class WatchStream(StoreHost host, TimeProvider time)
     {
         var machine = host.Served;
         var range = await HistoryRange.ReadAsync(
-            machine, from, seen, limit, change => host.Watches.IsWatched(_watcher, change.Path), cancellationToken).ConfigureAwait(false);
+            machine, from, seen, limit, change => host.Watches.IsWatched(_watcher, change.Path), time, cancellationToken).ConfigureAwait(false);
         if (range.Next <= seen && !range.TooLate)
         {
             host.Watches.Rewind(_watcher, range.Next);

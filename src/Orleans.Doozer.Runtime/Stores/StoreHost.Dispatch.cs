@@ -166,7 +166,7 @@ internal sealed partial class StoreHost
     private void ShowLeader(NodeId node, Ballot ballot)
     {
         var before = _leader;
-        _leader = new LeaderView(node, ballot, new CancellationTokenSource());
+        _leader = new LeaderView(node, ballot, new CancellationTokenSource()) { Since = _time.GetTimestamp() };
         _ = before.Source.CancelAsync();
     }
 

@@ -104,6 +104,12 @@ internal sealed partial class StoreHost : IReplicaHost, IAsyncDisposable
     /// <summary>Who leads, with a token that is cancelled when that changes.</summary>
     public LeaderView Leader => _leader;
 
+    /// <summary>Whether this node has stopped applying changes because its disk does not keep up.</summary>
+    public bool IsBacklogged => _journal.IsBacklogged;
+
+    /// <summary>For how long this node has known no leader.</summary>
+    public TimeSpan Leaderless => _leader is { Node.IsNone: true } view ? _time.GetElapsedTime(view.Since ?? _started) : TimeSpan.Zero;
+
     /// <summary>A view of the replica for status displays and the node agent, refreshed after each step.</summary>
     public ReplicaStatus Status { get; private set; } = ReplicaStatus.Empty;
 

@@ -118,6 +118,9 @@ internal sealed record LeaderView(NodeId Node, Ballot Ballot, CancellationTokenS
 {
     /// <summary>Cancelled when this is no longer so.</summary>
     public CancellationToken Changed { get; } = Source.Token;
+
+    /// <summary>The timestamp at which this became so; null for the view that a host starts with.</summary>
+    public long? Since { get; init; }
 }
 
 /// <summary>How the replica stands.</summary>
