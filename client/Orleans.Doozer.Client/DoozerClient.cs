@@ -58,7 +58,7 @@ public sealed class DoozerClient : IDoozer, ILockStore, IAsyncDisposable, IDispo
     /// <param name="time">The clock; null for the system's.</param>
     /// <param name="own">What ends with this client.</param>
     /// <param name="loggers">Where it warns of locks; null for nowhere.</param>
-    private DoozerClient(
+    internal DoozerClient(
         Func<DoozerClientOptions, IStoreDoors> open, DoozerClientOptions? options, ClusterConnection connection, TimeProvider? time, IAsyncDisposable? own,
         ILoggerFactory? loggers)
     {
