@@ -3,52 +3,61 @@ using System.Text;
 
 namespace Orleans.Doozer.SystemTests.Released;
 
-/// <summary>Keeps what users of a version have, so that later ones are compared with it: its packages and its names.</summary>
+/// <summary>Records the packages, names and sample application of a release, for later builds to be compared with.</summary>
 internal static class Baseline
 {
     private static readonly string[] Projects =
     [
         "src/Orleans.Doozer.Abstractions", "client/Orleans.Doozer.Client", "src/Orleans.Doozer.Security", "src/Orleans.Doozer.TestingHost",
         "client/Orleans.Doozer.Aspire.Hosting", "src/Orleans.Doozer.Consensus", "src/Orleans.Doozer.Runtime", "src/Orleans.Doozer.Clustering",
-        "src/Orleans.Doozer.Gateway", "src/Orleans.Doozer.Viewer",
+        "src/Orleans.Doozer.Gateway", "src/Orleans.Doozer.Viewer", "client/Orleans.Doozer.Providers",
+        "client/Orleans.Doozer.DataProtection",
     ];
 
-    /// <summary>The sample application and the code of the packages that it runs with.</summary>
-    private static readonly string[] Application = ["shop.dll", "Orleans.Doozer.Abstractions.dll", "Orleans.Doozer.Client.dll", "Orleans.Doozer.Security.dll"];
+    /// <summary>Gets the released commits. Each has a folder of that name.</summary>
+    public static IEnumerable<string> Commits =>
+        new DirectoryInfo(PublicTypes.Folder).GetDirectories().Select(folder => folder.Name).Order(StringComparer.Ordinal);
+
+    /// <summary>Gets the path of a file that was recorded for a release.</summary>
+    public static string PathOf(string commit, string name) => Path.Combine(PublicTypes.Folder, commit, name);
 
     /// <summary>What the compiler of a program reads of the packages.</summary>
     /// <param name="root">A copy of the repository that was built.</param>
     public static IEnumerable<string> Assemblies(string root) =>
         Projects.Select(project => Path.Combine(root, project, "obj", Programs.Configuration, "net10.0/ref", $"{Path.GetFileName(project)}.dll"));
 
-    /// <summary>Writes all that is kept, but for the data of a node.</summary>
-    /// <param name="root">The released version, built with its sample.</param>
-    public static void Keep(string root)
+    /// <summary>Records a release, except for the data directory of a node.</summary>
+    /// <param name="root">A built copy of the release, with its sample.</param>
+    /// <param name="commit">The name of the release's folder.</param>
+    public static void Keep(string root, string commit)
     {
+        Directory.CreateDirectory(PathOf(commit, "packages"));
         foreach (var file in Assemblies(root))
         {
             var name = Path.GetFileNameWithoutExtension(file);
-            using var package = Create($"packages/{name}.nupkg");
+            using var package = Create(PathOf(commit, $"packages/{name}.nupkg"));
             Add(package, $"{name}.nuspec", Encoding.UTF8.GetBytes(
                 $"<package><metadata><id>{name}</id><version>0.1.0</version><authors>us</authors><description>To compare with.</description></metadata></package>"));
             Add(package, $"lib/net10.0/{name}.dll", PublicTypes.Strip(file));
         }
 
-        using (var application = Create("application.zip"))
+        using (var application = Create(PathOf(commit, "application.zip")))
         {
-            foreach (var name in Application)
+            var sample = Path.Combine(root, "client/Sample/bin", Programs.Configuration, "net10.0");
+            var libraries = Directory.GetFiles(sample, "Orleans.Doozer.*.dll").Order(StringComparer.Ordinal);
+            foreach (var file in libraries.Prepend(Path.Combine(sample, "shop.dll")))
             {
-                Add(application, name, File.ReadAllBytes(Path.Combine(root, "client/Sample/bin", Programs.Configuration, "net10.0", name)));
+                Add(application, Path.GetFileName(file), File.ReadAllBytes(file));
             }
         }
 
         foreach (var (file, read) in Names.ByFile)
         {
-            File.WriteAllLines(Path.Combine(PublicTypes.Folder, file), read().Distinct().Order(StringComparer.Ordinal));
+            File.WriteAllLines(PathOf(commit, file), read().Distinct().Order(StringComparer.Ordinal));
         }
     }
 
-    private static ZipArchive Create(string name) => new(File.Create(Path.Combine(PublicTypes.Folder, name)), ZipArchiveMode.Create);
+    private static ZipArchive Create(string path) => new(File.Create(path), ZipArchiveMode.Create);
 
     private static void Add(ZipArchive package, string name, byte[] content)
     {

@@ -16,6 +16,8 @@ using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Routing;
 using Orleans.Doozer.Clustering;
 using Orleans.Doozer.Gateway;
+using Orleans.Doozer.Gateway.Protocol;
+using Orleans.Doozer.Gateway.Verbs;
 using Orleans.Doozer.Protocol.Wire;
 using Orleans.Doozer.Security;
 using Orleans.Doozer.TestingHost;
@@ -33,7 +35,7 @@ internal static partial class Names
         ["doozer.txt"] = OfDoozer,
         ["doozerd.txt"] = OfDoozerd,
         ["http.txt"] = OfHttp,
-        ["protocol.txt"] = () => OfProtocol().Concat(OfGrains()),
+        ["protocol.txt"] = () => OfProtocol().Concat(OfGrains()).Concat(OfAliases()).Concat(OfMessages()),
         ["defaults.txt"] = OfDefaults,
     };
 
@@ -49,7 +51,9 @@ internal static partial class Names
     }
 
     private static IEnumerable<string> OfDoozerd() =>
-        SiloCommandLine.Create().Options.SelectMany(NamesOf).Select(option => $"doozerd {option}").Concat(VariablesIn(typeof(SiloCommandLine).Assembly));
+        SiloCommandLine.Create().Options.SelectMany(NamesOf).Select(option => $"doozerd {option}")
+            .Concat(Enum.GetValues<Setting>().Select(setting => setting.Variable()))
+            .Concat(VariablesIn(typeof(SiloCommandLine).Assembly));
 
     private static IEnumerable<string> OfHttp()
     {
@@ -98,19 +102,48 @@ internal static partial class Names
         }
     }
 
+    /// <summary>Lists the names by which Orleans addresses grains and identifies the messages between nodes.</summary>
+    private static IEnumerable<string> OfAliases()
+    {
+        Type[] types = [.. typeof(DoozerOptions).Assembly.GetTypes(), .. typeof(Consensus.NodeId).Assembly.GetTypes()];
+        var aliases =
+            from type in types
+            let alias = type.GetCustomAttribute<AliasAttribute>(inherit: false)?.Alias
+            where alias is not null
+            from name in type.GetMethods().SelectMany(call => call.GetCustomAttributes<AliasAttribute>(inherit: false))
+                .Select(call => $"{alias}.{call.Alias}").Prepend(alias)
+            select $"alias {name}";
+        return types.Where(type => type.IsSubclassOf(typeof(Grain)) && !type.IsAbstract)
+            .Select(type => $"grain class {type.Name}").Concat(aliases);
+    }
+
+    /// <summary>Lists the message texts that released clients compare. Every other message may be reworded.</summary>
+    private static IEnumerable<string> OfMessages()
+    {
+        _ = GlobArgument.TryParse("PATTERN", out _, out var badPattern);
+        DoozerErrorCode[] prefixed = [DoozerErrorCode.OutcomeUnknown, DoozerErrorCode.Unavailable, DoozerErrorCode.LimitExceeded];
+        string?[] texts =
+        [
+            Handshake.Wanted, AccessToken.Unknown, Refusals.AccessDenied().ErrDetail, Refusals.AccessDenied("REASON").ErrDetail,
+            badPattern?.ErrDetail, .. prefixed.Select(code => Refusals.Of(code, "REASON").ErrDetail),
+        ];
+        return texts.Select(text => $"message \"{text}\"");
+    }
+
     /// <summary>What holds where a program says nothing: arguments and settings.</summary>
     private static IEnumerable<string> OfDefaults()
     {
         object[] settings =
         [
             new DoozerClientOptions(), new DoozerOptions(), new DoozerOptions().Times, new DoozerClusteringOptions(), new DoozerTableOptions(), new DoozerGatewayOptions(), new DoozerViewerOptions(),
-            new DoozerTestClusterOptions(),
+            new DoozerTestClusterOptions(), new ScheduledJobOptions(), new ScheduledJobsOptions(),
         ];
         return Baseline.Assemblies(Programs.Root).SelectMany(PublicTypes.ReadDefaults).Concat(settings.SelectMany(of => of.GetType().GetProperties()
             .Where(property => property.PropertyType.IsValueType || property.PropertyType == typeof(string))
 
-            // A share of the machine's memory, and the name of the process.
-            .Where(property => property.Name is not (nameof(DoozerOptions.HistoryBytes) or nameof(DoozerOptions.MaxStoreBytes) or nameof(DoozerOptions.MaxPendingBytes) or nameof(DoozerClientOptions.Owner)))
+            // These depend on the machine's memory, or on the names of the process and the host.
+            .Where(property => property.Name is not (nameof(DoozerOptions.HistoryBytes) or nameof(DoozerOptions.MaxStoreBytes) or nameof(DoozerOptions.MaxPendingBytes)
+                or nameof(DoozerClientOptions.Owner) or nameof(DoozerClientOptions.Author)))
             .Select(property => FormattableString.Invariant($"{of.GetType().Name}.{property.Name} = {property.GetValue(of) ?? "null"}"))));
     }
 

@@ -3,14 +3,16 @@ using System.Xml.Linq;
 
 namespace Orleans.Doozer.SystemTests.Released;
 
-/// <summary>What was written for the released version works with this one: scripts, settings, programs and data.</summary>
+/// <summary>The scripts, settings, programs and data of every release work with this build.</summary>
 public sealed class ReleasedTests : IAsyncLifetime
 {
-    private const string Remedy = "Keep it as it was, and add what is new beside it; tests/System/Released/README.md says how.";
+    private const string Remedy = "Keep the old one and add the new one beside it; see tests/System/Released/README.md.";
     private readonly string _root = Directory.CreateTempSubdirectory("doozer-released-").FullName;
     private DoozerdProcess? _node;
 
     public static TheoryData<string> Files => new(Names.ByFile.Keys);
+
+    public static TheoryData<string> Commits => new(Baseline.Commits);
 
     public Task InitializeAsync() => Task.CompletedTask;
 
@@ -28,11 +30,12 @@ public sealed class ReleasedTests : IAsyncLifetime
     [MemberData(nameof(Files))]
     public void Names_OfTheReleasedVersion_AreStillThere(string file)
     {
-        var released = File.ReadAllLines(Path.Combine(PublicTypes.Folder, file));
+        var released = Baseline.Commits.Select(commit => File.ReadAllLines(Baseline.PathOf(commit, file))).ToList();
 
-        var gone = released.Except(Names.ByFile[file]()).ToList();
+        var gone = released.SelectMany(lines => lines).Except(Names.ByFile[file]()).ToList();
 
         Assert.NotEmpty(released);
+        Assert.All(released, Assert.NotEmpty);
         Assert.True(gone.Count == 0, $"This was released, and is gone or has changed:\n  {string.Join("\n  ", gone)}\n{Remedy}");
     }
 
@@ -46,12 +49,13 @@ public sealed class ReleasedTests : IAsyncLifetime
         Assert.True(silent.Count == 0, $"tests/System/Released/exceptions.xml needs a comment before each exception, why no program breaks. These have none:\n  {string.Join("\n  ", silent)}");
     }
 
-    [Fact]
+    [Theory]
+    [MemberData(nameof(Commits))]
     [Trait("Category", "Drill")]
-    public async Task Node_WithTheDataOfTheReleasedVersion_AnswersAsThatOneDid()
+    public async Task Node_WithTheDataOfTheReleasedVersion_AnswersAsThatOneDid(string commit)
     {
-        var transcript = await File.ReadAllTextAsync(Path.Combine(PublicTypes.Folder, "node.txt"));
-        var node = await StartAsync();
+        var transcript = await File.ReadAllTextAsync(Baseline.PathOf(commit, "node.txt"));
+        var node = await StartAsync(commit);
 
         var answers = new List<string>();
         foreach (var command in transcript.Split('\n').Where(line => line.StartsWith("$ doozer ", StringComparison.Ordinal)))
@@ -60,14 +64,15 @@ public sealed class ReleasedTests : IAsyncLifetime
             answers.Add($"{command}\n{result.Output}exit {result.ExitCode}\n");
         }
 
-        Assert.True(transcript == string.Concat(answers), $"The data of the released version must open whole, and commands print what they did. {Remedy} Now they say:\n{string.Concat(answers)}");
+        Assert.Equal(transcript, string.Concat(answers));
     }
 
-    [Fact]
+    [Theory]
+    [MemberData(nameof(Commits))]
     [Trait("Category", "Drill")]
-    public async Task Application_WithTheReleasedClient_WorksWithThisNode()
+    public async Task Application_WithTheReleasedClient_WorksWithThisNode(string commit)
     {
-        var node = await StartAsync();
+        var node = await StartAsync(commit);
         await using var doozer = DoozerClient.Connect(node.Uri);
         await doozer.SetAsync("/config/shop/Price", "7.50", Revision.Clobber);
         await doozer.SetAsync("/shop/stock/tea", "1", Revision.Clobber);
@@ -77,7 +82,7 @@ public sealed class ReleasedTests : IAsyncLifetime
             File.Copy(file, Path.Combine(program, Path.GetFileName(file)));
         }
 
-        await ZipFile.ExtractToDirectoryAsync(Path.Combine(PublicTypes.Folder, "application.zip"), program, overwriteFiles: true);
+        await ZipFile.ExtractToDirectoryAsync(Baseline.PathOf(commit, "application.zip"), program, overwriteFiles: true);
         using var shop = new ShopProcess(node.Uri, Path.Combine(program, "shop"));
         var answers = new List<string>();
         try
@@ -90,7 +95,13 @@ public sealed class ReleasedTests : IAsyncLifetime
             answers.Add(await shop.PostAsync("import", default));
             answers.Add(await shop.PostAsync("rename/tea/coffee", default));
             answers.Add((await doozer.GetAsync("/shop/stock/coffee"))?.Text ?? "not renamed");
-            await Wait.UntilAsync(() => Task.FromResult(shop.Writes), "the shop leads");
+            if (commit != "63f64b3")
+            {
+                // The report is a scheduled job. In the first release it ran as soon as the shop was elected.
+                await Wait.UntilAsync(() => TriggerReportAsync(node), "the shop has registered its job");
+            }
+
+            await Wait.UntilAsync(() => Task.FromResult(shop.Writes), "the shop writes its report");
         }
         catch (Exception exception) when (exception is TimeoutException or InvalidOperationException or HttpRequestException)
         {
@@ -102,11 +113,14 @@ public sealed class ReleasedTests : IAsyncLifetime
             $"An application that was released must work with every later node: what it calls and sends stays, and new calls come beside them. It got: {string.Join("; ", answers)}");
     }
 
-    /// <summary>A node of today with the data of a released one that was killed: files, history, a lock, an election. Its settings come from the environment.</summary>
-    private async Task<DoozerdProcess> StartAsync()
+    private static async Task<bool> TriggerReportAsync(DoozerdProcess node) =>
+        (await Programs.RunAsync(Programs.Doozer, ["jobs", "run", "nightly-report"], uri: node.Uri)).ExitCode == 0;
+
+    /// <summary>Starts this build on the data of a released node that was killed. The settings come from the environment.</summary>
+    private async Task<DoozerdProcess> StartAsync(string commit)
     {
         var (port, data) = (TestPorts.TakeForDoozerd(1)[0], Path.Combine(_root, "data"));
-        await ZipFile.ExtractToDirectoryAsync(Path.Combine(PublicTypes.Folder, "node.zip"), data);
+        await ZipFile.ExtractToDirectoryAsync(Baseline.PathOf(commit, "node.zip"), data);
         _node = new DoozerdProcess("127.0.0.1", port, []);
         foreach (var (name, value) in new[] { ("LISTEN", $"127.0.0.1:{port}"), ("DATA", data), ("WEB", "false"), ("CLUSTER", "shop"), ("HISTORY", "1000"), ("ZONE", "a") })
         {

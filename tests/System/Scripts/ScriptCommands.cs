@@ -216,8 +216,10 @@ internal static class ScriptCommands
     private static Command CreateKeep()
     {
         var root = new Argument<string>("root") { Description = "A copy of the released version, built for release." };
-        var command = new Command("keep", "Writes down what users of a released version have: later ones are compared with it.") { root };
-        command.SetAction(parsed => Released.Baseline.Keep(Path.GetFullPath(parsed.GetRequiredValue(root))));
+        var commit = new Argument<string>("commit") { Description = "Its short commit hash, which names the baseline's folder." };
+        var command = new Command("keep", "Records the compatibility baseline of a release.") { root, commit };
+        command.SetAction(parsed =>
+            Released.Baseline.Keep(Path.GetFullPath(parsed.GetRequiredValue(root)), parsed.GetRequiredValue(commit)));
         return command;
     }
 

@@ -1,7 +1,9 @@
+using Orleans.Doozer.KeyStore;
+
 namespace Orleans.Doozer.SystemTests.Scripts;
 
-/// <summary>A cluster of the last version becomes one of this version, node after node, while applications write: none of their writes is refused, and
-/// nothing is lost. Before the last node is new, one that was upgraded goes back. Only then the store does what the last version cannot read: it keeps times.</summary>
+/// <summary>Upgrades a cluster of a release node by node under load, and rolls one node back on the way. No write is refused or
+/// lost. If the release cannot read timestamps, the store records none until the last node is upgraded.</summary>
 internal sealed class Upgrade(ScriptRun run, DoozerdCluster cluster, ScriptLoad load)
 {
     private const int Callers = 16;
@@ -27,9 +29,11 @@ internal sealed class Upgrade(ScriptRun run, DoozerdCluster cluster, ScriptLoad 
         await load.WaitForWritesAsync(100, run.Stop);
         await Wait.UntilAsync(() => Task.FromResult(applications.Take().Writes.Length > Callers), "the applications write", stop: run.Stop);
         await using var client = DoozerClient.Connect(cluster.Uri);
+        var readsTimes = await client.WalkAsync($"/ctl/node/*/{StoreFormat.FileName}", cancellationToken: run.Stop)
+            .AnyAsync(file => StoreFormat.Parse(file.Text) >= StoreFormat.Stamps, run.Stop);
         foreach (var (node, program) in new[] { (0, next), (1, next), (0, last), (0, next), (2, next) })
         {
-            if (await GetTimeAsync(client) is { } early)
+            if (!readsTimes && await GetTimeAsync(client) is { } early)
             {
                 throw new ScriptFailure($"the store has the time {early:O} while a node is old");
             }
