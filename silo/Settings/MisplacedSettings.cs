@@ -11,7 +11,9 @@ internal static class MisplacedSettings
     // A letter may be missing, or one too many.
     private static readonly int[] Surplus = [0, -1, 1];
     private static readonly string[] Sections = [SiloConfiguration.Section];
-    private static readonly string[] Files = [Path.GetFileNameWithoutExtension(SiloConfiguration.FileName), "doozerd", "settings", "config"];
+    private static readonly string[] OwnFiles = [Path.GetFileNameWithoutExtension(SiloConfiguration.FileName), "doozerd"];
+    private static readonly string[] GenericFiles = ["settings", "config"];
+    private static readonly string[] Files = [.. OwnFiles, .. GenericFiles];
 
     // Editors add .txt. A copy that was put aside, as appsettings.json.bak, is not meant to be read.
     private static readonly string[] Endings = [".json", ".jsonc", ".txt"];
@@ -24,8 +26,8 @@ internal static class MisplacedSettings
         where setting is not null
         select $"{variable.Name} is not known; did you mean {setting.Value.Variable()}?";
 
-    /// <summary>A sentence for each section and file of a directory that was probably meant.</summary>
-    public static IEnumerable<string> OfFiles(string directory)
+    /// <summary>Describes each misnamed or misplaced section of appsettings.json.</summary>
+    public static IEnumerable<string> OfSections(string directory)
     {
         foreach (var section in SiloConfiguration.ReadFile(directory).GetChildren())
         {
@@ -47,7 +49,12 @@ internal static class MisplacedSettings
                 yield return $"{nested} in {SiloConfiguration.FileName} is not read there; put the section \"{SiloConfiguration.Section}\" at the top, beside \"{section.Key}\"";
             }
         }
+    }
 
+    /// <summary>Describes each other file that has a "Doozer" section. A file that may belong to an application in the same
+    /// directory is not a mistake for certain, so it must not keep the node from starting.</summary>
+    public static IEnumerable<(string Text, bool IsMistake)> OfFiles(string directory)
+    {
         // As appsettings.Production.json, Appsettings.json, appsettings.json.txt or doozerd.json.
         string[] files = Directory.Exists(directory) ? [.. Directory.GetFiles(directory).Select(file => Path.GetFileName(file))] : [];
 
@@ -59,8 +66,32 @@ internal static class MisplacedSettings
                 && (IsMisspelt(file) || (Endings.Contains(Path.GetExtension(file), StringComparer.OrdinalIgnoreCase) && Spelling.FindNearest(file.Split('.')[0], Files) is not null))
                 && HasSection(directory, file))
             {
-                yield return $"{file} is not read; put its section \"{SiloConfiguration.Section}\" into {SiloConfiguration.FileName}";
+                var remedy = $"move its \"{SiloConfiguration.Section}\" section to {SiloConfiguration.FileName}";
+                yield return MayBelongToApplication(directory, file)
+                    ? ($"{file} is not read; if it is meant for doozerd, {remedy}", false)
+                    : ($"{file} is not read; {remedy}", true);
             }
+        }
+    }
+
+    /// <summary>Determines whether a file has a generic name, or is an appsettings.ENVIRONMENT.json without a node's settings.</summary>
+    private static bool MayBelongToApplication(string directory, string file)
+    {
+        var parts = file.Split('.');
+        if (Spelling.FindNearest(parts[0], Files) is { } nearest && GenericFiles.Contains(nearest))
+        {
+            return true;
+        }
+
+        try
+        {
+            return parts is ["appsettings", _, .., "json"] && SiloConfiguration.ReadFile(directory, file)
+                .GetSection(SiloConfiguration.Section).GetChildren().All(child => SettingNames.Find(child.Key) is null);
+        }
+        catch (SettingsException)
+        {
+            // The syntax error may hide a list of nodes.
+            return false;
         }
     }
 

@@ -48,7 +48,12 @@ internal sealed class OutsideSettings
             .Where(variable => variable.Name.StartsWith(SettingNames.Prefix, StringComparison.OrdinalIgnoreCase))
             .Select(variable => KeyValuePair.Create(variable.Name[SettingNames.Prefix.Length..].Replace("__", ":", StringComparison.Ordinal), (string?)variable.Value)))));
         settings._doubts.AddRange(MisplacedSettings.OfVariables(all));
-        settings._doubts.AddRange(MisplacedSettings.OfFiles(directory));
+        settings._doubts.AddRange(MisplacedSettings.OfSections(directory));
+        foreach (var (text, isMistake) in MisplacedSettings.OfFiles(directory))
+        {
+            (isMistake ? settings._doubts : settings._notices).Add(text);
+        }
+
         return settings;
 
         // Whoever writes null where others name the nodes has left it out by mistake; elsewhere it says that nothing is set.

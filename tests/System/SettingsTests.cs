@@ -139,7 +139,7 @@ public sealed partial class SettingsTests : IDisposable
     [InlineData("appsettings.json", "{ \"Doozer\": { \"Attach\": null } }", "is set but empty")]
     [InlineData("appsettings.Production.json", "{ \"Doozer\": { \"Attach\": \"db1\" } }", "appsettings.Production.json is not read")]
     [InlineData("appsetting.json", "{ \"Doozer\": { \"Attach\": \"db1\" } }", "appsetting.json is not read")]
-    [InlineData("Appsettings.json", "{ \"Doozer\": { \"Attach\": \"db1\" } }", "Appsettings.json is not read; put its section \"Doozer\" into appsettings.json")]
+    [InlineData("Appsettings.json", "{ \"Doozer\": { \"Attach\": \"db1\" } }", "Appsettings.json is not read; move its \"Doozer\" section to appsettings.json")]
     [InlineData("appsettings.json.txt", "{ \"Doozer\": { \"Attach\": \"db1\" } }", "appsettings.json.txt is not read")]
     [InlineData("appsettings.txt", "{ \"Doozer\": { \"Attach\" \"db1\" } }", "appsettings.txt is not read")]
     [InlineData("appsettings.jsn", "{ \"Doozer\": { \"Attach\": \"db1\" } }", "appsettings.jsn is not read")]
@@ -147,13 +147,29 @@ public sealed partial class SettingsTests : IDisposable
     [InlineData("appsettingsjson", "{ \"Doozer\": { \"Attach\": \"db1\" } }", "appsettingsjson is not read")]
     [InlineData("doozerd.json", "{ \"Doozer\": { \"Attach\": \"db1\" } }", "doozerd.json is not read")]
     [InlineData("doozer.json", "{ \"Doozer\": { \"Attach\": \"db1\" } }", "doozer.json is not read")]
-    [InlineData("config.json", "{ \"Doozer\": { \"Attach\": \"db1\" } }", "config.json is not read")]
     [InlineData("appsettings.json", "{ \"Logging\": { \"Doozer\": { \"Attach\": [\"db1\"] } } }", "Logging:Doozer:Attach in appsettings.json is not read there")]
     public void File_SettingsWhereNobodyLooks_AreDoubted(string file, string content, string expected)
     {
         File.WriteAllText(Path.Combine(_root, file), content);
 
         Assert.Contains(expected, Assert.Single(Read(Outside.In(_root)).Doubts), StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("config.json", """{ "Doozer": { "Uri": "doozer:?ca=db1" } }""")]
+    [InlineData("config.json", """{ "Doozer": { "Attach": "db1" } }""")]
+    [InlineData("settings.json", """{ "Doozer": { "Cluster": "shop" } }""")]
+    [InlineData("Settings.local.jsonc", """{ "Doozer": { "Uri" "doozer:?ca=db1" } }""")]
+    [InlineData("appsettings.Development.json", """{ "Doozer": { "Uri": "doozer:?ca=db1" } }""")]
+    public void File_OfAnApplicationWithADoozerSection_WarnsAndLetsANewNodeStart(string file, string content)
+    {
+        File.WriteAllText(Path.Combine(_root, file), content);
+
+        var settings = Read(Outside.In(_root), "-d", Path.Combine(_root, "data"));
+
+        settings.RequireUnderstood();
+        Assert.Empty(settings.Doubts);
+        Assert.StartsWith($"{file} is not read", Assert.Single(settings.Notices), StringComparison.Ordinal);
     }
 
     [Fact]
