@@ -1,6 +1,6 @@
-# Three nodes that vote, on one machine, for trying things out and for tests:
+# Three voting nodes on one machine, for evaluation and tests:
 #
-#   export DOOZER_SECRET=$(openssl rand -hex 16)    # or what 'doozer secret' prints; keep it
+#   export DOOZER_SECRET=$(openssl rand -hex 16)    # or the output of 'doozer secret'; keep it
 #   docker compose up --build --wait
 #   docker compose exec doozer1 doozer find /
 #   printf blue | docker compose exec -T doozer2 doozer add /app/colour
@@ -8,13 +8,15 @@
 # From the host, with the same secret:
 #
 #   DOOZER_URI='doozer:?ca=127.0.0.1:8046&ca=127.0.0.1:8047&ca=127.0.0.1:8048' doozer find /
-#   https://127.0.0.1:8000                          # the web view; the browser does not know its certificate, and asks. Sign in with the secret.
+#   https://127.0.0.1:8000                          # the web UI; accept the self-signed certificate and sign in with the secret
 #
-# .NET applications belong in the network below: they connect to every node's gateway (28046) and find them through any register (23046).
+# .NET applications must join this Compose network. They discover the nodes through any membership register (port 23046) and connect
+# to every node's Orleans gateway (port 28046).
 #
-# DOOZER_RWSECRET and DOOZER_ROSECRET are taken from the shell too, when they are set.
+# DOOZER_RWSECRET and DOOZER_ROSECRET are also passed on from the shell if they are set.
 #
-# All nodes are given the same addresses. The first founds the cluster once all three are there. A node whose volume was lost joins the others.
+# All nodes have the same node list. The first one bootstraps the cluster once all three are running. A node that lost its volume
+# rejoins the others.
 
 x-doozerd: &doozerd
   image: orleans-doozer:local
@@ -26,7 +28,7 @@ x-doozerd: &doozerd
   read_only: true
   stop_grace_period: 30s
   healthcheck:
-    # A linearizable read: healthy means that this node serves and a majority of the voters answers. DOOZER_URI names the node itself.
+    # A linearizable read: it succeeds if this node is serving and reaches a quorum. DOOZER_URI names the node itself.
     test: ["CMD", "doozer", "rev"]
     interval: 5s
     timeout: 5s
@@ -40,7 +42,7 @@ services:
     command: ["-l", "doozer1:8046", "-w", "doozer1:8000", "-d", "/data", "-a", "doozer1:8046", "-a", "doozer2:8046", "-a", "doozer3:8046"]
     environment:
       DOOZER_URI: "doozer:?ca=doozer1:8046"
-      DOOZER_SECRET: "${DOOZER_SECRET:?make one with 'openssl rand -hex 16' and export it}"
+      DOOZER_SECRET: "${DOOZER_SECRET:?generate a secret with 'openssl rand -hex 16' and export it}"
       DOOZER_RWSECRET:
       DOOZER_ROSECRET:
     volumes: ["doozer1:/data"]
@@ -52,7 +54,7 @@ services:
     command: ["-l", "doozer2:8046", "-w", "doozer2:8000", "-d", "/data", "-a", "doozer1:8046", "-a", "doozer2:8046", "-a", "doozer3:8046"]
     environment:
       DOOZER_URI: "doozer:?ca=doozer2:8046"
-      DOOZER_SECRET: "${DOOZER_SECRET:?make one with 'openssl rand -hex 16' and export it}"
+      DOOZER_SECRET: "${DOOZER_SECRET:?generate a secret with 'openssl rand -hex 16' and export it}"
       DOOZER_RWSECRET:
       DOOZER_ROSECRET:
     volumes: ["doozer2:/data"]
@@ -64,7 +66,7 @@ services:
     command: ["-l", "doozer3:8046", "-w", "doozer3:8000", "-d", "/data", "-a", "doozer1:8046", "-a", "doozer2:8046", "-a", "doozer3:8046"]
     environment:
       DOOZER_URI: "doozer:?ca=doozer3:8046"
-      DOOZER_SECRET: "${DOOZER_SECRET:?make one with 'openssl rand -hex 16' and export it}"
+      DOOZER_SECRET: "${DOOZER_SECRET:?generate a secret with 'openssl rand -hex 16' and export it}"
       DOOZER_RWSECRET:
       DOOZER_ROSECRET:
     volumes: ["doozer3:/data"]

@@ -1,31 +1,35 @@
-# doozerd and doozer in one small image without a shell. From the top of the repository:
+# doozerd and doozer in one small image without a shell. Run this in the root of the repository:
 #
 #   docker build -f silo/Dockerfile -t orleans-doozer:local --build-arg REVISION=$(git rev-parse HEAD) .
 #
-# REVISION is what -v of both programs prints beside the version; it may be left out.
+# VERSION and REVISION are optional. Both programs print them with -v.
 
 FROM mcr.microsoft.com/dotnet/sdk:10.0-noble AS build
-# doozer is compiled ahead of time, which needs a linker and zlib's headers.
+# doozer is compiled ahead of time, which needs a linker and the zlib headers.
 RUN apt-get update \
     && apt-get install -y --no-install-recommends clang zlib1g-dev \
     && rm -rf /var/lib/apt/lists/*
 WORKDIR /source
 COPY . .
-ARG TARGETARCH=amd64
-ARG REVISION=
-RUN rid="linux-$(echo "$TARGETARCH" | sed s/amd64/x64/)" \
-    && dotnet publish silo -c Release -r "$rid" -p:SourceRevisionId="$REVISION" -o /out \
-    && dotnet publish client/Doozer.Cli -c Release -r "$rid" -p:SourceRevisionId="$REVISION" -o /out \
+# BuildKit sets TARGETARCH only if it has no default here. The legacy builder never sets it.
+ARG TARGETARCH
+ARG VERSION
+ARG REVISION
+RUN rid="linux-$(echo "${TARGETARCH:-$(dpkg --print-architecture)}" | sed s/amd64/x64/)" \
+    && set -- -c Release -r "$rid" -p:SourceRevisionId="$REVISION" ${VERSION:+"-p:Version=$VERSION"} -o /out \
+    && dotnet publish silo "$@" \
+    && dotnet publish client/Doozer.Cli "$@" \
     && mkdir /data
 
-FROM mcr.microsoft.com/dotnet/runtime-deps:10.0-noble-chiselled
+# The "extra" variant includes the time zone data that `doozer job --zone` needs.
+FROM mcr.microsoft.com/dotnet/runtime-deps:10.0-noble-chiseled-extra
 COPY --from=build /out/doozerd /out/doozer /usr/local/bin/
-# The image has no shell to make a directory with; a new volume takes its owner from this one.
+# The image has no shell to create a directory. A new volume inherits the owner of this one.
 COPY --from=build --chown=1654:1654 /data /data
-# The image's own user without privileges.
+# The base image's non-root user.
 USER 1654:1654
 VOLUME /data
-# Doozer clients, web view; then for the private network only: silos, membership register, Orleans clients.
+# Doozer clients and the web UI. The rest are for the private network only: silos, membership register, Orleans clients.
 EXPOSE 8046 8000 18046 23046 28046
 STOPSIGNAL SIGTERM
 ENTRYPOINT ["/usr/local/bin/doozerd"]

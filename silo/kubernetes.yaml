@@ -1,9 +1,10 @@
-# Three nodes in Kubernetes, each with a disk of its own:
+# Three nodes in Kubernetes, each with its own volume:
 #
-#   docker build -f silo/Dockerfile -t REGISTRY/orleans-doozer:0.1.0 . && docker push REGISTRY/orleans-doozer:0.1.0     # then name it below
+#   docker build -f silo/Dockerfile -t REGISTRY/orleans-doozer:0.1.0 . && docker push REGISTRY/orleans-doozer:0.1.0     # then set `image` below
 #   kubectl create secret generic doozer --from-literal=secret=$(doozer secret)
 #   kubectl apply -f silo/kubernetes.yaml
 #   kubectl exec doozer-0 -- doozer status
+#   kubectl port-forward doozer-0 8000      # the web UI at https://localhost:8000; sign in with the secret
 #
 # Applications in the same namespace use doozer:?ca=doozer-0.doozer&ca=doozer-1.doozer&ca=doozer-2.doozer and the same secret.
 
@@ -13,7 +14,7 @@ metadata:
   name: doozer
 spec:
   clusterIP: None
-  # The nodes find each other before they are ready.
+  # The nodes must resolve each other before they are ready.
   publishNotReadyAddresses: true
   selector:
     app: doozer
@@ -30,9 +31,9 @@ metadata:
 spec:
   serviceName: doozer
   replicas: 3
-  # All at once: a new cluster begins when all its nodes are there. One after the other, each would wait for the next one for ever.
+  # A new cluster bootstraps only when all its nodes are running. With OrderedReady, the first pod would wait forever.
   podManagementPolicy: Parallel
-  # After an upgrade a node votes again in about 10 s; only then may the next one stop.
+  # An upgraded node votes again after about 10 s. The next pod must not stop before that.
   minReadySeconds: 15
   selector:
     matchLabels:
@@ -42,7 +43,7 @@ spec:
       labels:
         app: doozer
     spec:
-      # Its variables are of no use here.
+      # doozerd does not use the service variables.
       enableServiceLinks: false
       terminationGracePeriodSeconds: 30
       securityContext:
@@ -63,10 +64,13 @@ spec:
         - name: doozerd
           image: orleans-doozer:local
           args:
+            # Listen on all interfaces, because 'kubectl port-forward' connects to the pod's loopback address.
             - -l
-            - $(NAME).doozer:8046
+            - 0.0.0.0:8046
+            - --advertise
+            - $(NAME).doozer
             - -w
-            - $(NAME).doozer:8000
+            - 0.0.0.0:8000
             - -d
             - /data/node
             - -a

@@ -73,7 +73,12 @@ public sealed class ComposeTests
 
         Assert.Contains("dotnet publish silo ", build, StringComparison.Ordinal);
         Assert.Contains("dotnet publish client/Doozer.Cli ", build, StringComparison.Ordinal);
-        Assert.Contains("chiselled", image.One("FROM"), StringComparison.Ordinal);
+
+        // The tag as dotnet/dotnet-docker lists it. Only the "extra" variant has time zone data.
+        Assert.EndsWith("/dotnet/runtime-deps:10.0-noble-chiseled-extra", image.One("FROM"), StringComparison.Ordinal);
+
+        // A default would override the architecture that BuildKit passes.
+        Assert.Contains(("ARG", "TARGETARCH"), image.Stages[0]);
         Assert.DoesNotContain(image.Final, line => line.Instruction == "RUN");
         var copied = image.Final.Where(line => line.Instruction == "COPY").Select(line => line.Text.Split(' ')).ToList();
         var programs = Assert.Single(copied, words => words[^1] == "/usr/local/bin/");

@@ -24,10 +24,14 @@ public sealed class KubernetesTests
         var result = SiloCommandLine.Create().Parse(args);
         Assert.Empty(result.Errors);
         var given = new GivenSettings(result, Outside.Of());
-        var own = given.Text(AddressCommandLine.Listen, Setting.Listen)!;
+        var own = given.Text(AddressCommandLine.Advertise, Setting.Advertise)!;
         var nodes = given.Words(AddressCommandLine.Attach, Setting.Attach)!;
         Assert.Equal(Enumerable.Range(0, replicas).Select(number => $"{name}-{number}.{Text(service, "metadata", "name")}"), nodes);
         Assert.Contains(HostAddress.Parse("-l", own, 8046), nodes.Select(node => HostAddress.Parse("-a", node, 8046)));
+
+        // Port forwarding connects to the pod's loopback address.
+        Assert.Equal("0.0.0.0:8046", given.Text(AddressCommandLine.Listen, Setting.Listen));
+        Assert.Equal("0.0.0.0:8000", given.Text(doozerd::Doozer.Silo.Web.WebCommandLine.Web, Setting.Web));
     }
 
     /// <summary>Somebody who writes a manifest of their own looks there.</summary>
