@@ -23,7 +23,7 @@ internal static class SettingFiles
             }
 
             var text = SettingFormat.TextOf(file.Value);
-            if (file.Path.EndsWith(".json", StringComparison.OrdinalIgnoreCase) && text.AsSpan().TrimStart().StartsWith('{'))
+            if (IsObject(file.Path, text))
             {
                 // To read what is in it would change applications that take the text as it is.
                 report($"The file {file.Path} is one setting, '{key}', and the JSON in it is not read as settings. Give each of them a file of its own: "
@@ -34,11 +34,22 @@ internal static class SettingFiles
                 report($"The file {file.Path} is one text to .NET, which makes an empty list of it. Delete it, and give each entry of a list a file of its own: {file.Path}/0, {file.Path}/1.");
             }
 
+            if (file.Path[directory.Length..] is var name && name.Contains("__", StringComparison.Ordinal))
+            {
+                // To read "__" as a separator would rename a setting for applications that use it as it is.
+                report($"The file {file.Path} is the setting '{key}': '__' separates sections only in environment variables. "
+                    + $"For a nested setting, move it to {directory}{name.Replace("__", "/", StringComparison.Ordinal)}.");
+            }
+
             (settings[key], paths[key]) = (text, file.Path);
         }
 
         return settings;
     }
+
+    /// <summary>Whether it looks like a JSON object. Templates such as {Timestamp} and GUIDs in braces do not.</summary>
+    private static bool IsObject(string path, string text) => text.AsSpan().Trim() is ['{', .. var rest]
+        && (path.EndsWith(".json", StringComparison.OrdinalIgnoreCase) || rest.TrimStart() is ['"' or '/', .., '}']);
 
     /// <summary>Whether it is a list of texts, or of several numbers, in JSON. Patterns such as [0-9] and addresses such as [::1] are none.</summary>
     private static bool IsList(string text) => text is ['[', .. var inner, ']'] && inner.Trim() is var entries

@@ -5,7 +5,8 @@ namespace Orleans.Doozer;
 /// <summary>Asks the cluster for its revision, which takes a majority.</summary>
 /// <param name="find">Finds the store. Whatever is wrong with that is the check's result: outside of it, the application could not tell its health at all.</param>
 /// <param name="timeout">How long the answer may take. It counts here, since the host's own time limit looks like somebody who asked and has gone.</param>
-internal sealed class DoozerHealthCheck(Func<IDoozer> find, TimeSpan timeout) : IHealthCheck
+/// <param name="options">The options that keep their last valid value, if the application has any.</param>
+internal sealed class DoozerHealthCheck(Func<IDoozer> find, TimeSpan timeout, LastValidOptions? options = null) : IHealthCheck
 {
     /// <summary>So long an answer may take. An election takes less.</summary>
     public static readonly TimeSpan Patience = TimeSpan.FromSeconds(3);
@@ -19,7 +20,9 @@ internal sealed class DoozerHealthCheck(Func<IDoozer> find, TimeSpan timeout) : 
         try
         {
             var revision = await doozer.RevisionAsync(cancellationToken: end.Token).ConfigureAwait(false);
-            return HealthCheckResult.Healthy($"the cluster is at revision {revision}");
+            return options?.DescribeRejected() is { } rejected
+                ? HealthCheckResult.Degraded(rejected)
+                : HealthCheckResult.Healthy($"the cluster is at revision {revision}");
         }
         catch (Exception exception) when (exception is DoozerException || (exception is OperationCanceledException && !cancellationToken.IsCancellationRequested))
         {

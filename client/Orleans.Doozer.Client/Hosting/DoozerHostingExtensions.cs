@@ -76,10 +76,13 @@ public static class DoozerHostingExtensions
     {
         ArgumentNullException.ThrowIfNull(builder);
         var limit = timeout ?? DoozerHealthCheck.Patience;
-        var check = new HealthCheckRegistration(name, provider => new DoozerHealthCheck(() => Prerequisites.RequireClient(provider, "AddHealthChecks().AddDoozer"), limit), failure, tags, limit)
+        var check = new HealthCheckRegistration(name, Create, failure, tags, limit)
         {
             Timeout = Timeout.InfiniteTimeSpan,
         };
         return builder.Add(check);
+
+        IHealthCheck Create(IServiceProvider provider) => new DoozerHealthCheck(
+            () => Prerequisites.RequireClient(provider, "AddHealthChecks().AddDoozer"), limit, provider.GetService<LastValidOptions>());
     }
 }
