@@ -41,9 +41,7 @@ internal sealed partial class EndpointAnnouncer(
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
         using var ending = CancellationTokenSource.CreateLinkedTokenSource(stoppingToken, application?.ApplicationStopping ?? default);
-        using var started = CancellationTokenSource.CreateLinkedTokenSource(ending.Token, application?.ApplicationStarted ?? new(canceled: true));
-        await Task.Delay(Timeout.Infinite, started.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        if (ending.IsCancellationRequested)
+        if (!await ApplicationStart.WaitAsync(application, ending.Token).ConfigureAwait(false))
         {
             return;
         }

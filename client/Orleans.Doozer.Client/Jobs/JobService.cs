@@ -63,6 +63,20 @@ internal sealed partial class JobService(
     {
         // An application that is about to stop begins no run.
         using var ending = CancellationTokenSource.CreateLinkedTokenSource(stoppingToken, application?.ApplicationStopping ?? default);
+        foreach (var job in _jobs.Values)
+        {
+            if (CronDialects.FindWarning(job.Plan, _clock.GetUtcNow()) is { } warning)
+            {
+                LogAmbiguous(job.Name, warning);
+            }
+        }
+
+        // A process that is still migrating its database, or that fails to start, must not use up a run or change a schedule.
+        if (!await ApplicationStart.WaitAsync(application, ending.Token).ConfigureAwait(false))
+        {
+            return;
+        }
+
         Tell(_board.Expect);
         var following = Task.WhenAll(_jobs.Keys.Select(name => FollowAsync(name, ending.Token)));
         using var meter = new JobMeter(() => FindTroubles().Late);
@@ -278,6 +292,9 @@ internal sealed partial class JobService(
     [LoggerMessage(7, LogLevel.Warning,
         "The cluster's clock was set back, so the job '{Job}' is next due at {Next} instead of {Old}. Due times that ran early run again.")]
     private partial void LogRewound(string job, DateTimeOffset? next, DateTimeOffset old);
+
+    [LoggerMessage(8, LogLevel.Warning, "Check the schedule of the job '{Job}': {Warning}")]
+    private partial void LogAmbiguous(string job, string warning);
 
     [LoggerMessage(4, LogLevel.Debug, "Another process was faster to begin the job '{Job}'.")]
     private partial void LogRefused(string job);

@@ -42,13 +42,13 @@ public static class ScheduledJobExtensions
         ArgumentNullException.ThrowIfNull(job);
         var options = new ScheduledJobOptions();
         configure?.Invoke(options);
-        var plan = new JobPlan(cron, options.TimeZone, options.StartWithin);
-        var added = new ScheduledJob(name, plan, options.TimeLimit, job);
         if (options.Describe() is { } problem)
         {
             throw new ArgumentException($"The job '{name}' is wrong: {problem}.", nameof(configure));
         }
 
+        var plan = new JobPlan(cron, JobZone.Normalize(options.TimeZone), options.StartWithin);
+        var added = new ScheduledJob(name, plan, options.TimeLimit, job);
         if (added.Directory.Length > JobFiles.LongestName)
         {
             throw new ArgumentException($"The name of the job '{name}' takes {added.Directory.Length} characters in a path; at most {JobFiles.LongestName} are allowed.", nameof(name));

@@ -157,6 +157,25 @@ public sealed class JobTests(SharedCluster shared) : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Job_ApplicationFailsToStart_NeverStoresItsSchedule()
+    {
+        var before = await shared.Client.RevisionAsync();
+        var builder = Host.CreateApplicationBuilder();
+        builder.Services.AddSingleton<ILoggerFactory>(_log).AddSingleton(shared.Client);
+        builder.Services.AddScheduledJob(_name, "0 6 1 * 2", (_, _) => Task.CompletedTask);
+        using var host = builder.Build();
+        await host.Services.GetRequiredService<JobService>().StartAsync(default);
+        await _log.UntilAsync(line => line.StartsWith($"Check the schedule of the job '{_name}'", StringComparison.Ordinal));
+
+        await StartAsync((_, _) => Task.CompletedTask);
+        var state = await EndAsync(await AskAsync());
+
+        Assert.Equal(Never, state.Plan.Cron);
+        var first = await shared.Client.WaitAsync(JobFiles.StateOf(_name), before.Next);
+        Assert.Equal(Never, JobState.Parse(first.Value.Span)!.Plan.Cron);
+    }
+
+    [Fact]
     public async Task Job_OfTwoApplications_IsToldToBoth()
     {
         await StartAsync((_, _) => Task.CompletedTask, application: "Shop");

@@ -66,7 +66,7 @@ internal static class JobRules
         }
 
         // The plan may have changed since the first one.
-        var last = schedule?.LastUntil(now) is { } previous && previous > first ? previous : first;
+        var last = schedule?.LastBetween(first, now) ?? first;
         return now - last > state.Plan.StartWithin ? null : new(first, last, 1 + (schedule?.CountBetween(first, last) ?? 0), 0);
     }
 }

@@ -3,33 +3,46 @@ using Cronos;
 namespace Orleans.Doozer;
 
 /// <summary>When a job is due: a cron expression of five fields, or of six that begin with the seconds, in a time zone.</summary>
+/// <remarks>
+/// Cronos only matches wall-clock times here. Its own handling of time zones relies on .NET's conversion from local time, which
+/// is wrong for zones with negative daylight saving time, such as Europe/Dublin. This class converts from UTC only.
+/// Private members count in seconds since 1970.
+/// </remarks>
 internal sealed class JobSchedule
 {
     /// <summary>Due times that nobody ran are counted up to this number.</summary>
     public const int MostCounted = 100_000;
 
-    private const int Fields = 5;
-    private const string AnyTime = "*";
+    // A zone changes its offset by less than this, and at most once within twice this.
+    private const long Day = 86_400;
+    private const long LastSecond = (StoreTime.LastMs / 1000) - (3 * Day);
     private readonly CronExpression _expression;
     private readonly TimeZoneInfo _zone;
+    private readonly bool _isInterval;
 
-    private JobSchedule(CronExpression expression, TimeZoneInfo zone) => (_expression, _zone) = (expression, zone);
+    private JobSchedule(CronText text, string zone) =>
+        (_expression, _isInterval, _zone) = (text.Parse(), text.IsInterval, JobZone.Find(zone));
 
     /// <summary>Reads an expression.</summary>
-    /// <exception cref="FormatException">It is wrong, or never due, or there is no such zone; the message shows where the mistake is.</exception>
-    public static JobSchedule Parse(string expression, string zone)
+    /// <exception cref="FormatException">The expression is invalid or never due, or the zone is unknown.</exception>
+    public static JobSchedule Parse(string expression, string zone) => new(new(expression), zone);
+
+    /// <summary>
+    /// The first due time after a moment; null when there is none. A time that a clock change skips is due at the change. A time
+    /// that it repeats is due once, or twice for an interval expression.
+    /// </summary>
+    public DateTimeOffset? After(DateTimeOffset moment) =>
+        After(moment.ToUnixTimeSeconds()) is { } next ? DateTimeOffset.FromUnixTimeSeconds(next) : null;
+
+    /// <summary>The last due time in a period, excluding its start; null when there is none.</summary>
+    public DateTimeOffset? LastBetween(DateTimeOffset start, DateTimeOffset end)
     {
-        var schedule = new JobSchedule(ParseExpression(expression), FindZone(zone));
-        return schedule._expression.GetNextOccurrence(DateTimeOffset.UnixEpoch, TimeZoneInfo.Utc) is null
-            ? throw new FormatException($"'{expression}' is never due: no month that it names has such a day")
-            : schedule;
+        // Cronos' previous occurrence does not always mirror its next one, so this searches with After.
+        var (from, until) = (start.ToUnixTimeSeconds(), end.ToUnixTimeSeconds());
+        return After(from) <= until
+            ? DateTimeOffset.FromUnixTimeSeconds(FindFirst(from, until, second => !(After(second) <= until)))
+            : null;
     }
-
-    /// <summary>The first due time after a moment; null when there is none.</summary>
-    public DateTimeOffset? After(DateTimeOffset moment) => _expression.GetNextOccurrence(moment, _zone)?.ToUniversalTime();
-
-    /// <summary>The last due time until a moment; null when there is none.</summary>
-    public DateTimeOffset? LastUntil(DateTimeOffset moment) => _expression.GetPreviousOccurrence(moment, _zone, inclusive: true)?.ToUniversalTime();
 
     /// <summary>How many due times there are after the first one until the last one.</summary>
     public int CountBetween(DateTimeOffset first, DateTimeOffset last)
@@ -43,65 +56,62 @@ internal sealed class JobSchedule
         return count;
     }
 
-    private static CronExpression ParseExpression(string expression)
+    /// <summary>The next due times, in the job's time zone.</summary>
+    public IEnumerable<DateTimeOffset> ListAfter(DateTimeOffset moment)
     {
-        var fields = expression.Split((char[]?)null, StringSplitOptions.RemoveEmptyEntries);
-        var hasSeconds = fields.Length == Fields + 1;
-        try
+        for (var next = After(moment); next is { } due; next = After(due))
         {
-            return fields.Length is 1 or Fields or Fields + 1
-                ? CronExpression.Parse(expression, hasSeconds ? CronFormat.IncludeSeconds : CronFormat.Standard)
-                : throw new CronFormatException($"it has {fields.Length} fields");
-        }
-        catch (Exception exception) when (exception is CronFormatException or MissingSeedException)
-        {
-            throw new FormatException(Describe(expression, fields, exception), exception);
+            yield return due.ToOffset(_zone.GetUtcOffset(due));
         }
     }
 
-    /// <summary>Shows the first field that is wrong even if all others are right.</summary>
-    private static string Describe(string expression, string[] fields, Exception exception)
+    private long? After(long moment)
     {
-        const string Form = "write five fields, 'minute hour day month weekday', as in '0 2 * * *' for each night at two, or six that begin with the second";
-        if (fields.Length is not (Fields or Fields + 1))
+        for (moment = Math.Max(moment, 0); moment < LastSecond;)
         {
-            return $"'{expression}' is no cron expression: {Form}";
-        }
-
-        string[] names = ["second", "minute", "hour", "day of the month", "month", "day of the week"];
-        var first = Fields + 1 - fields.Length;
-        var start = 0;
-        for (var i = 0; i < fields.Length; i++)
-        {
-            start = expression.IndexOf(fields[i], start, StringComparison.Ordinal);
-            var others = Enumerable.Repeat(AnyTime, Fields + 1).ToArray();
-            others[first + i] = fields[i];
-            if (!CronExpression.TryParse(string.Join(' ', others), CronFormat.IncludeSeconds, 0, out _))
+            var (start, end) = (moment - Day, moment + Day);
+            var (before, after) = (OffsetAt(start), OffsetAt(end));
+            var change = before == after ? start : FindFirst(start, end, second => OffsetAt(second) == after);
+            var (skipped, repeated) = (Math.Max(after - before, 0), Math.Max(before - after, 0));
+            if (moment < change && Match(moment, before) is { } early && early < change + skipped)
             {
-                return $"the {names[first + i]} '{fields[i]}' is wrong\n    {expression}\n    {new string(' ', start)}{new string('^', fields[i].Length)}\n{exception.Message}";
+                return Math.Min(early, change);
             }
 
-            start += fields[i].Length;
+            var resume = _isInterval ? change : change + repeated;
+            if (Match(Math.Max(moment, resume - 1), after) is not { } next)
+            {
+                return null;
+            }
+
+            if (next <= end)
+            {
+                return next;
+            }
+
+            // The offset may change again before that time.
+            moment = Math.Max(end, next - Day);
         }
 
-        return $"'{expression}' is no cron expression ({exception.Message}): {Form}";
+        return null;
     }
 
-    private static TimeZoneInfo FindZone(string zone)
+    /// <summary>The first match after a moment on a clock with a fixed offset.</summary>
+    private long? Match(long moment, long offset) =>
+        _expression.GetNextOccurrence(DateTimeOffset.FromUnixTimeSeconds(moment + offset), TimeZoneInfo.Utc)?.ToUnixTimeSeconds()
+        - offset;
+
+    private long OffsetAt(long moment) => (long)_zone.GetUtcOffset(DateTimeOffset.FromUnixTimeSeconds(moment)).TotalSeconds;
+
+    /// <summary>Bisects for the first second at which a condition holds that is false at low and true at high.</summary>
+    private static long FindFirst(long low, long high, Predicate<long> holds)
     {
-        if (zone == TimeZoneInfo.Utc.Id)
+        while (high - low > 1)
         {
-            return TimeZoneInfo.Utc;
+            var middle = low + ((high - low) / 2);
+            (low, high) = holds(middle) ? (low, middle) : (middle, high);
         }
 
-        if (TimeZoneInfo.TryFindSystemTimeZoneById(zone, out var found))
-        {
-            return found;
-        }
-
-        // Slim images of containers come without them, and then there is none but UTC.
-        throw new FormatException(TimeZoneInfo.GetSystemTimeZones().Any(known => known.BaseUtcOffset != TimeSpan.Zero)
-            ? $"there is no time zone '{zone}': write one like 'Europe/Berlin', or 'UTC'"
-            : $"the time zone '{zone}' is not known, because this machine has no time zone data: install the package tzdata, or use 'UTC'");
+        return high;
     }
 }
