@@ -61,7 +61,7 @@ internal sealed class JobCommand : Verb
     internal override async Task<int> RunAsync(VerbContext context, CancellationToken cancellationToken)
     {
         string name = context.Arguments[0];
-        var plan = new JobPlan(context.Arguments[1], context.Options.Zone ?? "UTC");
+        var plan = new JobPlan(context.Arguments[1], JobZone.Normalize(context.Options.Zone ?? "UTC"));
         TimeSpan leaseTime = context.Options.LeaseTime ?? DefaultLease;
         if (leaseTime < TimeSpan.FromSeconds(1) || leaseTime > TimeSpan.FromHours(24) || name.Length == 0 || DoozerPath.Escape(name).Length > JobFiles.LongestName)
         {
@@ -75,6 +75,11 @@ internal sealed class JobCommand : Verb
         catch (FormatException exception)
         {
             throw new UsageException(exception.Message.Split('\n')[0], Name);
+        }
+
+        if (CronDialects.FindWarning(plan, context.Console.Time.GetUtcNow()) is { } warning)
+        {
+            context.Console.WriteError($"doozer: check the schedule: {warning}");
         }
 
         try

@@ -12,6 +12,10 @@ namespace Doozer.Cli.Verbs;
 internal sealed class JobsCommand : Verb
 {
     private const string Time = "yyyy-MM-dd'T'HH:mm:ss'Z'";
+    private const string Remedy = "Start a process that has the job; if it was removed or renamed, use 'doozer jobs forget'";
+    private static readonly TimeSpan LateAfter = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan StartTimeout = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(100);
 
     internal override string Name => "jobs";
 
@@ -49,26 +53,66 @@ internal sealed class JobsCommand : Verb
         using Session session = await context.OpenSessionAsync(cancellationToken);
         if (context.Arguments.Count == 0)
         {
-            context.Output.Write(await ListAsync(new OwnToken(session, context.Console), cancellationToken));
+            context.Output.Write(await ListAsync(new OwnToken(session, context.Console), context.Console, cancellationToken));
             return ExitCode.Success;
         }
 
         string name = context.Arguments[1];
         await using var store = new SessionStore(session, context.Console, default, "", "jobs");
-        await new JobStore(store).ChangeAsync(name.Length == 0 ? "%" : DoozerPath.Escape(name), (job, state, now) => context.Arguments[0] switch
+        var jobs = new JobStore(store);
+        string directory = name.Length == 0 ? "%" : DoozerPath.Escape(name);
+        await jobs.ChangeAsync(directory, (job, state, now) => context.Arguments[0] switch
         {
             "run" => JobRules.Ask(state, now) ?? throw Busy(name, job),
             "pause" => JobRules.Pause(state),
             "resume" => JobRules.Resume(state, job.Owner is not null),
             _ => job.Owner is null ? null : throw Busy(name, job),
         }, cancellationToken);
+        if (context.Arguments[0] == "run" && !await HasStartedAsync(jobs, directory, context.Console, cancellationToken))
+        {
+            context.Console.WriteError($"doozer: no process has started the job {name} yet; the run stays requested. {Remedy}");
+        }
+
         return ExitCode.Success;
+    }
+
+    private static async Task<bool> HasStartedAsync(JobStore jobs, string name, CliConsole console, CancellationToken cancellationToken)
+    {
+        try
+        {
+            for (TimeSpan waited = default; waited < StartTimeout; waited += PollInterval)
+            {
+                await console.DelayAsync(PollInterval, cancellationToken);
+                if ((await jobs.ReadAsync(name, cancellationToken)).State?.Turn is not { Attempt: 0 })
+                {
+                    return true;
+                }
+            }
+        }
+        catch (Exception exception) when (exception is OperationCanceledException or DoozerException or CommandException)
+        {
+            // The request is stored, so the command has succeeded. The caller reports that no start was seen.
+        }
+
+        return false;
+    }
+
+    /// <summary>Uses this machine's clock, because reading the cluster's clock takes a write.</summary>
+    private static void WarnIfLate(string name, JobState job, CliConsole console)
+    {
+        DateTimeOffset now = console.Time.GetUtcNow();
+        JobTurn? waiting = job.Turn is { } turn && (!job.IsPaused || turn.Attempt == 0) ? turn : JobRules.FindDue(job, null, now);
+        if (waiting is not null && now - waiting.First > LateAfter)
+        {
+            console.WriteError($"doozer: the job {ServerError.Printable(name)} is late: it has been due since "
+                + $"{Format(waiting.First)}, and no process is running it. {Remedy}");
+        }
     }
 
     private static CommandException Busy(string name, JobEntry job) => new(
         job.Owner is { } owner ? $"the job {name} runs already: {owner}" : $"the job {name} is about to run already", ExitCode.RevisionMismatch);
 
-    private static async Task<string> ListAsync(OwnToken token, CancellationToken cancellationToken)
+    private static async Task<string> ListAsync(OwnToken token, CliConsole console, CancellationToken cancellationToken)
     {
         var table = new TextTable("JOB", "DUE", "NEXT", "NOW", "LAST", "ENDED");
         var files = (await token.ListAsync($"{JobFiles.Directory}/**", cancellationToken)).ToDictionary(file => file.Path, file => file.Value);
@@ -83,6 +127,11 @@ internal sealed class JobsCommand : Verb
                 : job.IsPaused ? "paused"
                 : job.Turn is not null ? "begins"
                 : "waits";
+            if (claim is null)
+            {
+                WarnIfLate(Uri.UnescapeDataString(name), job, console);
+            }
+
             string ended = job.Last switch
             {
                 null => "",

@@ -66,9 +66,39 @@ public sealed class JobCommandTests : IAsyncLifetime
         Assert.Equal((3, "Error: there is no job a report; 'doozer jobs' lists them\n"), ((await RunAsync("jobs", "resume", "a report")).ExitCode, (await RunAsync("jobs", "resume", "a report")).Error));
     }
 
+    [SkippableFact]
+    public async Task Job_QuartzExpressionAndWindowsZone_WarnsAndStoresTheIanaName()
+    {
+        Task<CommandResult> job = new CommandRun().RunAsync(
+            ["-a", Uri, "job", "x", "0 0 9 ? * 2-6", "--zone", "W. Europe Standard Time", "--", "true"], [], _stop.Token);
+        await WaitAsync("0 0 9 ? * 2-6 Europe/Berlin");
+        await _stop.CancelAsync();
+
+        Assert.Contains("'MON-FRI' for Quartz's meaning", (await job).Error, StringComparison.Ordinal);
+    }
+
+    [SkippableFact]
+    public async Task Jobs_NoProcessHasTheJob_WarnsOnStandardError()
+    {
+        Task<CommandResult> job = Start("true");
+        await WaitAsync("waits");
+        await _stop.CancelAsync();
+        await job;
+        CommandResult early = await RunAsync("jobs");
+        var later = new CommandRun();
+        later.Time.SetUtcNow(new(2027, 1, 1, 0, 2, 0, TimeSpan.Zero));
+
+        CommandResult late = await later.RunAsync(["-a", Uri, "jobs"], []);
+        CommandResult run = await RunAsync("jobs", "run", "a report");
+
+        Assert.Equal(("", early.Output, 0, 0), (early.Error, late.Output, late.ExitCode, run.ExitCode));
+        Assert.Contains("a report is late: it has been due since 2027-01-01T00:00:00Z", late.Error, StringComparison.Ordinal);
+        Assert.Contains("no process has started the job a report", run.Error, StringComparison.Ordinal);
+    }
+
     [SkippableTheory]
-    [InlineData("the hour '25' is wrong", "job", "x", "0 25 * * *", "--", "true")]
-    [InlineData("there is no time zone 'Nowhere'", "job", "x", Never, "--zone", "Nowhere", "--", "true")]
+    [InlineData("the hour '25' is invalid: Value must be", "job", "x", "0 25 * * *", "--", "true")]
+    [InlineData("unknown time zone 'Nowhere'", "job", "x", Never, "--zone", "Nowhere", "--", "true")]
     [InlineData("wrong number of arguments", "job", "x", "--", "true")]
     [InlineData("wrong arguments", "jobs", "stop", "x")]
     public async Task Job_WrongUse_SaysSo(string expected, params string[] arguments)
