@@ -7,12 +7,12 @@ using System.Text;
 namespace Orleans.Doozer;
 
 /// <summary>
-/// The rules for paths: <c>/</c>, or <c>/name/name...</c>, where a name is one or more of ASCII letters, digits, <c>.</c>, <c>-</c>
-/// (Doozer's set) and <c>_ : @ + = , ~ %</c> (ours). Paths are compared byte by byte.
+/// Validates and builds paths. A path is <c>/</c> or <c>/name/name...</c>, where a name is one or more ASCII letters, digits,
+/// <c>.</c>, <c>-</c> (the original Doozer's set) or <c>_ : @ + = , ~ %</c>. Paths are compared byte by byte.
 /// </summary>
 public static class DoozerPath
 {
-    /// <summary>The longest path, in characters, that a store takes unless configured otherwise: 1024.</summary>
+    /// <summary>The default maximum length of a path: 1024 characters.</summary>
     public const int DefaultMaxLength = 1024;
 
     /// <summary>The root directory.</summary>
@@ -23,11 +23,13 @@ public static class DoozerPath
     private static readonly SearchValues<char> NameCharacters =
         SearchValues.Create("abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789.-_:@+=,~%");
 
-    /// <summary>Whether <paramref name="path"/> is a path by the rules above and at most <paramref name="maxLength"/> long.</summary>
+    /// <summary>
+    /// Determines whether <paramref name="path"/> is valid and at most <paramref name="maxLength"/> characters long.
+    /// </summary>
     public static bool IsValid([NotNullWhen(true)] string? path, int maxLength = DefaultMaxLength) =>
         Describe(path, maxLength) is null;
 
-    /// <summary>Says in one sentence what is wrong with a path; null when nothing is.</summary>
+    /// <summary>Describes why a path is invalid, or returns null if it is valid.</summary>
     public static string? Describe(string? path, int maxLength = DefaultMaxLength)
     {
         if (string.IsNullOrEmpty(path))
@@ -48,8 +50,8 @@ public static class DoozerPath
         return path.Length == 1 ? null : DescribeNames(path);
     }
 
-    /// <summary>Throws when <paramref name="path"/> is no path.</summary>
-    /// <exception cref="DoozerBadPathException">The path breaks the rules; the message says which.</exception>
+    /// <summary>Throws if <paramref name="path"/> is invalid.</summary>
+    /// <exception cref="DoozerBadPathException">The path is invalid.</exception>
     public static void Require(string? path, int maxLength = DefaultMaxLength)
     {
         if (Describe(path, maxLength) is { } problem)
@@ -58,7 +60,7 @@ public static class DoozerPath
         }
     }
 
-    /// <summary>The directory that holds <paramref name="path"/>; the root is its own parent.</summary>
+    /// <summary>Returns the directory that contains <paramref name="path"/>. The root is its own parent.</summary>
     public static string Parent(string path)
     {
         var slash = path.LastIndexOf('/');
@@ -69,7 +71,7 @@ public static class DoozerPath
     public static string Combine(string directory, string name) =>
         directory.Length == 1 ? directory + name : $"{directory}/{name}";
 
-    /// <summary>Makes any text a name in a path: what cannot be in one is written as in a URL, the percent sign too.</summary>
+    /// <summary>Converts any text to a valid name by percent-encoding invalid characters and the percent sign.</summary>
     public static string Escape(string text)
     {
         if (string.IsNullOrEmpty(text))
@@ -108,7 +110,7 @@ public static class DoozerPath
         return beginning[..Math.Min(beginning.Length, longest - hash.Length)] + hash;
     }
 
-    /// <summary>The text that <see cref="Escape(string)"/> made a name of.</summary>
+    /// <summary>Reverses <see cref="Escape(string)"/>.</summary>
     public static string Unescape(string name) => Uri.UnescapeDataString(name);
 
     internal static bool IsNameCharacter(char character) => NameCharacters.Contains(character);

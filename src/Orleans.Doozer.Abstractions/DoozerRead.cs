@@ -1,36 +1,38 @@
 namespace Orleans.Doozer;
 
-/// <summary>How current a read must be.</summary>
+/// <summary>Specifies the consistency level of a read.</summary>
 public enum ReadConsistency
 {
-    /// <summary>Sees every write that was acknowledged before the read began, at whatever node. Costs one round to a majority.</summary>
+    /// <summary>Sees every write that any node acknowledged before the read began. Costs one round trip to a majority.</summary>
     Linearizable = 0,
 
-    /// <summary>Sees the given revision or a later one; waits for it while this node is behind.</summary>
+    /// <summary>Sees the given revision or a later one, and waits while the node is behind.</summary>
     AtLeast = 1,
 
-    /// <summary>Answers at once with what this node has applied; may be old. The reply carries its revision.</summary>
+    /// <summary>Returns the node's local state immediately, which may be stale. The reply includes its revision.</summary>
     Local = 2,
 
-    /// <summary>The store exactly as it was at the given revision; too late beyond the kept history.</summary>
+    /// <summary>Sees the store exactly as it was at the given revision, which must still be in the history.</summary>
     At = 3,
 }
 
-/// <summary>How current a read must be, with the revision that belongs to it.</summary>
-/// <param name="Consistency">The rule.</param>
-/// <param name="Revision">For <see cref="ReadConsistency.AtLeast"/> and <see cref="ReadConsistency.At"/>.</param>
+/// <summary>Specifies the consistency level of a read and the revision that it refers to.</summary>
+/// <param name="Consistency">The consistency level.</param>
+/// <param name="Revision">The revision for <see cref="ReadConsistency.AtLeast"/> and <see cref="ReadConsistency.At"/>.</param>
 [GenerateSerializer, Immutable, Alias("doozer.Read")]
 public readonly record struct DoozerRead([property: Id(0)] ReadConsistency Consistency, [property: Id(1)] Revision Revision)
 {
-    /// <summary>The default: never stale.</summary>
+    /// <summary>Gets a linearizable read, which is never stale. This is the default.</summary>
     public static DoozerRead Linearizable => default;
 
-    /// <summary>What the node has applied, at once.</summary>
+    /// <summary>Gets a read of the node's local state, which is immediate and may be stale.</summary>
     public static DoozerRead Local => new(ReadConsistency.Local, default);
 
-    /// <summary>At least <paramref name="revision"/>: read your own writes without a quorum round.</summary>
+    /// <summary>
+    /// Creates a read of <paramref name="revision"/> or later, to read your own writes without a round trip to a majority.
+    /// </summary>
     public static DoozerRead AtLeast(Revision revision) => new(ReadConsistency.AtLeast, revision);
 
-    /// <summary>Exactly <paramref name="revision"/>: time travel.</summary>
+    /// <summary>Creates a read of the store as it was at <paramref name="revision"/>.</summary>
     public static DoozerRead At(Revision revision) => new(ReadConsistency.At, revision);
 }

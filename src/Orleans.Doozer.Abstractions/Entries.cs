@@ -2,93 +2,100 @@ using System.Text;
 
 namespace Orleans.Doozer;
 
-/// <summary>A file: its path, its whole content and the revision that last wrote it.</summary>
-/// <param name="Path">Where it is.</param>
-/// <param name="Value">Its bytes; empty for an empty file.</param>
-/// <param name="Revision">The revision of its last change: the fencing token of whoever wrote it.</param>
+/// <summary>Represents a file: a key, its value and the revision that last wrote it.</summary>
+/// <param name="Path">The key.</param>
+/// <param name="Value">The value, which may be empty.</param>
+/// <param name="Revision">The revision of the last change, which the writer can use as a fencing token.</param>
 [GenerateSerializer, Immutable, SuppressReferenceTracking, Alias("doozer.Entry")]
 public sealed record DoozerEntry(
     [property: Id(0)] string Path, [property: Id(1)] ReadOnlyMemory<byte> Value, [property: Id(2)] Revision Revision)
 {
-    /// <summary>Its content as UTF-8.</summary>
+    /// <summary>Gets the value decoded as UTF-8.</summary>
     public string Text => Encoding.UTF8.GetString(Value.Span);
 
-    /// <summary>When it was last changed, by the store's clock (<see cref="IDoozer.GetTimeAsync"/>); null when that was before the store kept times.</summary>
+    /// <summary>
+    /// Gets the time of the last change by the store's clock (<see cref="IDoozer.GetTimeAsync"/>), or null if the change was made
+    /// before the store recorded times.
+    /// </summary>
     public DateTimeOffset? Time
     {
         get => StoreTime.FromMs(TimeMs);
         init => TimeMs = StoreTime.ToMs(value);
     }
 
-    /// <summary>Who last changed it: what a client says of itself (<c>DoozerClientOptions.Author</c>), or what its node has proof of, as <c>token:ci</c>. Null when
-    /// nobody said, and for what the store did itself.</summary>
+    /// <summary>
+    /// Gets the author of the last change: the name that the client declared (<c>DoozerClientOptions.Author</c>), or an identity
+    /// that the node authenticated, such as <c>token:ci</c>. Null if none was given, and for the store's own changes.
+    /// </summary>
     [Id(4)]
     public string? Author { get; init; }
 
     [Id(3)]
     internal long TimeMs { get; init; }
 
-    /// <summary>Whether two are the same file with the same revision and value. That tells all the rest.</summary>
+    /// <summary>Compares the path, revision and value, which determine all other properties.</summary>
     public bool Equals(DoozerEntry? other) => other is not null && Path == other.Path && Value.Equals(other.Value) && Revision == other.Revision;
 
     /// <inheritdoc/>
     public override int GetHashCode() => HashCode.Combine(Path, Value, Revision);
 }
 
-/// <summary>What <c>Stat</c> tells about a path.</summary>
+/// <summary>Contains the metadata of a path.</summary>
 /// <param name="Revision">The file's revision, <see cref="Revision.Directory"/>, or <see cref="Revision.Missing"/>.</param>
-/// <param name="Length">Bytes of a file, entries of a directory, 0 when missing.</param>
+/// <param name="Length">
+/// The size of a file in bytes, the number of entries in a directory, or 0 if the path does not exist.
+/// </param>
 [GenerateSerializer, Immutable, Alias("doozer.Stat")]
 public readonly record struct DoozerStat([property: Id(0)] Revision Revision, [property: Id(1)] int Length)
 {
-    /// <summary>Whether there is a file.</summary>
+    /// <summary>Gets whether the path is a file.</summary>
     public bool IsFile => Revision.IsFile;
 
-    /// <summary>Whether there is a directory.</summary>
+    /// <summary>Gets whether the path is a directory.</summary>
     public bool IsDirectory => Revision == Revision.Directory;
 
-    /// <summary>Whether there is anything.</summary>
+    /// <summary>Gets whether the path exists.</summary>
     public bool Exists => Revision != Revision.Missing;
 
-    /// <summary>When the file was last changed (<see cref="DoozerEntry.Time"/>).</summary>
+    /// <summary>Gets the time of the file's last change (<see cref="DoozerEntry.Time"/>).</summary>
     public DateTimeOffset? Time
     {
         get => StoreTime.FromMs(TimeMs);
         init => TimeMs = StoreTime.ToMs(value);
     }
 
-    /// <summary>Who last changed the file (<see cref="DoozerEntry.Author"/>).</summary>
+    /// <summary>Gets the author of the file's last change (<see cref="DoozerEntry.Author"/>).</summary>
     [Id(3)]
     public string? Author { get; init; }
 
     [Id(2)]
     internal long TimeMs { get; init; }
 
-    /// <summary>Whether two have the same revision and length.</summary>
+    /// <summary>Compares the revision and length.</summary>
     public bool Equals(DoozerStat other) => Revision == other.Revision && Length == other.Length;
 
     /// <inheritdoc/>
     public override int GetHashCode() => HashCode.Combine(Revision, Length);
 }
 
-/// <summary>What a change did.</summary>
+/// <summary>Specifies the kind of a change.</summary>
 public enum DoozerEventKind
 {
-    /// <summary>Took a revision and changed nothing (<c>Nop</c>). Its path is <c>/</c>.</summary>
+    /// <summary>A no-op (<c>Nop</c>) consumed a revision. Its path is <c>/</c>.</summary>
     Nop = 0,
 
-    /// <summary>Created or rewrote a file.</summary>
+    /// <summary>A file was created or overwritten.</summary>
     Set = 1,
 
-    /// <summary>Deleted a file.</summary>
+    /// <summary>A file was deleted.</summary>
     Delete = 2,
 }
 
-/// <summary>One change to one file.</summary>
-/// <param name="Kind">What happened.</param>
-/// <param name="Path">The file.</param>
-/// <param name="Value">Its content after the change; empty after a delete.</param>
-/// <param name="Revision">The revision of the change. Those of one transaction follow each other.</param>
+/// <summary>Represents one change to one file.</summary>
+/// <param name="Kind">The kind of change.</param>
+/// <param name="Path">The file's path.</param>
+/// <param name="Value">The value after the change; empty after a delete.</param>
+/// <param name="Revision">The revision of the change. The changes of one transaction have consecutive revisions.</param>
 /// <param name="Previous">The file before the change; null when it did not exist.</param>
 [GenerateSerializer, Immutable, Alias("doozer.Event")]
 public sealed record DoozerEvent(
@@ -98,24 +105,26 @@ public sealed record DoozerEvent(
     [property: Id(3)] Revision Revision,
     [property: Id(4)] DoozerEntry? Previous)
 {
-    /// <summary>Its content after the change as UTF-8.</summary>
+    /// <summary>Gets the value after the change, decoded as UTF-8.</summary>
     public string Text => Encoding.UTF8.GetString(Value.Span);
 
-    /// <summary>When it happened (<see cref="DoozerEntry.Time"/>).</summary>
+    /// <summary>Gets the time of the change (<see cref="DoozerEntry.Time"/>).</summary>
     public DateTimeOffset? Time
     {
         get => StoreTime.FromMs(TimeMs);
         init => TimeMs = StoreTime.ToMs(value);
     }
 
-    /// <summary>Who did it (<see cref="DoozerEntry.Author"/>).</summary>
+    /// <summary>Gets the author of the change (<see cref="DoozerEntry.Author"/>).</summary>
     [Id(6)]
     public string? Author { get; init; }
 
     [Id(5)]
     internal long TimeMs { get; init; }
 
-    /// <summary>Whether two are the same change. Its revision tells when it happened, and who did it.</summary>
+    /// <summary>
+    /// Determines whether both are the same change. Time and author follow from the revision and are not compared.
+    /// </summary>
     public bool Equals(DoozerEvent? other) => other is not null && Kind == other.Kind && Path == other.Path && Value.Equals(other.Value)
         && Revision == other.Revision && Equals(Previous, other.Previous);
 

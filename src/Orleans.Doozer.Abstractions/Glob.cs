@@ -3,13 +3,13 @@ using System.Diagnostics.CodeAnalysis;
 namespace Orleans.Doozer;
 
 /// <summary>
-/// A pattern over paths with Doozer's meaning (doc/proto.md, "Glob Notation"): <c>?</c> is one character of a name, <c>*</c> any
-/// number of characters of a name, <c>**</c> any number of characters, slashes included; everything else is itself.
-/// Matching is a bit-parallel automaton: its time is the length of the path, whatever the pattern; nothing backtracks.
+/// Represents a path pattern in Doozer's glob notation (doc/proto.md): <c>?</c> matches one character of a name, <c>*</c> any
+/// number of characters of a name, and <c>**</c> any number of characters, including slashes. Other characters match themselves.
+/// Matching uses a bit-parallel automaton, so it never backtracks and is linear in the length of the path.
 /// </summary>
 public sealed class Glob
 {
-    /// <summary>Every path.</summary>
+    /// <summary>Gets a glob that matches every path.</summary>
     public static Glob Everything { get; } = Parse("/**");
 
     private const int AsciiCount = 128;
@@ -51,21 +51,21 @@ public sealed class Glob
         AcrossNames,
     }
 
-    /// <summary>The text this was made of.</summary>
+    /// <summary>Gets the pattern's text.</summary>
     public string Pattern { get; }
 
-    /// <summary>Whether the pattern has no wildcard and so matches at most one path.</summary>
+    /// <summary>Gets whether the pattern has no wildcard, and so matches at most one path.</summary>
     public bool IsLiteral { get; }
 
-    /// <summary>The deepest directory that holds every path that can match: where a watch for this glob belongs.</summary>
+    /// <summary>Gets the deepest directory that contains every matching path.</summary>
     public string LiteralDirectory => DoozerPath.Parent(IsLiteral ? Pattern : Pattern[..Pattern.AsSpan().IndexOfAny('*', '?')]);
 
     /// <summary>Compiles a pattern.</summary>
-    /// <exception cref="DoozerBadPathException">The pattern is no path with wildcards.</exception>
+    /// <exception cref="DoozerBadPathException">The pattern is invalid.</exception>
     public static Glob Parse(string pattern) =>
         TryParse(pattern, out var glob) ? glob : throw new DoozerBadPathException($"invalid glob pattern: {DoozerPath.Shorten(pattern ?? "")}");
 
-    /// <summary>Compiles a pattern; false when it is no path with wildcards.</summary>
+    /// <summary>Compiles a pattern, or returns false if it is invalid.</summary>
     public static bool TryParse(string? pattern, [NotNullWhen(true)] out Glob? glob, int maxLength = DoozerPath.DefaultMaxLength)
     {
         glob = null;
@@ -87,7 +87,7 @@ public sealed class Glob
         return true;
     }
 
-    /// <summary>Whether the whole of <paramref name="path"/> matches.</summary>
+    /// <summary>Determines whether the entire <paramref name="path"/> matches.</summary>
     public bool IsMatch(ReadOnlySpan<char> path)
     {
         if (IsLiteral)
@@ -113,7 +113,10 @@ public sealed class Glob
         return IsFinal(current);
     }
 
-    /// <summary>Whether every path that matches this pattern matches one of the others too. Of patterns that would take too long to compare: no.</summary>
+    /// <summary>
+    /// Determines whether every path that matches this pattern also matches one of the others. Returns false if the comparison
+    /// would take too long.
+    /// </summary>
     public bool IsCoveredBy(IReadOnlyList<Glob> others)
     {
         ArgumentNullException.ThrowIfNull(others);

@@ -4,10 +4,10 @@ using System.Runtime.InteropServices;
 namespace Orleans.Doozer;
 
 /// <summary>
-/// Things that stand under globs, found by a path. A glob stands at the deepest directory that holds all it can match, so a lookup costs
-/// the depth of the path and the patterns with wildcards on the way, however many literal ones there are. Not safe for concurrent use.
+/// Maps globs to values, for lookup by path. Each glob is indexed by its literal directory, so the cost of a lookup depends on
+/// the path's depth and the wildcard patterns along it, not on the number of literal patterns. Not thread-safe.
 /// </summary>
-/// <typeparam name="T">What stands there; each once under a glob.</typeparam>
+/// <typeparam name="T">The type of the values. A value occurs at most once for each glob.</typeparam>
 public sealed class GlobMap<T>
     where T : notnull
 {
@@ -15,7 +15,7 @@ public sealed class GlobMap<T>
     private readonly Dictionary<string, Dictionary<string, Pattern>> _directories = new(StringComparer.Ordinal);
     private readonly List<Pattern> _matches = [];
 
-    /// <summary>All of them; one that stands under several globs as often.</summary>
+    /// <summary>Gets all values, once for each glob that they were added for.</summary>
     public IReadOnlyList<T> Values
     {
         get
@@ -35,7 +35,7 @@ public sealed class GlobMap<T>
         }
     }
 
-    /// <summary>Puts it under a glob; false when it stands there already.</summary>
+    /// <summary>Adds a value for a glob, or returns false if it is already present.</summary>
     public bool Add(Glob glob, T value)
     {
         ArgumentNullException.ThrowIfNull(glob);
@@ -48,7 +48,7 @@ public sealed class GlobMap<T>
         return (CollectionsMarshal.GetValueRefOrAddDefault(patterns, glob.Pattern, out _) ??= new(glob)).Values.Add(value);
     }
 
-    /// <summary>Takes it away; false when it does not stand there.</summary>
+    /// <summary>Removes a value from a glob, or returns false if it is not present.</summary>
     public bool Remove(Glob glob, T value)
     {
         ArgumentNullException.ThrowIfNull(glob);
@@ -73,7 +73,7 @@ public sealed class GlobMap<T>
         return true;
     }
 
-    /// <summary>Adds to <paramref name="found"/> all under the globs that match; one that stands under several of these as often.</summary>
+    /// <summary>Adds the values of all matching globs to <paramref name="found"/>, once for each glob.</summary>
     public void Find(string path, ICollection<T> found)
     {
         ArgumentNullException.ThrowIfNull(path);
@@ -89,7 +89,7 @@ public sealed class GlobMap<T>
         }
     }
 
-    /// <summary>Whether it stands under a glob that matches.</summary>
+    /// <summary>Determines whether a glob that matches the path has the value.</summary>
     public bool Contains(string path, T value)
     {
         ArgumentNullException.ThrowIfNull(path);

@@ -1,123 +1,144 @@
 namespace Orleans.Doozer;
 
 /// <summary>
-/// One store: a tree of small files with one global revision. Reads are linearizable unless asked otherwise; a write that returns
-/// is durable on a majority. All methods may be called concurrently.
+/// Provides access to a store: a tree of small files (keys and their values) with one global revision. Reads are linearizable by
+/// default, and an acknowledged write is durable on a majority. All methods are thread-safe.
 /// </summary>
 /// <remarks>
-/// Every method throws <see cref="DoozerBadPathException"/> for a path that breaks the rules, <see cref="DoozerUnavailableException"/>
-/// when the store could not answer in time and nothing was changed, and writes throw <see cref="DoozerOutcomeUnknownException"/> when
-/// it is not known whether they happened. A read at a revision older than the kept history throws <see cref="DoozerTooLateException"/>.
+/// Methods throw <see cref="DoozerBadPathException"/> for an invalid path, and <see cref="DoozerUnavailableException"/> if the
+/// store did not respond in time and nothing was changed. Writes throw <see cref="DoozerOutcomeUnknownException"/> if they may or
+/// may not have been applied. A read at a revision older than the retained history throws <see cref="DoozerTooLateException"/>.
 /// </remarks>
 public interface IDoozer
 {
-    /// <summary>The store's name.</summary>
+    /// <summary>Gets the store's name.</summary>
     string Store { get; }
 
-    /// <summary>Reads a file; null when there is none.</summary>
+    /// <summary>Reads a file, or returns null if it does not exist.</summary>
     /// <exception cref="DoozerException">With <see cref="DoozerErrorCode.IsDirectory"/> when the path is a directory.</exception>
     Task<DoozerEntry?> GetAsync(string path, DoozerRead read = default, CancellationToken cancellationToken = default);
 
     /// <summary>
-    /// Writes a whole file, creating it and its directories where needed, if the file's revision is exactly <paramref name="expected"/>: pass the
-    /// revision that you read, <see cref="Revision.Missing"/> to create, <see cref="Revision.Clobber"/> to write whatever is there.
+    /// Writes a file if its revision is exactly <paramref name="expected"/>, and creates it and its directories as needed. Pass
+    /// the revision that you read, <see cref="Revision.Missing"/> to create the file, or <see cref="Revision.Clobber"/> to write
+    /// unconditionally.
     /// </summary>
     /// <returns>The revision of the change.</returns>
-    /// <exception cref="DoozerRevisionMismatchException">The file has another revision, or is gone.</exception>
+    /// <exception cref="DoozerRevisionMismatchException">The file has a different revision, or was deleted.</exception>
     /// <exception cref="DoozerException"><see cref="DoozerErrorCode.IsDirectory"/>, <see cref="DoozerErrorCode.NotDirectory"/>,
     /// <see cref="DoozerErrorCode.LimitExceeded"/>.</exception>
     Task<Revision> SetAsync(
         string path, ReadOnlyMemory<byte> value, Revision expected, CancellationToken cancellationToken = default);
 
     /// <summary>Creates a file that does not exist.</summary>
-    /// <returns>The revision of the change: a fencing token.</returns>
-    /// <exception cref="DoozerRevisionMismatchException">It exists.</exception>
+    /// <returns>The revision of the change, which can serve as a fencing token.</returns>
+    /// <exception cref="DoozerRevisionMismatchException">The file already exists.</exception>
     Task<Revision> CreateAsync(string path, ReadOnlyMemory<byte> value, CancellationToken cancellationToken = default);
 
-    /// <summary>Deletes a file if its revision is exactly <paramref name="expected"/>. With <see cref="Revision.Clobber"/> it succeeds also when
-    /// there is none, and takes a revision.</summary>
+    /// <summary>
+    /// Deletes a file if its revision is exactly <paramref name="expected"/>. With <see cref="Revision.Clobber"/>, the call
+    /// succeeds and consumes a revision even if the file does not exist.
+    /// </summary>
     /// <returns>The revision of the change.</returns>
-    /// <exception cref="DoozerRevisionMismatchException">The file has another revision, or is gone.</exception>
+    /// <exception cref="DoozerRevisionMismatchException">The file has a different revision, or was deleted.</exception>
     Task<Revision> DeleteAsync(string path, Revision expected, CancellationToken cancellationToken = default);
 
-    /// <summary>Makes several changes together or not at all. <see cref="TransactionExtensions"/> has the short way to write one.</summary>
-    /// <param name="transaction">What must hold, and what to do then or otherwise.</param>
-    /// <param name="read">Paths to read just after it, whether or not its conditions held.</param>
-    /// <param name="cancellationToken">Ends the waiting; the transaction may still be carried out.</param>
-    /// <returns>Which of the two was done, and what was read.</returns>
-    /// <exception cref="DoozerException">One of the changes is not possible, so none was made; or a limit was exceeded.</exception>
-    /// <exception cref="DoozerTooLateException">It was carried out, but its answer was lost for so long that what it read is gone.</exception>
+    /// <summary>
+    /// Applies several changes atomically. <see cref="TransactionExtensions"/> provides a fluent way to build them.
+    /// </summary>
+    /// <param name="transaction">The conditions, and the changes to apply if they hold or fail.</param>
+    /// <param name="read">Paths to read immediately after the transaction, whether or not its conditions held.</param>
+    /// <param name="cancellationToken">Cancels the wait. The transaction may still be applied.</param>
+    /// <returns>Whether the conditions held, and the results of the reads.</returns>
+    /// <exception cref="DoozerException">A change is invalid or a limit was exceeded, so nothing was changed.</exception>
+    /// <exception cref="DoozerTooLateException">
+    /// The transaction was applied, but its reply was lost for so long that the results of its reads are no longer in the
+    /// history.
+    /// </exception>
     Task<TransactionResult> CommitAsync(
         DoozerTransaction transaction, IReadOnlyList<string>? read = null, CancellationToken cancellationToken = default);
 
     /// <summary>
-    /// Waits for a lock and holds it until it is disposed of. Who asked first has it first. If the holder's process dies, the next one has the lock
-    /// when its lease has ended: 10 s, unless set otherwise. Cancelling leaves nothing behind.
+    /// Waits for a lock and holds it until it is disposed. Waiters acquire the lock in FIFO order. If the holder's process
+    /// crashes, the next waiter acquires it when the lease expires, after 10 s by default. A canceled wait leaves the queue.
     /// </summary>
-    /// <param name="target">The lock's name: any text, for example what it protects. <see cref="LockTarget"/> also makes shared locks and semaphores.</param>
-    /// <param name="cancellationToken">Ends the waiting.</param>
+    /// <param name="target">
+    /// The lock's name, which can be any text. Use <see cref="LockTarget"/> for shared locks and semaphores.
+    /// </param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
     Task<IDoozerLock> AcquireLockAsync(LockTarget target, CancellationToken cancellationToken = default);
 
-    /// <summary>The same, but waits no longer than <paramref name="timeout"/>.</summary>
+    /// <summary>Waits at most <paramref name="timeout"/> for a lock, and holds it until it is disposed.</summary>
     /// <param name="target">The lock's name.</param>
-    /// <param name="timeout">How long to wait; zero: not for another holder.</param>
-    /// <param name="cancellationToken">Ends the waiting.</param>
-    /// <returns>The lock; null when it could not be had in that time.</returns>
+    /// <param name="timeout">The maximum wait. Zero does not wait for another holder.</param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
+    /// <returns>The lock, or null if it was not acquired in time.</returns>
     Task<IDoozerLock?> TryAcquireLockAsync(LockTarget target, TimeSpan timeout, CancellationToken cancellationToken = default);
 
-    /// <summary>Takes a lease and renews it until it is disposed of.</summary>
-    /// <param name="time">For how long what is bound to it outlives this process: from 1 s to 24 h.</param>
-    /// <param name="cancellationToken">Ends the waiting; a lease that was granted all the same ends by itself.</param>
+    /// <summary>Acquires a lease and renews it until it is disposed.</summary>
+    /// <param name="time">The TTL, from 1 s to 24 h: how long files bound to the lease outlive this process.</param>
+    /// <param name="cancellationToken">Cancels the wait. A lease already granted expires after its TTL.</param>
     Task<IDoozerLease> TakeLeaseAsync(TimeSpan time, CancellationToken cancellationToken = default);
 
-    /// <summary>Prolongs leases by their full time, or looks at them. <see cref="TakeLeaseAsync"/> does this by itself.</summary>
-    /// <param name="leases">At most 10,000.</param>
-    /// <param name="prolong">Whether to prolong those that have not ended.</param>
-    /// <param name="cancellationToken">Ends the waiting; they may still be prolonged.</param>
-    /// <returns>For each lease the time that is left, counted from before this call; null when it has ended.</returns>
+    /// <summary>
+    /// Renews leases for their full TTL, or queries them. <see cref="TakeLeaseAsync"/> renews its lease automatically.
+    /// </summary>
+    /// <param name="leases">At most 10,000 leases.</param>
+    /// <param name="prolong">Whether to renew the leases that have not expired.</param>
+    /// <param name="cancellationToken">Cancels the wait. The leases may still be renewed.</param>
+    /// <returns>The remaining time of each lease, measured from before this call, or null if it has expired.</returns>
     Task<IReadOnlyList<TimeSpan?>> AskLeasesAsync(
         IReadOnlyList<LeaseId> leases, bool prolong, CancellationToken cancellationToken = default);
 
-    /// <summary>Tells what is at a path without its content.</summary>
+    /// <summary>Reads the metadata of a path.</summary>
     Task<DoozerStat> StatAsync(string path, DoozerRead read = default, CancellationToken cancellationToken = default);
 
-    /// <summary>The names in a directory, in byte order.</summary>
+    /// <summary>Lists the names in a directory, in byte order.</summary>
     /// <exception cref="DoozerException"><see cref="DoozerErrorCode.NoEntry"/> or <see cref="DoozerErrorCode.NotDirectory"/>.</exception>
     Task<IReadOnlyList<string>> ListAsync(string path, DoozerRead read = default, CancellationToken cancellationToken = default);
 
-    /// <summary>Every file that matches a glob, in byte order of names, all as of one revision.</summary>
+    /// <summary>Enumerates the files that match a glob, in byte order of names and as of one revision.</summary>
     IAsyncEnumerable<DoozerEntry> WalkAsync(string glob, DoozerRead read = default, CancellationToken cancellationToken = default);
 
-    /// <summary>The first change to a file that matches, on or after <paramref name="from"/>; waits for it.</summary>
-    /// <exception cref="DoozerTooLateException"><paramref name="from"/> is older than the kept history, or comes from another store.</exception>
+    /// <summary>Waits for the first change to a matching file at or after <paramref name="from"/>.</summary>
+    /// <exception cref="DoozerTooLateException">
+    /// <paramref name="from"/> is older than the retained history, or belongs to a different store.
+    /// </exception>
     Task<DoozerEvent> WaitAsync(string glob, Revision from, CancellationToken cancellationToken = default);
 
     /// <summary>
-    /// Every change to files that match, from <paramref name="from"/> on (null: from now), in order, each exactly once; goes on by
-    /// itself when its node or gateway dies.
+    /// Streams every change to matching files in order and exactly once, starting at <paramref name="from"/>, or now if that is
+    /// null. The watch resumes automatically if its node or gateway fails.
     /// </summary>
     /// <remarks>
-    /// "Now" is the moment of this call, not when the watch is first enumerated: every change that is made through this client after the call is
-    /// told. So is one that somebody else makes after any later request of this client was answered (other than a local read): before you ask
-    /// another process for a change, await one, for example <see cref="RevisionAsync"/>. A watch that is never enumerated costs nothing. One
-    /// that is enumerated late reads the history first, as long as that is kept.
+    /// "Now" is the time of this call, not of the first enumeration. The watch receives every change made through this client
+    /// after the call. It also receives every change that another client makes after a later request of this client has
+    /// completed, other than a local read. So before you ask another process to make a change, await a request such as
+    /// <see cref="RevisionAsync"/>. A watch that is never enumerated costs nothing. One that is enumerated late first replays the
+    /// history, if it is still retained.
     /// </remarks>
-    /// <exception cref="DoozerTooLateException">The history it needs is gone, or another store is there, because the cluster was founded anew or restored: read the
-    /// state and watch from its revision.</exception>
+    /// <exception cref="DoozerTooLateException">
+    /// The required history is no longer retained, or the cluster was bootstrapped again or restored. Read the current state and
+    /// watch from its revision.
+    /// </exception>
     IAsyncEnumerable<DoozerEvent> WatchAsync(string glob, Revision? from = null, CancellationToken cancellationToken = default);
 
-    /// <summary>The store's revision.</summary>
+    /// <summary>Reads the store's revision.</summary>
     Task<Revision> RevisionAsync(DoozerRead read = default, CancellationToken cancellationToken = default);
 
-    /// <summary>Takes a revision and changes nothing: proof that the store can decide.</summary>
+    /// <summary>Consumes a revision without changing any file, which proves that the store accepts writes.</summary>
     Task<Revision> NopAsync(CancellationToken cancellationToken = default);
 
     /// <summary>
-    /// The store's time: the clock of the node that leads, as all nodes know it. It is not before the time of any change that was answered before this call. It costs
-    /// a write, but takes no revision.
+    /// Reads the store's time, which is the leader's clock as replicated to all nodes. It is not earlier than the time of any
+    /// change acknowledged before this call. The call costs a write, but consumes no revision.
     /// </summary>
-    /// <remarks>When another node leads whose clock is up to a minute behind, the time stands still until that clock has caught up. A clock that was further ahead is
-    /// corrected: then the time goes back.</remarks>
-    /// <exception cref="DoozerException"><see cref="DoozerErrorCode.UnknownVerb"/>: not all nodes run a version that keeps times.</exception>
+    /// <remarks>
+    /// If a new leader's clock is up to a minute behind, the store's time pauses until that clock catches up. With a larger
+    /// difference, the time moves back.
+    /// </remarks>
+    /// <exception cref="DoozerException">
+    /// <see cref="DoozerErrorCode.UnknownVerb"/>: some nodes run a version that does not record times.
+    /// </exception>
     Task<DateTimeOffset> GetTimeAsync(CancellationToken cancellationToken = default) => StoreTime.AskAsync(this, cancellationToken);
 }

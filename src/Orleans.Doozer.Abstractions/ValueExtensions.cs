@@ -4,13 +4,13 @@ using System.Text.Json.Serialization.Metadata;
 
 namespace Orleans.Doozer;
 
-/// <summary>What a file holds, read as JSON.</summary>
+/// <summary>Contains a file's value, deserialized from JSON.</summary>
 /// <param name="Value">The value.</param>
-/// <param name="Revision">The revision of the file: pass it to change exactly what was read.</param>
+/// <param name="Revision">The file's revision, to pass as the expected revision of a compare-and-set.</param>
 /// <typeparam name="T">The type of the value.</typeparam>
 public sealed record DoozerValue<T>(T Value, Revision Revision);
 
-/// <summary>Text and JSON instead of bytes.</summary>
+/// <summary>Reads and writes values as text and JSON.</summary>
 public static class ValueExtensions
 {
     private const string NeedsType = "Pass a JsonTypeInfo, which the compiler generates.";
@@ -24,12 +24,12 @@ public static class ValueExtensions
         return doozer.SetAsync(path, Encoding.UTF8.GetBytes(text), expected, cancellationToken);
     }
 
-    /// <summary>Creates a file with text that does not exist.</summary>
+    /// <summary>Creates a file with UTF-8 text. The file must not exist.</summary>
     /// <returns>The revision of the change.</returns>
     public static Task<Revision> CreateAsync(this IDoozer doozer, string path, string text, CancellationToken cancellationToken = default) =>
         doozer.SetAsync(path, text, Revision.Missing, cancellationToken);
 
-    /// <summary>Writes text as UTF-8 with a transaction, whatever was there.</summary>
+    /// <summary>Writes UTF-8 text in a transaction, replacing any existing value.</summary>
     public static TransactionBuilder Set(this TransactionBuilder transaction, string path, string text, LeaseId lease = default)
     {
         ArgumentNullException.ThrowIfNull(transaction);
@@ -45,13 +45,16 @@ public static class ValueExtensions
         return doozer.SetAsync(path, JsonSerializer.SerializeToUtf8Bytes(value, type), expected, cancellationToken);
     }
 
-    /// <summary>The same, with the type looked at while the program runs. One that is trimmed or compiled ahead of time can do that with numbers, dates, texts and their like only.</summary>
+    /// <summary>
+    /// Writes a value as JSON using reflection, if the file's revision is exactly <paramref name="expected"/>. Trimmed and
+    /// NativeAOT applications support only simple types such as numbers, dates and strings.
+    /// </summary>
     public static Task<Revision> SetAsync<T>(
         this IDoozer doozer, string path, T value, Revision expected, CancellationToken cancellationToken = default) =>
         doozer.SetAsync(path, value, expected, TypeOf<T>(), cancellationToken);
 
-    /// <summary>Reads a file as JSON; null when there is none.</summary>
-    /// <exception cref="JsonException">It holds something else.</exception>
+    /// <summary>Reads a file as JSON, or returns null if it does not exist.</summary>
+    /// <exception cref="JsonException">The value is not valid JSON for the type.</exception>
     public static async Task<DoozerValue<T>?> GetAsync<T>(
         this IDoozer doozer, string path, JsonTypeInfo<T> type, CancellationToken cancellationToken = default)
     {
@@ -78,7 +81,10 @@ public static class ValueExtensions
         }
     }
 
-    /// <summary>The same, with the type looked at while the program runs. A string is the text as it is, as it was written.</summary>
+    /// <summary>
+    /// Reads a file as JSON using reflection, or returns null if it does not exist. A string is returned as it was written,
+    /// without JSON decoding.
+    /// </summary>
     public static async Task<DoozerValue<T>?> GetAsync<T>(this IDoozer doozer, string path, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(doozer);

@@ -1,33 +1,36 @@
 namespace Orleans.Doozer;
 
-/// <summary>Why a request was refused. The numbers are those of Doozer's protocol (doc/proto.md); ours start at 200.</summary>
+/// <summary>Specifies why a request failed. Codes below 200 are those of the original Doozer protocol (doc/proto.md).</summary>
 public enum DoozerErrorCode
 {
-    /// <summary>It was not refused.</summary>
+    /// <summary>The request succeeded.</summary>
     None = 0,
 
-    /// <summary>Two requests of one connection carry the same tag.</summary>
+    /// <summary>Two requests on one connection have the same tag.</summary>
     TagInUse = 1,
 
-    /// <summary>The verb is not known here.</summary>
+    /// <summary>The node does not support the verb.</summary>
     UnknownVerb = 2,
 
-    /// <summary>This node cannot write yet: it has not joined.</summary>
+    /// <summary>The node cannot write, because it has not joined the cluster yet.</summary>
     ReadOnly = 3,
 
-    /// <summary>The revision is older than the kept history, or comes from another store than the one that is there now.</summary>
+    /// <summary>The revision is older than the retained history, or belongs to a different store.</summary>
     TooLate = 4,
 
-    /// <summary>The file has another revision than the one given; nothing was changed. Of a transaction: its conditions did not hold.</summary>
+    /// <summary>
+    /// The file's revision differs from the expected one, and nothing was changed. For a transaction, its conditions did not
+    /// hold.
+    /// </summary>
     RevisionMismatch = 5,
 
-    /// <summary>The path or pattern breaks the rules for paths.</summary>
+    /// <summary>The path or pattern is invalid.</summary>
     BadPath = 6,
 
-    /// <summary>The verb needs an argument that was not given.</summary>
+    /// <summary>A required argument is missing.</summary>
     MissingArgument = 7,
 
-    /// <summary>The offset is outside of the list.</summary>
+    /// <summary>The offset is outside the list.</summary>
     Range = 8,
 
     /// <summary>The path, or a part of it, is a file where a directory is needed.</summary>
@@ -36,36 +39,42 @@ public enum DoozerErrorCode
     /// <summary>The path is a directory where a file is needed.</summary>
     IsDirectory = 21,
 
-    /// <summary>There is nothing at the path.</summary>
+    /// <summary>The path does not exist.</summary>
     NoEntry = 22,
 
-    /// <summary>Something else; the detail says what.</summary>
+    /// <summary>Another error occurred; the message has the details.</summary>
     Other = 127,
 
-    /// <summary>The store cannot decide now (no majority, or no leader in time). The request was not carried out.</summary>
+    /// <summary>The store has no majority, or elected no leader in time. The request was not applied.</summary>
     Unavailable = 200,
 
-    /// <summary>The request may or may not have been carried out.</summary>
+    /// <summary>The request may or may not have been applied.</summary>
     OutcomeUnknown = 201,
 
     /// <summary>A limit was exceeded (size, count, pending requests); nothing was changed.</summary>
     LimitExceeded = 202,
 
-    /// <summary>The secret does not allow it.</summary>
+    /// <summary>The credentials do not permit the request.</summary>
     AccessDenied = 203,
 
-    /// <summary>The lease that the file was to be bound to has ended; nothing was changed.</summary>
+    /// <summary>The lease to bind the file to has expired or was revoked; nothing was changed.</summary>
     LeaseEnded = 204,
 
-    /// <summary>A lease's file begins with its time in milliseconds, from 1,000 to 86,400,000, and is bound to no other lease.</summary>
+    /// <summary>
+    /// A lease file must begin with its TTL in milliseconds, from 1,000 to 86,400,000, and must not be bound to another lease.
+    /// </summary>
     BadLease = 205,
 
-    /// <summary>A file below <c>/ctl/cal</c> takes only the id of a node that has joined this cluster, or nothing; nothing was changed.</summary>
+    /// <summary>
+    /// A file under <c>/ctl/cal</c> must be empty or contain the id of a member of this cluster; nothing was changed.
+    /// </summary>
     NoMember = 206,
 
-    /// <summary>It would delete the vote of a node, let it end with a lease, or take away the last one; nothing was changed.</summary>
+    /// <summary>
+    /// The request would delete a voter's file, bind it to a lease, or remove the last voter; nothing was changed.
+    /// </summary>
     VoteNeeded = 207,
 
-    /// <summary>Only the nodes themselves write this file below <c>/ctl</c>; nothing was changed.</summary>
+    /// <summary>Only nodes can write this file under <c>/ctl</c>; nothing was changed.</summary>
     Reserved = 208,
 }

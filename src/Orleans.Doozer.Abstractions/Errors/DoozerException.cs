@@ -1,22 +1,24 @@
 namespace Orleans.Doozer;
 
-/// <summary>The base of all errors of a store. Nothing was changed, unless it is a <see cref="DoozerOutcomeUnknownException"/>.</summary>
+/// <summary>
+/// The base class of all store errors. Nothing was changed, unless it is a <see cref="DoozerOutcomeUnknownException"/>.
+/// </summary>
 [GenerateSerializer, Alias("doozer.Exception")]
 public class DoozerException : Exception
 {
-    /// <summary>Makes an error with a code and a sentence.</summary>
+    /// <summary>Creates an exception with an error code and a message.</summary>
     public DoozerException(DoozerErrorCode code, string message)
         : base(message) => Code = code;
 
-    /// <summary>Makes an error with a code, a sentence and the cause.</summary>
+    /// <summary>Creates an exception with an error code, a message and an inner exception.</summary>
     public DoozerException(DoozerErrorCode code, string message, Exception? inner)
         : base(message, inner) => Code = code;
 
-    /// <summary>The reason as a code, equal to Doozer's on the wire.</summary>
+    /// <summary>Gets the error code, which has the same value as in the wire protocol.</summary>
     [Id(0)]
     public DoozerErrorCode Code { get; }
 
-    /// <summary>The exception of the family that belongs to a code.</summary>
+    /// <summary>Creates an exception of the type that corresponds to an error code.</summary>
     public static DoozerException From(DoozerErrorCode code, string? detail) => code switch
     {
         DoozerErrorCode.RevisionMismatch => new DoozerRevisionMismatchException(
@@ -53,20 +55,24 @@ public class DoozerException : Exception
     };
 }
 
-/// <summary>A compare-and-set lost: the file's revision is newer than the one given. Nothing was changed.</summary>
+/// <summary>
+/// Thrown when a compare-and-set fails because the file's revision is not the expected one. Nothing was changed.
+/// </summary>
 [GenerateSerializer, Alias("doozer.RevisionMismatch")]
 public sealed class DoozerRevisionMismatchException(string message) : DoozerException(DoozerErrorCode.RevisionMismatch, message);
 
-/// <summary>The revision is older than the kept history, or comes from another store: the cluster was founded or restored since. Read the current state, and go
-/// on from its revision.</summary>
+/// <summary>
+/// Thrown when a revision is older than the retained history, or belongs to a different store because the cluster was
+/// bootstrapped again or restored. Read the current state and continue from its revision.
+/// </summary>
 [GenerateSerializer, Alias("doozer.TooLate")]
 public sealed class DoozerTooLateException(string message) : DoozerException(DoozerErrorCode.TooLate, message);
 
-/// <summary>A path or pattern breaks the rules for paths.</summary>
+/// <summary>Thrown when a path or pattern is invalid.</summary>
 [GenerateSerializer, Alias("doozer.BadPath")]
 public sealed class DoozerBadPathException(string message) : DoozerException(DoozerErrorCode.BadPath, message);
 
-/// <summary>The store cannot decide now. The request was not carried out and may be tried again.</summary>
+/// <summary>Thrown when the store is unavailable. The request was not applied and can be retried.</summary>
 [GenerateSerializer, Alias("doozer.Unavailable")]
 public sealed class DoozerUnavailableException(string message) : DoozerException(DoozerErrorCode.Unavailable, message);
 
@@ -79,19 +85,19 @@ internal sealed class StoreMissingException(string message) : DoozerException(Do
 }
 
 /// <summary>
-/// The request may or may not have been carried out, and may still be. Retrying it with another request could do it twice;
+/// Thrown when a request may or may not have been applied, and may still be. Sending a new request could apply the change twice;
 /// read the file to find out what happened.
 /// </summary>
 [GenerateSerializer, Alias("doozer.OutcomeUnknown")]
 public sealed class DoozerOutcomeUnknownException : DoozerException
 {
-    /// <summary>Makes the error with a sentence that says what is not known.</summary>
+    /// <summary>Creates an exception with a message.</summary>
     public DoozerOutcomeUnknownException(string message)
         : base(DoozerErrorCode.OutcomeUnknown, message)
     {
     }
 
-    /// <summary>Makes the error with its cause, for example a cancellation that came after the request was sent.</summary>
+    /// <summary>Creates an exception with its cause, such as a cancellation after the request was sent.</summary>
     public DoozerOutcomeUnknownException(string message, Exception? inner)
         : base(DoozerErrorCode.OutcomeUnknown, message, inner)
     {

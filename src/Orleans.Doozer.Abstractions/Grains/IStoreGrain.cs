@@ -3,25 +3,25 @@ using Orleans.Concurrency;
 namespace Orleans.Doozer.Grains;
 
 /// <summary>
-/// The front door of a store, a stateless worker on every silo: what clients call. Refusals are values in the replies; an exception
-/// means that the call itself failed, and for a write that its outcome is unknown.
+/// The client API of a store, a stateless worker on every silo. Replies carry rejections as values. An exception means that the
+/// call itself failed, and that the outcome of a write is unknown.
 /// </summary>
 /// <remarks>The key is the store's name, or <c>name#n</c>: Orleans sends all calls of one key from a client through one gateway, so a
 /// busy client spreads over several n (<see cref="StoreGrainKeys"/>).</remarks>
 [Alias("doozer.IStoreGrain")]
 public interface IStoreGrain : IGrainWithStringKey
 {
-    /// <summary>Carries out a write; returns when it is decided and applied, or known to be refused.</summary>
+    /// <summary>Submits a write, and returns when it is applied or rejected.</summary>
     [Alias("Write"), ResponseTimeout("00:00:20")]
     Task<WriteReply> Write(WriteRequest request, CancellationToken cancellationToken);
 
-    /// <summary>Carries out several writes, each by itself, as if each came in a call of its own; returns when the fate of all is known.</summary>
+    /// <summary>Submits several independent writes, and returns when all outcomes are known.</summary>
     /// <param name="requests">At most <see cref="StoreBatches.MaxRequests"/>; more are refused.</param>
     /// <returns>A reply to each, in the same order.</returns>
     [Alias("WriteAll"), ResponseTimeout("00:00:20")]
     Task<WriteReply[]> WriteAll(WriteRequest[] requests);
 
-    /// <summary>Prolongs leases; answered once a majority has confirmed that the leader, which keeps their time, still leads.</summary>
+    /// <summary>Renews leases. Returns after a majority has confirmed the leader, which tracks their expiry.</summary>
     [Alias("Leases"), ResponseTimeout("00:00:10")]
     Task<LeaseReply> Leases(LeaseRequest request);
 
@@ -29,54 +29,53 @@ public interface IStoreGrain : IGrainWithStringKey
     [Alias("Get"), ReadOnly, ResponseTimeout("00:00:20")]
     Task<GetReply> Get(PathRequest request, CancellationToken cancellationToken);
 
-    /// <summary>Reads several files, each by itself, as if each came in a call of its own; not at a revision that may be still to come.</summary>
+    /// <summary>Reads several files independently. A request must not wait for a future revision.</summary>
     /// <param name="requests">At most <see cref="StoreBatches.MaxRequests"/>; more are refused.</param>
-    /// <returns>A reply to each, in the same order; null for what is to be asked for again, because the others have filled this
-    /// answer.</returns>
+    /// <returns>The replies in request order. Null means that the response was full and the request must be repeated.</returns>
     [Alias("GetAll"), ReadOnly, ResponseTimeout("00:00:20")]
     Task<GetReply?[]> GetAll(PathRequest[] requests);
 
-    /// <summary>Tells what is at a path.</summary>
+    /// <summary>Reads the metadata of a path.</summary>
     [Alias("Stat"), ReadOnly, ResponseTimeout("00:00:20")]
     Task<StatReply> Stat(PathRequest request, CancellationToken cancellationToken);
 
-    /// <summary>A page of the names in a directory.</summary>
+    /// <summary>Reads a page of the names in a directory.</summary>
     [Alias("List"), ReadOnly, ResponseTimeout("00:00:20")]
     Task<ListReply> List(PathRequest request, CancellationToken cancellationToken);
 
-    /// <summary>A page of the files that match a glob.</summary>
+    /// <summary>Reads a page of the files that match a glob.</summary>
     [Alias("Walk"), ReadOnly, ResponseTimeout("00:00:20")]
     Task<WalkReply> Walk(WalkRequest request, CancellationToken cancellationToken);
 
-    /// <summary>The store's revision and log position.</summary>
+    /// <summary>Reads the store's revision and log position.</summary>
     [Alias("Position"), ReadOnly, ResponseTimeout("00:00:20")]
     Task<ReadStatus> Position(DoozerRead read, CancellationToken cancellationToken);
 
-    /// <summary>Where this front door stands, and which nodes there are. Answers at once from local knowledge.</summary>
+    /// <summary>Returns this grain's node and the known nodes, immediately and from local state.</summary>
     [Alias("Route"), ReadOnly, ResponseTimeout("00:00:05")]
     Task<RouteReply> Route();
 }
 
-/// <summary>Limits of the calls that carry several requests.</summary>
+/// <summary>Defines the limits of batched calls.</summary>
 public static class StoreBatches
 {
-    /// <summary>How many requests one call may carry.</summary>
+    /// <summary>The maximum number of requests in one call.</summary>
     public const int MaxRequests = 256;
 
-    /// <summary>How many leases one call may prolong.</summary>
+    /// <summary>The maximum number of leases that one call renews.</summary>
     public const int MaxLeases = 10_000;
 
-    /// <summary>After how many bytes of values a call or an answer is full.</summary>
+    /// <summary>The total size of values, in bytes, at which a call or response is full.</summary>
     public const int FullBytes = 1 << 20;
 }
 
-/// <summary>Keys of the front door.</summary>
+/// <summary>Builds and parses the keys of <see cref="IStoreGrain"/>.</summary>
 public static class StoreGrainKeys
 {
-    /// <summary>The key of the n-th front door of a store.</summary>
+    /// <summary>Returns the key of a store's grain with the given index.</summary>
     public static string Create(string store, int index) => index == 0 ? store : $"{store}#{index}";
 
-    /// <summary>The store that a key names.</summary>
+    /// <summary>Returns the name of the store in a key.</summary>
     public static string StoreOf(string key)
     {
         var mark = key.IndexOf('#');

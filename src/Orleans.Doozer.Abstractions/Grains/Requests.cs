@@ -1,47 +1,55 @@
 namespace Orleans.Doozer.Grains;
 
 /// <summary>
-/// Names one write for ever, over all its retries: the store applies it at most once and answers each retry as it answered the first.
+/// Identifies a write across all its retries. The store applies it at most once and gives each retry the original reply.
 /// </summary>
-/// <param name="Client">Random, one for each client instance.</param>
-/// <param name="Sequence">Counts that client's writes.</param>
-/// <param name="Since">A log position that had been reached before the first attempt, as told by any reply (<see
-/// cref="WriteReply.Position"/>). The store remembers requests for a bounded stretch of its log; a retry from before that stretch is
-/// answered with <see cref="DoozerErrorCode.OutcomeUnknown"/> instead of being applied a second time.</param>
+/// <param name="Client">A random id of the client instance.</param>
+/// <param name="Sequence">The sequence number of the write within that client.</param>
+/// <param name="Since">
+/// A log position reached before the first attempt, from any reply (<see cref="WriteReply.Position"/>). The store remembers
+/// requests for a bounded range of its log. An older retry gets <see cref="DoozerErrorCode.OutcomeUnknown"/> instead of being
+/// applied again.
+/// </param>
 [GenerateSerializer, Immutable, Alias("doozer.RequestId")]
 public readonly record struct RequestId([property: Id(0)] Guid Client, [property: Id(1)] long Sequence, [property: Id(2)] long Since);
 
-/// <summary>A write: from a client to the front door, which validates, batches, finds the leader and retries.</summary>
-/// <param name="Id">Its name over all retries.</param>
-/// <param name="Transaction">What to do.</param>
-/// <param name="Read">Paths to read just after it, whether or not its conditions held; null for none.</param>
-/// <param name="By">Who wants it, for the audit trail. Needed only where it touches the cluster's own files.</param>
+/// <summary>A client's write. The receiving node validates and batches it, forwards it to the leader, and retries.</summary>
+/// <param name="Id">The id, which is the same for all retries.</param>
+/// <param name="Transaction">The conditions and changes.</param>
+/// <param name="Read">Paths to read immediately afterward, whether or not the conditions held; null for none.</param>
+/// <param name="By">The caller, for the audit log. Required only for changes to the cluster's own files.</param>
 [GenerateSerializer, Immutable, SuppressReferenceTracking, Alias("doozer.WriteRequest")]
 public sealed record WriteRequest(
     [property: Id(0)] RequestId Id, [property: Id(1)] DoozerTransaction Transaction, [property: Id(2)] string[]? Read = null,
     [property: Id(3)] string? By = null)
 {
-    /// <summary>A single write by Doozer's rule: only if the file is not newer than <paramref name="expected"/>.</summary>
+    /// <summary>
+    /// Creates a single write that applies only if the file is not newer than <paramref name="expected"/>, as in the original
+    /// Doozer.
+    /// </summary>
     public WriteRequest(RequestId id, WriteKind kind, string path, ReadOnlyMemory<byte> value, Revision expected)
         : this(id, DoozerTransaction.OfOne(new(kind, path, value), expected, CompareKind.NotNewer))
     {
     }
 
-    /// <summary>Whose change it is (<see cref="DoozerEntry.Author"/>); null when nobody said.</summary>
+    /// <summary>Gets the author of the change (<see cref="DoozerEntry.Author"/>), or null if none was given.</summary>
     [Id(4)]
     public string? Author { get; init; }
 }
 
-/// <summary>What became of a write.</summary>
-/// <param name="Error"><see cref="DoozerErrorCode.None"/> when its conditions held and it was applied; <see cref="DoozerErrorCode.RevisionMismatch"/>
-/// when they did not: then what was to be done otherwise was applied.</param>
-/// <param name="Detail">A sentence for the error, where there is one.</param>
+/// <summary>The result of a write.</summary>
+/// <param name="Error">
+/// <see cref="DoozerErrorCode.None"/> if the conditions held and the write was applied;
+/// <see cref="DoozerErrorCode.RevisionMismatch"/> if they did not, and the else branch was applied.
+/// </param>
+/// <param name="Detail">The error message, if any.</param>
 /// <param name="Revision">The revision of the last change; when nothing was changed, the store's revision.</param>
 /// <param name="Position">The log position, for <see cref="RequestId.Since"/>.</param>
-/// <param name="AtLeader">Whether the front door's node led the store and proposed the write itself. A hint: the next write may go there and
-/// save a hop.</param>
-/// <param name="Found">What was read, as of <paramref name="Revision"/>; null when nothing was asked for, or when a retry came so late that the
-/// history no longer has it.</param>
+/// <param name="AtLeader">Whether the receiving node was the leader. As a hint, sending the next write there saves a hop.</param>
+/// <param name="Found">
+/// The results of the reads as of <paramref name="Revision"/>; null if none were requested, or if a retry came after that
+/// revision had left the history.
+/// </param>
 [GenerateSerializer, Immutable, SuppressReferenceTracking, Alias("doozer.WriteReply")]
 public sealed record WriteReply(
     [property: Id(0)] DoozerErrorCode Error,
@@ -51,7 +59,7 @@ public sealed record WriteReply(
     [property: Id(4)] bool AtLeader = false,
     [property: Id(5)] DoozerFound[]? Found = null)
 {
-    /// <summary>When it was decided (<see cref="TransactionResult.Time"/>).</summary>
+    /// <summary>Gets the commit time (<see cref="TransactionResult.Time"/>).</summary>
     public DateTimeOffset? Time
     {
         get => StoreTime.FromMs(TimeMs);
@@ -62,24 +70,24 @@ public sealed record WriteReply(
     internal long TimeMs { get; init; }
 }
 
-/// <summary>Prolongs leases, or only looks at them.</summary>
-/// <param name="Leases">Which; at most <see cref="StoreBatches.MaxLeases"/>.</param>
-/// <param name="Prolong">Whether each gets its full time again.</param>
+/// <summary>A request to renew or query leases.</summary>
+/// <param name="Leases">At most <see cref="StoreBatches.MaxLeases"/> leases.</param>
+/// <param name="Prolong">Whether to renew each lease for its full TTL.</param>
 [GenerateSerializer, Immutable, Alias("doozer.LeaseRequest")]
 public sealed record LeaseRequest([property: Id(0)] LeaseId[] Leases, [property: Id(1)] bool Prolong);
 
-/// <summary>How the leases stand.</summary>
-/// <param name="Status">Why nothing is known, or none.</param>
-/// <param name="RemainingMs">For each lease the milliseconds that are left; -1 when it has ended.</param>
+/// <summary>The state of leases.</summary>
+/// <param name="Status">The status, with the error if the request failed.</param>
+/// <param name="RemainingMs">The remaining milliseconds of each lease, or -1 if it has expired.</param>
 [GenerateSerializer, Immutable, Alias("doozer.LeaseReply")]
 public sealed record LeaseReply([property: Id(0)] ReadStatus Status, [property: Id(1)] int[] RemainingMs);
 
-/// <summary>A read of one path: its content, its stat, or a page of its names.</summary>
+/// <summary>A read of one path: its value, its metadata, or a page of its names.</summary>
 /// <param name="Path">The path.</param>
-/// <param name="Read">How current.</param>
+/// <param name="Read">The consistency level.</param>
 /// <param name="After">For lists: only names after this one, in byte order; null from the first.</param>
-/// <param name="Limit">For lists: how many names at most.</param>
-/// <param name="Before">For lists: only names before this one, the nearest first; null in order.</param>
+/// <param name="Limit">For lists: the maximum number of names.</param>
+/// <param name="Before">For lists: only names before this one, in descending order; null for ascending order.</param>
 [GenerateSerializer, Immutable, SuppressReferenceTracking, Alias("doozer.ReadRequest")]
 public sealed record PathRequest(
     [property: Id(0)] string Path,
@@ -89,11 +97,13 @@ public sealed record PathRequest(
     [property: Id(4)] string? Before = null);
 
 /// <summary>The common part of all replies to reads.</summary>
-/// <param name="Error">Why it was refused, or none.</param>
-/// <param name="Detail">A sentence for the error, where there is one.</param>
+/// <param name="Error">The error code, or none.</param>
+/// <param name="Detail">The error message, if any.</param>
 /// <param name="Revision">The revision of the store that was read.</param>
 /// <param name="Position">The log position, for <see cref="RequestId.Since"/>.</param>
-/// <param name="Cluster">The id of the cluster, in replies that are about no file. In another cluster a revision or a position means nothing.</param>
+/// <param name="Cluster">
+/// The cluster's id, in replies that do not concern a file. Revisions and positions are valid only within one cluster.
+/// </param>
 [GenerateSerializer, Immutable, Alias("doozer.ReadStatus")]
 public readonly record struct ReadStatus(
     [property: Id(0)] DoozerErrorCode Error,
@@ -102,11 +112,11 @@ public readonly record struct ReadStatus(
     [property: Id(3)] long Position,
     [property: Id(4)] string? Cluster = null);
 
-/// <summary>A file; null when there is none.</summary>
+/// <summary>The reply to a read of a file. The entry is null if the file does not exist.</summary>
 [GenerateSerializer, Immutable, SuppressReferenceTracking, Alias("doozer.GetReply")]
 public sealed record GetReply([property: Id(0)] ReadStatus Status, [property: Id(1)] DoozerEntry? Entry);
 
-/// <summary>What is at a path.</summary>
+/// <summary>The metadata of a path.</summary>
 [GenerateSerializer, Immutable, SuppressReferenceTracking, Alias("doozer.StatReply")]
 public sealed record StatReply([property: Id(0)] ReadStatus Status, [property: Id(1)] DoozerStat Stat);
 
@@ -117,9 +127,9 @@ public sealed record ListReply(
 
 /// <summary>A walk over the files that match a glob.</summary>
 /// <param name="Glob">The pattern.</param>
-/// <param name="Read">How current.</param>
+/// <param name="Read">The consistency level.</param>
 /// <param name="After">Only files after this one in walking order; null from the first.</param>
-/// <param name="Limit">How many files at most; the front door also bounds the bytes.</param>
+/// <param name="Limit">The maximum number of files. The node also limits the total size.</param>
 [GenerateSerializer, Immutable, Alias("doozer.WalkRequest")]
 public sealed record WalkRequest(
     [property: Id(0)] string Glob, [property: Id(1)] DoozerRead Read, [property: Id(2)] string? After, [property: Id(3)] int Limit);
@@ -129,25 +139,27 @@ public sealed record WalkRequest(
 public sealed record WalkReply(
     [property: Id(0)] ReadStatus Status, [property: Id(1)] DoozerEntry[] Entries, [property: Id(2)] bool More);
 
-/// <summary>Which node the front door stands on, and the nodes it knows: where a client opens its watches.</summary>
+/// <summary>The responding node and the nodes that it knows, from which a client selects one for its watches.</summary>
 [GenerateSerializer, Immutable, Alias("doozer.RouteReply")]
 public sealed record RouteReply(
     [property: Id(0)] string Node, [property: Id(1)] string[] Nodes, [property: Id(2)] ReadStatus Status);
 
-/// <summary>Asks for the changes to files that match, from a revision on. It holds nothing at the server: the revision is the cursor,
-/// so any node can continue it.</summary>
+/// <summary>
+/// A request for the changes to matching files, starting at a revision. The revision is the cursor and the server keeps no state,
+/// so any node can continue the watch.
+/// </summary>
 /// <param name="Glob">The pattern.</param>
 /// <param name="From">The first revision of interest; 0 or less is 1.</param>
-/// <param name="MaxWait">How long to wait when there is nothing yet; the reply is then empty and carries progress.</param>
-/// <param name="Limit">How many events at most.</param>
+/// <param name="MaxWait">The maximum wait for a change. After it, the reply is empty and reports progress.</param>
+/// <param name="Limit">The maximum number of events.</param>
 [GenerateSerializer, Immutable, Alias("doozer.WatchRequest")]
 public sealed record WatchRequest(
     [property: Id(0)] string Glob, [property: Id(1)] Revision From, [property: Id(2)] TimeSpan MaxWait, [property: Id(3)] int Limit);
 
 /// <summary>Changes in order, none missing between <see cref="WatchRequest.From"/> and <paramref name="Next"/>.</summary>
-/// <param name="Status">Too late when history is gone.</param>
+/// <param name="Status">The status, which is <see cref="DoozerErrorCode.TooLate"/> if the history is no longer retained.</param>
 /// <param name="Events">The matching changes; empty when none came in time.</param>
-/// <param name="Next">Where to go on: everything before it has been told (a bookmark).</param>
+/// <param name="Next">The revision to resume from. All earlier changes have been delivered.</param>
 [GenerateSerializer, Immutable, Alias("doozer.WatchReply")]
 public sealed record WatchReply(
     [property: Id(0)] ReadStatus Status, [property: Id(1)] DoozerEvent[] Events, [property: Id(2)] Revision Next);

@@ -1,15 +1,17 @@
 namespace Orleans.Doozer.Grains;
 
-/// <summary>Adds globs to a watch stream and takes others away, these first. The first change opens the stream.</summary>
-/// <param name="Stream">The stream: drawn by the client, which draws a new one whenever an answer of the last was lost.</param>
-/// <param name="Number">1 for the stream's first change, then one more each time.</param>
-/// <param name="Added">At most <see cref="MaxGlobs"/>. One that is there already is told again from its revision on.</param>
+/// <summary>Removes globs from a watch stream, then adds others. The first change opens the stream.</summary>
+/// <param name="Stream">The stream's id. The client chooses it, and chooses a new one whenever a reply is lost.</param>
+/// <param name="Number">The sequence number of this change, starting at 1.</param>
+/// <param name="Added">
+/// At most <see cref="MaxGlobs"/> globs. One that is already watched is replayed from the given revision.
+/// </param>
 /// <param name="Removed">Patterns, at most <see cref="MaxGlobs"/>.</param>
 [GenerateSerializer, Immutable, Alias("doozer.WatchStreamChange")]
 public sealed record WatchStreamChange(
     [property: Id(0)] Guid Stream, [property: Id(1)] long Number, [property: Id(2)] WatchedGlob[] Added, [property: Id(3)] string[] Removed)
 {
-    /// <summary>How many globs one change may add, and take away.</summary>
+    /// <summary>The maximum number of globs that one change adds, and that it removes.</summary>
     public const int MaxGlobs = 1000;
 }
 
@@ -17,29 +19,39 @@ public sealed record WatchStreamChange(
 [GenerateSerializer, Immutable, Alias("doozer.WatchedGlob")]
 public sealed record WatchedGlob([property: Id(0)] string Glob, [property: Id(1)] Revision From);
 
-/// <summary>What became of a change: those of its globs that are not watched. With another status than none, nothing was changed;
-/// unavailable when the stream is not, or no longer, at this node.</summary>
+/// <summary>
+/// The result of a change, with the globs that were rejected. If the status is an error, nothing was changed; it is
+/// <see cref="DoozerErrorCode.Unavailable"/> if this node does not have the stream.
+/// </summary>
 [GenerateSerializer, Immutable, Alias("doozer.WatchStreamChanged")]
 public sealed record WatchStreamChanged([property: Id(0)] ReadStatus Status, [property: Id(1)] RefusedGlob[] Refused);
 
-/// <summary>A glob that is not watched, and why.</summary>
+/// <summary>A rejected glob and the reason.</summary>
 [GenerateSerializer, Immutable, Alias("doozer.RefusedGlob")]
 public sealed record RefusedGlob(
     [property: Id(0)] string Glob, [property: Id(1)] DoozerErrorCode Error, [property: Id(2)] string Detail);
 
-/// <summary>Asks for what a watch stream has next. One at a time; a stream that nobody asks for 15 s is forgotten.</summary>
+/// <summary>
+/// A request for a stream's next changes. Only one may be pending. A stream expires after 15 s without a request.
+/// </summary>
 /// <param name="Stream">The stream.</param>
-/// <param name="MaxWait">How long to wait when there is nothing yet; the reply is then empty and carries progress.</param>
-/// <param name="Limit">About how many events at most.</param>
+/// <param name="MaxWait">The maximum wait for a change. After it, the reply is empty and reports progress.</param>
+/// <param name="Limit">The approximate maximum number of events.</param>
 [GenerateSerializer, Immutable, Alias("doozer.WatchStreamRequest")]
 public sealed record WatchStreamRequest([property: Id(0)] Guid Stream, [property: Id(1)] TimeSpan MaxWait, [property: Id(2)] int Limit);
 
-/// <summary>Changes to what a stream watches, in order of revisions. After a change of the stream they may begin again at an earlier
-/// one: then some come twice.</summary>
-/// <param name="Status">Too late when history is gone that the stream had still to tell: it is then ended.</param>
+/// <summary>
+/// A stream's changes in revision order. After the stream is changed, they may restart at an earlier revision, so some are
+/// delivered twice.
+/// </summary>
+/// <param name="Status">
+/// The status. It is <see cref="DoozerErrorCode.TooLate"/> if undelivered history is no longer retained, which closes the stream.
+/// </param>
 /// <param name="Events">The matching changes; empty when none came in time.</param>
-/// <param name="Next">Everything before it has been told, to the globs of all changes up to <paramref name="Changes"/>.</param>
-/// <param name="Changes">The last change of the stream that had been carried out.</param>
+/// <param name="Next">
+/// All earlier revisions have been delivered for the globs of all changes up to <paramref name="Changes"/>.
+/// </param>
+/// <param name="Changes">The number of the last stream change that was applied.</param>
 [GenerateSerializer, Immutable, Alias("doozer.WatchStreamReply")]
 public sealed record WatchStreamReply(
     [property: Id(0)] ReadStatus Status, [property: Id(1)] DoozerEvent[] Events, [property: Id(2)] Revision Next, [property: Id(3)] long Changes);

@@ -1,14 +1,16 @@
 namespace Orleans.Doozer;
 
 /// <summary>
-/// A lease that is held: files that are written with it vanish when it ends. It is renewed in the background until it is disposed of, or until this
-/// process dies.
+/// Represents a held lease. Files bound to it are deleted when it expires or is revoked. It is renewed in the background until it
+/// is disposed or this process exits.
 /// </summary>
 public interface IDoozerLease : IAsyncDisposable
 {
-    /// <summary>Its name, for writes.</summary>
+    /// <summary>Gets the id with which writes bind files to this lease.</summary>
     LeaseId Id { get; }
 
-    /// <summary>Cancelled when the lease may have ended: always before the store lets anybody else have what was bound to it.</summary>
+    /// <summary>
+    /// Gets a token that is canceled when the lease may have expired, always before the store releases anything bound to it.
+    /// </summary>
     CancellationToken Lost { get; }
 }

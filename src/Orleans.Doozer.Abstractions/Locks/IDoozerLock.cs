@@ -1,22 +1,31 @@
 namespace Orleans.Doozer;
 
-/// <summary>A lock that is held. Dispose of it to let it go; if this process dies, it is let go when its lease ends.</summary>
+/// <summary>
+/// Represents a held lock. Dispose it to release it. If this process crashes, the lock is released when its lease expires.
+/// </summary>
 public interface IDoozerLock : IAsyncDisposable
 {
-    /// <summary>The lock's name, as it was asked for.</summary>
+    /// <summary>Gets the name with which the lock was requested.</summary>
     string Name { get; }
 
-    /// <summary>Higher for each holder than for all before it. Give it to other systems with each write, and let them refuse lower ones.</summary>
+    /// <summary>
+    /// Gets the fencing token, which increases with each acquisition. Send it with each write to other systems, and have them
+    /// reject lower tokens.
+    /// </summary>
     Revision Token { get; }
 
-    /// <summary>Cancelled when the lock is lost, before anybody else can have it. Stop working then. Only when somebody breaks the lock by hand, it may come
-    /// some seconds later.</summary>
+    /// <summary>
+    /// Gets a token that is canceled when the lock is lost, before another client can acquire it. Stop the protected work then.
+    /// If an operator breaks the lock, the cancellation may come a few seconds late.
+    /// </summary>
     CancellationToken Lost { get; }
 
-    /// <summary>The lease that the lock is bound to, for files that shall vanish with it.</summary>
+    /// <summary>Gets the lock's lease, for ephemeral files that should be deleted with it.</summary>
     LeaseId Lease { get; }
 
-    /// <summary>Begins a transaction that the store carries out only while this lock is held, however late it arrives. Otherwise its result says that
-    /// it did not succeed.</summary>
+    /// <summary>
+    /// Begins a transaction that the store applies only while this lock is held, however late it arrives. Otherwise its result
+    /// reports that it did not succeed.
+    /// </summary>
     TransactionBuilder Transaction();
 }

@@ -4,8 +4,9 @@ using System.Text;
 namespace Orleans.Doozer;
 
 /// <summary>
-/// Where locks lie in the store. A lock is a directory; each who wants it appends a file (<see cref="WriteKind.Append"/>), and the first file is the
-/// holder's. Who shares it appends to <c>shared</c> below. A file says since when, and who.
+/// Defines how locks are stored. A lock is a directory to which each contender appends a file (<see cref="WriteKind.Append"/>);
+/// the first file is the holder's. Shared holders append to its <c>shared</c> subdirectory. Each file contains a time and an
+/// owner.
 /// </summary>
 public static class LockFile
 {
@@ -15,7 +16,7 @@ public static class LockFile
     /// <summary>The directory of the semaphores.</summary>
     public const string Semaphores = "/semaphore";
 
-    /// <summary>The name, below a lock's directory, of that in which the shared holders are. It comes after all numbers.</summary>
+    /// <summary>The name of the subdirectory for a lock's shared holders. It sorts after all numbers.</summary>
     public const string Shared = "shared";
 
     /// <summary>The directory in which each elected leader publishes its value.</summary>
@@ -27,7 +28,7 @@ public static class LockFile
     private const int LongestElection = 992;
     private const string TimeFormat = "yyyy-MM-dd'T'HH:mm:ss'Z'";
 
-    /// <summary>The directory of a lock of any name.</summary>
+    /// <summary>Returns the directory of the lock with the given name.</summary>
     /// <exception cref="ArgumentException">The name is empty.</exception>
     public static string PathOf(string name) => PathOf(name, mayBeEmpty: false);
 
@@ -40,11 +41,11 @@ public static class LockFile
     /// <summary>The file of an election's leader.</summary>
     internal static string LeaderPathOf(string election) => DirectoryOf(Leaders, election, LongestElection);
 
-    /// <summary>The content of a file: since when, and who.</summary>
+    /// <summary>Formats the time and owner as the value of a lock file.</summary>
     public static byte[] Format(DateTimeOffset since, string owner) =>
         Encoding.UTF8.GetBytes($"{since.UtcDateTime.ToString(TimeFormat, CultureInfo.InvariantCulture)} {owner}");
 
-    /// <summary>Reads the content. What somebody else wrote there is all owner.</summary>
+    /// <summary>Parses the value of a lock file. A value in another format is returned as the owner.</summary>
     public static (DateTimeOffset? Since, string Owner) Parse(ReadOnlySpan<byte> content)
     {
         var text = Encoding.UTF8.GetString(content);

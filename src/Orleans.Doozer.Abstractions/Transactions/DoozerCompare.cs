@@ -1,27 +1,30 @@
 namespace Orleans.Doozer;
 
-/// <summary>What is asked of a file.</summary>
+/// <summary>Specifies the kind of a condition on a file.</summary>
 public enum CompareKind
 {
-    /// <summary>Its revision is not newer than the given one: Doozer's own rule. It also holds when the file is gone, so a deleted file comes back.</summary>
+    /// <summary>
+    /// The file's revision is not newer than the given one, as in the original Doozer. This also holds for a deleted file, so a
+    /// write can recreate it.
+    /// </summary>
     NotNewer = 0,
 
-    /// <summary>Its revision is exactly the given one; <see cref="Revision.Missing"/>: there is nothing at the path.</summary>
+    /// <summary>The file's revision equals the given one. With <see cref="Revision.Missing"/>, the path does not exist.</summary>
     At = 1,
 
-    /// <summary>There is a file.</summary>
+    /// <summary>The file exists.</summary>
     Exists = 2,
 
-    /// <summary>There is a file with exactly this value.</summary>
+    /// <summary>The file exists and has exactly the given value.</summary>
     Value = 3,
 
-    /// <summary>There is a file that is bound to this lease.</summary>
+    /// <summary>The file exists and is bound to the given lease.</summary>
     Lease = 4,
 }
 
-/// <summary>A condition of a transaction: something about one file.</summary>
-/// <param name="Path">The file.</param>
-/// <param name="Kind">What is asked; says which of the others counts.</param>
+/// <summary>Represents a transaction's condition on one file.</summary>
+/// <param name="Path">The file's path.</param>
+/// <param name="Kind">The kind of condition, which determines the parameter that applies.</param>
 /// <param name="Revision">For <see cref="CompareKind.At"/> and <see cref="CompareKind.NotNewer"/>.</param>
 /// <param name="Value">For <see cref="CompareKind.Value"/>.</param>
 /// <param name="Lease">For <see cref="CompareKind.Lease"/>.</param>

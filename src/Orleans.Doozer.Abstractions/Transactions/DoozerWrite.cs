@@ -1,26 +1,28 @@
 namespace Orleans.Doozer;
 
-/// <summary>The kind of a write.</summary>
+/// <summary>Specifies the kind of a write.</summary>
 public enum WriteKind
 {
-    /// <summary>Takes a revision only.</summary>
+    /// <summary>Consumes a revision without changing a file.</summary>
     Nop = 0,
 
     /// <summary>Writes a file.</summary>
     Set = 1,
 
-    /// <summary>Deletes a file. Of a lease's file: ends the lease, and deletes all that is bound to it.</summary>
+    /// <summary>Deletes a file. Deleting a lease file revokes the lease and deletes all files bound to it.</summary>
     Delete = 2,
 
-    /// <summary>Adds a file to a directory. Its name is its own revision in 16 digits, so names come in the order in which they were added.</summary>
+    /// <summary>Adds a file to a directory. Its name is its revision in 16 digits, so names sort in insertion order.</summary>
     Append = 3,
 }
 
-/// <summary>A change to one file. It takes a revision of its own.</summary>
-/// <param name="Kind">What to do.</param>
+/// <summary>Represents a change to one file, which gets its own revision.</summary>
+/// <param name="Kind">The kind of write.</param>
 /// <param name="Path">The file; the directory for <see cref="WriteKind.Append"/>; ignored by <see cref="WriteKind.Nop"/>.</param>
-/// <param name="Value">The whole new content. Nobody changes the bytes.</param>
-/// <param name="Lease">The file vanishes with this lease; none: it stays, also when it was bound before.</param>
+/// <param name="Value">The complete new value. The memory must not be modified.</param>
+/// <param name="Lease">
+/// The lease that makes the file ephemeral. With none, the file is persistent, even if it was bound before.
+/// </param>
 [GenerateSerializer, Immutable, SuppressReferenceTracking, Alias("doozer.Write")]
 public sealed record DoozerWrite(
     [property: Id(0)] WriteKind Kind,
@@ -28,7 +30,7 @@ public sealed record DoozerWrite(
     [property: Id(2)] ReadOnlyMemory<byte> Value = default,
     [property: Id(3)] LeaseId Lease = default)
 {
-    /// <summary>The file that an <see cref="WriteKind.Append"/> to a directory made.</summary>
+    /// <summary>Returns the path of the file that a <see cref="WriteKind.Append"/> created.</summary>
     public static string AppendedPath(string directory, Revision revision) =>
         DoozerPath.Combine(directory, revision.Value.ToString("d16", System.Globalization.CultureInfo.InvariantCulture));
 }

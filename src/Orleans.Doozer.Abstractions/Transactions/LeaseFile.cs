@@ -3,22 +3,24 @@ using System.Text;
 
 namespace Orleans.Doozer;
 
-/// <summary>The content of a lease's file (<see cref="LeaseId.Path"/>): its time in milliseconds, a space, and whose it is.</summary>
+/// <summary>
+/// Formats and parses a lease file (<see cref="LeaseId.Path"/>): the TTL in milliseconds, a space, and the owner.
+/// </summary>
 public static class LeaseFile
 {
-    /// <summary>The shortest lease: 1 s. A change of the leader takes about as long.</summary>
+    /// <summary>The minimum TTL: 1 s, about the duration of a leader election.</summary>
     public const int ShortestMs = 1_000;
 
-    /// <summary>The longest: a day. What is to stay longer needs no lease.</summary>
+    /// <summary>The maximum TTL: one day.</summary>
     public const int LongestMs = 24 * 60 * 60 * 1_000;
 
-    /// <summary>Makes the content.</summary>
-    /// <param name="time">The lease's time, from 1 s to 24 h.</param>
-    /// <param name="owner">Whose it is, for people.</param>
+    /// <summary>Formats the value of a lease file.</summary>
+    /// <param name="time">The TTL, from 1 s to 24 h.</param>
+    /// <param name="owner">A human-readable name of the owner.</param>
     public static byte[] Format(TimeSpan time, string owner) =>
         Encoding.UTF8.GetBytes(string.Create(CultureInfo.InvariantCulture, $"{time.TotalMilliseconds:0} {owner}"));
 
-    /// <summary>Reads the time; false when there is none, or it is out of range.</summary>
+    /// <summary>Reads the TTL, or returns false if it is missing or out of range.</summary>
     public static bool TryReadTime(ReadOnlySpan<byte> content, out int timeMs)
     {
         var end = content.IndexOfAnyExceptInRange((byte)'0', (byte)'9');
@@ -28,7 +30,7 @@ public static class LeaseFile
             && timeMs is >= ShortestMs and <= LongestMs;
     }
 
-    /// <summary>Reads whose it is.</summary>
+    /// <summary>Reads the owner.</summary>
     public static string ReadOwner(ReadOnlySpan<byte> content)
     {
         var space = content.IndexOf((byte)' ');

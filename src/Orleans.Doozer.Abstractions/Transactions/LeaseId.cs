@@ -2,27 +2,31 @@ using System.Globalization;
 
 namespace Orleans.Doozer;
 
-/// <summary>Names a lease: files that are bound to it vanish when it ends. Each lease that lives is a file, <see cref="Path"/>.</summary>
-/// <param name="Value">A random number, drawn by whoever wants the lease; 0 for none.</param>
+/// <summary>
+/// Identifies a lease. Files bound to a lease are deleted when it expires. Each active lease has a file at <see cref="Path"/>.
+/// </summary>
+/// <param name="Value">A random number chosen by the client; 0 for no lease.</param>
 [GenerateSerializer, Immutable, Alias("doozer.LeaseId")]
 public readonly record struct LeaseId([property: Id(0)] long Value)
 {
-    /// <summary>The directory of the leases' files.</summary>
+    /// <summary>The directory of the lease files.</summary>
     public const string Directory = "/ctl/lease";
 
-    /// <summary>No lease.</summary>
+    /// <summary>Gets the value that represents no lease.</summary>
     public static LeaseId None => default;
 
-    /// <summary>Whether it names none.</summary>
+    /// <summary>Gets whether this is <see cref="None"/>.</summary>
     public bool IsNone => Value == 0;
 
-    /// <summary>The lease's file. Its content begins with the lease's time in milliseconds; who deletes it ends the lease.</summary>
+    /// <summary>
+    /// Gets the path of the lease file, whose value begins with the TTL in milliseconds. Deleting it revokes the lease.
+    /// </summary>
     public string Path => $"{Directory}/{this}";
 
-    /// <summary>Draws a new one.</summary>
+    /// <summary>Creates a random id.</summary>
     public static LeaseId Create() => new(Random.Shared.NextInt64(1, long.MaxValue));
 
-    /// <summary>Reads what <see cref="ToString"/> wrote: 16 hexadecimal digits.</summary>
+    /// <summary>Parses the 16 hexadecimal digits that <see cref="ToString"/> returns.</summary>
     public static bool TryParse(ReadOnlySpan<char> text, out LeaseId lease)
     {
         var isNumber = long.TryParse(text, NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out var value);
@@ -30,7 +34,7 @@ public readonly record struct LeaseId([property: Id(0)] long Value)
         return isNumber && text.Length == 16 && value != 0 && text.IndexOfAnyInRange('A', 'F') < 0;
     }
 
-    /// <summary>The lease whose file is at a path; false when it is the path of none.</summary>
+    /// <summary>Gets the id from the path of a lease file, or returns false for any other path.</summary>
     public static bool TryParsePath(string path, out LeaseId lease)
     {
         lease = None;

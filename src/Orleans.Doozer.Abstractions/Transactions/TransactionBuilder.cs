@@ -3,14 +3,14 @@ namespace Orleans.Doozer;
 /// <summary>Begins a transaction: <c>await doozer.If("/config").IsAt(revision).Set("/config", text).Delete("/draft").CommitAsync()</c>.</summary>
 public static class TransactionExtensions
 {
-    /// <summary>Begins with a condition about a file.</summary>
+    /// <summary>Begins a transaction with a condition on a file.</summary>
     public static TransactionCondition If(this IDoozer doozer, string path) => new(new(doozer), path);
 
-    /// <summary>Begins without one.</summary>
+    /// <summary>Begins a transaction without a condition.</summary>
     public static TransactionBuilder Transaction(this IDoozer doozer) => new(doozer);
 }
 
-/// <summary>A condition that says of which file, and not yet what.</summary>
+/// <summary>Selects the condition that a file must satisfy.</summary>
 public readonly struct TransactionCondition : IEquatable<TransactionCondition>
 {
     private readonly TransactionBuilder _builder;
@@ -22,19 +22,19 @@ public readonly struct TransactionCondition : IEquatable<TransactionCondition>
         (_builder, _path) = (builder, path);
     }
 
-    /// <summary>The file has exactly this revision: nobody changed it since it was read.</summary>
+    /// <summary>Requires that the file has exactly this revision, so that it has not changed since it was read.</summary>
     public TransactionBuilder IsAt(Revision revision) => _builder.Add(new DoozerCompare(_path, CompareKind.At, revision));
 
-    /// <summary>There is nothing at the path.</summary>
+    /// <summary>Requires that the path does not exist.</summary>
     public TransactionBuilder IsMissing() => IsAt(Revision.Missing);
 
-    /// <summary>There is a file.</summary>
+    /// <summary>Requires that the file exists.</summary>
     public TransactionBuilder Exists() => _builder.Add(new DoozerCompare(_path, CompareKind.Exists));
 
-    /// <summary>The file has exactly this value.</summary>
+    /// <summary>Requires that the file has exactly this value.</summary>
     public TransactionBuilder Holds(ReadOnlyMemory<byte> value) => _builder.Add(new DoozerCompare(_path, CompareKind.Value, Value: value));
 
-    /// <summary>The file is bound to this lease.</summary>
+    /// <summary>Requires that the file is bound to this lease.</summary>
     public TransactionBuilder IsBoundTo(LeaseId lease) => _builder.Add(new DoozerCompare(_path, CompareKind.Lease, Lease: lease));
 
     /// <inheritdoc/>
@@ -46,14 +46,14 @@ public readonly struct TransactionCondition : IEquatable<TransactionCondition>
     /// <inheritdoc/>
     public override int GetHashCode() => HashCode.Combine(_builder, _path);
 
-    /// <summary>Whether two are the same.</summary>
+    /// <summary>Determines whether two conditions are equal.</summary>
     public static bool operator ==(TransactionCondition left, TransactionCondition right) => left.Equals(right);
 
-    /// <summary>Whether two are not the same.</summary>
+    /// <summary>Determines whether two conditions differ.</summary>
     public static bool operator !=(TransactionCondition left, TransactionCondition right) => !left.Equals(right);
 }
 
-/// <summary>Puts a transaction together. Its changes are made in the order in which they are written here, all or none.</summary>
+/// <summary>Builds a transaction. Its changes are applied atomically, in the order in which they were added.</summary>
 public sealed class TransactionBuilder
 {
     private readonly Func<DoozerTransaction, IReadOnlyList<string>, CancellationToken, Task<TransactionResult>> _commit;
@@ -72,27 +72,29 @@ public sealed class TransactionBuilder
     internal TransactionBuilder(Func<DoozerTransaction, IReadOnlyList<string>, CancellationToken, Task<TransactionResult>> commit) =>
         (_commit, _writes) = (commit, _then);
 
-    /// <summary>Adds a condition: all must hold.</summary>
+    /// <summary>Adds a condition. All conditions must hold.</summary>
     public TransactionCondition If(string path) => new(this, path);
 
-    /// <summary>Writes a file, whatever was there. With a lease it vanishes when that ends.</summary>
+    /// <summary>Writes a file, replacing any existing value. With a lease, the file is ephemeral.</summary>
     public TransactionBuilder Set(string path, ReadOnlyMemory<byte> value, LeaseId lease = default) => Add(WriteKind.Set, path, value, lease);
 
-    /// <summary>Deletes a file, if there is one.</summary>
+    /// <summary>Deletes a file if it exists.</summary>
     public TransactionBuilder Delete(string path) => Add(WriteKind.Delete, path, default, default);
 
-    /// <summary>Adds a file to a directory, after all that were added before: <see cref="DoozerWrite.AppendedPath"/> tells its name.</summary>
+    /// <summary>
+    /// Appends a file to a directory, after all earlier ones. <see cref="DoozerWrite.AppendedPath"/> returns its path.
+    /// </summary>
     public TransactionBuilder Append(string directory, ReadOnlyMemory<byte> value, LeaseId lease = default) =>
         Add(WriteKind.Append, directory, value, lease);
 
-    /// <summary>The changes after this are made when a condition does not hold.</summary>
+    /// <summary>Starts the list of changes that are applied if a condition does not hold.</summary>
     public TransactionBuilder Else()
     {
         _writes = _otherwise;
         return this;
     }
 
-    /// <summary>Reads what is at a path just after the transaction, whether or not its conditions held.</summary>
+    /// <summary>Reads a path immediately after the transaction, whether or not its conditions held.</summary>
     public TransactionBuilder Read(string path)
     {
         ArgumentNullException.ThrowIfNull(path);
@@ -100,7 +102,7 @@ public sealed class TransactionBuilder
         return this;
     }
 
-    /// <summary>Carries it out (<see cref="IDoozer.CommitAsync"/>).</summary>
+    /// <summary>Commits the transaction (<see cref="IDoozer.CommitAsync"/>).</summary>
     public Task<TransactionResult> CommitAsync(CancellationToken cancellationToken = default) =>
         _commit(new DoozerTransaction([.. _compares], [.. _then], [.. _otherwise]), _read, cancellationToken);
 
