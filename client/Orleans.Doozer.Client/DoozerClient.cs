@@ -7,12 +7,12 @@ using Orleans.Doozer.Grains;
 namespace Orleans.Doozer;
 
 /// <summary>
-/// A store as an application uses it, over any Orleans client or a silo's own grain factory. Make one for each store and keep it:
-/// it is safe for concurrent use, and its writes carry its identity, so that a retry of a write is recognized as one.
+/// Provides access to a store. Create one client for each store and reuse it. It is thread-safe, and its writes carry an id with
+/// which the store deduplicates retries.
 /// </summary>
 /// <remarks>
-/// A cancelled write throws <see cref="OperationCanceledException"/> and may still happen. The memory that is passed as a value
-/// must not change until the call has completed: a retry reads it again.
+/// A canceled write throws <see cref="OperationCanceledException"/> and may still be applied. The memory passed as a value must
+/// not change until the call has completed, because a retry reads it again.
 /// </remarks>
 public sealed class DoozerClient : IDoozer, ILockStore, IAsyncDisposable, IDisposable
 {
@@ -31,11 +31,11 @@ public sealed class DoozerClient : IDoozer, ILockStore, IAsyncDisposable, IDispo
     private long _sequence;
     private int _isDisposed;
 
-    /// <summary>Makes a client; nothing is called before its first request.</summary>
+    /// <summary>Creates a client. It makes no call before its first request.</summary>
     /// <param name="grains">An Orleans client, or a silo's grain factory.</param>
-    /// <param name="options">Settings; null for the defaults.</param>
-    /// <param name="time">The clock for time limits and pauses; null for the system's.</param>
-    /// <exception cref="ArgumentException">A setting is wrong; the message says which.</exception>
+    /// <param name="options">The options, or null for the defaults.</param>
+    /// <param name="time">The clock for timeouts and delays, or null for the system clock.</param>
+    /// <exception cref="ArgumentException">An option is invalid.</exception>
     public DoozerClient(IGrainFactory grains, DoozerClientOptions? options = null, TimeProvider? time = null)
         : this(
             () => grains,
@@ -87,14 +87,18 @@ public sealed class DoozerClient : IDoozer, ILockStore, IAsyncDisposable, IDispo
         });
     }
 
-    /// <summary>Connects to a cluster, in any application: the client needs nothing of its host. It does not wait for the cluster; the first call
-    /// does.</summary>
+    /// <summary>
+    /// Creates a client with its own connection to a cluster. It needs no host. This method returns immediately; the first
+    /// request waits for the connection.
+    /// </summary>
     /// <param name="uri">Some of the cluster's nodes: <c>doozer:?ca=host:8046&amp;ca=host:8046</c>.</param>
-    /// <param name="options">Settings; null for the defaults.</param>
-    /// <param name="loggers">Where it says that it waits for the cluster or for a lock of its own; null for warnings on the standard error stream,
-    /// <c>NullLoggerFactory.Instance</c> for nowhere.</param>
-    /// <param name="time">The clock; null for the system's.</param>
-    /// <exception cref="ArgumentException">The URI or a setting is wrong; the message says how.</exception>
+    /// <param name="options">The options, or null for the defaults.</param>
+    /// <param name="loggers">
+    /// Receives messages such as those about waiting for the cluster or for a lock that this process holds. Null writes warnings
+    /// to standard error; <c>NullLoggerFactory.Instance</c> discards them.
+    /// </param>
+    /// <param name="time">The clock, or null for the system clock.</param>
+    /// <exception cref="ArgumentException">The URI or an option is invalid.</exception>
     public static DoozerClient Connect(string uri, DoozerClientOptions? options = null, ILoggerFactory? loggers = null, TimeProvider? time = null)
     {
         options = Checked(options);
@@ -258,8 +262,10 @@ public sealed class DoozerClient : IDoozer, ILockStore, IAsyncDisposable, IDispo
             end => Lease.TakeAsync(this, time, _options.Owner, _time, end), isLimited: true, () => new($"the cluster did not grant a lease: {Trouble}"), cancellationToken).ConfigureAwait(false);
     }
 
-    /// <summary>Lets all locks go that this client holds, and ends its connection if it has one of its own. Calls that are under way end, and later ones throw
-    /// <see cref="ObjectDisposedException"/>.</summary>
+    /// <summary>
+    /// Releases all locks of this client, and closes its connection if it owns one. Pending calls are aborted, and later calls
+    /// throw <see cref="ObjectDisposedException"/>.
+    /// </summary>
     public async ValueTask DisposeAsync()
     {
         if (Interlocked.Exchange(ref _isDisposed, 1) != 0)
@@ -285,7 +291,10 @@ public sealed class DoozerClient : IDoozer, ILockStore, IAsyncDisposable, IDispo
     /// <summary>Renews no lease any more until there is a lock that needs one.</summary>
     internal Task EndIdleLeaseAsync() => _lease.EndIdleAsync();
 
-    /// <summary>The same, for whoever cannot wait: it takes 2 s at most, and goes on by itself if the cluster is away.</summary>
+    /// <summary>
+    /// Disposes the client synchronously. It blocks for at most 2 s; if the cluster is unreachable, cleanup continues in the
+    /// background.
+    /// </summary>
     public void Dispose() => Task.WaitAny([Task.Run(() => DisposeAsync().AsTask())], Farewell.Patience);
 
     /// <inheritdoc/>

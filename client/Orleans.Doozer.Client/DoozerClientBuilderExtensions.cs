@@ -10,8 +10,10 @@ using Orleans.Messaging;
 
 namespace Orleans.Hosting;
 
-/// <summary>Connects the Orleans client of an application to a Doozer cluster, for those who call its grains themselves. All others need only
-/// <see cref="DoozerServiceCollectionExtensions"/>.</summary>
+/// <summary>
+/// Connects an application's Orleans client to a Doozer cluster, in order to call its grains directly. Other applications need
+/// only <see cref="DoozerServiceCollectionExtensions"/>.
+/// </summary>
 public static class DoozerClientBuilderExtensions
 {
     /// <summary>Registers <see cref="IDoozer"/> for one store.</summary>
@@ -26,18 +28,20 @@ public static class DoozerClientBuilderExtensions
     /// <param name="builder">The client.</param>
     /// <param name="uri">Some of the nodes, by the addresses that they were given with <c>-l</c>: <c>doozer:?ca=host:8046&amp;ca=host:8046</c>.</param>
     /// <param name="clusterName">The cluster's name, as on its nodes (<c>-c</c>).</param>
-    /// <param name="identity">Proves that this program may use the cluster; null takes what <c>DOOZER_SECRET</c> and its like say.</param>
-    /// <exception cref="OrleansConfigurationException">The URI is wrong; the message says how.</exception>
+    /// <param name="identity">
+    /// The credentials, or null to read <c>DOOZER_SECRET</c> and the related environment variables.
+    /// </param>
+    /// <exception cref="OrleansConfigurationException">The URI is invalid.</exception>
     public static IClientBuilder UseDoozerClustering(
         this IClientBuilder builder, string uri, string clusterName = "local", ClusterIdentity? identity = null) =>
         builder.FindGateways(Checked(() => ClusterAddress.RegistersOf(ClusterAddress.Parse(uri))), clusterName, identity ?? Checked(() => IdentitySettings.FromEnvironment().Open()));
 
     /// <summary>Finds the gateways of an application's own cluster whose silos use <c>UseDoozerClustering</c>.</summary>
     /// <param name="builder">The client.</param>
-    /// <param name="registers">Where some of the silos' membership registers listen, each as <c>host:port</c>.</param>
+    /// <param name="registers">The addresses of some of the silos' membership registers, each as <c>host:port</c>.</param>
     /// <param name="clusterName">The cluster's name, as on its silos.</param>
-    /// <param name="identity">Proves that this program may use the cluster, as <c>DoozerClusteringOptions.Identity</c> does on its silos; null for none.</param>
-    /// <exception cref="OrleansConfigurationException">One is no address.</exception>
+    /// <param name="identity">The credentials, like <c>DoozerClusteringOptions.Identity</c> on the silos; null for none.</param>
+    /// <exception cref="OrleansConfigurationException">An address is invalid.</exception>
     public static IClientBuilder UseDoozerClustering(
         this IClientBuilder builder, IReadOnlyList<string> registers, string clusterName = "local", ClusterIdentity? identity = null)
     {

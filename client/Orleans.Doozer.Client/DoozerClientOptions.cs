@@ -2,52 +2,72 @@ using Orleans.Doozer.Security;
 
 namespace Orleans.Doozer;
 
-/// <summary>Settings of a <see cref="DoozerClient"/>. Each can be left as it is.</summary>
+/// <summary>Configures a <see cref="DoozerClient"/>. All options have defaults.</summary>
 public sealed class DoozerClientOptions
 {
-    /// <summary>The store. Default <c>default</c>.</summary>
+    /// <summary>Gets or sets the store's name. The default is <c>default</c>.</summary>
     public string Store { get; set; } = "default";
 
-    /// <summary>How long a request may take, with all that it waits for and all retries, before it fails as unavailable or, for a write, unknown. Before the first connection it
-    /// counts anew from each step towards one: a machine that is busy starts slowly. Default 15 s.</summary>
+    /// <summary>
+    /// Gets or sets the timeout of a request, including waits and retries. After it, the request fails as unavailable or, for a
+    /// write, possibly with an unknown outcome. Before the first connection, it restarts with each step of connecting, to allow
+    /// for busy machines. The default is 15 s.
+    /// </summary>
     public TimeSpan RequestTimeout { get; set; } = TimeSpan.FromSeconds(15);
 
-    /// <summary>How long one attempt may take before the next goes another way: Orleans does not tell a client that the gateway
-    /// which holds its call has died. Default 3 s.</summary>
+    /// <summary>
+    /// Gets or sets the timeout of one attempt, after which the client retries on another route. Orleans does not notify a client
+    /// when the gateway that handles its call fails. The default is 3 s.
+    /// </summary>
     public TimeSpan AttemptTimeout { get; set; } = TimeSpan.FromSeconds(3);
 
-    /// <summary>How long an attempt waits at first when nobody else is answered through the same gateway either: it is then taken for
-    /// frozen or cut off. Twice as long with each attempt, up to <see cref="AttemptTimeout"/>. A watch asks its node for a sign of life after as long a silence.
-    /// Default 0.6 s.</summary>
+    /// <summary>
+    /// Gets or sets the initial timeout of an attempt whose gateway responds to no other request either. The gateway is then
+    /// considered paused or partitioned. The timeout doubles with each attempt, up to <see cref="AttemptTimeout"/>. A watch
+    /// probes its node after the same period of silence. The default is 0.6 s.
+    /// </summary>
     public TimeSpan SilenceTimeout { get; set; } = TimeSpan.FromSeconds(0.6);
 
-    /// <summary>Over how many front door grains the client spreads its calls: Orleans sends all calls of one grain through one
-    /// gateway. Default 8.</summary>
+    /// <summary>
+    /// Gets or sets the number of store grains over which the client spreads its calls. Orleans sends all calls to one grain
+    /// through one gateway. The default is 8.
+    /// </summary>
     public int FrontDoors { get; set; } = 8;
 
-    /// <summary>How long a watch waits at a node before it asks again; at most 5 s. Default 4 s.</summary>
+    /// <summary>Gets or sets the duration of a watch's long poll, at most 5 s. The default is 4 s.</summary>
     public TimeSpan WatchWait { get; set; } = TimeSpan.FromSeconds(4);
 
-    /// <summary>How many names, files or events one call brings at most; the store may bring fewer. Default 1000.</summary>
+    /// <summary>Gets or sets the maximum number of names, files or events that one call returns. The default is 1000.</summary>
     public int PageSize { get; set; } = 1000;
 
-    /// <summary>How long this client's locks outlive its process when that dies: from 1 s to 24 h. It also loses them when it cannot reach the cluster
-    /// for four fifths of that. Default 10 s.</summary>
+    /// <summary>
+    /// Gets or sets the TTL of the lease for this client's locks, from 1 s to 24 h: how long they outlive a crashed process. The
+    /// client also loses its locks if it cannot reach the cluster for 80% of this time. The default is 10 s.
+    /// </summary>
     public TimeSpan LeaseTime { get; set; } = TimeSpan.FromSeconds(10);
 
-    /// <summary>Who holds this client's locks, for people who look. Default: the machine's name and the process.</summary>
+    /// <summary>
+    /// Gets or sets the human-readable owner of this client's locks. The default names the machine and the process.
+    /// </summary>
     public string Owner { get; set; } = $"{Environment.MachineName} {AppDomain.CurrentDomain.FriendlyName} (process {Environment.ProcessId})";
 
-    /// <summary>Whether the client uses nothing but the port in the address, 8046, and no Orleans. Programs with an access token, and those that are compiled ahead of
-    /// time, always do. Default: no.</summary>
+    /// <summary>
+    /// Gets or sets whether the client uses only the TCP port in the address (8046 by default) instead of Orleans. Clients with
+    /// an access token and NativeAOT applications always do. The default is false.
+    /// </summary>
     public bool SinglePort { get; set; }
 
-    /// <summary>Who this client says that it is: the store keeps it with each change (<see cref="DoozerEntry.Author"/>). At most 100 characters; null says nothing.
-    /// Default: the program and the machine, as <c>shop@web-3</c>.</summary>
+    /// <summary>
+    /// Gets or sets the name that the store records with each change (<see cref="DoozerEntry.Author"/>): at most 100 characters,
+    /// or null for none. The default names the program and the machine, such as <c>shop@web-3</c>.
+    /// </summary>
     public string? Author { get; set; } = AuthorName.Claimed($"{AppDomain.CurrentDomain.FriendlyName}@{Environment.MachineName}");
 
-    /// <summary>Proves that this program may use the cluster: its secret, certificates, or an access token. Default: what the environment says, <c>DOOZER_SECRET</c>,
-    /// <c>DOOZER_SECRET_FILE</c>, <c>DOOZER_TOKEN</c>, <c>DOOZER_TOKEN_FILE</c>, or <c>DOOZER_TLSCA</c> with its like.</summary>
+    /// <summary>
+    /// Gets or sets the credentials: the cluster's secret, certificates, or an access token. By default, they come from
+    /// <c>DOOZER_SECRET</c>, <c>DOOZER_SECRET_FILE</c>, <c>DOOZER_TOKEN</c>, <c>DOOZER_TOKEN_FILE</c>, or <c>DOOZER_TLSCA</c> and
+    /// its related variables.
+    /// </summary>
     public IdentitySettings Identity { get; set; } = IdentitySettings.FromEnvironment();
 
     internal string? Describe() => this switch

@@ -10,11 +10,14 @@ namespace Microsoft.Extensions.DependencyInjection;
 /// <summary>Registers <see cref="IDoozer"/>.</summary>
 public static class DoozerServiceCollectionExtensions
 {
-    /// <summary>Registers <see cref="IDoozer"/> for a cluster. It works in any application. Any service may take it, also one that starts before the
-    /// cluster does: the first call waits for the connection, as long as a request may take. The last call of this method counts.</summary>
+    /// <summary>
+    /// Registers <see cref="IDoozer"/> for a cluster, in any kind of application. A service can use it before the cluster has
+    /// started: the first call waits for the connection up to the request timeout. If this method is called several times, the
+    /// last call wins.
+    /// </summary>
     /// <param name="services">The application's services.</param>
     /// <param name="uri">Some of the cluster's nodes: <c>doozer:?ca=host:8046&amp;ca=host:8046</c>.</param>
-    /// <param name="configure">Changes settings.</param>
+    /// <param name="configure">Configures the client.</param>
     public static IServiceCollection AddDoozerClient(this IServiceCollection services, string uri, Action<DoozerClientOptions>? configure = null)
     {
         ArgumentNullException.ThrowIfNull(services);
@@ -26,9 +29,9 @@ public static class DoozerServiceCollectionExtensions
 
     /// <summary>Registers <see cref="IDoozer"/> for one of several clusters or stores, as <c>[FromKeyedServices(key)] IDoozer</c>.</summary>
     /// <param name="services">The application's services.</param>
-    /// <param name="key">What the application calls it.</param>
+    /// <param name="key">The service key.</param>
     /// <param name="uri">Some of the cluster's nodes.</param>
-    /// <param name="configure">Changes settings.</param>
+    /// <param name="configure">Configures the client.</param>
     public static IServiceCollection AddKeyedDoozerClient(
         this IServiceCollection services, string key, string uri, Action<DoozerClientOptions>? configure = null)
     {
@@ -40,8 +43,10 @@ public static class DoozerServiceCollectionExtensions
         return services;
     }
 
-    /// <summary>Registers <see cref="IDoozer"/> over the <see cref="IGrainFactory"/> that the application has: its own Orleans client, or a silo's that
-    /// runs Doozer itself.</summary>
+    /// <summary>
+    /// Registers <see cref="IDoozer"/> using the application's <see cref="IGrainFactory"/>: that of its Orleans client, or of a
+    /// silo that hosts Doozer.
+    /// </summary>
     public static IServiceCollection AddDoozerClient(this IServiceCollection services, Action<DoozerClientOptions>? configure = null)
     {
         ArgumentNullException.ThrowIfNull(services);

@@ -9,14 +9,15 @@ namespace Microsoft.Extensions.Configuration;
 public static class DoozerConfigurationExtensions
 {
     /// <summary>
-    /// Adds the files below a directory as settings: <c>/config/shop/Prices/Discount</c> is <c>Prices:Discount</c>. They are there when this returns.
-    /// A line end at the end of a file is no part of its setting, and <c>My%20Key</c> is the setting <c>My Key</c>. Each change is seen at once, by <c>IOptionsMonitor</c> for example, and a file that is deleted takes its setting away.
+    /// Adds the files under a directory as settings, and loads them before it returns: <c>/config/shop/Prices/Discount</c> is
+    /// <c>Prices:Discount</c>, and <c>My%20Key</c> is <c>My Key</c>. A trailing newline is removed from each value. Changes
+    /// reload immediately, for example in <c>IOptionsMonitor</c>, and deleting a file removes its setting.
     /// </summary>
     /// <param name="builder">The configuration.</param>
     /// <param name="uri">Some of the cluster's nodes: <c>doozer:?ca=host:8046&amp;ca=host:8046</c>.</param>
     /// <param name="directory">The directory, for example <c>/config/shop</c>.</param>
-    /// <param name="configure">What to do while the cluster is away.</param>
-    /// <exception cref="DoozerUnavailableException">The cluster did not answer, and there is no last copy.</exception>
+    /// <param name="configure">Configures the behavior while the cluster is unreachable.</param>
+    /// <exception cref="DoozerUnavailableException">The cluster did not respond, and there is no local copy.</exception>
     public static IConfigurationBuilder AddDoozer(
         this IConfigurationBuilder builder, string uri, string directory, Action<DoozerConfigurationSource>? configure = null)
     {
@@ -24,8 +25,13 @@ public static class DoozerConfigurationExtensions
         return builder.Add(new DoozerConfigurationSource(uri, directory, () => DoozerClient.Connect(uri, loggers: NullLoggerFactory.Instance)) { OwnsClient = true }, configure);
     }
 
-    /// <summary>The same, over a client that is there already: that of a test's cluster, or of silos that have the store themselves.</summary>
-    /// <exception cref="InvalidOperationException">The client needs a host that is not started yet, and the settings are not optional.</exception>
+    /// <summary>
+    /// Adds the files under a directory as settings, using an existing client such as that of a test cluster or of a silo that
+    /// hosts the store.
+    /// </summary>
+    /// <exception cref="InvalidOperationException">
+    /// The client's host has not started yet, and the settings are not optional.
+    /// </exception>
     public static IConfigurationBuilder AddDoozer(
         this IConfigurationBuilder builder, IDoozer doozer, string directory, Action<DoozerConfigurationSource>? configure = null)
     {

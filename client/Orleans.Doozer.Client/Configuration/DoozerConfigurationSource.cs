@@ -3,7 +3,9 @@ using Microsoft.Extensions.Logging;
 
 namespace Orleans.Doozer;
 
-/// <summary>Which files of a cluster are an application's configuration, and what to do while the cluster is away.</summary>
+/// <summary>
+/// Specifies the directory that contains an application's configuration, and the behavior while the cluster is unreachable.
+/// </summary>
 public sealed class DoozerConfigurationSource : IConfigurationSource
 {
     private static readonly TimeSpan WithoutCopy = TimeSpan.FromSeconds(30);
@@ -20,22 +22,29 @@ public sealed class DoozerConfigurationSource : IConfigurationSource
     /// <summary>The cluster, as messages call it.</summary>
     internal string Cluster { get; }
 
-    /// <summary>The directory of the files.</summary>
+    /// <summary>Gets the directory that contains the settings.</summary>
     public string Directory { get; }
 
-    /// <summary>How long the start waits for the cluster. Default 30 s, or 5 s when there is a <see cref="LastCopy"/> to start from.</summary>
+    /// <summary>
+    /// Gets or sets how long startup waits for the cluster. The default is 30 s, or 5 s if a <see cref="LastCopy"/> exists.
+    /// </summary>
     public TimeSpan Timeout
     {
         get => TimeoutWith(hasCopy: false);
         set => _timeout = value;
     }
 
-    /// <summary>A file on this machine that always holds the last settings. The application starts from it when the cluster does not answer, and takes
-    /// the newest ones as soon as it does. Only this user may read it. Default: none.</summary>
+    /// <summary>
+    /// Gets or sets the path of a local file that caches the latest settings. If the cluster does not respond, the application
+    /// starts from this file and reloads when it does. Only the current user can read the file. The default is none.
+    /// </summary>
     public string? LastCopy { get; set; }
 
-    /// <summary>Where it says that it waits for the cluster, that the copy cannot be written, or that a listener to changed settings failed. Default: the log of the
-    /// application while its host runs, if it has called <c>AddDoozerClient</c>; otherwise the standard error stream, for there is no logging yet when configuration is read.</summary>
+    /// <summary>
+    /// Gets or sets the callback for warnings, such as waiting for the cluster, failing to write the local copy, or a failed
+    /// change listener. By default, they go to the application's log while its host runs, if it called <c>AddDoozerClient</c>.
+    /// Otherwise they go to standard error, because logging is not available while configuration is loaded.
+    /// </summary>
     public Action<string> Report { get; set; } = ToErrorStream;
 
     /// <summary>So long a cluster that is well may take for the settings, once it can be reached. By then each address has been tried, and its reason is known.</summary>
@@ -47,7 +56,9 @@ public sealed class DoozerConfigurationSource : IConfigurationSource
     /// <summary>The log of the application, while there is one.</summary>
     internal ILogger? Logger { get; set; }
 
-    /// <summary>Whether the application also starts without any of these settings when the cluster does not answer. Default: it does not.</summary>
+    /// <summary>
+    /// Gets or sets whether the application starts without these settings if the cluster does not respond. The default is false.
+    /// </summary>
     public bool Optional { get; set; }
 
     /// <summary>Says something, where the application wants to have it.</summary>

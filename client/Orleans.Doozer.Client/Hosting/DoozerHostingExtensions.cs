@@ -9,19 +9,25 @@ using Orleans.Doozer;
 
 namespace Microsoft.Extensions.DependencyInjection;
 
-/// <summary>What an application's host does with <see cref="IDoozer"/>, which has to be registered too.</summary>
+/// <summary>Integrates <see cref="IDoozer"/> with the application's host. The client must also be registered.</summary>
 public static class DoozerHostingExtensions
 {
     /// <summary>
-    /// Runs a hosted service in one process at a time. When that process dies, another one starts it after the lease has ended
-    /// (<see cref="DoozerClientOptions.LeaseTime"/>). Who loses the lead has its stopping token cancelled before anybody else starts. The service may take
-    /// its <see cref="Leadership"/>, to write through the lock or to pass its token on.
+    /// Runs a hosted service in one process at a time. If that process crashes, another one starts the service after the lease
+    /// expires (<see cref="DoozerClientOptions.LeaseTime"/>). When a process loses leadership, the service's stopping token is
+    /// canceled before another process starts it. The service can inject its <see cref="Leadership"/> to make fenced writes or to
+    /// pass on the fencing token.
     /// </summary>
-    /// <remarks>A service that ends by itself is not started again while its process leads; the next leader begins from the start. Keep what was
-    /// done in a file, if it must not be done twice.</remarks>
+    /// <remarks>
+    /// A service that completes is not restarted while its process is the leader, but the next leader runs it again. Record its
+    /// progress in a file if work must not be repeated. Like any hosted service, it can start before the services registered
+    /// after it have started.
+    /// </remarks>
     /// <param name="services">The application's services.</param>
-    /// <param name="election">What is to be led: any text that is the same in all processes.</param>
-    /// <typeparam name="T">The service, for example a <see cref="BackgroundService"/>. A new instance is made each time.</typeparam>
+    /// <param name="election">The election's name: any text that is the same in all processes.</param>
+    /// <typeparam name="T">
+    /// The service, such as a <see cref="BackgroundService"/>. A new instance is created for each term.
+    /// </typeparam>
     public static IServiceCollection AddLeaderElectedService<[DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.PublicConstructors)] T>(
         this IServiceCollection services, string election)
         where T : class, IHostedService
@@ -35,17 +41,25 @@ public static class DoozerHostingExtensions
             provider, election, Prerequisites.RequireClient(provider, nameof(AddLeaderElectedService))));
     }
 
-    /// <summary>Tells others where the web server of this process listens, while it does. <see cref="AddDoozerEndpoints"/> finds it.</summary>
+    /// <summary>
+    /// Registers this process's web server addresses for service discovery (<see cref="AddDoozerEndpoints"/>) while it is
+    /// listening.
+    /// </summary>
     /// <param name="services">The application's services.</param>
-    /// <param name="service">What the service is called, for example <c>shop</c>. An endpoint of its own, <c>_admin.shop</c>, is called by
-    /// <c>http://_admin.shop</c>.</param>
+    /// <param name="service">
+    /// The service's name, such as <c>shop</c>. Clients call a named endpoint such as <c>_admin.shop</c> as
+    /// <c>http://_admin.shop</c>.
+    /// </param>
     public static IServiceCollection AnnounceDoozerEndpoint(this IServiceCollection services, string service) => services.Announce(new(service, null));
 
-    /// <summary>The same for an address that the server does not know: behind a proxy or a port forward, or with the name of its certificate.</summary>
+    /// <summary>
+    /// Registers an explicit address for service discovery, such as that of a proxy or port forward, or the host name in the
+    /// server's certificate.
+    /// </summary>
     /// <param name="services">The application's services.</param>
-    /// <param name="service">What the service is called, for example <c>shop</c>.</param>
-    /// <param name="address">Where others reach it: <c>http://10.0.0.7:5000</c>.</param>
-    /// <exception cref="ArgumentException">Others cannot reach that address.</exception>
+    /// <param name="service">The service's name, such as <c>shop</c>.</param>
+    /// <param name="address">The address that clients call, such as <c>http://10.0.0.7:5000</c>.</param>
+    /// <exception cref="ArgumentException">Clients cannot call the address.</exception>
     public static IServiceCollection AnnounceDoozerEndpoint(this IServiceCollection services, string service, Uri address)
     {
         ArgumentNullException.ThrowIfNull(address);
@@ -62,15 +76,21 @@ public static class DoozerHostingExtensions
             provider, announcement, Prerequisites.RequireClient(provider, nameof(AnnounceDoozerEndpoint))));
     }
 
-    /// <summary>Lets <c>Microsoft.Extensions.ServiceDiscovery</c> find the processes that <see cref="AnnounceDoozerEndpoint(IServiceCollection, string)"/> told of:
-    /// <c>http://shop</c> in an HTTP client goes to one of them.</summary>
+    /// <summary>
+    /// Adds a <c>Microsoft.Extensions.ServiceDiscovery</c> provider for the endpoints registered with
+    /// <see cref="AnnounceDoozerEndpoint(IServiceCollection, string)"/>, so that an HTTP client resolves <c>http://shop</c> to
+    /// one of them.
+    /// </summary>
     public static IServiceCollection AddDoozerEndpoints(this IServiceCollection services) => services
         .AddSingleton(provider => ActivatorUtilities.CreateInstance<KnownEndpoints>(provider, Prerequisites.RequireClient(provider, nameof(AddDoozerEndpoints))))
         .AddSingleton<IServiceEndpointProviderFactory>(provider => provider.GetRequiredService<KnownEndpoints>())
         .AddWorker(provider => new EndpointFollower(provider));
 
-    /// <summary>Adds a check that the cluster answers and can decide. An application that can do without it for a while is better off with
-    /// <see cref="HealthStatus.Degraded"/> as <paramref name="failure"/>.</summary>
+    /// <summary>
+    /// Adds a health check that verifies that the cluster has a quorum. If the application can run without the cluster for a
+    /// while, pass <see cref="HealthStatus.Degraded"/> as <paramref name="failure"/>. The check is also degraded while options
+    /// configured with <c>KeepLastValid</c> have an invalid configuration.
+    /// </summary>
     public static IHealthChecksBuilder AddDoozer(
         this IHealthChecksBuilder builder, string name = "doozer", HealthStatus? failure = null, IEnumerable<string>? tags = null, TimeSpan? timeout = null)
     {

@@ -1,11 +1,19 @@
 namespace Orleans.Doozer;
 
-/// <summary>Work that is done when it is due, by one of all processes that have it (<c>services.AddScheduledJob</c>). Each run gets a new instance, in a scope of
-/// its own.</summary>
+/// <summary>
+/// Defines work that one of the application's processes runs when it is due (<c>services.AddScheduledJob</c>). Each run gets a
+/// new instance in its own scope.
+/// </summary>
 public interface IScheduledJob
 {
-    /// <summary>Does the work. When this returns or throws, the run has ended.</summary>
-    /// <param name="run">Which run it is. A process that dies, stands still or loses the cluster leaves its run to another one, which does it again.</param>
-    /// <param name="stopping">Cancelled when this process shall stop, when the run takes longer than it may, and when it is lost: before another process begins it.</param>
+    /// <summary>
+    /// Runs the job. The run is complete when this method returns or throws, except that a run that throws after it was
+    /// interrupted by a shutdown or a lost claim is retried.
+    /// </summary>
+    /// <param name="run">The run. If this process crashes, pauses or loses the cluster, another process retries it.</param>
+    /// <param name="stopping">
+    /// Canceled when this process shuts down, when the run exceeds its time limit, and when its claim is lost, before another
+    /// process retries it.
+    /// </param>
     Task RunAsync(ScheduledRun run, CancellationToken stopping);
 }

@@ -7,16 +7,24 @@ using Orleans.Doozer;
 
 namespace Microsoft.Extensions.DependencyInjection;
 
-/// <summary>Jobs that run once when they are due, however many processes have them. <see cref="IDoozer"/> has to be registered too.</summary>
+/// <summary>
+/// Registers scheduled jobs that run in one process each time they are due. <see cref="IDoozer"/> must also be registered.
+/// </summary>
 public static class ScheduledJobExtensions
 {
-    /// <summary>Runs a job when it is due, in one of all processes that call this with the same name.</summary>
+    /// <summary>
+    /// Runs a job when it is due, in one of the processes that register the same name. Jobs start after the application has
+    /// started.
+    /// </summary>
     /// <param name="services">The application's services.</param>
-    /// <param name="name">The job's name: any text that no other job of the cluster has.</param>
-    /// <param name="cron">When it is due: <c>minute hour day month weekday</c>, as in <c>0 2 * * *</c> for each night at two. A sixth field before them is the second.</param>
-    /// <param name="configure">Changes settings.</param>
-    /// <typeparam name="T">The job. A new instance is made for each run.</typeparam>
-    /// <exception cref="ArgumentException">The expression, the name or a setting is wrong; the message says how.</exception>
+    /// <param name="name">The job's name: any text that is unique in the cluster.</param>
+    /// <param name="cron">
+    /// The schedule: <c>minute hour day month weekday</c>, such as <c>0 2 * * *</c> for 02:00 every day. An optional first field
+    /// is the second. Sunday is 0 or 7. If both the day and the weekday are given, both must match.
+    /// </param>
+    /// <param name="configure">Configures the job.</param>
+    /// <typeparam name="T">The job. A new instance is created for each run.</typeparam>
+    /// <exception cref="ArgumentException">The expression, the name or an option is invalid.</exception>
     public static IServiceCollection AddScheduledJob<[DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.PublicConstructors)] T>(
         this IServiceCollection services, string name, string cron, Action<ScheduledJobOptions>? configure = null)
         where T : class, IScheduledJob
@@ -26,13 +34,13 @@ public static class ScheduledJobExtensions
         return services.AddScheduledJob(name, cron, static (run, stopping) => run.Services.GetRequiredService<T>().RunAsync(run, stopping), configure);
     }
 
-    /// <summary>The same for a job that is a method.</summary>
+    /// <summary>Runs a delegate when it is due, in one of the processes that register the same name.</summary>
     /// <param name="services">The application's services.</param>
     /// <param name="name">The job's name.</param>
-    /// <param name="cron">When it is due.</param>
-    /// <param name="job">What is to be done. <see cref="ScheduledRun.Services"/> has the services that it needs.</param>
-    /// <param name="configure">Changes settings.</param>
-    /// <exception cref="ArgumentException">The expression, the name or a setting is wrong; the message says how.</exception>
+    /// <param name="cron">The schedule, as a cron expression.</param>
+    /// <param name="job">The work. It can resolve services from <see cref="ScheduledRun.Services"/>.</param>
+    /// <param name="configure">Configures the job.</param>
+    /// <exception cref="ArgumentException">The expression, the name or an option is invalid.</exception>
     public static IServiceCollection AddScheduledJob(
         this IServiceCollection services, string name, string cron, Func<ScheduledRun, CancellationToken, Task> job, Action<ScheduledJobOptions>? configure = null)
     {
@@ -78,7 +86,10 @@ public static class ScheduledJobExtensions
         return services.AddSingleton(added);
     }
 
-    /// <summary>Adds a check that is degraded, and never unhealthy, when a job of this process failed in its last run or is late by more than a minute, or when the cluster is away.</summary>
+    /// <summary>
+    /// Adds a health check that is degraded, and never unhealthy, if a job of this process failed in its last run, is more than a
+    /// minute late or has another process's schedule, or if the cluster is unreachable.
+    /// </summary>
     public static IHealthChecksBuilder AddDoozerJobs(this IHealthChecksBuilder builder, string name = "doozer-jobs", IEnumerable<string>? tags = null)
     {
         ArgumentNullException.ThrowIfNull(builder);

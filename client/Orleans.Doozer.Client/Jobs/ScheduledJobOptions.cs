@@ -1,15 +1,24 @@
 namespace Orleans.Doozer;
 
-/// <summary>Settings of one job.</summary>
+/// <summary>Configures one job.</summary>
 public sealed class ScheduledJobOptions
 {
-    /// <summary>The time zone of its cron expression, such as <c>Europe/Berlin</c>. Default <c>UTC</c>.</summary>
+    /// <summary>
+    /// Gets or sets the schedule's time zone, as an IANA name such as <c>Europe/Berlin</c> or a Windows name. The default is
+    /// <c>UTC</c>.
+    /// </summary>
     public string TimeZone { get; set; } = "UTC";
 
-    /// <summary>How late a run may begin. One that would be later is left out, and the next one stands for it too. Default: however late it is.</summary>
+    /// <summary>
+    /// Gets or sets how late a run may start. A later run is skipped, and the next run covers its due time. By default, there is
+    /// no limit.
+    /// </summary>
     public TimeSpan? StartWithin { get; set; }
 
-    /// <summary>How long a run may take. Then its token is cancelled, and it counts as failed. Default: as long as it takes.</summary>
+    /// <summary>
+    /// Gets or sets the maximum duration of a run. After it, the run's cancellation token is canceled, and a run that then throws
+    /// has failed. By default, there is no limit.
+    /// </summary>
     public TimeSpan? TimeLimit { get; set; }
 
     internal string? Describe() => this switch
@@ -21,9 +30,12 @@ public sealed class ScheduledJobOptions
     };
 }
 
-/// <summary>Settings for all jobs of a process.</summary>
+/// <summary>Configures all jobs of a process.</summary>
 public sealed class ScheduledJobsOptions
 {
-    /// <summary>How many jobs this process runs at the same time. It leaves the others to other processes, or until it has a place. Default 32.</summary>
+    /// <summary>
+    /// Gets or sets how many jobs this process runs concurrently. Further jobs wait, or run in other processes. The default is
+    /// 32.
+    /// </summary>
     public int RunsAtOnce { get; set; } = 32;
 }

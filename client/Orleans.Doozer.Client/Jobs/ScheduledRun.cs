@@ -1,34 +1,42 @@
 namespace Orleans.Doozer;
 
-/// <summary>A run of a job.</summary>
+/// <summary>Describes a run of a job.</summary>
 public sealed class ScheduledRun
 {
-    /// <summary>The job's name.</summary>
+    /// <summary>Gets the job's name.</summary>
     public string Job { get; init; } = "";
 
-    /// <summary>When it was due. If it stands for several due times: the last of them. If somebody asked for it: when that was.</summary>
+    /// <summary>Gets the last due time that this run covers, or the time of the request for a manual run.</summary>
     public DateTimeOffset Due { get; init; }
 
-    /// <summary>The first due time that it stands for.</summary>
+    /// <summary>Gets the first due time that this run covers.</summary>
     public DateTimeOffset FirstDue { get; init; }
 
-    /// <summary>For how many due times it stands: more than one when earlier ones were missed, and 0 when somebody asked for this run. From 100,000 on they are not counted.</summary>
+    /// <summary>
+    /// Gets the number of due times that this run covers: more than 1 if earlier ones were missed, and 0 for a manual run.
+    /// Counting stops at 100,000.
+    /// </summary>
     public int Count { get; init; } = 1;
 
-    /// <summary>How often this run was begun: more than 1 after a process that did not end it.</summary>
+    /// <summary>Gets the attempt number, which is greater than 1 if an earlier attempt was interrupted.</summary>
     public int Attempt { get; init; } = 1;
 
-    /// <summary>Higher for each run than for all before it. Give it to other systems with each write, and let them refuse lower ones.</summary>
+    /// <summary>
+    /// Gets the fencing token, which increases with each run. Send it with each write to other systems, and have them reject
+    /// lower tokens.
+    /// </summary>
     public Revision Token { get; init; }
 
-    /// <summary>The services of this run's scope.</summary>
+    /// <summary>Gets the services of this run's scope.</summary>
     public IServiceProvider Services { get; init; } = NoServices.Instance;
 
     internal Func<TransactionBuilder>? Begin { get; init; }
 
-    /// <summary>Begins a transaction that the store carries out only while this run is this process's, however late it arrives. Otherwise its result says that it
-    /// did not succeed.</summary>
-    /// <exception cref="InvalidOperationException">A test has made this run.</exception>
+    /// <summary>
+    /// Begins a transaction that the store applies only while this process owns the run, however late it arrives. Otherwise its
+    /// result reports that it did not succeed.
+    /// </summary>
+    /// <exception cref="InvalidOperationException">The run was constructed directly, for example by a test.</exception>
     public TransactionBuilder Transaction() => Begin?.Invoke() ?? throw new InvalidOperationException("Only a run that was begun by AddScheduledJob has transactions.");
 
     private sealed class NoServices : IServiceProvider

@@ -1,15 +1,15 @@
 namespace Orleans.Doozer;
 
-/// <summary>A queue: what is put in first comes out first, each item once. For some items a second, as all in this store.</summary>
+/// <summary>Implements a FIFO queue that delivers each item once. It is intended for a few items per second.</summary>
 /// <param name="doozer">The store.</param>
-/// <param name="directory">Its directory, which holds nothing else.</param>
+/// <param name="directory">The queue's directory, which must contain nothing else.</param>
 public sealed class Backlog(IDoozer doozer, string directory)
 {
-    /// <summary>Puts an item in.</summary>
+    /// <summary>Enqueues an item.</summary>
     public Task AddAsync(ReadOnlyMemory<byte> item, CancellationToken cancellationToken = default) =>
         doozer.Transaction().Append(directory, item).CommitAsync(cancellationToken);
 
-    /// <summary>Takes the first item out; waits while there is none.</summary>
+    /// <summary>Dequeues the first item, and waits while the queue is empty.</summary>
     public async Task<ReadOnlyMemory<byte>> TakeAsync(CancellationToken cancellationToken = default)
     {
         while (true)

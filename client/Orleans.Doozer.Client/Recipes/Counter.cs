@@ -3,14 +3,14 @@ using System.Text;
 
 namespace Orleans.Doozer;
 
-/// <summary>A number that many processes change. An example of a compare-and-set: it needs no lock.</summary>
+/// <summary>Implements a counter that many processes can update, using compare-and-set instead of a lock.</summary>
 /// <param name="doozer">The store.</param>
-/// <param name="path">Its file.</param>
+/// <param name="path">The counter's file.</param>
 public sealed class Counter(IDoozer doozer, string path)
 {
-    /// <summary>Adds to it.</summary>
-    /// <returns>The number after that.</returns>
-    /// <exception cref="FormatException">The file holds no number.</exception>
+    /// <summary>Adds to the counter atomically.</summary>
+    /// <returns>The new value.</returns>
+    /// <exception cref="FormatException">The file does not contain a number.</exception>
     public async Task<long> AddAsync(long number, CancellationToken cancellationToken = default)
     {
         while (true)

@@ -1,19 +1,22 @@
 namespace Orleans.Doozer;
 
-/// <summary>Lets some processes begin together, and end together. Who dies is waited for no longer than its lease.</summary>
+/// <summary>
+/// Lets a group of processes start together and finish together. The group waits for a crashed process only until its lease
+/// expires.
+/// </summary>
 /// <param name="doozer">The store.</param>
-/// <param name="directory">Its directory, which holds nothing else.</param>
-/// <param name="count">How many processes there are.</param>
+/// <param name="directory">The barrier's directory, which must contain nothing else.</param>
+/// <param name="count">The number of processes.</param>
 public sealed class DoubleBarrier(IDoozer doozer, string directory, int count)
 {
     private string Members => directory + "/member";
 
     private string Ready => directory + "/ready";
 
-    /// <summary>Waits until all have come.</summary>
-    /// <param name="lease">Of this process: <see cref="IDoozer.TakeLeaseAsync"/>.</param>
-    /// <param name="cancellationToken">Ends the waiting. The place stays until the lease ends.</param>
-    /// <returns>The place, for <see cref="LeaveAsync"/>.</returns>
+    /// <summary>Waits until all processes have entered.</summary>
+    /// <param name="lease">This process's lease, from <see cref="IDoozer.TakeLeaseAsync"/>.</param>
+    /// <param name="cancellationToken">Cancels the wait. The process's entry remains until the lease expires.</param>
+    /// <returns>The entry to pass to <see cref="LeaveAsync"/>.</returns>
     public async Task<Revision> EnterAsync(IDoozerLease lease, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(lease);
@@ -29,7 +32,7 @@ public sealed class DoubleBarrier(IDoozer doozer, string directory, int count)
         return entered.Revision;
     }
 
-    /// <summary>Waits until all have gone.</summary>
+    /// <summary>Waits until all processes have left.</summary>
     public async Task LeaveAsync(Revision place, CancellationToken cancellationToken = default)
     {
         await doozer.Transaction().Delete(DoozerWrite.AppendedPath(Members, place)).CommitAsync(cancellationToken).ConfigureAwait(false);

@@ -1,14 +1,19 @@
 namespace Orleans.Doozer;
 
-/// <summary>Elects one of several processes, and tells all others who it is. An election is a lock, and a file below <c>/leader</c> that only its
-/// holder writes.</summary>
+/// <summary>
+/// Elects a leader among several processes and publishes it. An election is a lock and a file under <c>/leader</c> that only the
+/// lock's holder writes.
+/// </summary>
 public static class ElectionExtensions
 {
-    /// <summary>Waits until this process leads. Dispose of the result to resign; if the process dies, the next one leads when its lease has ended.</summary>
+    /// <summary>
+    /// Waits until this process is the leader. Dispose the result to resign. If the process crashes, the next candidate becomes
+    /// the leader when the lease expires.
+    /// </summary>
     /// <param name="doozer">The store.</param>
-    /// <param name="election">What is to be led: any text.</param>
-    /// <param name="value">What the others shall know of the leader, for example its address.</param>
-    /// <param name="cancellationToken">Ends the waiting, and leaves nothing behind.</param>
+    /// <param name="election">The election's name, which can be any text.</param>
+    /// <param name="value">The value to publish, such as the leader's address.</param>
+    /// <param name="cancellationToken">Cancels the wait and withdraws the candidacy.</param>
     public static async Task<Leadership> CampaignAsync(
         this IDoozer doozer, string election, ReadOnlyMemory<byte> value, CancellationToken cancellationToken = default)
     {
@@ -41,8 +46,8 @@ public static class ElectionExtensions
         }
     }
 
-    /// <summary>Who leads now, and then each time that this changes. Null while nobody does. It goes on for as long as it is enumerated.</summary>
-    /// <returns>What the leader published; its revision is higher for each leader than for all before it.</returns>
+    /// <summary>Streams the current leader and each change of it. An element is null while there is no leader.</summary>
+    /// <returns>The value that the leader published. Its revision increases with each leader.</returns>
     public static IAsyncEnumerable<DoozerEntry?> WatchLeaderAsync(
         this IDoozer doozer, string election, CancellationToken cancellationToken = default)
     {
@@ -77,7 +82,7 @@ public static class ElectionExtensions
     }
 }
 
-/// <summary>This process leads.</summary>
+/// <summary>Represents this process's leadership of an election.</summary>
 public sealed class Leadership : IAsyncDisposable
 {
     private readonly IDoozer _doozer;
@@ -87,14 +92,17 @@ public sealed class Leadership : IAsyncDisposable
 
     internal Leadership(IDoozer doozer, IDoozerLock held, string path) => (_doozer, _held, _path) = (doozer, held, path);
 
-    /// <summary>The lock behind it: its token for other systems, and transactions that are carried out only while this process leads.</summary>
+    /// <summary>
+    /// Gets the underlying lock, which provides the fencing token and transactions that apply only while this process is the
+    /// leader.
+    /// </summary>
     public IDoozerLock Lock => _held;
 
-    /// <summary>Cancelled when this process no longer leads, before another one does.</summary>
+    /// <summary>Gets a token that is canceled when this process loses leadership, before another process gains it.</summary>
     public CancellationToken Lost => _held.Lost;
 
-    /// <summary>Tells the others something new.</summary>
-    /// <returns>False when this process no longer leads; nothing was changed then.</returns>
+    /// <summary>Publishes a new value.</summary>
+    /// <returns>False if this process is no longer the leader, in which case nothing was changed.</returns>
     public async Task<bool> TryPublishAsync(ReadOnlyMemory<byte> value, CancellationToken cancellationToken = default)
     {
         var published = await _held.Transaction().Set(_path, value, _held.Lease).CommitAsync(cancellationToken).ConfigureAwait(false);

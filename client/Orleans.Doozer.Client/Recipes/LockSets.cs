@@ -1,10 +1,10 @@
 namespace Orleans.Doozer;
 
-/// <summary>Several locks at once, or none.</summary>
+/// <summary>Acquires several locks, all or none.</summary>
 public static class LockSetExtensions
 {
-    /// <summary>Takes several locks. All who do so take them in the same order, so they cannot wait for each other for ever.</summary>
-    /// <returns>The locks, in the order of their names; null when not all were free in time: then none is held.</returns>
+    /// <summary>Acquires several locks in a fixed order, so that callers cannot deadlock with each other.</summary>
+    /// <returns>The locks in name order, or null if not all were acquired in time, in which case none is held.</returns>
     public static async Task<IReadOnlyList<IDoozerLock>?> TryAcquireLocksAsync(
         this IDoozer doozer, IEnumerable<string> names, TimeSpan timeout, TimeProvider? time = null, CancellationToken cancellationToken = default)
     {

@@ -2,10 +2,10 @@ using System.Collections.Immutable;
 
 namespace Orleans.Doozer;
 
-/// <summary>All files that match a glob, as of one revision.</summary>
+/// <summary>Contains all files that match a glob, as of one revision.</summary>
 /// <param name="Revision">The revision.</param>
 /// <param name="Files">The files by their paths, in byte order.</param>
-/// <param name="Changes">What led here from the state before; from nothing, if this is the first one.</param>
+/// <param name="Changes">The changes since the previous state, or since an empty state if this is the first one.</param>
 public sealed record DoozerState(
     Revision Revision, ImmutableSortedDictionary<string, DoozerEntry> Files, IReadOnlyList<DoozerEvent> Changes)
 {

@@ -2,16 +2,17 @@ using System.Runtime.CompilerServices;
 
 namespace Orleans.Doozer;
 
-/// <summary>The present state and then every change, in one call.</summary>
+/// <summary>Combines reading the current state with watching for changes.</summary>
 public static class FollowExtensions
 {
     /// <summary>
-    /// All files that match a glob, and again after each change. It goes on for as long as it is enumerated, also while the cluster is away. After an
-    /// absence that was longer than the history, or when another store is there, it reads the files anew. Changes that came while the last state was being looked at are told together.
+    /// Streams the state of all files that match a glob, initially and after each change. The stream survives outages of the
+    /// cluster. It rereads the files if the history it needs is no longer retained or the store was replaced. Changes that occur
+    /// while the caller processes a state are delivered together.
     /// </summary>
     /// <param name="doozer">The store.</param>
-    /// <param name="glob">Which files, for example <c>/config/shop/**</c>.</param>
-    /// <param name="cancellationToken">Ends it.</param>
+    /// <param name="glob">The pattern, such as <c>/config/shop/**</c>.</param>
+    /// <param name="cancellationToken">Cancels the enumeration.</param>
     public static async IAsyncEnumerable<DoozerState> FollowAsync(
         this IDoozer doozer, string glob, [EnumeratorCancellation] CancellationToken cancellationToken = default)
     {
