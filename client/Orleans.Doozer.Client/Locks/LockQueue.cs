@@ -74,8 +74,7 @@ internal sealed class LockQueue(ILockStore doozer, SharedLease leases, string ow
             }
             catch (Exception exception)
             {
-                Attempts.Abandon(joining);
-                _ = _entries.RemoveAsync(entry);
+                _ = LeaveAsync(entry, joining);
                 if (cancellationToken.IsCancellationRequested
                     || exception is not (OperationCanceledException or DoozerTooLateException or DoozerException { Code: DoozerErrorCode.LeaseEnded }))
                 {
@@ -215,6 +214,14 @@ internal sealed class LockQueue(ILockStore doozer, SharedLease leases, string ow
 
             from = change.Revision.Next;
         }
+    }
+
+    private async Task LeaveAsync(QueueEntry entry, Task joining)
+    {
+        await _entries.RemoveAsync(entry).ConfigureAwait(false);
+
+        // The caller no longer waits for it, and its failure must not surface as an unobserved exception.
+        await joining.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
     /// <summary>A place in the queue.</summary>

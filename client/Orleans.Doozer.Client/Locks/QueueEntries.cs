@@ -86,15 +86,15 @@ internal sealed class QueueEntries(IDoozer doozer, SharedLease leases, TimeProvi
         {
             try
             {
-                await foreach (var state in doozer.FollowAsync(glob, lost).ConfigureAwait(false))
+                var read = await doozer.RevisionAsync(cancellationToken: lost).ConfigureAwait(false);
+                await foreach (var file in doozer.WalkAsync(glob, DoozerRead.At(read), lost).ConfigureAwait(false))
                 {
-                    foreach (var change in state.Changes.Where(change => change.Value.Span.SequenceEqual(entry.Content)))
-                    {
-                        if (!await IsWantedAsync(entry, change.Revision).ConfigureAwait(false))
-                        {
-                            await DeleteAsync(entry, change.Revision, lost).ConfigureAwait(false);
-                        }
-                    }
+                    await DeleteIfAbandonedAsync(entry, file.Value, file.Revision).ConfigureAwait(false);
+                }
+
+                await foreach (var change in doozer.WatchAsync(glob, read.Next, lost).ConfigureAwait(false))
+                {
+                    await DeleteIfAbandonedAsync(entry, change.Value, change.Revision).ConfigureAwait(false);
                 }
             }
             catch (Exception exception) when (exception is DoozerException or OperationCanceledException or ObjectDisposedException)
@@ -104,11 +104,15 @@ internal sealed class QueueEntries(IDoozer doozer, SharedLease leases, TimeProvi
         }
     }
 
-    /// <summary>Concurrent acquisitions of one lock can write the same content under the same lease.</summary>
-    private async Task<bool> IsWantedAsync(QueueEntry abandoned, Revision revision)
+    private async Task DeleteIfAbandonedAsync(QueueEntry entry, ReadOnlyMemory<byte> content, Revision revision)
     {
-        var others = _wanted.Keys.Where(other => other.Lease == abandoned.Lease && other.Target.Path == abandoned.Target.Path);
-        return (await Task.WhenAll(others.Select(other => other.Appended)).ConfigureAwait(false)).Contains(revision);
+        // Concurrent acquisitions of one lock can write the same content under the same lease.
+        var others = _wanted.Select(other => other.Key).Where(other => other.Lease == entry.Lease && other.Target.Path == entry.Target.Path);
+        if (content.Span.SequenceEqual(entry.Content)
+            && !(await Task.WhenAll(others.Select(other => other.Appended)).ConfigureAwait(false)).Contains(revision))
+        {
+            await DeleteAsync(entry, revision, entry.Lease.Lost).ConfigureAwait(false);
+        }
     }
 
     /// <summary>Retries until the file is gone; false if it is canceled or the lease is lost first.</summary>
