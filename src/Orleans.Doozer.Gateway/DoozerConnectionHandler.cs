@@ -23,13 +23,13 @@ public sealed class DoozerConnectionHandler : ConnectionHandler
     private readonly TimeProvider _clock;
     private readonly GatewayGuards _guards;
 
-    /// <summary>Makes a handler; it serves any number of connections.</summary>
+    /// <summary>Creates a handler that serves any number of connections.</summary>
     /// <param name="nodes">The stores on this node.</param>
-    /// <param name="options">What to serve, and the limits.</param>
-    /// <param name="meters">Makes the meter.</param>
-    /// <param name="audit">Told who changed what, and who was refused.</param>
-    /// <param name="logger">Told of clients that break the rules.</param>
-    /// <param name="clock">For tests; null is the system's clock.</param>
+    /// <param name="options">The stores to serve and the limits.</param>
+    /// <param name="meters">Creates the meter.</param>
+    /// <param name="audit">Records writes and rejected clients.</param>
+    /// <param name="logger">Logs protocol violations.</param>
+    /// <param name="clock">The clock, or null for the system clock.</param>
     public DoozerConnectionHandler(
         IStoreNodes nodes,
         IOptions<DoozerGatewayOptions> options,

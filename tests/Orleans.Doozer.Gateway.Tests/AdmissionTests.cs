@@ -97,15 +97,15 @@ public sealed class AdmissionTests
         async Task RequireAsync(RawClient client, string expected, Request request) =>
             Assert.Equal($"permission denied: the access token {expected}", (await client.CallAsync(request)).ErrDetail);
 
-        await RequireAsync(reader, "'ro' does not allow to write /config/a", Set("/config/a", "v"));
-        await RequireAsync(reader, "'ro' does not allow to write /config/a", Commit(new TransactionWrite { Kind = (int)WriteKind.Set, Path = "/config/a" }));
-        await RequireAsync(reader, "'ro' does not allow to write /ctl/lease/0000000000000001", Commit(Delete(1)));
-        await RequireAsync(reader, "'ro' does not allow to write /lock/shop/*", Commit(Delete(1), Append("/lock/shop")));
-        await RequireAsync(reader, "'ro' does not allow to read /other", Get("/other"));
-        await RequireAsync(writer, "'rw' does not allow to write /lock/other/*", Commit(Append("/lock/other"), "/lock/other"));
+        await RequireAsync(reader, "'ro' lacks permission to write /config/a", Set("/config/a", "v"));
+        await RequireAsync(reader, "'ro' lacks permission to write /config/a", Commit(new TransactionWrite { Kind = (int)WriteKind.Set, Path = "/config/a" }));
+        await RequireAsync(reader, "'ro' lacks permission to write /ctl/lease/0000000000000001", Commit(Delete(1)));
+        await RequireAsync(reader, "'ro' lacks permission to write /lock/shop/*", Commit(Delete(1), Append("/lock/shop")));
+        await RequireAsync(reader, "'ro' lacks permission to read /other", Get("/other"));
+        await RequireAsync(writer, "'rw' lacks permission to write /lock/other/*", Commit(Append("/lock/other"), "/lock/other"));
 
         // The store chooses the name of what is appended, and never this one.
-        await RequireAsync(writer, "'rw' does not allow to write /queue/*", Commit(Append("/queue")));
+        await RequireAsync(writer, "'rw' lacks permission to write /queue/*", Commit(Append("/queue")));
         Assert.False((await writer.CallAsync(Commit(Append("/lock/shop")))).HasErrCode);
     }
 
@@ -131,7 +131,7 @@ public sealed class AdmissionTests
 
         foreach (var request in new[] { Commit(Delete(1)), Commit(Delete(4)), Remove(new(1)), Set(new LeaseId(1).Path, "1 x") })
         {
-            Assert.Contains("only its owner or an operator may end it", (await monitor.CallAsync(request)).ErrDetail, StringComparison.Ordinal);
+            Assert.Contains("only its owner or an operator may revoke it", (await monitor.CallAsync(request)).ErrDetail, StringComparison.Ordinal);
         }
 
         Assert.False((await shop.CallAsync(Commit(Delete(1)))).HasErrCode);
@@ -184,7 +184,7 @@ public sealed class AdmissionTests
         await using var host = await GatewayHost.StartAsync(options => options.OtherStores.Add("other"), listen: options => options.UseTls(_cluster));
         await using var client = await ConnectAsync(host, ClusterIdentity.FromToken(Add(host.Store, "shop")));
 
-        Assert.Contains("access tokens count in the store 'default' only", (await client.CallAsync(Choose("other"))).ErrDetail, StringComparison.Ordinal);
+        Assert.Contains("access tokens are valid in the store 'default' only", (await client.CallAsync(Choose("other"))).ErrDetail, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -195,7 +195,7 @@ public sealed class AdmissionTests
 
         Assert.Contains("there is no store 'other'", (await client.CallAsync(Choose("other"))).ErrDetail, StringComparison.Ordinal);
         await client.CallAsync(Get("/a"));
-        Assert.Contains("about the store 'default' already", (await client.CallAsync(Choose("other"))).ErrDetail, StringComparison.Ordinal);
+        Assert.Contains("already uses the store 'default'", (await client.CallAsync(Choose("other"))).ErrDetail, StringComparison.Ordinal);
         Assert.False((await client.CallAsync(Choose("default"))).HasErrCode);
     }
 

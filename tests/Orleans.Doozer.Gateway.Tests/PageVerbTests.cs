@@ -68,7 +68,7 @@ public sealed class PageVerbTests : IAsyncLifetime
     public async Task Read_OfAKindThatNobodyKnows_IsRefusedInOneSentence(int kind, int consistency)
     {
         var answer = await AskAsync(DoozerVerb.Read, new ReadCall { Kind = kind, Path = "/f", Consistency = consistency });
-        Assert.Contains("does not know", answer.ErrDetail, StringComparison.Ordinal);
+        Assert.Contains("does not support", answer.ErrDetail, StringComparison.Ordinal);
     }
 
     [Fact]

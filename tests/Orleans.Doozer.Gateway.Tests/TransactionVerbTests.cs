@@ -73,10 +73,10 @@ public sealed class TransactionVerbTests
         { "a condition of the future", "a kind of condition or write" },
         { "a write without a kind", "a kind of condition or write" },
         { "a write of the future", "a kind of condition or write" },
-        { "a field of the future", "a field that this node's version does not know" },
-        { "garbage", "the value is no TransactionCall" },
-        { "a short client id", "with 3 bytes" },
-        { "too much", "limit exceeded: the values have together 1048577 bytes" },
+        { "a field of the future", "a field that this node's version does not support" },
+        { "garbage", "the value is not a valid TransactionCall" },
+        { "a short client id", "has 3 bytes" },
+        { "too much", "limit exceeded: the values total 1048577 bytes" },
         { "a lease that has ended", "lease" },
     };
 

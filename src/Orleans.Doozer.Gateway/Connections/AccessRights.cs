@@ -108,7 +108,7 @@ internal sealed class AccessRights
 
         public Glob[] Readable { get; } = Parse([.. entry.Reads, .. entry.Writes, .. entry.Operates ? [ControlPattern] : Array.Empty<string>()]);
 
-        public Response Refuse(string what, string path) => Refusals.AccessDenied($"the access token '{Name}' does not allow to {what} {path}");
+        public Response Refuse(string what, string path) => Refusals.AccessDenied($"the access token '{Name}' lacks permission to {what} {path}");
 
         private static Glob[] Parse(IReadOnlyList<string> patterns) =>
             [.. patterns.SelectMany(WithItsDirectory).Select(pattern => Glob.TryParse(pattern, out var glob) ? glob : null).OfType<Glob>()];

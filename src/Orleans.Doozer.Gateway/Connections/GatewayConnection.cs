@@ -122,7 +122,7 @@ internal sealed class GatewayConnection
         try
         {
             await holder.WaitForChangeAsync();
-            HangUp("its access token was changed or taken back");
+            HangUp("its access token was changed or revoked");
         }
         catch (OperationCanceledException)
         {

@@ -14,7 +14,7 @@ internal static partial class GatewayLog
     [LoggerMessage(3, LogLevel.Warning, "Disconnecting client {Connection} at {Remote}: {Reason}.")]
     public static partial void Protested(this ILogger logger, string connection, object? remote, string reason);
 
-    [LoggerMessage(4, LogLevel.Warning, "Disconnecting client {Connection} at {Remote}, because it does not read its answers: {Reason}.")]
+    [LoggerMessage(4, LogLevel.Warning, "Disconnecting client {Connection} at {Remote}, because it does not read its responses: {Reason}.")]
     public static partial void TooSlow(this ILogger logger, string connection, object? remote, string reason);
 
     [LoggerMessage(6, LogLevel.Error, "Unexpected error in a request of client {Connection} with verb {Verb}; please report it.")]
@@ -23,6 +23,6 @@ internal static partial class GatewayLog
     [LoggerMessage(7, LogLevel.Error, "Unexpected error in the connection of client {Connection}; please report it.")]
     public static partial void ConnectionFailed(this ILogger logger, Exception problem, string connection);
 
-    [LoggerMessage(8, LogLevel.Warning, "The rehearsal failed, which only makes the first requests slower; please report it.")]
+    [LoggerMessage(8, LogLevel.Warning, "The warm-up failed, which only slows down the first requests; please report it.")]
     public static partial void NotRehearsed(this ILogger logger, Exception problem);
 }

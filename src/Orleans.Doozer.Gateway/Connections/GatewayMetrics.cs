@@ -13,9 +13,9 @@ internal sealed class GatewayMetrics
     public GatewayMetrics(IMeterFactory factory)
     {
         var meter = factory.Create(MeterName);
-        Connections = meter.CreateUpDownCounter<int>(ConnectionsName, description: "Clients that are connected.");
-        Requests = meter.CreateCounter<long>(RequestsName, description: "Requests that arrived.");
-        WalkSteps = meter.CreateCounter<long>(WalkStepsName, description: "Files that walks have looked up.");
+        Connections = meter.CreateUpDownCounter<int>(ConnectionsName, description: "Number of connected clients.");
+        Requests = meter.CreateCounter<long>(RequestsName, description: "Number of requests received.");
+        WalkSteps = meter.CreateCounter<long>(WalkStepsName, description: "Number of files visited by walks.");
     }
 
     public UpDownCounter<int> Connections { get; }

@@ -88,13 +88,13 @@ internal sealed class Session(IStoreNode node, DoozerGatewayOptions options, Gat
 
         if (Rights.Token is not null || Unconfirmed is not null)
         {
-            return $"access tokens count in the store '{Options.Store}' only; to use the store '{store}', give this program the cluster's secret";
+            return $"access tokens are valid in the store '{Options.Store}' only; to use the store '{store}', give this program the cluster's secret";
         }
 
         // What is under way must not end in another store than it began in.
         if (HasBegun)
         {
-            return $"this connection is about the store '{Node.Store}' already; choose the store '{store}' with the first request of another one";
+            return $"this connection already uses the store '{Node.Store}'; select the store '{store}' in the first request of a new connection";
         }
 
         Node = Stores.Get(store);

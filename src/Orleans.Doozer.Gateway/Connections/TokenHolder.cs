@@ -64,7 +64,7 @@ internal sealed class TokenHolder(Session session, X509Certificate2 certificate,
     {
         if (!_entry.IsFile)
         {
-            throw new DoozerUnavailableException("this node had no data yet when the connection began, and could not judge the access token; use another node, or connect again");
+            throw new DoozerUnavailableException("cannot verify the access token: this node had no data when the connection opened; reconnect, or use another node");
         }
 
         if (!VerbTable.IsOfCopy(request))

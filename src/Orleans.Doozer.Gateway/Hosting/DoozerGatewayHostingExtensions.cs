@@ -15,11 +15,11 @@ using Orleans.Doozer.Security;
 
 namespace Orleans.Hosting;
 
-/// <summary>Puts Doozer's TCP protocol on a Kestrel listener.</summary>
+/// <summary>Serves the Doozer TCP protocol on a Kestrel listener.</summary>
 public static class DoozerGatewayHostingExtensions
 {
     /// <summary>Adds the gateway's services. The host must also have <see cref="Orleans.Doozer.Runtime.IStoreNodes"/>, which
-    /// <c>AddDoozer()</c> brings. Wrong options stop the host at start and are named.</summary>
+    /// <c>AddDoozer()</c> registers. Invalid options fail host startup with an error that names them.</summary>
     public static IServiceCollection AddDoozerGateway(
         this IServiceCollection services, Action<DoozerGatewayOptions>? configure = null)
     {
@@ -43,7 +43,7 @@ public static class DoozerGatewayHostingExtensions
         return services;
     }
 
-    /// <summary>Serves Doozer's protocol on this listener. Call <see cref="UseTls"/> before it for an encrypted one.</summary>
+    /// <summary>Serves Doozer's protocol on this listener. Call <see cref="UseTls"/> first to encrypt it.</summary>
     public static ListenOptions UseDoozerGateway(this ListenOptions listen)
     {
         ArgumentNullException.ThrowIfNull(listen);
@@ -54,8 +54,8 @@ public static class DoozerGatewayHostingExtensions
         return listen;
     }
 
-    /// <summary>Encrypts this listener. Where <paramref name="identity"/> asks for it, clients prove that they belong to the cluster, or have an access token.
-    /// </summary>
+    /// <summary>Encrypts this listener. If <paramref name="identity"/> requires it, clients authenticate with the cluster's
+    /// credentials or an access token.</summary>
     public static ListenOptions UseTls(this ListenOptions listen, ClusterIdentity identity)
     {
         ArgumentNullException.ThrowIfNull(listen);

@@ -48,7 +48,7 @@ internal sealed class DoozerGatewayOptionsValidator : IValidateOptions<DoozerGat
     {
         if (value <= TimeSpan.Zero || value > TimeSpan.FromDays(1))
         {
-            problems.Add($"DoozerGatewayOptions.{option} is {value}; it must be more than nothing and at most a day");
+            problems.Add($"DoozerGatewayOptions.{option} is {value}; it must be greater than zero and at most one day");
         }
     }
 }

@@ -27,7 +27,7 @@ internal static class FrameReader
 
     /// <summary>What is wrong with a length.</summary>
     public static string DescribeLength(int length, int limit) => length >> 16 == Handshake
-        ? "the caller has a secret or certificate, and this node has none; if this node is to belong to the caller's cluster, start it with that secret and -a"
+        ? "the client has a secret or certificate, and this node has none; to join the client's cluster, start this node with that secret and -a"
         : $"a frame has the length {length}; the limit is {limit} bytes";
 
     /// <summary>Takes the next frame off the front of a buffer. The length is judged as soon as it is there, before the frame is

@@ -27,11 +27,11 @@ internal static class CallBody
             call = parser.ParseFrom(request.Message.Value);
             refusal = call.CalculateSize() == parser.WithDiscardUnknownFields(true).ParseFrom(request.Message.Value).CalculateSize()
                 ? null
-                : Refusals.Other("the request has a field that this node's version does not know; nothing was changed; update the nodes first");
+                : Refusals.Other("the request has a field that this node's version does not support; nothing was changed; upgrade the nodes first");
         }
         catch (InvalidProtocolBufferException problem)
         {
-            refusal = Refusals.Other($"the value is no {typeof(T).Name}, nothing was changed: {problem.Message}");
+            refusal = Refusals.Other($"the value is not a valid {typeof(T).Name}; nothing was changed: {problem.Message}");
         }
 
         return refusal is null;

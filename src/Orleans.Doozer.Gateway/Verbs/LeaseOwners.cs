@@ -34,7 +34,7 @@ internal static class LeaseOwners
         if (node is IServedStore store && writes.Any(static write => write.Kind is (int)WriteKind.Set or (int)WriteKind.Append)
             && !await store.HasRoomAsync(node.Current.SizeBytes / Parts * (Parts + 1)))
         {
-            return Refusals.LimitExceeded($"the store is nearly full, and the rest of it is not for access tokens such as '{token}'; delete files, or ask an operator for room");
+            return Refusals.LimitExceeded($"the store is nearly full, and the remaining space is not available to the access token '{token}'; delete files, or ask an operator for more space");
         }
 
         var leases = writes.Where(static write => LeaseId.TryParsePath(write.Path, out _)).ToList();
@@ -44,7 +44,7 @@ internal static class LeaseOwners
         {
             if (view!.GetEntry(lease.Path) is { } taken && !taken.Text.EndsWith(mark, StringComparison.Ordinal))
             {
-                return Refusals.AccessDenied($"the access token '{token}' did not take the lease {lease.Path}; only its owner or an operator may end it");
+                return Refusals.AccessDenied($"the access token '{token}' does not own the lease {lease.Path}; only its owner or an operator may revoke it");
             }
 
             if (lease.Kind == (int)WriteKind.Set)

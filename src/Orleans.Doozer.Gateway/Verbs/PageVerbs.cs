@@ -76,7 +76,7 @@ internal static class PageVerbs
         _ => Unknown(),
     };
 
-    private static Response Unknown() => Refusals.Other("READ asks for a kind that this node's version does not know; update the nodes first");
+    private static Response Unknown() => Refusals.Other("this node's version does not support this kind of READ; upgrade the nodes first");
 
     /// <summary>A file, as READ and FOLLOW tell of it.</summary>
     public static FileState ToState(DoozerEntry file) =>

@@ -24,12 +24,12 @@ internal static class StreamVerbs
 
         if (session.Served?.Streams is not { } streams)
         {
-            return Refusals.Of(DoozerErrorCode.Unavailable, "this node keeps no streams of watches");
+            return Refusals.Of(DoozerErrorCode.Unavailable, "this node does not support watch streams");
         }
 
         if (call.Stream.Length != NameBytes)
         {
-            return Refusals.Other($"a stream's name has {NameBytes} bytes");
+            return Refusals.Other($"a stream name must be {NameBytes} bytes long");
         }
 
         // To judge many patterns takes its time. The reading loop, which has called this, must go on with other requests.
@@ -86,7 +86,7 @@ internal static class StreamVerbs
         {
             if (session.Served?.Streams is not { } streams || session.Watches.Find(call.Stream) is var stream && stream == Guid.Empty)
             {
-                return Refusals.Of(DoozerErrorCode.Unavailable, "this connection has no such stream of watches; begin a new one");
+                return Refusals.Of(DoozerErrorCode.Unavailable, "this connection has no such watch stream; open a new one");
             }
 
             request.Park(1);
@@ -114,7 +114,7 @@ internal static class StreamVerbs
         }
 
         return session.Rights.RefuseRead(glob) ?? (session.Watches.TryAdd(pattern) ? null
-            : Refusals.LimitExceeded($"the clients of one address, or of one access token, watch too much; every pattern counts, and each {ClientRequest.PatternPart} characters of it as one more"));
+            : Refusals.LimitExceeded($"too many watches for this address or access token; each pattern counts as one, plus one per {ClientRequest.PatternPart} characters"));
     }
 
     private static Response Answer(ReadStatus status, DoozerEvent[] changes, Revision next, long number)

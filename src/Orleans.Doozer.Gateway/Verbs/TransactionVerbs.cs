@@ -79,16 +79,16 @@ internal static class TransactionVerbs
         if (call.Compares.Any(compare => compare.Kind is <= 0 or > NotNewer)
             || call.Then.Concat(call.Otherwise).Any(write => write.Kind is <= 0 or > Nop))
         {
-            return Refusals.Other("the transaction has a kind of condition or write that this node's version does not know; nothing was changed");
+            return Refusals.Other("the transaction has a kind of condition or write that this node's version does not support; nothing was changed");
         }
 
         if (call.Id is { } id && id.Client.Length != ClientBytes)
         {
-            return Refusals.Other($"the request id names its client with {id.Client.Length} bytes; it must be {ClientBytes}; nothing was changed");
+            return Refusals.Other($"the client part of the request ID has {id.Client.Length} bytes; it must have {ClientBytes}; nothing was changed");
         }
 
         var bytes = call.Then.Concat(call.Otherwise).Sum(write => (long)write.Value.Length);
-        return bytes <= maxValueBytes ? null : Refusals.LimitExceeded($"the values have together {bytes} bytes; at most {maxValueBytes} are allowed (MaxValueBytes)");
+        return bytes <= maxValueBytes ? null : Refusals.LimitExceeded($"the values total {bytes} bytes; at most {maxValueBytes} are allowed (MaxValueBytes)");
     }
 
     /// <summary>Why the client may not do all of it; null when it may. A condition tells what a file holds, so it counts as a read. Writes come first: whoever may
@@ -122,7 +122,7 @@ internal static class TransactionVerbs
         };
         if (reads > 0 && reply.Found is null)
         {
-            return Explain(DoozerErrorCode.TooLate, $"the transaction was carried out, at revision {reply.Revision}; what it was to read is no longer in the history");
+            return Explain(DoozerErrorCode.TooLate, $"the transaction was committed at revision {reply.Revision}, but the values to read are no longer in the history");
         }
 
         if (reply.Time is { } time)

@@ -95,7 +95,7 @@ public sealed class AccessTokenTests(PrivateNode shared)
         {
             var refusal = await Assert.ThrowsAsync<DoozerException>(() => client.AcquireLockAsync(name));
             Assert.Equal(DoozerErrorCode.AccessDenied, refusal.Code);
-            Assert.Contains($"the access token '{token.Name}' does not allow to write /lock/{name}", refusal.Message, StringComparison.Ordinal);
+            Assert.Contains($"the access token '{token.Name}' lacks permission to write /lock/{name}", refusal.Message, StringComparison.Ordinal);
             Assert.Equal(DoozerErrorCode.AccessDenied, (await Assert.ThrowsAsync<DoozerException>(() => client.GetAsync($"/job/{name}/state"))).Code);
         }
     }
