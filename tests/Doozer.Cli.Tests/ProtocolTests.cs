@@ -49,7 +49,7 @@ public sealed class ProtocolTests
     [InlineData("lease", "end", "0000000000000001")]
     public async Task Refusal_OfAnAccessToken_IsToldAsTheNodeSaysIt(params string[] command)
     {
-        const string Reason = "permission denied: the access token 'ro' does not allow to write it";
+        const string Reason = "permission denied: the access token 'ro' lacks permission to write it";
         await using var peer = new ScriptedPeer(connection => connection.AnswerAllAsync(
             request => request.Verb == DoozerVerb.Status ? new Response() : new Response { ErrCode = ServerError.Other, ErrDetail = Reason }))
         { IsOld = false };
@@ -60,10 +60,10 @@ public sealed class ProtocolTests
     }
 
     [Theory]
-    [InlineData(new byte[] { 0xff, 0xff, 0xff, 0xff }, "it announced an answer of 4294967295 bytes")]
-    [InlineData(new byte[] { (byte)'S', (byte)'S', (byte)'H', (byte)'-' }, "it announced an answer of 1397966893 bytes")]
-    [InlineData(new byte[] { 0, 0, 0, 2, 0xff, 0xff }, "its answer cannot be decoded")]
-    [InlineData(new byte[] { 0, 0, 0, 0 }, "its answer has no tag")]
+    [InlineData(new byte[] { 0xff, 0xff, 0xff, 0xff }, "it announced a response of 4294967295 bytes")]
+    [InlineData(new byte[] { (byte)'S', (byte)'S', (byte)'H', (byte)'-' }, "it announced a response of 1397966893 bytes")]
+    [InlineData(new byte[] { 0, 0, 0, 2, 0xff, 0xff }, "its response cannot be decoded")]
+    [InlineData(new byte[] { 0, 0, 0, 0 }, "its response has no tag")]
     [InlineData(new byte[] { 0, 0, 0, 2, 8, 99 }, "it answered a request that was not sent")]
     public async Task Garbage_AsAnswerToARead_IsOneLineAndNoRetry(byte[] garbage, string reason)
     {

@@ -26,17 +26,17 @@ public sealed class HealthTests
         Assert.Equal(HttpStatusCode.OK, (await AskAsync(site, "/api/cluster")).Status);
 
         // What the cluster's state is only all nodes together know: this one has room on its disk.
-        site.Shown.State.Serving!.Verdict = new(Standing.Stopped, "Nobody can write: the disks of db2 and db3 are full.", "Free space on db2 and db3.");
+        site.Shown.State.Serving!.Verdict = new(Standing.Stopped, "Writes are unavailable: the disks of db2 and db3 are full.", "Free space on db2 and db3.");
         var (status, text) = await AskAsync(site, "/readyz");
         Assert.Equal(HttpStatusCode.ServiceUnavailable, status);
-        Assert.Contains("[-]writes failed: Nobody can write: the disks of db2 and db3 are full. Free space on db2 and db3.\n", text, StringComparison.Ordinal);
+        Assert.Contains("[-]writes failed: Writes are unavailable: the disks of db2 and db3 are full. Free space on db2 and db3.\n", text, StringComparison.Ordinal);
         Assert.Matches("""\ndoozer_writable\{[^}]*\} 0[ \n]""", (await AskAsync(site, "/metrics")).Text);
 
         // Without its nodes nobody could delete anything.
-        site.Shown.State.Serving!.Verdict = new(Standing.Stopped, "Nobody can write: the store is full.", "Delete files.") { TakesDeletes = true };
+        site.Shown.State.Serving!.Verdict = new(Standing.Stopped, "Writes are unavailable: the store is full.", "Delete files.") { TakesDeletes = true };
         Assert.Equal((HttpStatusCode.OK, "ok"), await AskAsync(site, "/readyz"));
         (_, text) = await AskAsync(site, "/readyz?verbose");
-        Assert.Contains("[!]writes warns: Nobody can write: the store is full. Delete files.\n", text, StringComparison.Ordinal);
+        Assert.Contains("[!]writes warns: Writes are unavailable: the store is full. Delete files.\n", text, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -86,7 +86,7 @@ public sealed class HealthTests
 
         using var answer = await prober.GetAsync(new Uri("/readyz", UriKind.Relative));
 
-        Assert.Contains("[-]certificate failed: the certificate of this node ended on ", await answer.Content.ReadAsStringAsync(), StringComparison.Ordinal);
+        Assert.Contains("[-]certificate failed: this node's certificate expired on ", await answer.Content.ReadAsStringAsync(), StringComparison.Ordinal);
     }
 
     [Fact]
@@ -123,7 +123,7 @@ public sealed class HealthTests
         // All say the same, and since when; who looks for the first time cannot know the beginning.
         var cluster = await site.GetJsonAsync("/api/cluster");
         Assert.Equal("stopped", cluster.GetProperty("standing").GetString());
-        Assert.StartsWith("Nobody can write: ", cluster.GetProperty("sentence").GetString(), StringComparison.Ordinal);
+        Assert.StartsWith("Writes are unavailable: ", cluster.GetProperty("sentence").GetString(), StringComparison.Ordinal);
         Assert.StartsWith("NO QUORUM: 1 of 3 voters reachable", cluster.GetProperty("summary").GetString(), StringComparison.Ordinal);
         Assert.Equal(2, cluster.GetProperty("nodes").EnumerateArray().Count(node => node.TryGetProperty("awaySince", out _)));
         Assert.Matches("""\ndoozer_voters_missing\{[^}]*\} 2[ \n]""", (await AskAsync(site, "/metrics")).Text);
@@ -135,7 +135,7 @@ public sealed class HealthTests
     {
         var cluster = await site.GetJsonAsync("/api/cluster");
         Assert.Equal(("warning", "The cluster can write, and one more node may fail."), (cluster.GetProperty("standing").GetString(), cluster.GetProperty("sentence").GetString()));
-        Assert.Matches(" has too little memory: the store has [0-9]+ bytes, and this node takes 1 ", cluster.GetProperty("nextStep").GetString());
+        Assert.Matches(" has too little memory: the store has [0-9]+ bytes, and this node's limit is 1 ", cluster.GetProperty("nextStep").GetString());
         Assert.False(site.Shown.State.Serving!.Metrics.IsStopped);
 
         // Nor does it matter to a client which node it came to.

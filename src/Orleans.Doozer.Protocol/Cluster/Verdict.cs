@@ -35,7 +35,7 @@ internal sealed record Verdict(Standing Standing, string Sentence, string Next)
 
     internal static Verdict Of(ClusterState state) =>
         !state.IsHealthy ? OfStopped(state)
-        : state.IsStoreFull ? new(Standing.Stopped, "Nobody can write: the store is full and takes only deletes.", "Delete files, or give the nodes more memory.") { TakesDeletes = true }
+        : state.IsStoreFull ? new(Standing.Stopped, "Writes are unavailable: the store is full and accepts only deletes.", "Delete files, or give the nodes more memory.") { TakesDeletes = true }
         : state.Reserve.MayFail == false && (state.Voters.Count > 1 || VotersOf(state).Any(IsIll)) ? OfThin(state)
         : state.Reserve.MayFail is null ? OfUnseen(state)
         : OfGood(state);
@@ -46,7 +46,7 @@ internal sealed record Verdict(Standing Standing, string Sentence, string Next)
 
     private static Verdict OfGood(ClusterState state)
     {
-        string sentence = state.Voters.Count == 1 ? "The cluster can write. It has one voter: while that one restarts, writes wait."
+        string sentence = state.Voters.Count == 1 ? "The cluster can write. It has one voter: writes wait while it restarts."
             : state.Reserve.Zones.Count > 0 ? $"The cluster can write, and one more node may fail, but not all of zone {string.Join(" or ", state.Reserve.Zones)}."
             : "The cluster can write, and one more node may fail.";
         return state.Nodes.FirstOrDefault(node => state.NoticesOf(node).Any()) is { } node
@@ -56,7 +56,7 @@ internal sealed record Verdict(Standing Standing, string Sentence, string Next)
 
     private static Verdict OfUnseen(ClusterState state) => VotersOf(state).Where(node => node.IsRefusal).ToList() is { Count: > 0 } refusing
         ? new(Standing.Warning, $"The cluster can write, but {Describe(state, refusing)}.", StepFor(state, refusing))
-        : new(Standing.Warning, "The cluster can write, but this node cannot reach all others.", "Look at it from another node too, and at the network between them.");
+        : new(Standing.Warning, "The cluster can write, but this node cannot reach all others.", "Check the status from another node, and check the network between the nodes.");
 
     private static string NoticeOf(string name, string notice) => notice.Contains(name, StringComparison.Ordinal) ? notice : $"{name}: {notice}";
 
@@ -64,19 +64,19 @@ internal sealed record Verdict(Standing Standing, string Sentence, string Next)
     {
         List<NodeState> ill = [.. VotersOf(state).Where(IsIll)];
         return ill.Count > 0 ? new(Standing.Warning, $"The cluster can write, but no other node may fail now: {Describe(state, ill)}.", StepFor(state, ill))
-            : state.LastWithRoom is { } roomy ? new(Standing.Warning, $"The cluster can write, but {NameOf(state, roomy)} must not fail: no other voter has memory enough for the store.", "Give the others more memory, or delete files.")
+            : state.LastWithRoom is { } roomy ? new(Standing.Warning, $"The cluster can write, but {NameOf(state, roomy)} must not fail: no other voter has enough memory for the store.", "Give the others more memory, or delete files.")
             : state.Voters.Count == 2 ? new(Standing.Warning, "The cluster can write, but no node may fail: there are only 2 voters.", "Add a third node.")
-            : new(Standing.Warning, $"The cluster can write, but do not stop a node yet: {state.Reserve.Reason}.", "Wait some seconds.");
+            : new(Standing.Warning, $"The cluster can write, but do not stop a node yet: {state.Reserve.Reason}.", "Wait a few seconds.");
     }
 
     private static Verdict OfStopped(ClusterState state)
     {
         List<NodeState> ill = [.. VotersOf(state).Where(node => !state.CanVote(node.Id))];
         return state.Voters.Count == 0 && state.Nodes.FirstOrDefault(node => node.Waits) is { } waiting
-            ? new(Standing.Stopped, "Nobody can write: no node serves, and those that run wait for others.", $"{NameOf(state, waiting)}: {ServerError.Printable(waiting.Reason)}")
-            : state.Voters.Count == 0 ? new(Standing.Stopped, "Nobody can write: this node has not found its cluster yet.", "A node that has just started needs some seconds. If this lasts, start the other nodes.")
-            : !state.HasQuorum ? new(Standing.Stopped, $"Nobody can write: {Describe(state, ill)}.", state.HasLostDisks ? $"{state.WayBack}." : StepFor(state, ill))
-            : new(Standing.Stopped, "Nobody can write now: no node leads.", "The nodes elect a leader within a second. If this lasts, look at their logs.");
+            ? new(Standing.Stopped, "Writes are unavailable: the running nodes are waiting for other nodes.", $"{NameOf(state, waiting)}: {ServerError.Printable(waiting.Reason)}")
+            : state.Voters.Count == 0 ? new(Standing.Stopped, "Writes are unavailable: this node has not found its cluster yet.", "A node needs a few seconds after it starts. If this persists, start the other nodes.")
+            : !state.HasQuorum ? new(Standing.Stopped, $"Writes are unavailable: {Describe(state, ill)}.", state.HasLostDisks ? $"{state.WayBack}." : StepFor(state, ill))
+            : new(Standing.Stopped, "Writes are unavailable: there is no leader.", "The nodes elect a leader within a second. If this persists, check their logs.");
     }
 
     private static IEnumerable<NodeState> VotersOf(ClusterState state) => state.Voters.Select(state.Find).OfType<NodeState>();
@@ -90,16 +90,16 @@ internal sealed record Verdict(Standing Standing, string Sentence, string Next)
         return group.Key.Health switch
         {
             _ when group.Key.IsReplaced => LostDisks.Describe([.. group.Select(node => NameOf(state, node))]),
-            _ when group.Key.IsRefusal => $"{names} {(isOne ? "runs and does" : "run and do")} not let this program in: {ServerError.Printable(group.First().Reason)}",
+            _ when group.Key.IsRefusal => $"{names} {(isOne ? "is running but rejects" : "are running but reject")} the connection: {ServerError.Printable(group.First().Reason)}",
             _ when group.Key.OtherCluster.Length > 0 => $"{names} {(isOne ? "belongs" : "belong")} to cluster {ServerError.Printable(group.Key.OtherCluster)}",
             NodeHealth.DiskFull => isOne ? $"the disk of {names} is full" : $"the disks of {names} are full",
-            NodeHealth.DiskFailing => isOne ? $"the disk of {names} fails" : $"the disks of {names} fail",
+            NodeHealth.DiskFailing => isOne ? $"the disk of {names} is failing" : $"the disks of {names} are failing",
             NodeHealth.Broken => $"{names} {(isOne ? "is" : "are")} broken",
             NodeHealth.Stopping => $"{names} {(isOne ? "is" : "are")} stopping",
-            NodeHealth.Joining when group.Any(node => node.Waits) => $"{names} {(isOne ? "waits" : "wait")} for others",
+            NodeHealth.Joining when group.Any(node => node.Waits) => $"{names} {(isOne ? "is" : "are")} waiting for other nodes",
             NodeHealth.Joining => $"{names} {(isOne ? "has" : "have")} not copied the data yet",
             NodeHealth.Healthy or NodeHealth.Behind => $"{names} {(isOne ? "is" : "are")} behind",
-            _ => $"{names} {(isOne ? "does" : "do")} not answer",
+            _ => $"{names} {(isOne ? "is" : "are")} not responding",
         };
     }));
 
@@ -114,17 +114,17 @@ internal sealed record Verdict(Standing Standing, string Sentence, string Next)
         return nodes[0].Health switch
         {
             _ when nodes[0].IsReplaced => $"Wait: {names} {(same.Count == 1 ? "copies" : "copy")} the data, and {(same.Count == 1 ? "gets" : "get")} a vote after a minute (--timeout).",
-            _ when nodes[0].IsRefusal && nodes[0].Reason.Contains(" ended on ", StringComparison.Ordinal) => "Replace the certificate that has ended: the new file is read without a restart. Nothing is lost.",
-            _ when nodes[0].IsRefusal => "Give all nodes the same secret, or certificates of one authority. Nothing is lost.",
+            _ when nodes[0].IsRefusal => "Give all nodes the same secret, or unexpired certificates from one CA. "
+                + "A replaced certificate reloads automatically. No data is lost.",
             _ when nodes[0].OtherCluster.Length > 0 => $"{state.WayHome}.",
-            NodeHealth.DiskFull => $"Free space on {names}; {(same.Count == 1 ? "it goes" : "they go")} on without a restart.",
-            NodeHealth.DiskFailing => $"Look at the disk of {names}: {ServerError.Printable(nodes[0].Reason)}.",
-            NodeHealth.Broken => $"Start {names} again. The log says why it stopped.",
-            NodeHealth.Stopping => $"Start {names} again, unless that is under way.",
+            NodeHealth.DiskFull => $"Free space on {names}; {(same.Count == 1 ? "it resumes" : "they resume")} without a restart.",
+            NodeHealth.DiskFailing => $"Check the disk of {names}: {ServerError.Printable(nodes[0].Reason)}.",
+            NodeHealth.Broken => $"Restart {names}. The log shows why it stopped.",
+            NodeHealth.Stopping => $"Restart {names}, unless a restart is in progress.",
             NodeHealth.Joining when nodes[0].Waits => $"{NameOf(state, nodes[0])}: {ServerError.Printable(nodes[0].Reason)}",
             NodeHealth.Joining or NodeHealth.Healthy or NodeHealth.Behind => "Wait until it has caught up.",
-            _ when same.Count == 1 => $"Start {names}. If it runs, it is cut off or stands still: look at its machine.",
-            _ => $"Start {names}. If they run, they are cut off or stand still: look at their machines.",
+            _ when same.Count == 1 => $"Start {names}. If it is running, check its host for a network partition or a hang.",
+            _ => $"Start {names}. If they are running, check their hosts for a network partition or a hang.",
         };
     }
 

@@ -38,7 +38,7 @@ internal sealed class FrameReader(Stream stream, ServerAddress address)
         int length = BinaryPrimitives.ReadInt32BigEndian(buffer.AsSpan(start, HeaderBytes));
         if (length is < 0 or > FrameBytesMax)
         {
-            throw new WireProtocolException(address, $"it announced an answer of {(uint)length} bytes");
+            throw new WireProtocolException(address, $"it announced a response of {(uint)length} bytes");
         }
 
         Coming = length;
@@ -61,7 +61,7 @@ internal sealed class FrameReader(Stream stream, ServerAddress address)
         }
         catch (InvalidProtocolBufferException)
         {
-            throw new WireProtocolException(address, "its answer cannot be decoded");
+            throw new WireProtocolException(address, "its response cannot be decoded");
         }
     }
 

@@ -71,7 +71,7 @@ internal static class ServerError
     private static string Describe(Request request, int code, string detail) => code switch
     {
         TagInUse => "two requests carried the same tag; this is a bug in doozer, please report it",
-        UnknownVerb => "the node does not know this command; its version may be older than this client",
+        UnknownVerb => "the node does not support this command; its version may be older than this client",
         ReadOnly => "no reachable node accepts writes; add other nodes to the URI with ca=",
         TooLate => $"revision {request.Rev} is no longer in the history; use a later one ('doozer rev' prints the current one)",
         RevisionMismatch => $"the file has another revision; 'doozer stat {request.Path}' prints it",
@@ -82,7 +82,7 @@ internal static class ServerError
         IsDirectory => $"{request.Path} is a directory; 'doozer find {request.Path}' lists its files",
         NoEntry => $"{request.Path} does not exist",
         Other when detail.EndsWith(Denied, StringComparison.OrdinalIgnoreCase) =>
-            $"{detail}: the URI lacks the nodes' DOOZER_RWSECRET or DOOZER_ROSECRET (sk=), or your access token the right",
+            $"{detail}: the URI lacks the nodes' DOOZER_RWSECRET or DOOZER_ROSECRET (sk=), or your access token lacks the permission",
         Other => detail.Length == 0 ? "the node gives no reason" : detail,
         _ => "this client does not know the error code",
     };

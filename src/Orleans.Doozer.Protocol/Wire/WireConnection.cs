@@ -280,7 +280,7 @@ internal sealed class WireConnection : IDisposable
     private void GiveUp()
     {
         StoodStill = true;
-        Fail(new ConnectionLostException(Address, "the node stands still", isSent: true));
+        Fail(new ConnectionLostException(Address, "the node is not responding", isSent: true));
     }
 
     private void Complete(Response response)
@@ -304,7 +304,7 @@ internal sealed class WireConnection : IDisposable
             if (!response.HasTag || !pending.Remove(response.Tag, out request))
             {
                 throw new WireProtocolException(
-                    Address, response.HasTag ? "it answered a request that was not sent" : "its answer has no tag");
+                    Address, response.HasTag ? "it answered a request that was not sent" : "its response has no tag");
             }
 
             unanswered -= request.Size;

@@ -53,7 +53,7 @@ internal sealed class NotAdmittedException : CommandException
     internal const int HangUpsMax = 3;
 
     /// <summary>What is wrong with a node that ends one connection after the other: it does not say why.</summary>
-    internal static string AfterHangUps(ClusterIdentity identity) => "it hangs up before it answers: " + (identity.OwnProblem is { } problem
+    internal static string AfterHangUps(ClusterIdentity identity) => "it closed the connection without responding: " + (identity.OwnProblem is { } problem
         ? $"it does not accept this program's certificate: {problem}"
-        : "it may not accept this certificate or token (DOOZER_TLSCERT, DOOZER_TOKEN), or it has ended; its log says why");
+        : "it may not accept this certificate or token (DOOZER_TLSCERT, DOOZER_TOKEN), or the credential has expired; see the node's log");
 }

@@ -111,7 +111,7 @@ public sealed class StatusCommandTests
 
     [Theory]
     [InlineData(ServerError.UnknownVerb, "", "its version does not support 'doozer status'; upgrade it")]
-    [InlineData(ServerError.Other, "permission denied", "permission denied: the URI lacks the nodes' DOOZER_RWSECRET or DOOZER_ROSECRET (sk=), or your access token the right")]
+    [InlineData(ServerError.Other, "permission denied", "permission denied: the URI lacks the nodes' DOOZER_RWSECRET or DOOZER_ROSECRET (sk=), or your access token lacks the permission")]
     public async Task Status_NodeRefuses_IsUnreachableWithTheReason(int code, string detail, string reason)
     {
         await using MemberStore store = Three(out string[] addresses);

@@ -166,7 +166,7 @@ public sealed class StatusFormatTests
               "voterMayFailReason": "there is only 1 voter",
               "zonesNeeded": [],
               "standing": "good",
-              "sentence": "The cluster can write. It has one voter: while that one restarts, writes wait.",
+              "sentence": "The cluster can write. It has one voter: writes wait while it restarts.",
               "nextStep": null
             }
 

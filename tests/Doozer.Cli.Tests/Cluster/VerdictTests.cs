@@ -9,20 +9,20 @@ public sealed class VerdictTests
 {
     [Theory]
     [InlineData("", "good", "The cluster can write, and one more node may fail.", "")]
-    [InlineData("silent 2", "warning", "The cluster can write, but no other node may fail now: 10.0.0.2:8046 does not answer.", "Start 10.0.0.2:8046.")]
-    [InlineData("silent 2 3", "stopped", "Nobody can write: 10.0.0.2:8046 and 10.0.0.3:8046 do not answer.", "Start 10.0.0.2:8046 and 10.0.0.3:8046.")]
+    [InlineData("silent 2", "warning", "The cluster can write, but no other node may fail now: 10.0.0.2:8046 is not responding.", "Start 10.0.0.2:8046.")]
+    [InlineData("silent 2 3", "stopped", "Writes are unavailable: 10.0.0.2:8046 and 10.0.0.3:8046 are not responding.", "Start 10.0.0.2:8046 and 10.0.0.3:8046.")]
     [InlineData("full 3", "warning", "The cluster can write, but no other node may fail now: the disk of 10.0.0.3:8046 is full.", "Free space on 10.0.0.3:8046;")]
     [InlineData("full 1", "warning", "The cluster can write, but no other node may fail now: the disk of 10.0.0.1:8046 is full.", "Free space on 10.0.0.1:8046;")]
-    [InlineData("silent 2, full 3", "stopped", "Nobody can write: 10.0.0.2:8046 does not answer, the disk of 10.0.0.3:8046 is full.", "Start 10.0.0.2:8046.")]
-    [InlineData("full 1 2 3", "stopped", "Nobody can write: the disks of 10.0.0.1:8046, 10.0.0.2:8046 and 10.0.0.3:8046 are full.", "Free space on 10.0.0.1:8046, 10.0.0.2:8046 and 10.0.0.3:8046;")]
-    [InlineData("full 2 3", "stopped", "Nobody can write: the disks of 10.0.0.2:8046 and 10.0.0.3:8046 are full.", "Free space on 10.0.0.2:8046 and 10.0.0.3:8046;")]
-    [InlineData("full 2, waits 3", "stopped", "Nobody can write: the disk of 10.0.0.2:8046 is full, 10.0.0.3:8046 waits for others.", "Free space on 10.0.0.2:8046;")]
-    [InlineData("broken 2", "warning", "The cluster can write, but no other node may fail now: 10.0.0.2:8046 is broken.", "Start 10.0.0.2:8046 again.")]
-    [InlineData("leaderless", "stopped", "Nobody can write now: no node leads.", "The nodes elect a leader")]
-    [InlineData("crowded 3", "warning", "The cluster can write, and one more node may fail.", "10.0.0.3:8046 has too little memory: the store has 3000 bytes, and this node takes 2000 (")]
-    [InlineData("crowded 2 3", "warning", "The cluster can write, but 10.0.0.1:8046 must not fail: no other voter has memory enough for the store.", "Give the others more memory")]
-    [InlineData("crowded 1 2, silent 3", "stopped", "Nobody can write: the store is full and takes only deletes.", "Delete files")]
-    [InlineData("crowded 1 2 3", "stopped", "Nobody can write: the store is full and takes only deletes.", "Delete files")]
+    [InlineData("silent 2, full 3", "stopped", "Writes are unavailable: 10.0.0.2:8046 is not responding, the disk of 10.0.0.3:8046 is full.", "Start 10.0.0.2:8046.")]
+    [InlineData("full 1 2 3", "stopped", "Writes are unavailable: the disks of 10.0.0.1:8046, 10.0.0.2:8046 and 10.0.0.3:8046 are full.", "Free space on 10.0.0.1:8046, 10.0.0.2:8046 and 10.0.0.3:8046;")]
+    [InlineData("full 2 3", "stopped", "Writes are unavailable: the disks of 10.0.0.2:8046 and 10.0.0.3:8046 are full.", "Free space on 10.0.0.2:8046 and 10.0.0.3:8046;")]
+    [InlineData("full 2, waits 3", "stopped", "Writes are unavailable: the disk of 10.0.0.2:8046 is full, 10.0.0.3:8046 is waiting for other nodes.", "Free space on 10.0.0.2:8046;")]
+    [InlineData("broken 2", "warning", "The cluster can write, but no other node may fail now: 10.0.0.2:8046 is broken.", "Restart 10.0.0.2:8046.")]
+    [InlineData("leaderless", "stopped", "Writes are unavailable: there is no leader.", "The nodes elect a leader")]
+    [InlineData("crowded 3", "warning", "The cluster can write, and one more node may fail.", "10.0.0.3:8046 has too little memory: the store has 3000 bytes, and this node's limit is 2000 (")]
+    [InlineData("crowded 2 3", "warning", "The cluster can write, but 10.0.0.1:8046 must not fail: no other voter has enough memory for the store.", "Give the others more memory")]
+    [InlineData("crowded 1 2, silent 3", "stopped", "Writes are unavailable: the store is full and accepts only deletes.", "Delete files")]
+    [InlineData("crowded 1 2 3", "stopped", "Writes are unavailable: the store is full and accepts only deletes.", "Delete files")]
     [InlineData("certificate 3", "warning", "The cluster can write, and one more node may fail.", "the certificate of 10.0.0.3:8046 ends tomorrow")]
     public void Verdict_ByTrouble_SaysWhetherOneCanWriteAndWhatToDo(string trouble, string standing, string sentence, string next)
     {
@@ -53,7 +53,7 @@ public sealed class VerdictTests
     }
 
     [Theory]
-    [InlineData(1, "good", "The cluster can write. It has one voter: while that one restarts, writes wait.")]
+    [InlineData(1, "good", "The cluster can write. It has one voter: writes wait while it restarts.")]
     [InlineData(2, "warning", "The cluster can write, but no node may fail: there are only 2 voters.")]
     public void Verdict_FewVoters_SaysWhatThatMeans(int voters, string standing, string sentence)
     {
@@ -73,7 +73,7 @@ public sealed class VerdictTests
 
         Verdict verdict = Verdict.Of(ClusterState.From(new MemberFiles(States.Now, [], []), [States.Answers(report)], States.Now));
 
-        Assert.StartsWith("A node that has just started needs some seconds.", verdict.Next, StringComparison.Ordinal);
+        Assert.StartsWith("A node needs a few seconds after it starts.", verdict.Next, StringComparison.Ordinal);
     }
 
     /// <summary>Machines that were made from one image all have one name, and who is to go there needs the address.</summary>
@@ -85,7 +85,7 @@ public sealed class VerdictTests
 
         Verdict verdict = Verdict.Of(ClusterState.From(control, [.. all.Select(node => node == 3 ? States.Silent(3) : States.Answers(States.Report(node, 1, all)))], States.Now));
 
-        Assert.Contains("10.0.0.3:8046 does not answer", verdict.Sentence, StringComparison.Ordinal);
+        Assert.Contains("10.0.0.3:8046 is not responding", verdict.Sentence, StringComparison.Ordinal);
         Assert.StartsWith("Start 10.0.0.3:8046.", verdict.Next, StringComparison.Ordinal);
     }
 
@@ -98,7 +98,7 @@ public sealed class VerdictTests
         Verdict verdict = Verdict.Of(ClusterState.From(
             control, [States.Answers(States.Report(1, 1, all)), .. all[1..].Select(node => States.Silent(node, "it has another secret") with { IsRefusal = true })], States.Now));
 
-        Assert.Equal("Nobody can write: 10.0.0.2:8046 and 10.0.0.3:8046 run and do not let this program in: it has another secret.", verdict.Sentence);
+        Assert.Equal("Writes are unavailable: 10.0.0.2:8046 and 10.0.0.3:8046 are running but reject the connection: it has another secret.", verdict.Sentence);
         Assert.StartsWith("Give all nodes the same secret", verdict.Next, StringComparison.Ordinal);
     }
 
@@ -112,15 +112,15 @@ public sealed class VerdictTests
 
         Verdict verdict = Verdict.Of(ClusterState.From(control, [ended, .. all[1..].Select(node => States.Answers(States.Report(node, 1, all)))], States.Now, decides: true));
 
-        Assert.StartsWith("The cluster can write, but 10.0.0.1:8046 runs and does not let this program in: its certificate", verdict.Sentence, StringComparison.Ordinal);
-        Assert.StartsWith("Replace the certificate that has ended", verdict.Next, StringComparison.Ordinal);
+        Assert.StartsWith("The cluster can write, but 10.0.0.1:8046 is running but rejects the connection: its certificate", verdict.Sentence, StringComparison.Ordinal);
+        Assert.Contains("unexpired certificates from one CA. A replaced certificate reloads", verdict.Next, StringComparison.Ordinal);
     }
 
     /// <summary>They were started with an empty data directory and without the list of nodes, and founded clusters of their own.</summary>
     [Theory]
     [InlineData("The cluster can write, but no other node may fail now: 10.0.0.3:8046 belongs to cluster c2.",
         "Stop 10.0.0.3:8046, and start it with another, empty data directory and -a 10.0.0.1:8046,10.0.0.2:8046,10.0.0.3:8046.", 3)]
-    [InlineData("Nobody can write: 10.0.0.2:8046 and 10.0.0.3:8046 belong to cluster c2.",
+    [InlineData("Writes are unavailable: 10.0.0.2:8046 and 10.0.0.3:8046 belong to cluster c2.",
         "Stop 10.0.0.2:8046 and 10.0.0.3:8046, and start them with the data directory that belongs to this cluster.", 2, 3)]
     public void Verdict_AnotherClusterIsAtANodesAddress_SaysThatAndHowItComesBack(string sentence, string next, params int[] strangers)
     {
@@ -137,9 +137,9 @@ public sealed class VerdictTests
 
     /// <summary>Nodes 1 and 2 came back with empty disks, or only 2; the web view knows it of the membership register, 'doozer status' by asking there.</summary>
     [Theory]
-    [InlineData(true, "stopped", "Nobody can write: the disks of 10.0.0.1:8046 and 10.0.0.2:8046 were replaced by empty ones.",
+    [InlineData(true, "stopped", "Writes are unavailable: the disks of 10.0.0.1:8046 and 10.0.0.2:8046 were replaced by empty ones.",
         "Start 10.0.0.1:8046 and 10.0.0.2:8046 with the old disks if they still exist; only if they are lost for good, stop 10.0.0.3:8046, which has the data, and start it once more at a terminal with --recover.", 1, 2)]
-    [InlineData(false, "stopped", "Nobody can write: the disks of 10.0.0.1:8046 and 10.0.0.2:8046 were replaced by empty ones.",
+    [InlineData(false, "stopped", "Writes are unavailable: the disks of 10.0.0.1:8046 and 10.0.0.2:8046 were replaced by empty ones.",
         "Start 10.0.0.1:8046 and 10.0.0.2:8046 with the old disks if they still exist; only if they are lost for good, stop 10.0.0.3:8046, which has the data, and start it once more at a terminal with --recover.", 1, 2)]
     [InlineData(true, "warning", "The cluster can write, but no other node may fail now: the disk of 10.0.0.2:8046 was replaced by an empty one.",
         "Wait: 10.0.0.2:8046 copies the data, and gets a vote after a minute (--timeout).", 2)]
