@@ -3,46 +3,48 @@ using Orleans.Doozer.Security;
 
 namespace Orleans.Doozer.Viewer;
 
-/// <summary>How the web view is served.</summary>
+/// <summary>Options for the web UI and the HTTP API.</summary>
 public sealed class DoozerViewerOptions
 {
-    /// <summary>Where it listens: 127.0.0.1:8000.</summary>
+    /// <summary>Gets or sets the listen address. The default is 127.0.0.1:8000.</summary>
     public IPEndPoint Address { get; set; } = new(IPAddress.Loopback, 8000);
 
-    /// <summary>The store that it shows: <c>default</c>.</summary>
+    /// <summary>Gets or sets the store to show. The default is <c>default</c>.</summary>
     public string Store { get; set; } = "default";
 
-    /// <summary>Signs in for reading and writing. None (null or empty): the secrets of <see cref="Cluster"/> do, and without those the page writes
-    /// nothing.</summary>
+    /// <summary>Gets or sets the secret for read and write access. If it is null or empty, the secrets of <see cref="Cluster"/>
+    /// grant that access; without those, writing is disabled.</summary>
     public string? ReadWriteSecret { get; set; }
 
-    /// <summary>Signs in for reading. None (null or empty): the secrets of <see cref="Cluster"/> do, and without those everybody who may connect may
-    /// read.</summary>
+    /// <summary>Gets or sets the secret for read access. If it is null or empty, the secrets of <see cref="Cluster"/> grant
+    /// that access; without those, every client that may connect may read.</summary>
     public string? ReadOnlySecret { get; set; }
 
-    /// <summary>The cluster, whose secrets sign in for as long as they are its secrets; null for none.</summary>
+    /// <summary>Gets or sets the cluster identity whose current secrets are accepted for signing in, or null for
+    /// none.</summary>
     public ClusterIdentity? Cluster { get; set; }
 
-    /// <summary>Whether other machines may read without signing in, where no read-only secret forbids it. Default false: from loopback
-    /// only.</summary>
+    /// <summary>Gets or sets whether other machines may read without signing in, unless a read-only secret is set. The default,
+    /// false, allows loopback only.</summary>
     public bool AllowRemote { get; set; }
 
-    /// <summary>Names under which the page may be asked for (the Host header), beside IP addresses, <c>localhost</c> and the machine's
-    /// name. Others are refused: their owner could have a victim's browser read the page for him.</summary>
+    /// <summary>Gets the allowed Host header values besides IP addresses, <c>localhost</c> and the machine name. Other names
+    /// are rejected to prevent DNS rebinding.</summary>
     public IList<string> HostNames { get; } = [];
 
-    /// <summary>Serves https with its certificate, which browsers need not answer with one of theirs; null for http.</summary>
+    /// <summary>Gets or sets the identity whose certificate is used for HTTPS, or null for HTTP. Client certificates are not
+    /// required.</summary>
     public ClusterIdentity? Identity { get; set; }
 
-    /// <summary>How long a sign-in lasts: 12 hours.</summary>
+    /// <summary>Gets or sets the session lifetime. The default is 12 hours.</summary>
     public TimeSpan SessionTime { get; set; } = TimeSpan.FromHours(12);
 
-    /// <summary>How many pages may be open at once: 100.</summary>
+    /// <summary>Gets or sets the maximum number of WebSocket connections, one per open page. The default is 100.</summary>
     public int MaxSockets { get; set; } = 100;
 
-    /// <summary>A page that takes nothing for so long is disconnected: 30 s.</summary>
+    /// <summary>Gets or sets how long a page may read nothing before it is disconnected. The default is 30 s.</summary>
     public TimeSpan SendTimeout { get; set; } = TimeSpan.FromSeconds(30);
 
-    /// <summary>How long a health check may take: 2 s.</summary>
+    /// <summary>Gets or sets the timeout of a health check. The default is 2 s.</summary>
     public TimeSpan CheckTimeout { get; set; } = TimeSpan.FromSeconds(2);
 }

@@ -29,7 +29,7 @@ using Orleans.Doozer.Viewer.Pages;
 
 namespace Orleans.Doozer.Viewer;
 
-/// <summary>The web view: a host of its own, beside the silo's, so that it also answers while the silo starts or restarts.</summary>
+/// <summary>Hosts the web UI separately from the silo, so that it also responds while the silo starts or restarts.</summary>
 public sealed class ViewerHost : IAsyncDisposable
 {
     internal const string CsrfHeader = "X-Doozer-Csrf";
@@ -44,15 +44,15 @@ public sealed class ViewerHost : IAsyncDisposable
         Address = address;
     }
 
-    /// <summary>Where it listens.</summary>
+    /// <summary>Gets the listen address.</summary>
     public Uri Address { get; }
 
-    /// <summary>Starts to listen.</summary>
-    /// <param name="node">What is shown; it may serve later.</param>
-    /// <param name="options">How.</param>
-    /// <param name="logging">Where it logs to.</param>
-    /// <param name="time">For tests; null is the system's clock.</param>
-    /// <param name="cancellationToken">Gives up.</param>
+    /// <summary>Starts the web UI.</summary>
+    /// <param name="node">The node to show; it need not be serving yet.</param>
+    /// <param name="options">The address, secrets and limits.</param>
+    /// <param name="logging">Configures logging.</param>
+    /// <param name="time">The clock, or null for the system clock.</param>
+    /// <param name="cancellationToken">Cancels the start.</param>
     /// <exception cref="IOException">The address is in use, or cannot be listened on.</exception>
     public static async Task<ViewerHost> StartAsync(
         ViewerNode node, DoozerViewerOptions options, Action<ILoggingBuilder>? logging = null, TimeProvider? time = null,

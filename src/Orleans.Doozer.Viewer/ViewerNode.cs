@@ -8,21 +8,21 @@ using Orleans.Doozer.Runtime.Diagnostics;
 namespace Orleans.Doozer.Viewer;
 
 /// <summary>
-/// The node that the web view shows. The view is there before its silo and after it: doozerd restarts its silo inside the process, and
-/// meanwhile the page says why there is nothing to see.
+/// The node that the web UI shows. It outlives the silo: while doozerd restarts its silo in-process, the web UI reports why
+/// the node is not serving.
 /// </summary>
 public sealed class ViewerNode : IDisposable
 {
-    /// <summary>It has not served yet.</summary>
+    /// <summary>The node has not started serving yet.</summary>
     public const string Starting = "starting";
 
-    /// <summary>It serves.</summary>
+    /// <summary>The node is serving.</summary>
     public const string ServingState = "serving";
 
-    /// <summary>It will serve again.</summary>
+    /// <summary>The node is restarting and will serve again.</summary>
     public const string Restarting = "restarting";
 
-    /// <summary>It will not.</summary>
+    /// <summary>The node has stopped permanently.</summary>
     public const string Stopped = "stopped";
 
     private readonly Lock _lock = new();
@@ -30,8 +30,8 @@ public sealed class ViewerNode : IDisposable
 
     internal NodeState State => _state;
 
-    /// <summary>The node serves a store now.</summary>
-    /// <param name="silo">The silo's services, with what <c>AddDoozer()</c> brings.</param>
+    /// <summary>Marks the node as serving a store.</summary>
+    /// <param name="silo">The silo's services, including those that <c>AddDoozer()</c> registers.</param>
     /// <param name="store">The store to show.</param>
     /// <exception cref="DoozerException">There is no such store.</exception>
     public void Serve(IServiceProvider silo, string store = "default")
@@ -44,11 +44,11 @@ public sealed class ViewerNode : IDisposable
             silo.GetRequiredService<IOptions<DoozerOptions>>().Value)));
     }
 
-    /// <summary>The node does not serve now: <see cref="Starting"/>, <see cref="Restarting"/> or <see cref="Stopped"/>, and why in one
-    /// sentence. Open pages are told to wait.</summary>
+    /// <summary>Marks the node as <see cref="Starting"/>, <see cref="Restarting"/> or <see cref="Stopped"/>, with a
+    /// one-sentence reason. Open pages are notified and wait.</summary>
     public void Pause(string state, string reason) => Change(new(state, reason, null));
 
-    /// <summary>Says more exactly why it does not serve.</summary>
+    /// <summary>Updates the reason why the node is not serving.</summary>
     public void Explain(string reason)
     {
         lock (_lock)

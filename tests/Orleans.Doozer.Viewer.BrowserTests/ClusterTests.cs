@@ -12,7 +12,7 @@ public sealed class ClusterTests(Browser browser, SharedCluster cluster)
         await using var site = await cluster.VisitAsync(browser);
         var page = await site.OpenLiveAsync("/cluster");
         await Assertions.Expect(page.GetByTestId("node")).ToHaveCountAsync(3);
-        await Assertions.Expect(page.Locator(".verdict")).ToContainTextAsync("3 of 3 voters answer", new() { Timeout = 60_000 });
+        await Assertions.Expect(page.Locator(".verdict")).ToContainTextAsync("3 of 3 voters are reachable", new() { Timeout = 60_000 });
         await Assertions.Expect(page.Locator(".node[data-role=leader]")).ToHaveCountAsync(1);
 
         using var stop = new CancellationTokenSource();
@@ -51,9 +51,9 @@ public sealed class ClusterTests(Browser browser, SharedCluster cluster)
     {
         await using var site = await cluster.VisitAsync(browser);
         var page = await site.OpenLiveAsync("/cluster");
-        await Assertions.Expect(page.Locator(".verdict")).ToContainTextAsync("3 of 3 voters answer", new() { Timeout = 60_000 });
+        await Assertions.Expect(page.Locator(".verdict")).ToContainTextAsync("3 of 3 voters are reachable", new() { Timeout = 60_000 });
         await site.Nodes[1].KillAsync();
-        await Assertions.Expect(page.Locator(".verdict")).ToContainTextAsync("2 of 3 voters answer", new() { Timeout = 60_000 });
+        await Assertions.Expect(page.Locator(".verdict")).ToContainTextAsync("2 of 3 voters are reachable", new() { Timeout = 60_000 });
         await Assertions.Expect(page.GetByTestId("standing")).ToContainTextAsync("no other node may fail now");
         await Assertions.Expect(page.Locator(".node[data-reachable=false]")).ToHaveCountAsync(1);
         await site.Nodes[1].StartAsync();
@@ -72,14 +72,14 @@ public sealed class ClusterTests(Browser browser, SharedCluster cluster)
 
         await site.Nodes[1].KillAsync();
         await Assertions.Expect(look).ToContainTextAsync("no other node may fail now", new() { Timeout = 3_000 });
-        await Assertions.Expect(page.GetByTestId("first-nodes")).ToContainTextAsync("has not answered since");
+        await Assertions.Expect(page.GetByTestId("first-nodes")).ToContainTextAsync("has not responded since");
         await Assertions.Expect(page.GetByTestId("status")).ToHaveAttributeAsync("data-standing", "warning");
 
         site.Nodes[2].Signal("STOP");
-        await Assertions.Expect(look).ToContainTextAsync("Nobody can write", new() { Timeout = 3_000 });
+        await Assertions.Expect(look).ToContainTextAsync("Writes are unavailable", new() { Timeout = 3_000 });
         await Assertions.Expect(page.GetByTestId("status")).ToHaveAttributeAsync("data-standing", "stopped");
         await page.GotoAsync(site.Address + "/tree");
-        await Assertions.Expect(page.GetByTestId("standing")).ToContainTextAsync("Nobody can write");
+        await Assertions.Expect(page.GetByTestId("standing")).ToContainTextAsync("Writes are unavailable");
 
         // The next step is to start them, and it works.
         site.Nodes[2].Signal("CONT");

@@ -28,7 +28,7 @@ public sealed class EditTests(Browser browser, SharedWritableNode node)
         await page.GetByTestId("edit").ClickAsync();
         await page.GetByTestId("editor").FillAsync("mine");
         await site.Client.SetAsync("/contested/x", "theirs");
-        await Assertions.Expect(page.GetByTestId("editor-note")).ToContainTextAsync("Somebody else changed this file");
+        await Assertions.Expect(page.GetByTestId("editor-note")).ToContainTextAsync("Another client changed this file");
 
         await page.GetByTestId("save").ClickAsync();
         await Assertions.Expect(page.GetByTestId("yours")).ToContainTextAsync("mine");
@@ -103,7 +103,7 @@ public sealed class EditTests(Browser browser, SharedWritableNode node)
         await Assertions.Expect(page.GetByTestId("since-summary")).ToContainTextAsync("3 files are different");
         await page.GetByTestId("restore-all").ClickAsync();
         await page.GetByTestId("confirm-restore-all").ClickAsync();
-        await Assertions.Expect(page.GetByTestId("since-summary")).ToContainTextAsync("Put back in revision");
+        await Assertions.Expect(page.GetByTestId("since-summary")).ToContainTextAsync("Restored in revision");
         Assert.Equal(("1", "1", ""), (await site.Client.GetAsync("/whole/a"), await site.Client.GetAsync("/whole/b"), await site.Client.GetAsync("/whole/c")));
         Assert.Empty(site.Faults);
     }
@@ -135,7 +135,7 @@ public sealed class EditTests(Browser browser, SharedWritableNode node)
         await page.GetByTestId("new-path").FillAsync("/taken/x");
         await page.GetByTestId("new-value").FillAsync("mine");
         await page.GetByTestId("create").ClickAsync();
-        await Assertions.Expect(page.GetByTestId("new-note")).ToContainTextAsync("exists already");
+        await Assertions.Expect(page.GetByTestId("new-note")).ToContainTextAsync("already exists");
         Assert.Equal("theirs", await site.Client.GetAsync("/taken/x"));
     }
 

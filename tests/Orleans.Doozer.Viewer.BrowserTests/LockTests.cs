@@ -38,7 +38,7 @@ public sealed class LockTests(Browser browser, SharedNode node, SharedWritableNo
         var page = await site.OpenSignedInAsync("/locks", Site.ReadWrite);
         var place = page.Locator(".place").Filter(new() { HasText = "db1 hangs" });
         await place.GetByTestId("free").ClickAsync();
-        await Assertions.Expect(page.GetByRole(AriaRole.Dialog)).ToContainTextAsync("both work at the same time");
+        await Assertions.Expect(page.GetByRole(AriaRole.Dialog)).ToContainTextAsync("both run until it detects the loss");
         await page.GetByTestId("confirm-free").ClickAsync();
         await Assertions.Expect(page.Locator(".place[data-state=holds]").Filter(new() { HasText = "db2 waits" })).ToHaveCountAsync(1);
         Assert.Empty(site.Faults);

@@ -48,12 +48,12 @@ public sealed class ReconnectTests(Browser browser, SharedCluster cluster)
         var page = await site.OpenLiveAsync("/tree/kept/x");
         Assert.Equal(0, await site.Nodes[0].StopAsync());
         await page.WaitForPhaseAsync("reconnecting");
-        await page.Locator("[data-testid=standing]", new() { HasText = "page's node does not answer" }).WaitForAsync();
+        await page.Locator("[data-testid=standing]", new() { HasText = "This node is not responding" }).WaitForAsync();
 
         await site.Nodes[0].StartAsync();
         await page.WaitForPhaseAsync("live");
         await Assertions.Expect(page.Value()).ToContainTextAsync("kept");
-        await page.Locator("[data-testid=standing]", new() { HasText = "page's node does not answer" }).WaitForAsync(new() { State = WaitForSelectorState.Detached });
+        await page.Locator("[data-testid=standing]", new() { HasText = "This node is not responding" }).WaitForAsync(new() { State = WaitForSelectorState.Detached });
     }
 
     /// <summary>Keeps the revision of every row that was ever drawn.</summary>

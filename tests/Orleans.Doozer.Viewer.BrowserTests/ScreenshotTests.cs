@@ -35,7 +35,7 @@ public sealed class ScreenshotTests(Browser browser)
         await Assertions.Expect(page.GetByTestId("first-waiting")).ToContainTextAsync("nightly-report");
         await TakeAsync(page, folder, "overview");
         await page.GotoAsync(site.Address + "/cluster");
-        await Assertions.Expect(page.Locator(".verdict")).ToContainTextAsync("3 of 3 voters answer", new() { Timeout = 60_000 });
+        await Assertions.Expect(page.Locator(".verdict")).ToContainTextAsync("3 of 3 voters are reachable", new() { Timeout = 60_000 });
         await TakeAsync(page, folder, "cluster");
         await page.GotoAsync(site.Address + "/paxos");
         await page.Locator(".slots [data-focus=true] [data-cell=accepted]").First.WaitForAsync();

@@ -26,7 +26,7 @@ internal sealed class AccessGuard(
         if (!rights.CanSignIn && !rights.IsNear(context) && !HasBearer(context.Request))
         {
             throw ViewerException.Forbidden(
-                "remote", "only the node's own machine may open this page; start doozerd with DOOZER_RWSECRET, DOOZER_ROSECRET or --web-remote");
+                "remote", "remote access is disabled; start doozerd with DOOZER_RWSECRET, DOOZER_ROSECRET or --web-remote");
         }
 
         var bearer = await FindBearerAsync(context);
@@ -48,7 +48,7 @@ internal sealed class AccessGuard(
     private async Task<Caller?> FindBearerAsync(HttpContext context) => !HasBearer(context.Request) ? null
         : await rights.IdentifyAsync(context, context.Request.Headers.Authorization.ToString()[BearerScheme.Length..].Trim())
             ?? throw new ViewerException(StatusCodes.Status401Unauthorized, "signIn",
-                $"the header Authorization has a wrong secret, or an access token that is not known here; {rights.RemedyFor(AccessLevel.Read)}");
+                $"the Authorization header has a wrong secret or an unknown access token; {rights.RemedyFor(AccessLevel.Read)}");
 
     private static bool HasBearer(HttpRequest request) => request.Headers.Authorization.ToString().StartsWith(BearerScheme, StringComparison.OrdinalIgnoreCase);
 
@@ -94,6 +94,6 @@ internal sealed class AccessGuard(
 
         throw caller.Level == AccessLevel.None
             ? new ViewerException(StatusCodes.Status401Unauthorized, "signIn", $"sign in first: {rights.RemedyFor(needed)}")
-            : ViewerException.Forbidden("readOnly", $"you may only read; to write, {rights.RemedyFor(needed)}");
+            : ViewerException.Forbidden("readOnly", $"access is read-only; to write, {rights.RemedyFor(needed)}");
     }
 }

@@ -21,7 +21,7 @@ internal sealed class KnownHosts
         {
             var shown = name.Length <= 100 ? name : name[..100];
             throw ViewerException.Forbidden(
-                "host", $"this page does not accept the host name '{shown}'; use the node's IP address, or allow the name with --web-host");
+                "host", $"the host name '{shown}' is not allowed; use the node's IP address, or allow the name with --web-host");
         }
     }
 }

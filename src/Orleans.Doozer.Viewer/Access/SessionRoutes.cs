@@ -75,7 +75,7 @@ internal sealed class SessionRoutes(
         if (level == AccessLevel.None)
         {
             throw new ViewerException(StatusCodes.Status401Unauthorized, "signIn", rights.SecretsFor(AccessLevel.Read) is { Length: > 0 } names
-                ? $"wrong secret; enter this node's {names}" : "no secret is set here; start doozerd with DOOZER_RWSECRET or DOOZER_ROSECRET");
+                ? $"wrong secret; enter this node's {names}" : "this node has no secret; start doozerd with DOOZER_RWSECRET or DOOZER_ROSECRET");
         }
 
         var principal = SessionStore.CreatePrincipal(level);

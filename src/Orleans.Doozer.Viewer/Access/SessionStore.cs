@@ -35,7 +35,7 @@ internal sealed class SessionStore(DoozerViewerOptions options, TimeProvider tim
     /// <summary>Begins a session.</summary>
     public void Begin(ClaimsPrincipal principal)
     {
-        var name = NameOf(principal) ?? throw new ArgumentException("it has no name", nameof(principal));
+        var name = NameOf(principal) ?? throw new ArgumentException("The principal has no session name.", nameof(principal));
         lock (_lock)
         {
             _sessions.Add(name, new(principal, new CancellationTokenSource(options.SessionTime, time)));

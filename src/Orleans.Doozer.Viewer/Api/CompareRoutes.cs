@@ -24,7 +24,7 @@ internal sealed class CompareRoutes(ViewerNode node, ReadBarrier barrier)
         context.RequireRead(files);
         if ((revision is null) == (since is null))
         {
-            throw ViewerException.BadRequest("add revision, or since with a time in milliseconds since 1970");
+            throw ViewerException.BadRequest("specify either revision or since (Unix time in milliseconds)");
         }
 
         var view = await barrier.ReadLatestAsync(context, serving);
@@ -58,7 +58,7 @@ internal sealed class CompareRoutes(ViewerNode node, ReadBarrier barrier)
             var reply = await serving.Store.WatchAsync(new WatchRequest(files.Pattern, next, TimeSpan.Zero, PageEvents), cancellationToken);
             if (reply.Status.Error != DoozerErrorCode.None)
             {
-                throw reply.Status.Error == DoozerErrorCode.TooLate ? StoreReader.TooLate(serving, "the history moved on meanwhile; ask again") : ViewerException.From(reply.Status.Error, reply.Status.Detail);
+                throw reply.Status.Error == DoozerErrorCode.TooLate ? StoreReader.TooLate(serving, "the history was compacted during the request; retry") : ViewerException.From(reply.Status.Error, reply.Status.Detail);
             }
 
             foreach (var change in reply.Events.Where(change => change.Revision <= view.Revision && change.Kind != DoozerEventKind.Nop))

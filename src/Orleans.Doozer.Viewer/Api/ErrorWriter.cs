@@ -60,13 +60,13 @@ internal sealed partial class ErrorWriter(RequestDelegate next, ILogger<ErrorWri
             case BadHttpRequestException bad:
                 return new(bad.StatusCode, bad.StatusCode == StatusCodes.Status413PayloadTooLarge ? "limit" : "badRequest", bad.Message);
             case OperationCanceledException:
-                return ViewerException.Unavailable("the store did not answer in time");
+                return ViewerException.Unavailable("the request to the store timed out");
             default:
                 LogFailed(exception);
-                return new(StatusCodes.Status500InternalServerError, "failed", "internal error in the web view; see the node's log");
+                return new(StatusCodes.Status500InternalServerError, "failed", "internal error in the web UI; see the node's log");
         }
     }
 
-    [LoggerMessage(1, LogLevel.Error, "Unexpected error in a request of the web view; please report it.")]
+    [LoggerMessage(1, LogLevel.Error, "Unexpected error in an HTTP request; please report it.")]
     private partial void LogFailed(Exception exception);
 }

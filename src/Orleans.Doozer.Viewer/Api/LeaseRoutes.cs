@@ -19,7 +19,7 @@ internal sealed class LeaseRoutes(ViewerNode node)
     }
 
     /// <exception cref="ViewerException">It names no lease.</exception>
-    public static LeaseId Parse(string? text) => LeaseId.TryParse(text, out var lease) ? lease : throw ViewerException.BadRequest("the lease must be the text that POST /api/lease answered");
+    public static LeaseId Parse(string? text) => LeaseId.TryParse(text, out var lease) ? lease : throw ViewerException.BadRequest("invalid lease ID; use the ID that POST /api/lease returned");
 
     private async Task TakeAsync(HttpContext context, double? seconds, string? owner)
     {
@@ -27,12 +27,12 @@ internal sealed class LeaseRoutes(ViewerNode node)
         var time = TimeSpan.FromSeconds(double.IsFinite(seconds ?? 30) ? Math.Clamp(seconds ?? 30, 0, LeaseFile.LongestMs) : 0);
         if (time.TotalMilliseconds is < LeaseFile.ShortestMs or > LeaseFile.LongestMs || owner is { Length: > OwnerMax })
         {
-            throw ViewerException.BadRequest($"seconds must be between {LeaseFile.ShortestMs / 1000} and {LeaseFile.LongestMs / 1000}, and owner have at most {OwnerMax} characters");
+            throw ViewerException.BadRequest($"seconds must be between {LeaseFile.ShortestMs / 1000} and {LeaseFile.LongestMs / 1000}, and owner must have at most {OwnerMax} characters");
         }
 
         var lease = LeaseId.Create();
         var content = LeaseFile.Format(time, owner ?? $"{context.Connection.RemoteIpAddress}");
-        _ = await StoreWriter.WriteAsync(context, serving, [new(lease.Path, 0, content)], []) ?? throw ViewerException.Unavailable("the lease was not taken; try again");
+        _ = await StoreWriter.WriteAsync(context, serving, [new(lease.Path, 0, content)], []) ?? throw ViewerException.Unavailable("the lease was not granted; retry");
         await AnswerAsync(context, lease, (int)time.TotalMilliseconds);
     }
 
@@ -57,7 +57,7 @@ internal sealed class LeaseRoutes(ViewerNode node)
         await AnswerAsync(context, id, 0);
     }
 
-    private static ViewerException Ended(LeaseId lease) => ViewerException.NotFound($"the lease {lease} has ended, and the files that were written with it are gone");
+    private static ViewerException Ended(LeaseId lease) => ViewerException.NotFound($"the lease {lease} has expired or was revoked, and its files were deleted");
 
     private static Task AnswerAsync(HttpContext context, LeaseId lease, int leftMs) =>
         context.Response.WriteAsJsonAsync(new LeaseResult($"{lease}", leftMs), ViewerJson.Shapes.LeaseResult, cancellationToken: context.RequestAborted);

@@ -98,7 +98,7 @@ internal static class StoreReader
 
     /// <exception cref="ViewerException">It is no glob.</exception>
     public static Glob RequireGlob(string? glob) => Glob.TryParse(glob, out var parsed) ? parsed : throw new ViewerException(
-        StatusCodes.Status400BadRequest, "badPath", "the glob is not valid; in a path, ? is one character, * any characters, ** also slashes");
+        StatusCodes.Status400BadRequest, "badPath", "invalid glob; use a path in which ? matches one character, * any characters except /, and ** any characters");
 
     /// <exception cref="ViewerException">It is out of range.</exception>
     public static int RequireLimit(int? limit, int usual, int most) => limit is null ? usual

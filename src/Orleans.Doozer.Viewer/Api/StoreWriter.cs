@@ -68,7 +68,7 @@ internal static class StoreWriter
         if (bytes > serving.Options.MaxValueBytes)
         {
             throw new ViewerException(
-                StatusCodes.Status413PayloadTooLarge, "limit", $"{bytes} bytes are too many for one write; at most {serving.Options.MaxValueBytes} are allowed, all values together");
+                StatusCodes.Status413PayloadTooLarge, "limit", $"the write is too large: its values total {bytes} bytes, and the limit is {serving.Options.MaxValueBytes}");
         }
     }
 }

@@ -29,7 +29,7 @@ internal sealed class WriteRoutes(ViewerNode node)
         var body = await ViewerJson.ReadAsync(context.Request, ViewerJson.Shapes.WriteBody);
         if (body.Encoding is null || body.Value is null)
         {
-            throw ViewerException.BadRequest("encoding and value must be texts; an empty file has the value \"\"");
+            throw ViewerException.BadRequest("encoding and value must be strings; an empty file has the value \"\"");
         }
 
         await WriteAsync(context, serving, new(file, body.Revision, ValuePreview.Parse(body.Encoding, body.Value), ParseLease(body.Lease)));
@@ -40,7 +40,7 @@ internal sealed class WriteRoutes(ViewerNode node)
         var serving = node.Require();
         var file = StoreReader.RequirePath(serving, path);
         RequireWholeValue(context.Request);
-        var seen = revision ?? throw ViewerException.BadRequest("add the parameter revision: the revision of the file that you replace, or 0 to create it");
+        var seen = revision ?? throw ViewerException.BadRequest("the parameter revision is missing; send the file's current revision, or 0 to create it");
         using var value = new MemoryStream();
         await context.Request.Body.CopyToAsync(value, context.RequestAborted);
         await WriteAsync(context, serving, new(file, seen, value.GetBuffer().AsMemory(0, (int)value.Length), ParseLease(lease)));
@@ -52,7 +52,7 @@ internal sealed class WriteRoutes(ViewerNode node)
         var file = StoreReader.RequirePath(serving, path);
         if (revision is not > 0)
         {
-            throw ViewerException.BadRequest("add the parameter revision: the revision of the file that you read");
+            throw ViewerException.BadRequest("the parameter revision is missing; send the file's current revision");
         }
 
         await WriteAsync(context, serving, new(file, revision.Value, null));
@@ -71,7 +71,7 @@ internal sealed class WriteRoutes(ViewerNode node)
         var view = await serving.Store.ReadAsync(DoozerRead.Linearizable, context.RequestAborted);
         var stat = view.Stat(change.Path);
         var message = stat.IsDirectory ? $"{change.Path} is a directory now; nothing was changed"
-            : stat.IsFile ? $"somebody changed {change.Path}, it has revision {stat.Revision} now; nothing was changed"
+            : stat.IsFile ? $"revision conflict: {change.Path} is now at revision {stat.Revision}; nothing was changed"
             : $"{change.Path} does not exist, or is below a file; nothing was changed";
         await ErrorWriter.WriteAsync(context, Conflict(message), StoreReader.FindFile(view, change.Path), stat.IsDirectory ? true : null);
     }
@@ -84,7 +84,7 @@ internal sealed class WriteRoutes(ViewerNode node)
         var checks = (body.Checks ?? []).Select(check => (StoreReader.RequirePath(serving, check?.Path), check!.Revision)).ToList();
         if (changes.Count == 0 || (2 * changes.Count) + checks.Count > DoozerTransaction.MaxParts)
         {
-            throw ViewerException.BadRequest($"a transaction has 1 to {ChangesMax} changes; two checks take the place of one of them");
+            throw ViewerException.BadRequest($"a transaction has 1 to {ChangesMax} changes; two checks count as one change");
         }
 
         checks.ForEach(static check => RequireSeen(check.Revision));
@@ -110,7 +110,7 @@ internal sealed class WriteRoutes(ViewerNode node)
         var body = await ViewerJson.ReadAsync(context.Request, ViewerJson.Shapes.RestoreBody);
         if (body.Files is not { Length: > 0 and <= ChangesMax } files)
         {
-            throw new ViewerException(StatusCodes.Status413PayloadTooLarge, "limit", $"one transaction puts back 1 to {ChangesMax} files; choose a smaller directory");
+            throw new ViewerException(StatusCodes.Status413PayloadTooLarge, "limit", $"one transaction restores 1 to {ChangesMax} files; choose a smaller directory");
         }
 
         if (body.Revision > serving.Store.Current.Revision.Value)
@@ -128,7 +128,7 @@ internal sealed class WriteRoutes(ViewerNode node)
             var (then, lease) = await StoreReader.FindStateAsync(serving, path, body.Revision, context.RequestAborted);
             if (ControlFiles.Contains(path) || !lease.IsNone)
             {
-                throw ViewerException.BadRequest($"{path} {(lease.IsNone ? "belongs to the cluster itself" : "vanished with a lease, and would now stay for ever")}; it is not put back");
+                throw ViewerException.BadRequest($"cannot restore {path}: {(lease.IsNone ? "it is a cluster control file" : "it was ephemeral and would never expire")}");
             }
 
             if (then is null && file.Revision == 0)
@@ -153,8 +153,8 @@ internal sealed class WriteRoutes(ViewerNode node)
 
         var view = await serving.Store.ReadAsync(DoozerRead.Linearizable, context.RequestAborted);
         var other = changes.Select(static change => (change.Path, change.Revision)).Concat(checks).Where(seen => view.Stat(seen.Path).Revision.Value != seen.Revision).Select(static seen => seen.Path).Take(5).ToList();
-        await ErrorWriter.WriteAsync(context, Conflict(other.Count == 0 ? "a file was changed meanwhile, or one is below another; nothing was changed"
-            : $"somebody changed {string.Join(", ", other)}; nothing was changed"));
+        await ErrorWriter.WriteAsync(context, Conflict(other.Count == 0 ? "a file was modified concurrently, or one path is below another; nothing was changed"
+            : $"revision conflict on {string.Join(", ", other)}; nothing was changed"));
     }
 
     private static Task AnswerAsync(HttpContext context, long revision) =>
@@ -175,7 +175,7 @@ internal sealed class WriteRoutes(ViewerNode node)
     {
         if (revision < 0)
         {
-            throw ViewerException.BadRequest("the revision must be that of the file that you read, or 0 to create the file");
+            throw ViewerException.BadRequest("the revision must be the file's current revision, or 0 to create the file");
         }
     }
 

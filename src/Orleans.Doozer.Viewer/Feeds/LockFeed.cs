@@ -40,7 +40,7 @@ internal sealed class LockFeed(TimeProvider time)
         }
         catch (TimeoutException)
         {
-            return ([], $"the leader did not answer within {Patience.TotalSeconds:0} s");
+            return ([], $"the leader did not respond within {Patience.TotalSeconds:0} s");
         }
     }
 }

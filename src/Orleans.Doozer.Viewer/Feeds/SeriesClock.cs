@@ -35,6 +35,6 @@ internal sealed partial class SeriesClock(Series series, ClusterFeed cluster, Vi
         }
     }
 
-    [LoggerMessage(1, LogLevel.Error, "Unexpected error while the web view looked at the cluster; please report it.")]
+    [LoggerMessage(1, LogLevel.Error, "Unexpected error while the web UI polled the cluster status; please report it.")]
     private partial void LogFailed(Exception exception);
 }

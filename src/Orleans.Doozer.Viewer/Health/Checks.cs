@@ -75,7 +75,7 @@ internal sealed class Checks(ViewerNode node, DoozerViewerOptions options, TimeP
 
     private HealthCheckResult Disk() => node.State.Serving?.Store.Status switch
     {
-        { IsDiskFull: true } => Bad("the disk of the data directory is full; free space there"),
+        { IsDiskFull: true } => Bad("the data directory's disk is full; free up space"),
         { DiskProblem: { } problem } => Bad(problem),
         _ => HealthCheckResult.Healthy(),
     };
@@ -87,7 +87,7 @@ internal sealed class Checks(ViewerNode node, DoozerViewerOptions options, TimeP
         : HealthCheckResult.Healthy();
 
     private HealthCheckResult Certificate() => options.Cluster?.Expires is { } end && end <= time.GetUtcNow()
-        ? Bad($"the certificate of this node ended on {end:yyyy-MM-dd}: nobody can connect; put a new one in its place") : HealthCheckResult.Healthy();
+        ? Bad($"this node's certificate expired on {end:yyyy-MM-dd}; connections fail. Replace the file; it reloads automatically") : HealthCheckResult.Healthy();
 
     private Task<HealthCheckResult> QuorumAsync() => node.State.Serving is { } serving
         ? _quorum.GetAsync(serving, async () =>

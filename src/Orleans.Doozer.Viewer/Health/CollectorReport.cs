@@ -25,7 +25,7 @@ internal sealed partial class CollectorReport(ILogger<CollectorReport> logger) :
 
     public void Dispose() => _listener?.Dispose();
 
-    [LoggerMessage(1, LogLevel.Warning, "Metrics do not reach the collector; this is said once: {Problem}")]
+    [LoggerMessage(1, LogLevel.Warning, "Cannot export metrics to the collector (logged once per kind of error): {Problem}")]
     private static partial void NotExported(ILogger logger, string problem);
 
     private sealed class Listener(Action<string> tell) : EventListener

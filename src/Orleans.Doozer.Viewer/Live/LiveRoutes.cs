@@ -29,7 +29,7 @@ internal sealed partial class LiveRoutes(
         var serving = node.Require();
         if (!context.WebSockets.IsWebSocketRequest)
         {
-            throw ViewerException.BadRequest("use a websocket for this address");
+            throw ViewerException.BadRequest("this route requires a WebSocket connection");
         }
 
         try
@@ -37,7 +37,7 @@ internal sealed partial class LiveRoutes(
             if (Interlocked.Increment(ref _sockets) > options.MaxSockets)
             {
                 throw new ViewerException(
-                    StatusCodes.Status429TooManyRequests, "tooMany", $"{options.MaxSockets} pages are open on this node, its limit; close one");
+                    StatusCodes.Status429TooManyRequests, "tooMany", $"this node has reached its limit of {options.MaxSockets} WebSocket connections; close a page");
             }
 
             await RunAsync(context, serving, context.Features.GetRequiredFeature<Caller>());
@@ -107,9 +107,9 @@ internal sealed partial class LiveRoutes(
         }
     }
 
-    [LoggerMessage(1, LogLevel.Debug, "The connection to a page of the web view ended: {Reason}")]
+    [LoggerMessage(1, LogLevel.Debug, "A web UI connection closed: {Reason}")]
     private partial void LogEnded(string reason);
 
-    [LoggerMessage(2, LogLevel.Error, "Unexpected error in the connection to a page of the web view; please report it.")]
+    [LoggerMessage(2, LogLevel.Error, "Unexpected error in a web UI connection; please report it.")]
     private partial void LogFailed(Exception exception);
 }

@@ -114,14 +114,14 @@ internal sealed class Subscriptions(ServingNode serving, TimeProvider time)
 
         if (!Glob.TryParse(message.Glob, out var glob))
         {
-            return Refuse(id, "badPath", "the glob is not valid; in a path, ? is one character, * any characters, ** also slashes");
+            return Refuse(id, "badPath", "invalid glob; use a path in which ? matches one character, * any characters except /, and ** any characters");
         }
 
         lock (_lock)
         {
             if (_watches.Count >= WatchesMax && !_watches.ContainsKey(id))
             {
-                return Refuse(id, "limit", $"a page can have at most {WatchesMax} watches");
+                return Refuse(id, "limit", $"a connection can have at most {WatchesMax} watches");
             }
 
             var next = message.From is { } from ? new Revision(Math.Max(from, 1)) : Now;

@@ -98,7 +98,7 @@ export class Http {
             if (isAborted(error)) {
                 throw error;
             }
-            throw new ApiError(0, 'network', 'the node does not answer');
+            throw new ApiError(0, 'network', 'the node is not responding');
         }
         if (!response.ok) {
             throw await this.#refusal(response);
@@ -116,7 +116,7 @@ export class Http {
             this.onSignIn();
         }
         const retryAfter = Number(response.headers.get('Retry-After') ?? NaN);
-        return new ApiError(response.status, code, body.error?.message ?? `the node answered with HTTP status ${response.status}`, body,
+        return new ApiError(response.status, code, body.error?.message ?? `the node responded with HTTP status ${response.status}`, body,
             Number.isFinite(retryAfter) ? retryAfter : undefined);
     }
 }

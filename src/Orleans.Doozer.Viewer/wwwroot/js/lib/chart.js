@@ -43,7 +43,7 @@ export class Chart {
         this.time = h('span', { class: 'chart-time quiet' });
         this.picture = svg('svg', { viewBox: `0 0 ${WIDTH} ${HEIGHT}`, 'aria-hidden': 'true' }, this.grid, this.area, ...this.lines, this.cross);
         this.plot = h('div', {
-            class: 'chart-plot', role: 'slider', tabindex: 0, 'aria-label': `${options.title}: move through time`, 'aria-valuemin': 0,
+            class: 'chart-plot', role: 'slider', tabindex: 0, 'aria-label': `${options.title}: select a time`, 'aria-valuemin': 0,
             on: {
                 pointermove: (/** @type {PointerEvent} */ event) => this.#point(event), pointerleave: () => this.#choose(-1),
                 keydown: (/** @type {KeyboardEvent} */ event) => this.#key(event), blur: () => this.#choose(-1),
@@ -129,7 +129,7 @@ export class Chart {
         }
         set(this.plot, 'aria-valuemax', Math.max(0, this.#points.length - 1));
         set(this.plot, 'aria-valuenow', this.#at < 0 ? Math.max(0, this.#points.length - 1) : this.#at);
-        set(this.plot, 'aria-valuetext', point ? `${clock(point.at)}: ${this.options.series.map(({ name, value }) => `${name} ${value(point) ?? 'none'}`).join(', ')}` : 'nothing measured yet');
+        set(this.plot, 'aria-valuetext', point ? `${clock(point.at)}: ${this.options.series.map(({ name, value }) => `${name} ${value(point) ?? 'none'}`).join(', ')}` : 'no data yet');
     }
 
     /** @param {PointerEvent} event */

@@ -124,7 +124,7 @@ export class TreeModel {
             return;
         }
         if (this.open.length >= MAX_OPEN) {
-            this.onProblem(`${MAX_OPEN} directories are open, the limit; close one first`);
+            this.onProblem(`the limit of ${MAX_OPEN} open directories is reached; close one first`);
             return;
         }
         const child = await this.#tryOpen(parent, nameOf(path), this.#abort.signal);

@@ -52,8 +52,8 @@ function drawAccount(app, account) {
 
 /** Says why nobody can change anything here, and what can. */
 function explainReading() {
-    const dialog = openDialog('This page only reads',
-        h('p', {}, 'The nodes have no secret, so nobody can sign in to change anything here. The cluster itself takes writes from programs and from the command line:'),
+    const dialog = openDialog('This page is read-only',
+        h('p', {}, 'The nodes have no secret, so signing in and editing are disabled here. The cluster still accepts writes from programs and from the command line:'),
         h('pre', { class: 'code' }, 'doozer set /PATH REVISION VALUE'),
         h('p', {}, 'To edit on this page, start the nodes with a secret in ', h('code', {}, 'DOOZER_RWSECRET'), '.'),
         h('div', { class: 'editor-bar' }, h('button', { type: 'button', class: 'button', autofocus: true, on: { click: () => dialog.close() } }, 'Close')));

@@ -39,11 +39,11 @@ export function createNotices(app, element) {
         if (session?.access === 'none') {
             put('', '');
         } else if (session && session.state !== 'serving' && (phase === 'waiting' || !away)) {
-            put('stopped', `This node is ${session.state}${session.reason ? `: ${session.reason}` : ''}.`, `Look at another node's page to see how the cluster is. ${asOf}`);
+            put('stopped', `This node is ${session.state}${session.reason ? `: ${session.reason}` : ''}.`, `Open another node's web UI to see the cluster status. ${asOf}`);
         } else if (away && phase === 'signedOut') {
-            put('warning', 'Your session has ended.', `Sign in again. ${asOf}`);
+            put('warning', 'Your session has expired.', `Sign in again. ${asOf}`);
         } else if (away || app.health.silent.value) {
-            put('stopped', 'This page\'s node does not answer.', `It may be down, or stand still. Open the page of another node; this one reconnects without a reload. ${asOf}`);
+            put('stopped', 'This node is not responding.', `It may be down or unresponsive. Open another node's web UI, or wait: this page reconnects automatically. ${asOf}`);
         } else if (app.router.current.value.view === 'overview') {
             // It says the same, and more, in larger letters.
             put('', '');

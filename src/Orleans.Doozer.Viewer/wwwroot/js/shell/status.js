@@ -19,7 +19,7 @@ function words(app) {
         case 'live':
         case 'behind': {
             const frame = app.health.current.value;
-            return app.health.silent.value ? 'node is silent' : frame && frame.standing !== 'good' ? STANDINGS[frame.standing]
+            return app.health.silent.value ? 'node not responding' : frame && frame.standing !== 'good' ? STANDINGS[frame.standing]
                 : phase === 'behind' ? `behind by ${integer(behind)}` : frame ? STANDINGS.good : 'connected';
         }
         case 'waiting': return 'node not ready';

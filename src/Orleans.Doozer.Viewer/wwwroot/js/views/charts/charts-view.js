@@ -23,17 +23,17 @@ const percentiles = (/** @type {'write' | 'read' | 'sync'} */ what) => [
 /** @type {ChartOptions[]} */
 const CHARTS = [
     {
-        title: 'Operations per second', note: 'Requests that this node answered.', format: count,
+        title: 'Operations per second', note: 'Requests that this node served.', format: count,
         series: [{ name: 'reads', value: (point) => point.reads }, { name: 'writes', value: (point) => point.writes }, { name: 'failed writes', value: (point) => point.writeFailures }],
     },
     {
         title: 'Changes per second', note: 'Changes that this node applied, and events that it sent to watches.', format: count,
         series: [{ name: 'revisions', value: (point) => point.revisions }, { name: 'watch events', value: (point) => point.watchEvents }],
     },
-    { title: 'Write latency', note: 'Time from the request until the change is on disk at a majority.', format: latency, series: percentiles('write') },
-    { title: 'Read latency', note: 'Linearizable reads: the node first asks a majority whether it is up to date.', format: latency, series: percentiles('read') },
+    { title: 'Write latency', note: 'Time from the request until the change is on disk on a majority of the voters.', format: latency, series: percentiles('write') },
+    { title: 'Read latency', note: 'Linearizable reads: the node first confirms with a quorum that it is up to date.', format: latency, series: percentiles('read') },
     { title: 'Disk sync time', note: 'Time that the journal waited for the disk.', format: latency, series: percentiles('sync') },
-    { title: 'Disk syncs per second', note: 'One sync stores all votes that wait for it.', format: count, series: [{ name: 'syncs', value: (point) => point.syncs }] },
+    { title: 'Disk syncs per second', note: 'One sync persists all pending votes.', format: count, series: [{ name: 'syncs', value: (point) => point.syncs }] },
 ];
 
 class ChartsView {

@@ -20,7 +20,7 @@ class ClusterView {
     #unfollow = () => {};
     #shown = false;
 
-    summary = h('p', { 'data-testid': 'cluster-summary' }, 'Asking the nodes for their status.');
+    summary = h('p', { 'data-testid': 'cluster-summary' }, 'Loading the node status.');
     votes = h('div', { class: 'votes' });
     verdict = h('p', { class: 'verdict', role: 'status' });
     quorum = h('section', { class: 'card quorum', 'aria-label': 'Votes', hidden: true }, this.votes, this.verdict);
@@ -67,7 +67,7 @@ class ClusterView {
             h('span', { class: 'vote-mark', 'aria-hidden': 'true' }), visible(names.get(node.node) ?? ''), node.reachable ? '' : ' (unreachable)')));
         set(this.verdict, 'data-state', frame.standing);
         setText(this.verdict, voters.length === 0 ? 'This node knows no voters.'
-            : `${here} of ${plural(voters.length, 'voter')} ${here === 1 ? 'answers' : 'answer'}; the majority is ${majority}. ${leader ? `The leader is ${leader}.` : 'There is no leader now.'}`);
+            : `${here} of ${plural(voters.length, 'voter')} ${here === 1 ? 'is' : 'are'} reachable; the majority is ${majority}. ${leader ? `The leader is ${leader}.` : 'There is no leader now.'}`);
     }
 }
 

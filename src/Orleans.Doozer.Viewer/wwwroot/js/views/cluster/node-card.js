@@ -16,7 +16,7 @@ const FACTS = [
     ['Revision', 'The newest change that this node has applied', (node) => integer(node.revision)],
     ['History from', 'The oldest revision in the history of this node', (node) => integer(node.oldestRevision)],
     ['Files', 'Number and size of the files on this node', (node) => (node.files === undefined ? '-' : `${integer(node.files)}, ${bytes(node.bytes)}`)],
-    ['Up for', 'Time since this node started', (node) => duration(node.uptimeMs)],
+    ['Uptime', 'Time since this node started', (node) => duration(node.uptimeMs)],
     ['Disk', 'Size of the data directory, and free space on its disk', (node) => (node.dataBytes === undefined ? node.journal ?? '-' : `${bytes(node.dataBytes)} used, ${bytes(node.freeBytes)} free`)],
     ['Version', 'Version of doozerd', (node) => node.version ?? '-'],
 ];
@@ -55,10 +55,10 @@ export class NodeCard {
         set(this.files, 'title', `The files of node ${node.node}`);
         setText(this.files, shortNode(node.node));
         fill(this.place, ' at ', visible(node.address ?? 'an unknown address'),
-            node.calSlot === undefined ? '' : `, CAL slot ${node.calSlot}`, node.zone ? ', zone ' : '', node.zone ? visible(node.zone) : '',
+            node.calSlot === undefined ? '' : `, voter seat ${node.calSlot} (CAL slot /ctl/cal/${node.calSlot})`, node.zone ? ', zone ' : '', node.zone ? visible(node.zone) : '',
             node.self ? null : webLink(node.web));
         set(this.problem, 'hidden', node.reachable && !node.problem);
-        fill(this.problem, visible(node.problem ?? 'This node does not answer.'));
+        fill(this.problem, visible(node.problem ?? 'This node is not responding.'));
         set(this.live, 'hidden', !node.reachable);
         this.#drawBars(node, most);
         FACTS.forEach(([, , value], i) => fill(this.values[i], visible(value(node, names))));
@@ -81,5 +81,5 @@ export class NodeCard {
 
 /** The node's own page. What it says of its address is not trusted further than that. @param {string | undefined} web */
 function webLink(web) {
-    return web && /^[\w.\-[\]:]+$/.test(web) && h('span', {}, ', ', h('a', { href: `${location.protocol}//${web}/cluster`, rel: 'noreferrer' }, 'open its web view'));
+    return web && /^[\w.\-[\]:]+$/.test(web) && h('span', {}, ', ', h('a', { href: `${location.protocol}//${web}/cluster`, rel: 'noreferrer' }, 'open its web UI'));
 }

@@ -50,7 +50,7 @@ export class EventLog {
         this.#held = held;
         if (!held) {
             const lost = this.waiting - this.#waiting.length;
-            const rows = lost > 0 ? [{ gap: `${lost} changes are missing here: they came while this page was paused` }, ...this.#waiting] : this.#waiting;
+            const rows = lost > 0 ? [{ gap: `${lost} changes are missing here: they occurred while this page was paused` }, ...this.#waiting] : this.#waiting;
             this.#waiting = [];
             this.waiting = 0;
             this.add(rows);

@@ -45,7 +45,7 @@ class EventsView {
     scroller = h('div', { class: 'event-scroller', tabindex: 0, role: 'log', 'aria-live': 'off', 'aria-label': 'Changes, newest first', 'data-testid': 'events' });
     element = h('div', { class: 'events-view' }, h('h1', { class: 'visually-hidden' }, 'Events'),
         h('div', { class: 'toolbar' }, h('label', { class: 'filter-box' }, icon('search'), this.filter), this.from, this.speed, this.pauseButton),
-        this.note, h('div', { class: 'event-row event-head', 'aria-hidden': 'true' }, h('span', {}, 'Revision'), h('span', {}, 'Change'), h('span', {}, 'Path'), h('span', {}, 'When, by whom'), h('span', {}, 'Value')),
+        this.note, h('div', { class: 'event-row event-head', 'aria-hidden': 'true' }, h('span', {}, 'Revision'), h('span', {}, 'Change'), h('span', {}, 'Path'), h('span', {}, 'Time and author'), h('span', {}, 'Value')),
         this.scroller);
     list = new VirtualList({
         viewport: this.scroller, rowHeight: matchMedia('(max-width: 860px)').matches ? 54 : 32,
@@ -111,7 +111,7 @@ class EventsView {
     #watch(from) {
         this.#unwatch = this.app.live.watch('events', { glob: this.#glob, from, mode: 'all' }, {
             events: ({ events }) => this.#take(this.log.add(events)),
-            skipped: ({ from: first, next }) => this.#take(this.log.addGap(`${plural(next - first, 'revision')} came faster than this stream: ${integer(first)} to ${integer(next - 1)}`)),
+            skipped: ({ from: first, next }) => this.#take(this.log.addGap(`${plural(next - first, 'revision')} skipped because the stream fell behind: ${integer(first)} to ${integer(next - 1)}`)),
             tooLate: ({ oldest }) => {
                 this.#take(this.log.addGap(`Changes before revision ${integer(oldest)} are no longer in the history`));
                 this.#watch(oldest);

@@ -22,11 +22,11 @@ export function createConflictView(path, mine, theirs, actions) {
         h('section', { class: 'conflict-side', 'data-testid': test }, h('h3', {}, title), value === null
             ? h('p', { class: 'quiet' }, theirs ? 'A binary value.' : 'Deleted.')
             : createLinesView(toLines(value), (row, line) => row.append(visible(line.text)), { label: title, class: 'code' }));
-    const heading = h('h2', { tabindex: -1 }, 'Somebody else changed this file');
+    const heading = h('h2', { tabindex: -1 }, 'Another client changed this file');
     queueMicrotask(() => heading.focus());
     return h('div', { class: 'conflict', 'data-testid': 'conflict' }, heading,
         h('p', {}, theirs ? `${path} now has revision ${integer(theirs.revision)}. Your text is not saved yet.` : `${path} was deleted. Your text is not saved yet.`),
-        h('div', { class: 'conflict-sides' }, side('Yours, not saved', mine, 'yours'), side(theirs ? `Theirs, revision ${integer(theirs.revision)}${theirs.truncated ? ' (the beginning)' : ''}` : 'Theirs', text, 'theirs')),
+        h('div', { class: 'conflict-sides' }, side('Yours, not saved', mine, 'yours'), side(theirs ? `Theirs, revision ${integer(theirs.revision)}${theirs.truncated ? ' (truncated)' : ''}` : 'Theirs', text, 'theirs')),
         text !== null && h('details', {}, h('summary', {}, 'Differences, from theirs to yours'), createDiffView(text, mine)),
         h('div', { class: 'editor-bar' },
             h('button', { type: 'button', class: 'button primary', on: { click: actions.keepEditing } }, 'Continue editing'),

@@ -32,12 +32,12 @@ export function confirmDelete(app, file, done) {
         } else if (outcome.kind === 'conflict' && outcome.current) {
             // The next click is about what is shown now.
             revision = outcome.current.revision;
-            fill(note, h('p', { class: 'notice warning' }, `Not deleted: somebody else changed the file. It now has revision ${integer(revision)}: `,
+            fill(note, h('p', { class: 'notice warning' }, `Not deleted: another client changed the file. It now has revision ${integer(revision)}: `,
                 h('code', { class: 'excerpt' }, outcome.current.encoding === 'text' ? visible(outcome.current.value.slice(0, 300)) : 'a binary value')));
             fill(button, `Delete revision ${integer(revision)}`);
             done();
         } else {
-            const text = outcome.kind === 'conflict' ? 'Somebody else has already deleted the file.'
+            const text = outcome.kind === 'conflict' ? 'Another client has already deleted the file.'
                 : outcome.kind === 'unknown' ? `${outcome.message}. The file may or may not have been deleted.` : outcome.message;
             fill(note, h('p', { class: 'notice warning' }, visible(text)));
             done();

@@ -30,7 +30,7 @@ export function createDiffView(before, after) {
     /** @param {boolean} show */
     function draw(show) {
         whole = show;
-        toggle.textContent = whole ? 'Only what changed' : 'All lines';
+        toggle.textContent = whole ? 'Changed lines only' : 'All lines';
         const rows = markParts(whole ? all : folded(all)).flatMap(pieces);
         fill(holder, h('div', { class: 'diff-summary' }, h('span', { class: 'diff-added' }, `+${integer(count('added'))}`),
             h('span', { class: 'diff-removed' }, `-${integer(count('removed'))}`), h('span', { class: 'spacer' }), toggle),

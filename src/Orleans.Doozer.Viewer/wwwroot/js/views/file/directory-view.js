@@ -88,11 +88,11 @@ export class DirectoryView {
     #draw(found) {
         const { files, count, from, short } = found;
         const canWrite = this.app.session.canWrite;
-        fill(this.result, short && h('p', { class: 'notice warning' }, 'The history does not reach back so far: older changes are missing here.'),
-            h('p', { 'data-testid': 'since-summary' }, count === 0 ? 'Nothing is different.' : `${plural(count, 'file')} ${count === 1 ? 'is' : 'are'} different from revision ${integer(from)}.`),
+        fill(this.result, short && h('p', { class: 'notice warning' }, 'The history does not go back that far: older changes are missing here.'),
+            h('p', { 'data-testid': 'since-summary' }, count === 0 ? 'No differences.' : `${plural(count, 'file')} ${count === 1 ? 'is' : 'are'} different from revision ${integer(from)}.`),
             canWrite && count > 0 && (count <= TOGETHER
-                ? h('button', { type: 'button', class: 'button danger', 'data-testid': 'restore-all', on: { click: () => this.#confirm(found) } }, count === 1 ? 'Put it back' : `Put all ${integer(count)} back`)
-                : h('p', { class: 'quiet' }, `One transaction puts back at most ${TOGETHER} files. Choose a smaller directory, or single files.`)),
+                ? h('button', { type: 'button', class: 'button danger', 'data-testid': 'restore-all', on: { click: () => this.#confirm(found) } }, count === 1 ? 'Restore' : `Restore all ${integer(count)}`)
+                : h('p', { class: 'quiet' }, `One transaction restores at most ${TOGETHER} files. Choose a smaller directory, or single files.`)),
             h('ul', { class: 'differences' }, ...files.map((file) => this.#row(file, from))),
             files.length < count && h('p', { class: 'quiet' }, `and ${plural(count - files.length, 'more file')}`));
     }
@@ -128,17 +128,17 @@ export class DirectoryView {
     /** @param {Comparison} found */
     #confirm({ files, from, path }) {
         const note = h('div', { role: 'alert' });
-        const button = h('button', { type: 'button', class: 'button danger', 'data-testid': 'confirm-restore-all', on: { click: () => void restore() } }, 'Put back');
-        const dialog = openDialog(`Put back ${plural(files.length, 'file')}?`,
-            h('p', {}, 'In one step, everything below ', h('code', { class: 'path' }, visible(path)), ` becomes what it was at revision ${integer(from)}. Files that were created since are deleted.`),
+        const button = h('button', { type: 'button', class: 'button danger', 'data-testid': 'confirm-restore-all', on: { click: () => void restore() } }, 'Restore');
+        const dialog = openDialog(`Restore ${plural(files.length, 'file')}?`,
+            h('p', {}, 'In one transaction, everything below ', h('code', { class: 'path' }, visible(path)), ` is restored to revision ${integer(from)}. Files that were created since are deleted.`),
             note, h('div', { class: 'editor-bar' }, button, h('button', { type: 'button', class: 'button', autofocus: true, on: { click: () => dialog.close() } }, 'Cancel')));
         const restore = async () => {
             button.disabled = true;
             try {
                 const answer = await this.app.http.change('POST', '/api/restore', {}, { revision: from, files: files.map((file) => ({ path: file.path, revision: file.revision ?? 0 })) });
-                this.app.announcer.say(`Put back in revision ${answer.revision}`);
+                this.app.announcer.say(`Restored in revision ${answer.revision}`);
                 dialog.close();
-                fill(this.result, h('p', { class: 'notice', 'data-testid': 'since-summary' }, `Put back in revision ${integer(answer.revision)}.`));
+                fill(this.result, h('p', { class: 'notice', 'data-testid': 'since-summary' }, `Restored in revision ${integer(answer.revision)}.`));
             } catch (error) {
                 if (!(error instanceof ApiError)) {
                     throw error;

@@ -59,7 +59,7 @@ export class Editor {
         this.original = this.field.value;
         if (draft) {
             this.field.value = draft.text;
-            this.#note('This is what you typed before. It is not saved yet.');
+            this.#note('This is your earlier draft. It is not saved yet.');
         }
     }
 
@@ -91,7 +91,7 @@ export class Editor {
             this.done();
             return;
         }
-        const dialog = openDialog('Discard what you typed?', h('p', {}, 'It was not saved. If you go to another page instead, it is kept here.'), h('div', { class: 'editor-bar' },
+        const dialog = openDialog('Discard your draft?', h('p', {}, 'It was not saved. If you go to another page instead, it is kept here.'), h('div', { class: 'editor-bar' },
             h('button', { type: 'button', class: 'button', autofocus: true, on: { click: () => dialog.close() } }, 'Continue editing'),
             h('button', { type: 'button', class: 'button danger', 'data-testid': 'discard', on: { click: () => {
                 dialog.close();
@@ -118,8 +118,8 @@ export class Editor {
         if (this.conflict.firstChild || (file === null && !gone) || (file && file.revision <= this.#revision)) {
             return;
         }
-        this.#note(gone ? 'Somebody else deleted this file while you edited it. When you save, you can decide what to do.'
-            : `Somebody else changed this file while you edited it (revision ${integer(file?.revision)}). When you save, you will see both versions.`);
+        this.#note(gone ? 'Another client deleted this file while you were editing it. When you save, you can decide what to do.'
+            : `Another client changed this file while you were editing it (revision ${integer(file?.revision)}). When you save, you will see both versions.`);
     }
 
     async #saveText() {
@@ -190,7 +190,7 @@ export class Editor {
                 void this.#save(value, mine);
             },
         }));
-        this.app.announcer.say('Not saved: the file was changed by somebody else');
+        this.app.announcer.say('Not saved: the file was changed by another client');
     }
 
     #drawBase() {
@@ -210,7 +210,7 @@ export class Editor {
 
 /** What a person should know of a text before changing it. @param {string} text @param {boolean} windows */
 function describe(text, windows) {
-    const mixed = !windows && text.includes('\r') ? 'The line ends of this value are mixed; saving makes all of them "\\n". ' : '';
+    const mixed = !windows && text.includes('\r') ? 'This value has mixed line endings; saving converts all of them to "\\n". ' : '';
     const hidden = countHidden(text.replaceAll('\r', ''));
     return mixed + (hidden > 0 ? `${hidden} characters of this value are invisible here. The value view marks them.` : '');
 }

@@ -53,7 +53,7 @@ export class FilePane {
         this.drafts = h('div');
         this.home = h('div', {}, this.drafts, h('div', { class: 'empty' }, h('p', {}, 'Choose a file to see its value and its history.'),
             h('p', { class: 'quiet' }, 'Keys in the tree: up and down move, right and left open and close a directory, Enter selects.')));
-        this.element = h('section', { class: 'pane', 'aria-label': 'Chosen file', 'data-testid': 'pane' }, this.head.element, this.body);
+        this.element = h('section', { class: 'pane', 'aria-label': 'Selected file', 'data-testid': 'pane' }, this.head.element, this.body);
         app.session.current.follow(() => this.#draw());
     }
 
@@ -145,7 +145,7 @@ export class FilePane {
             case 'missing':
                 return h('div', { class: 'empty', 'data-testid': 'missing' }, h('p', {}, revision === null ? 'There is no such file or directory.'
                     : `There was no such file or directory at revision ${integer(revision)}.`),
-                    this.#tab !== 'history' && h('p', {}, 'If it was deleted, ', h('a', { href: link('history', this.#path) }, 'its history'), ' can put it back.'));
+                    this.#tab !== 'history' && h('p', {}, 'If it was deleted, ', h('a', { href: link('history', this.#path) }, 'its history'), ' can restore it.'));
             default:
                 return h('p', { class: 'notice danger' }, content.kind === 'problem' ? visible(content.message) : '');
         }

@@ -137,7 +137,7 @@ export class HistoryView {
         fill(this.diffHead, h('span', {}, 'Revision ', h('b', {}, integer(chosen.revision)), ' compared with '), this.bases,
             isOld && this.app.session.canWrite && h('button', {
                 type: 'button', class: 'button small', 'data-testid': 'put-back', on: { click: () => openRestore(this.app, this.#path, chosen.revision, () => void this.#load()) },
-            }, 'Put this version back'),
+            }, 'Restore this version'),
             h('a', { class: 'quiet-link', href: link('tree', this.#path, { revision: chosen.revision }) }, 'Show the whole tree at this revision'));
         const path = this.#path;
         const [before, after] = await Promise.all([this.#text(base), this.#text(chosen)]);

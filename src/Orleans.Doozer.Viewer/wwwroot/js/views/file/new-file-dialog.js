@@ -36,7 +36,7 @@ export function openNewFile(app, start, done) {
     if (kept) {
         const end = kept.text.indexOf('\n');
         [path.value, value.value] = [kept.text.slice(0, end), kept.text.slice(end + 1)];
-        say('This is what you typed before. It is not saved yet.');
+        say('This is your earlier draft. It is not saved yet.');
     }
     const dialog = openDialog('New file', form);
     path.setSelectionRange(path.value.length, path.value.length);
@@ -56,7 +56,7 @@ export function openNewFile(app, start, done) {
             dialog.close();
             done(path.value);
         } else if (outcome.kind === 'conflict') {
-            say(outcome.current ? 'This file exists already. Nothing was changed. To edit it, cancel and open it.' : outcome.message);
+            say(outcome.current ? 'This file already exists. Nothing was changed. To edit it, cancel and open it.' : outcome.message);
         } else {
             say(outcome.kind === 'unknown' ? `${outcome.message}. The file may or may not have been created.` : outcome.message);
         }

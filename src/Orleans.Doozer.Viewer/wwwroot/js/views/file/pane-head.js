@@ -106,7 +106,7 @@ export class PaneHead {
         const restores = canWrite && revision !== null;
         return h('div', { class: 'pane-facts' }, h('span', {}, 'revision ', this.#revision), this.#size, this.#encoding, this.#changed,
             h('span', { class: 'spacer' }), this.#save,
-            restores && h('button', { class: 'button small', type: 'button', 'data-testid': 'put-back', on: { click: this.actions.restore } }, 'Put this version back'),
+            restores && h('button', { class: 'button small', type: 'button', 'data-testid': 'put-back', on: { click: this.actions.restore } }, 'Restore this version'),
             edits && h('button', { class: 'button small', type: 'button', 'data-testid': 'edit', on: { click: this.actions.edit } }, icon('edit'), 'Edit'),
             edits && h('button', { class: 'button small', type: 'button', 'data-testid': 'delete', on: { click: this.actions.remove } }, icon('trash'), 'Delete'));
     }

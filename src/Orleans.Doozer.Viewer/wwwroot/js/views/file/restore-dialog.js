@@ -20,9 +20,9 @@ import { createDiffView } from './diff-view.js';
 export function openRestore(app, path, revision, done) {
     let replaced = 0;
     const note = h('div', { role: 'alert' });
-    const comparison = h('div', { class: 'restore-diff', 'data-testid': 'restore-diff' }, h('p', { class: 'quiet' }, 'Comparing with what is there now.'));
-    const button = h('button', { type: 'button', class: 'button primary', disabled: true, 'data-testid': 'confirm-restore', on: { click: () => void restore() } }, 'Put it back');
-    const dialog = openDialog(`Put back revision ${integer(revision)}?`, h('p', {}, h('code', { class: 'path' }, visible(path))), comparison, note,
+    const comparison = h('div', { class: 'restore-diff', 'data-testid': 'restore-diff' }, h('p', { class: 'quiet' }, 'Comparing with the current value.'));
+    const button = h('button', { type: 'button', class: 'button primary', disabled: true, 'data-testid': 'confirm-restore', on: { click: () => void restore() } }, 'Restore');
+    const dialog = openDialog(`Restore revision ${integer(revision)}?`, h('p', {}, h('code', { class: 'path' }, visible(path))), comparison, note,
         h('div', { class: 'editor-bar' }, button, h('button', { type: 'button', class: 'button', on: { click: () => dialog.close() } }, 'Cancel')));
     dialog.classList.add('wide');
     void compare();
@@ -45,7 +45,7 @@ export function openRestore(app, path, revision, done) {
         button.disabled = true;
         try {
             const answer = await app.http.change('POST', '/api/restore', {}, { revision, files: [{ path, revision: replaced }] });
-            app.announcer.say(`Put back in revision ${answer.revision}`);
+            app.announcer.say(`Restored in revision ${answer.revision}`);
             dialog.close();
             done();
         } catch (error) {

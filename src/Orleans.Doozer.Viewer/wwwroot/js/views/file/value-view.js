@@ -88,7 +88,7 @@ export class ValueView {
     #drawNotes(value, mode) {
         const hidden = value.encoding === 'text' && mode !== 'hex' ? countHidden(value.value) : 0;
         fill(this.notes,
-            value.truncated && h('p', { class: 'notice' }, `This is only the beginning of ${size(value.length)}. `,
+            value.truncated && h('p', { class: 'notice' }, `Showing only the beginning of ${size(value.length)}. `,
                 h('button', { type: 'button', class: 'button small', on: { click: () => void this.#all() } }, 'Load all')),
             hidden > 0 && h('p', { class: 'notice warning' },
                 `${plural(hidden, 'character')} that ${hidden === 1 ? 'is' : 'are'} invisible or would reverse the text ${hidden === 1 ? 'is' : 'are'} marked.`));

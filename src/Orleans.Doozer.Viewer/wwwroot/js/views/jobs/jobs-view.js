@@ -19,7 +19,7 @@ class JobsView {
     /** @type {Map<string, JobCard>} */
     #cards = new Map();
 
-    summary = h('p', { 'data-testid': 'jobs-summary' }, 'Reading the jobs.');
+    summary = h('p', { 'data-testid': 'jobs-summary' }, 'Loading the jobs.');
     problem = h('p', { class: 'notice warning', hidden: true });
     cards = h('div', { class: 'locks' });
     element = h('div', { class: 'page' }, h('div', { class: 'page-head' }, h('h1', {}, 'Jobs'), this.summary), this.problem, this.cards);
@@ -52,7 +52,7 @@ class JobsView {
     #draw() {
         const jobs = this.feed.model.jobs;
         if (jobs.length === 0) {
-            fill(this.summary, 'There are no jobs. ', h('code', {}, 'doozer job NAME CRON -- COMMAND'), ' makes one, and so does an application with ', h('code', {}, 'AddScheduledJob'), '.');
+            fill(this.summary, 'There are no jobs. ', h('code', {}, 'doozer job NAME CRON -- COMMAND'), ' creates one, and so does an application with ', h('code', {}, 'AddScheduledJob'), '.');
         } else {
             fill(this.summary, plural(jobs.length, 'job'));
         }

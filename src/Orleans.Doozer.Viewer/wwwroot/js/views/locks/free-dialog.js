@@ -14,13 +14,13 @@ import { Writer } from '../../model/writer.js';
  */
 export function confirmFree(app, lock, place) {
     const owner = place.owner === '' ? 'its holder' : place.owner;
-    const lease = place.lease?.timeMs === undefined ? 'It has no lease, so it stays taken until somebody frees it.'
-        : `Its lease is still renewed. If you stop that process instead, the lock is free after ${duration(place.lease.timeMs)} at most, and nothing can go wrong.`;
+    const lease = place.lease?.timeMs === undefined ? 'It has no lease, so it stays held until it is released.'
+        : `Its lease is still being renewed. It is safer to stop that process: the lock is then released within ${duration(place.lease.timeMs)}.`;
     const note = h('div', { role: 'alert' });
-    const button = h('button', { type: 'button', class: 'button danger', 'data-testid': 'confirm-free', on: { click: () => void free() } }, 'Free it');
-    const dialog = openDialog('Free this lock?', h('p', {}, h('strong', {}, visible(lock.name)), ' is held by ', visible(owner), '.'),
-        h('p', { class: 'notice danger' }, 'The next process begins at once. If the one that holds it now still works, both work at the same time until it notices. '
-            + 'One that stands still notices only when it goes on. Writes that are bound to the lock are refused from now on; all others are not.'),
+    const button = h('button', { type: 'button', class: 'button danger', 'data-testid': 'confirm-free', on: { click: () => void free() } }, 'Release');
+    const dialog = openDialog('Release this lock?', h('p', {}, h('strong', {}, visible(lock.name)), ' is held by ', visible(owner), '.'),
+        h('p', { class: 'notice danger' }, 'The next waiter acquires it immediately. If the current holder is still running, both run until it detects the loss. '
+            + 'A paused holder detects it only when it resumes. Its writes that are fenced by the lock are rejected from now on; its other writes are not.'),
         h('p', {}, lease), note,
         h('div', { class: 'editor-bar' }, button, h('button', { type: 'button', class: 'button', autofocus: true, on: { click: () => dialog.close() } }, 'Cancel')));
 
@@ -28,10 +28,10 @@ export function confirmFree(app, lock, place) {
         button.disabled = true;
         const outcome = await new Writer(app.http).delete(place.path, place.revision);
         if (outcome.kind === 'done') {
-            app.announcer.say('The lock is free');
+            app.announcer.say('The lock was released');
             dialog.close();
         } else {
-            fill(note, h('p', { class: 'notice warning' }, outcome.kind === 'conflict' ? 'Somebody else holds it already.' : visible(outcome.message)));
+            fill(note, h('p', { class: 'notice warning' }, outcome.kind === 'conflict' ? 'Another process already holds it.' : visible(outcome.message)));
         }
     }
 }

@@ -59,22 +59,22 @@ class Place {
     left = h('a', { class: 'place-time' });
     /** @type {(() => void) | null} */
     #free = null;
-    button = h('button', { type: 'button', class: 'button small', 'data-testid': 'free', on: { click: () => this.#free?.() } }, 'Free');
+    button = h('button', { type: 'button', class: 'button small', 'data-testid': 'free', on: { click: () => this.#free?.() } }, 'Release');
     element = h('li', { class: 'place' }, this.state, this.owner, this.since, this.left, this.button);
 
     /** @param {LockPlace} place @param {number} now @param {boolean} isElection @param {(() => void) | null} free */
     draw({ state, owner, since, lease }, now, isElection, free) {
         this.#free = free;
         set(this.button, 'hidden', free === null || state === 'waits');
-        set(this.button, 'aria-label', `Free it from ${visibleText(owner)}`);
+        set(this.button, 'aria-label', `Release the lock held by ${visibleText(owner)}`);
         set(this.element, 'data-state', state);
         setText(this.state, STATES[isElection && state === 'holds' ? 'leads' : state]);
         show(this.owner, owner === '' ? 'unknown' : owner);
-        setText(this.since, since === undefined ? '' : `asked ${duration(Math.max(0, now - since))} ago`);
+        setText(this.since, since === undefined ? '' : `requested ${duration(Math.max(0, now - since))} ago`);
         set(this.since, 'title', since === undefined ? null : new Date(since).toISOString());
         // Only holders' leases are worth a stop of the tab key.
         set(this.left, 'href', lease && state !== 'waits' ? link('tree', `/ctl/lease/${lease.id}`) : null);
-        set(this.left, 'title', lease ? `Lease ${lease.id} of ${visibleText(lease.owner ?? 'nobody')}; each renewal gives it ${duration(lease.timeMs)}` : 'It stays until somebody deletes its file');
+        set(this.left, 'title', lease ? `Lease ${lease.id} of ${visibleText(lease.owner ?? 'nobody')}; each renewal gives it ${duration(lease.timeMs)}` : 'It is held until its file is deleted');
         setText(this.left, !lease ? 'no lease' : lease.leftMs === undefined ? 'has a lease' : `${duration(lease.leftMs)} left`);
     }
 }

@@ -20,7 +20,7 @@ class LocksView {
     #unfollow = () => {};
     #shown = false;
 
-    summary = h('p', { 'data-testid': 'locks-summary' }, 'Asking the leader for the leases.');
+    summary = h('p', { 'data-testid': 'locks-summary' }, 'Loading the locks.');
     problem = h('p', { class: 'notice warning', hidden: true });
     cards = h('div', { class: 'locks' });
     more = h('p', { class: 'quiet', hidden: true });
@@ -46,16 +46,16 @@ class LocksView {
     /** @param {LocksFrame} frame */
     #draw(frame) {
         if (frame.count === 0) {
-            fill(this.summary, 'Nobody holds a lock. ', h('code', {}, 'doozer lock NAME -- COMMAND'), ' takes one.');
+            fill(this.summary, 'No locks are held. ', h('code', {}, 'doozer lock NAME -- COMMAND'), ' acquires one.');
         } else {
             fill(this.summary, `${plural(frame.count, 'lock')}, ${integer(frame.waiting)} waiting, ${plural(frame.leases, 'lease')}`);
         }
         set(this.problem, 'hidden', frame.problem === undefined);
-        fill(this.problem, 'It is not known how much time the leases have left: ', visible(frame.problem ?? ''));
+        fill(this.problem, 'The remaining lease times are unknown: ', visible(frame.problem ?? ''));
         arrange(this.cards, this.#cards, frame.locks, (lock) => lock.path, () => new LockCard((lock, place) => confirmFree(this.app, lock, place)), (card, lock) => card.draw(lock, frame.at, this.app.session.canWrite));
         const hidden = frame.count - frame.locks.length;
         set(this.more, 'hidden', hidden <= 0);
-        fill(this.more, `${plural(hidden, 'more lock')}: `, h('a', { href: '/tree' }, 'the tree'), ' has all of them. Those for which somebody waits come first here.');
+        fill(this.more, `${plural(hidden, 'more lock')}: `, h('a', { href: '/tree' }, 'the tree'), ' has all of them. Locks with waiters are listed first.');
     }
 }
 

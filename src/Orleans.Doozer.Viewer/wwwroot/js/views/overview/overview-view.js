@@ -36,16 +36,16 @@ class OverviewView {
     /** What is drawn; a second is no reason to take the focus away. @type {Map<HTMLElement, string>} */
     #drawn = new Map();
 
-    verdict = h('section', { class: 'card first-look', 'aria-label': 'Can it write?', 'data-testid': 'first-look' });
+    verdict = h('section', { class: 'card first-look', 'aria-label': 'Write availability', 'data-testid': 'first-look' });
     nodes = h('div', { 'data-testid': 'first-nodes' });
     changes = h('div', { 'data-testid': 'first-changes' });
     waiting = h('div', { 'data-testid': 'first-waiting' });
     soon = h('div', { 'data-testid': 'first-soon' });
     element = h('div', { class: 'page overview' }, h('h1', { class: 'visually-hidden' }, 'Overview'), this.verdict,
-        part('Nodes', this.nodes, '/cluster', 'All about the nodes'),
+        part('Nodes', this.nodes, '/cluster', 'Node details'),
         part('Warnings', this.soon),
         part('Waiting', this.waiting, '/locks', 'All locks'),
-        part('Last changes', this.changes, '/events', 'All changes'));
+        part('Recent changes', this.changes, '/events', 'All changes'));
 
     /** @param {App} app */
     constructor(app) {
@@ -105,7 +105,7 @@ class OverviewView {
             () => [h('table', { class: 'plain' }, h('thead', {}, h('tr', {}, ...['Node', 'Role', 'State', 'Disk'].map((name) => h('th', { scope: 'col' }, name)))),
                 h('tbody', {}, ...nodes.map((node) => row(node, frame.at))))]);
         const soon = frame.nodes.flatMap((node) => (node.notices ?? []).map((notice) => [node.name ?? node.node, notice]));
-        this.#put(this.soon, JSON.stringify(soon), () => (soon.length === 0 ? [h('p', { class: 'quiet' }, 'No certificate ends within two weeks.')]
+        this.#put(this.soon, JSON.stringify(soon), () => (soon.length === 0 ? [h('p', { class: 'quiet' }, 'No certificate expires within two weeks.')]
             : [h('ul', { class: 'plain-list' }, ...soon.map(([name, notice]) => h('li', {}, ...(notice.includes(name) ? [] : [h('strong', {}, visible(name)), ': ']), visible(notice))))]));
     }
 
@@ -130,11 +130,11 @@ class OverviewView {
     /** @param {StoreEvent[]} changes newest first */
     #drawChanges(changes) {
         this.#put(this.changes, JSON.stringify(changes.map(({ path, revision }) => [path, revision])), () => (changes.length === 0
-            ? [h('p', { class: 'quiet' }, 'The history has no changes of applications.')]
+            ? [h('p', { class: 'quiet' }, 'The history has no application changes.')]
             : [h('table', { class: 'plain' }, h('thead', {}, h('tr', {}, ...['When', 'File', 'Change', 'By'].map((name) => h('th', { scope: 'col' }, name)))),
                 h('tbody', {}, ...changes.map((change) => h('tr', {},
                     h('td', { class: 'when' }, change.time === undefined ? `revision ${integer(change.revision)}` : moment(change.time)),
-                    h('td', { class: 'code' }, h('a', { href: link('history', change.path), title: 'What it was before, and how to put it back' }, visible(change.path))),
+                    h('td', { class: 'code' }, h('a', { href: link('history', change.path), title: 'View or restore earlier versions' }, visible(change.path))),
                     h('td', {}, change.kind === 'delete' ? 'deleted' : change.previous === undefined ? 'created' : (change.changes ?? 1) > 1 ? `written ${integer(change.changes)} times` : 'changed'),
                     h('td', {}, visible(change.author ?? 'not known'))))))]));
     }
@@ -147,7 +147,7 @@ class OverviewView {
             ...locks.map((lock) => ({ name: lock.name, href: '/locks', text: `${plural(lock.waiting ?? 0, 'process', 'processes')} ${lock.waiting === 1 ? 'waits' : 'wait'}; ${holder(lock, now)}` })),
             ...jobs.map(({ job, state }) => ({ name: job.name, href: '/jobs', text: state })),
         ];
-        this.#put(this.waiting, JSON.stringify(rows), () => (rows.length === 0 ? [h('p', { class: 'quiet' }, 'Nobody waits for a lock, and no job is late.')]
+        this.#put(this.waiting, JSON.stringify(rows), () => (rows.length === 0 ? [h('p', { class: 'quiet' }, 'No process is waiting for a lock, and no job is overdue.')]
             : [h('ul', { class: 'plain-list' }, ...rows.map(({ name, href, text }) => h('li', {}, h('a', { href }, visible(name)), ': ', visible(text))))]));
     }
 }
@@ -171,7 +171,7 @@ function stateOf(node, now) {
     if (node.awaySince !== undefined) {
         const time = now - node.awaySince;
         const since = time < 60_000 ? '' : `, ${about(time)} ago`;
-        return `has not answered since ${node.awayLonger ? 'before ' : ''}${moment(node.awaySince)}${since}`;
+        return `has not responded since ${node.awayLonger ? 'before ' : ''}${moment(node.awaySince)}${since}`;
     }
     return node.state === 'behind' || node.state === undefined ? 'healthy' : `${node.state.replace('-', ' ')}${node.problem ? `: ${node.problem}` : ''}`;
 }
@@ -180,14 +180,14 @@ function stateOf(node, now) {
 function holder({ queue }, now) {
     const first = queue[0];
     return first?.state === 'holds' || first?.state === 'shares'
-        ? `${first.owner || 'somebody unknown'} holds it${first.since === undefined ? '' : ` and asked for it ${about(Math.floor((now - first.since) / 10_000) * 10_000)} ago`}` : 'nobody holds it yet';
+        ? `${first.owner || 'an unknown owner'} holds it${first.since === undefined ? '' : ` and asked for it ${about(Math.floor((now - first.since) / 10_000) * 10_000)} ago`}` : 'it has no holder yet';
 }
 
 /** Empty for a job that is well. @param {import('../jobs/job-model.js').Job} job @param {number} now */
 function describeJob({ state, claim }, now) {
     const due = Date.parse(state?.turn?.due ?? state?.next ?? '');
     return claim !== null || state?.isPaused ? ''
-        : now - due > LATE_MS ? `due since ${moment(due)}, and no process runs it`
+        : now - due > LATE_MS ? `due since ${moment(due)}, and no process is running it`
         : state?.last?.error ? `the last run failed: ${state.last.error}` : '';
 }
 

@@ -47,7 +47,7 @@ class PaxosView {
         mode: (mode) => this.#setMode(mode), toggle: () => this.#setMode(this.#mode === 'paused' ? this.#before : 'paused'),
         step: (by) => this.#stepBy(by), seek: (place) => this.#seek(place), release: () => this.#followSlot(null),
     });
-    summary = h('p', { 'data-testid': 'paxos-summary' }, 'Asking the nodes for their messages.');
+    summary = h('p', { 'data-testid': 'paxos-summary' }, 'Loading the Paxos messages.');
     elections = h('ol', { class: 'elections' });
     element = h('div', { class: 'page' },
         h('div', { class: 'page-head' }, h('h1', {}, 'Paxos at work'), this.summary),
@@ -201,7 +201,7 @@ class PaxosView {
         set(this.element, 'data-mode', this.#mode);
         const { voters, majority } = quorumOf(this.#state);
         const slots = this.#traffic.perSecond('decided');
-        setText(this.summary, this.#state.nodes.size === 0 ? 'Asking the nodes for their messages.'
+        setText(this.summary, this.#state.nodes.size === 0 ? 'Loading the Paxos messages.'
             : `${this.#state.leader ? `${this.#name(this.#state.leader)} is the leader with ballot ${shortBallot(this.#state.ballot)}.` : 'There is no leader now.'} ${plural(voters, 'voter')}, the majority is ${majority}.`
             + (this.#mode === 'live' || slots < 2 ? '' : ` The cluster decides about ${integer(Math.round(slots))} slots per second; slow motion shows some of them.`));
         this.#drawElections();

@@ -47,7 +47,7 @@ export class Ring {
                 const leads = state.leader === id && node.reachable;
                 set(drawn.group, 'data-role', !node.reachable ? 'away' : leads ? 'leader' : node.voter ? 'voter' : 'follower');
                 setText(drawn.name, name(id));
-                setText(drawn.role, !node.reachable ? 'does not answer' : leads ? `leader, ballot ${shortBallot(state.ballot)}` : node.voter ? `voter, promised ${shortBallot(node.promised)}` : 'no vote');
+                setText(drawn.role, !node.reachable ? 'not responding' : leads ? `leader, ballot ${shortBallot(state.ballot)}` : node.voter ? `voter, promised ${shortBallot(node.promised)}` : 'no vote');
                 setText(drawn.number, integer(node.decided));
             }
         }

@@ -21,7 +21,7 @@ export const PHASES = [
 
 /** @type {Record<string, string>} */
 const EXPLANATIONS = {
-    preVote: 'A voter that no longer hears the leader first asks the others. Those that still hear the leader say no. So a node that is only cut off cannot disturb a healthy cluster. Nobody promises anything yet.',
+    preVote: 'A voter that no longer hears the leader first asks the others. Those that still hear the leader say no. A partitioned node therefore cannot disrupt a healthy cluster. No promise is made yet.',
     prepare: 'Phase 1, once for each leader. A ballot is a numbered attempt to lead. A voter that promises it rejects every lower ballot from then on. So an old leader can no longer decide anything.',
     promise: 'The voter writes its promise to disk before it answers. The answer also contains what it accepted under earlier ballots. That may already be decided, so the new leader proposes it again.',
     accept: 'Phase 2, once for each slot. The leader collects new changes into one batch, puts it into the next free slot of the log and asks every voter to accept it.',
@@ -30,7 +30,7 @@ const EXPLANATIONS = {
     decided: 'Every node applies the decided slots in order and leaves none out. So all nodes make the same changes to their trees and give them the same revisions.',
     leader: 'A leader makes Paxos fast: phase 1 is done only once, and each write needs only one round trip. Ballots and majorities make it safe, even when two nodes believe that they lead.',
     voters: 'The list of voters is data in the store (/ctl/cal), and changes like any other file. The new voters vote from a later slot on, which is the same slot on all nodes.',
-    fetch: 'A node that misses decided slots copies them from another node. They are already decided, so no vote is needed.',
+    fetch: 'A node that lacks decided slots copies them from another node. They are already decided, so no vote is needed.',
     alreadyDecided: 'The sender is far behind: the slot is already decided, and this node keeps it only in a snapshot. The sender stops leading and catches up.',
 };
 const SAME = { preVoteReply: 'preVote', fetched: 'fetch' };
@@ -63,7 +63,7 @@ function does(event, me, others, state, name) {
         case 'accepted': return `${me} has accepted slot ${integer(slot)}, has it on disk and tells ${others}.`;
         case 'rejected': return `${me} rejects ballot ${shortBallot(ballot)} of ${others}, because it promised ballot ${shortBallot(event.promised)}.`;
         case 'alreadyDecided': return `${me} tells ${others}: slot ${integer(slot)} is already decided and in my snapshot.`;
-        case 'fetch': return `${me} misses the slots from ${integer(slot)} on and asks ${others} for them.`;
+        case 'fetch': return `${me} lacks the slots from ${integer(slot)} on and asks ${others} for them.`;
         case 'fetched': return `${me} sends ${plural(event.entries ?? 0, 'decided slot')} to ${others}.`;
         case 'decided': return `${me} knows that all slots up to ${integer(slot)} are decided, and has applied them.`;
         case 'leader': return peer ? (peer === event.node ? `${me} leads with ballot ${shortBallot(ballot)}.` : `${me} follows ${name(peer)}, which leads with ballot ${shortBallot(ballot)}.`)

@@ -20,7 +20,7 @@ export class TimeBar {
     constructor(choose) {
         this.choose = choose;
         this.slider = h('input', {
-            type: 'range', class: 'time-slider', 'aria-label': 'Revision to look at', step: 1, on: { input: () => this.#slide() },
+            type: 'range', class: 'time-slider', 'aria-label': 'Revision to view', step: 1, on: { input: () => this.#slide() },
         });
         this.field = h('input', {
             type: 'number', class: 'time-field', 'aria-label': 'Exact revision', on: { change: () => this.#typed() }, 'data-testid': 'revision',
