@@ -1,5 +1,9 @@
 name: CI
-on: [push, pull_request]
+on:
+  push:
+    branches: ["**"]
+  pull_request:
+  workflow_call:
 permissions:
   contents: read
 jobs:
@@ -12,3 +16,18 @@ jobs:
         with:
           global-json-file: global.json
       - run: sudo --preserve-env=PATH,DOTNET_ROOT .ci/run
+
+  # The drills need Linux, so the other systems run the everyday suite.
+  test:
+    strategy:
+      fail-fast: false
+      matrix:
+        os: [windows-latest, macos-latest]
+    runs-on: ${{ matrix.os }}
+    timeout-minutes: 45
+    steps:
+      - uses: actions/checkout@v5
+      - uses: actions/setup-dotnet@v5
+        with:
+          global-json-file: global.json
+      - run: dotnet test Orleans.Doozer.sln -c Release -m:1

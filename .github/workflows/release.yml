@@ -1,0 +1,70 @@
+# Pushing a tag such as v0.2.0 tests that commit, builds it for every platform, and publishes the files as a GitHub release.
+name: Release
+on:
+  push:
+    tags: ["v[0-9]+.[0-9]+.[0-9]+*"]
+permissions:
+  contents: read
+defaults:
+  run:
+    shell: bash
+jobs:
+  test:
+    uses: ./.github/workflows/ci.yml
+
+  upgrade:
+    runs-on: ubuntu-latest
+    timeout-minutes: 45
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          # The earlier releases are built from the history.
+          fetch-depth: 0
+      - uses: actions/setup-dotnet@v5
+        with:
+          global-json-file: global.json
+      - run: .ci/upgrade
+
+  build:
+    needs: [test, upgrade]
+    strategy:
+      matrix:
+        include:
+          - { name: linux-x64, os: ubuntu-24.04, steps: packages programs image }
+          - { name: linux-arm64, os: ubuntu-24.04-arm, steps: programs image }
+          - { name: osx-arm64, os: macos-15, steps: programs }
+          - { name: osx-x64, os: macos-15-intel, steps: programs }
+          - { name: win-x64, os: windows-2025, steps: programs }
+          - { name: win-arm64, os: windows-11-arm, steps: programs }
+    name: build ${{ matrix.name }}
+    runs-on: ${{ matrix.os }}
+    timeout-minutes: 45
+    steps:
+      - uses: actions/checkout@v5
+      - uses: actions/setup-dotnet@v5
+        with:
+          global-json-file: global.json
+      - run: .ci/release "$GITHUB_REF_NAME" ${{ matrix.steps }}
+      - uses: actions/upload-artifact@v4
+        with:
+          name: ${{ matrix.name }}
+          path: artifacts/release
+          if-no-files-found: error
+
+  publish:
+    needs: build
+    runs-on: ubuntu-latest
+    timeout-minutes: 15
+    permissions:
+      contents: write
+    steps:
+      - uses: actions/checkout@v5
+      - uses: actions/download-artifact@v5
+        with:
+          path: artifacts/release
+          merge-multiple: true
+      - run: .ci/release "$GITHUB_REF_NAME" checksums
+      - run: gh release create "$GITHUB_REF_NAME" artifacts/release/* --verify-tag --generate-notes --prerelease="$IS_PRERELEASE"
+        env:
+          GH_TOKEN: ${{ github.token }}
+          IS_PRERELEASE: ${{ contains(github.ref_name, '-') }}
