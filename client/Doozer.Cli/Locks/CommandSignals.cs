@@ -50,12 +50,17 @@ internal sealed class CommandSignals : IDisposable
                 StopSignals.Stop();
             }
         }
-        else if (signal is not (Interrupt or Quit) || !IsInForeground())
+        else if (!ReachesCommandDirectly(signal))
         {
             // Ctrl-C reaches the command by itself, as it is in the same group: twice would mean something else to many programs.
             Receiver(signal);
         }
     }
+
+    // Windows sends Ctrl-C and Ctrl-Break to every process of the console. Forwarding them there would kill the command outright.
+    private static bool ReachesCommandDirectly(int signal) => OperatingSystem.IsWindows()
+        ? (PosixSignal)signal is PosixSignal.SIGINT or PosixSignal.SIGQUIT
+        : signal is Interrupt or Quit && IsInForeground();
 
     private static bool IsInForeground()
     {

@@ -1,6 +1,5 @@
 using System.ComponentModel;
 using System.Diagnostics;
-using System.Globalization;
 using System.Runtime.InteropServices;
 using Doozer.Cli.Verbs;
 using Orleans.Doozer;
@@ -96,7 +95,7 @@ internal sealed class LockedCommand : IDisposable
         }
 
         // A shell that is ended leaves its own commands running.
-        int[] tree = [.. TreeOf(process.Id)];
+        int[] tree = ProcessTree.Of(process.Id);
         Array.ForEach(tree, member => Send(member, Terminate));
         await ((Task)ended).WaitAsync(grace(), CancellationToken.None).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         Array.ForEach(ended.IsCompleted ? tree[1..] : tree, member => Send(member, Kill));
@@ -146,26 +145,6 @@ internal sealed class LockedCommand : IDisposable
         else if (!process.HasExited)
         {
             process.Kill(entireProcessTree: true);
-        }
-    }
-
-    private static IEnumerable<int> TreeOf(int parent)
-    {
-        string threads = $"/proc/{parent}/task";
-        string[] children = Directory.Exists(threads) ? [.. Directory.GetDirectories(threads).SelectMany(ReadChildren)] : [];
-        return children.SelectMany(child => TreeOf(int.Parse(child, CultureInfo.InvariantCulture))).Prepend(parent);
-    }
-
-    private static string[] ReadChildren(string thread)
-    {
-        try
-        {
-            return File.ReadAllText($"{thread}/children").Split(' ', StringSplitOptions.RemoveEmptyEntries);
-        }
-        catch (IOException)
-        {
-            // It has just ended.
-            return [];
         }
     }
 
