@@ -59,7 +59,9 @@ internal sealed record Credentials(SslStreamCertificateContext? Own, Func<X509Ce
         }
 
         var keys = certificates.ConvertAll(AccessToken.KeyOf);
-        return new(SslStreamCertificateContext.Create(certificates[0], null, offline: true), HasKeyOf(keys)) { Keys = keys, Secrets = secrets, Members = string.Join(' ', keys) };
+        var own = CreateContext(certificates[0]);
+        certificates.ForEach(static certificate => certificate.Dispose());
+        return new(own, HasKeyOf(keys)) { Keys = keys, Secrets = secrets, Members = string.Join(' ', keys) };
     }
 
     /// <summary>From an access token.</summary>
@@ -68,7 +70,7 @@ internal sealed record Credentials(SslStreamCertificateContext? Own, Func<X509Ce
     /// <param name="name">A name that their certificates must carry; null for any.</param>
     /// <exception cref="CryptographicException">The authority's text holds no certificate.</exception>
     public static Credentials OfToken(AccessToken token, string? authority, string? name) => new(
-        SslStreamCertificateContext.Create(token.CreateCertificate(), null, offline: true),
+        CreateContext(token.CreateCertificate()),
         authority is null ? HasKeyOf(token.Nodes) : new Certification(authority, name).Refuse)
     {
         Keys = token.Nodes,
@@ -97,6 +99,15 @@ internal sealed record Credentials(SslStreamCertificateContext? Own, Func<X509Ce
         };
     }
 
+    /// <summary>Prepares a self-signed certificate for TLS, and disposes the original.</summary>
+    private static SslStreamCertificateContext CreateContext(X509Certificate2 certificate)
+    {
+        using (certificate)
+        {
+            return SslStreamCertificateContext.Create(TlsKeys.Import(certificate), null, offline: true);
+        }
+    }
+
     // These are hashes of public keys: the time that a comparison takes tells nobody anything.
     private static Func<X509Certificate2, X509Certificate2Collection, string?> HasKeyOf(IReadOnlyList<string> keys) =>
         (certificate, _) => keys.Contains(AccessToken.KeyOf(certificate), StringComparer.Ordinal) ? null : OtherSecret;
@@ -104,7 +115,7 @@ internal sealed record Credentials(SslStreamCertificateContext? Own, Func<X509Ce
     private static (SslStreamCertificateContext Context, X509Certificate2Collection Between, DateTimeOffset? Expires) ReadOwn(string own, string key)
     {
         using var read = Combine(own, key);
-        var certificate = X509CertificateLoader.LoadPkcs12(read.Export(X509ContentType.Pfx), null);
+        var certificate = TlsKeys.Import(read);
         var between = new X509Certificate2Collection();
         between.ImportFromPem(own);
         return (SslStreamCertificateContext.Create(certificate, between, offline: true), between, new DateTimeOffset(certificate.NotAfter));
