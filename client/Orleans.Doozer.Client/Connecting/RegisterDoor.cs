@@ -38,7 +38,7 @@ internal static class RegisterDoor
         {
             _ = RegisterAddress.TryParse(node.Register, out var host, out var port);
             using var client = new TcpClient();
-            await client.ConnectAsync(host, port, deadline.Token).ConfigureAwait(false);
+            await client.Client.ConnectToNodeAsync(host, port, deadline.Token).ConfigureAwait(false);
             using var stream = identity is null
                 ? client.GetStream() : await Handshake.AsClientAsync(client.GetStream(), identity, host, deadline.Token).ConfigureAwait(false);
             return await AskAsync(stream, greeted, deadline.Token).ConfigureAwait(false);
