@@ -7,7 +7,7 @@ public sealed class SiloProcessTests(ITestOutputHelper output)
     private static readonly TimeSpan Start = TimeSpan.FromMinutes(2);
     private static readonly TimeSpan Notice = TimeSpan.FromMinutes(1);
 
-    [Fact]
+    [Testing.UnixFact("sh")]
     public async Task Cluster_OneKilledThenAllAndTheFounderStaysAway_NoticesAndComesBack()
     {
         using var silos = new SiloProcesses();

@@ -8,7 +8,7 @@ public sealed class BackupTests(SharedNode shared) : IDisposable
 
     public void Dispose() => Directory.Delete(_root, recursive: true);
 
-    [Fact]
+    [UnixFact("SIGTERM")]
     public async Task Backup_WhileWritesGoOn_IsRestoredAsItWasAboveEveryRevisionAndOthersJoin()
     {
         var old = (await shared.StartAsync()).Nodes[0];

@@ -4,6 +4,9 @@ namespace Orleans.Doozer.SystemTests;
 [Collection(NodeTests.Name)]
 public sealed class CommandTests(SharedNode shared)
 {
+    public static TheoryData<string, string, string> FileAsDataDirectory =>
+        new() { { "-d", Path.Combine(Programs.Root, "global.json"), "is a file" } };
+
     [Fact]
     public async Task Verbs_OneNode_BehaveAsDoozers()
     {
@@ -88,7 +91,7 @@ public sealed class CommandTests(SharedNode shared)
         Assert.Contains("errors: none", run.Output, StringComparison.Ordinal);
     }
 
-    [Fact]
+    [UnixFact("SIGTERM")]
     public async Task Doozerd_Terminated_EndsCleanlyAndContinuesWhereItWas()
     {
         var cluster = await shared.StartAsync();
@@ -102,7 +105,7 @@ public sealed class CommandTests(SharedNode shared)
 
     [Theory]
     [InlineData("--nonsense", "x", "'--nonsense'")]
-    [InlineData("-d", "/proc/version", "is a file")]
+    [MemberData(nameof(FileAsDataDirectory))]
     [InlineData("-c", "no/name", "the cluster name")]
     public async Task Doozerd_WrongUse_SaysOneLineAndFails(string option, string value, string expected)
     {
@@ -129,7 +132,7 @@ public sealed class CommandTests(SharedNode shared)
         Assert.Equal(0, (await DoozerAsync(node.Uri, "x", "add", "/still/here")).ExitCode);
     }
 
-    [Fact]
+    [UnixFact("SIGTERM")]
     [Trait("Category", "Drill")]
     public async Task Doozerd_DirectoryOfAnotherCluster_SaysOneLineAndHarmsNobody()
     {
@@ -147,7 +150,7 @@ public sealed class CommandTests(SharedNode shared)
         Assert.Equal(0, (await DoozerAsync(other.Uri, "x", "add", "/still/here")).ExitCode);
     }
 
-    [Fact]
+    [UnixFact("SIGTERM")]
     public async Task Doozerd_TerminatedWhileItWaitsToJoin_EndsCleanly()
     {
         var ports = TestPorts.TakeForDoozerd(2);

@@ -8,7 +8,7 @@ public sealed class FrozenNodeTests(SharedCluster shared)
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(20);
 
-    [Fact]
+    [UnixFact("SIGSTOP")]
     public async Task Node_FrozenUntilItIsDeclaredDead_ServesAgainInSecondsInTheSameProcessWithTheSameId()
     {
         var cluster = await shared.StartAsync();

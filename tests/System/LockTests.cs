@@ -6,7 +6,7 @@ namespace Orleans.Doozer.SystemTests;
 [Collection(NodeTests.Name)]
 public sealed class LockTests(SharedNode shared)
 {
-    [Fact]
+    [UnixFact("sh")]
     public async Task Lock_HolderIsKilled_GoesToTheNextWithAHigherToken()
     {
         var cluster = await shared.StartAsync();
@@ -24,7 +24,7 @@ public sealed class LockTests(SharedNode shared)
         await WaitForQueueAsync(cluster, "killed", 0);
     }
 
-    [Fact]
+    [UnixFact("sh")]
     public async Task Lock_OfTheProgramAndOfDotNet_ExcludeEachOther()
     {
         var cluster = await shared.StartAsync();
@@ -52,7 +52,7 @@ public sealed class LockTests(SharedNode shared)
         Assert.Equal(0, (await Programs.RunAsync(Programs.Doozer, ["lock", "-t", "0", "a name", "--", "true"], uri: cluster.Uri)).ExitCode);
     }
 
-    [Fact]
+    [UnixFact("sh")]
     public async Task Election_OfTheProgramAndOfDotNet_HasOneLeaderWhomBothKnow()
     {
         var cluster = await shared.StartAsync();

@@ -218,7 +218,7 @@ public sealed partial class SettingsTests : IDisposable
     {
         Write("""{ "Doozer": { "Attach": "db1,db2" } }""");
 
-        Assert.Contains($"{_root}/appsettings.json is not read", Assert.Single(Read(Outside.Of(), "-d", _root).Doubts), StringComparison.Ordinal);
+        Assert.Contains($"{Path.Combine(_root, "appsettings.json")} is not read", Assert.Single(Read(Outside.Of(), "-d", _root).Doubts), StringComparison.Ordinal);
     }
 
     [Fact]

@@ -8,7 +8,7 @@ public sealed class StopTests(ITestOutputHelper output)
 {
     private static readonly TimeSpan Limit = TimeSpan.FromSeconds(4);
 
-    [Fact]
+    [UnixFact("SIGTERM")]
     [Trait("Category", "Drill")]
     public async Task AllNodes_StoppedTogetherUnderWritesAndAWatch_WaitForNobody()
     {
@@ -30,7 +30,7 @@ public sealed class StopTests(ITestOutputHelper output)
     }
 
     /// <summary>Orleans calls that an error of its start.</summary>
-    [Fact]
+    [UnixFact("SIGTERM")]
     public async Task Node_IsToldToStopWhileItStarts_EndsWithZeroAndNoError()
     {
         await using var cluster = new DoozerdCluster(ClusterPlan.OnLoopback(1));
