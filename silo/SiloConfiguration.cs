@@ -24,7 +24,7 @@ internal static class SiloConfiguration
     /// <summary>A sentence for each level of the log that is none. .NET would end the process at it.</summary>
     /// <param name="entries">Keys and their values.</param>
     public static IEnumerable<string> DescribeLevels(IEnumerable<KeyValuePair<string, string?>> entries) =>
-        entries.Where(IsWrongLevel).Select(entry => $"{entry.Key}: '{entry.Value}' is no level of the log; write one of {string.Join(", ", Enum.GetNames<LogLevel>())}");
+        entries.Where(IsWrongLevel).Select(entry => $"{entry.Key}: '{entry.Value}' is not a log level; use one of {string.Join(", ", Enum.GetNames<LogLevel>())}");
 
     /// <summary>Whether a variable, without its prefix, is about logging.</summary>
     public static bool IsForLogging(string variable) => variable.StartsWith(Logging + "__", StringComparison.OrdinalIgnoreCase);

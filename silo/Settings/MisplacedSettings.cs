@@ -40,13 +40,13 @@ internal static class MisplacedSettings
             // Other names at the top may be another program's.
             if (SettingNames.Find(section.Key) is Setting.Attach or Setting.BootUri)
             {
-                yield return $"{section.Key} in {SiloConfiguration.FileName} is not read there; put it into the section \"{SiloConfiguration.Section}\"";
+                yield return $"{section.Key} in {SiloConfiguration.FileName} is not read there; move it into the section \"{SiloConfiguration.Section}\"";
             }
 
             // A brace in the wrong place.
             if (!section.Key.Equals(SiloConfiguration.Section, StringComparison.OrdinalIgnoreCase) && FindList(section) is { } nested)
             {
-                yield return $"{nested} in {SiloConfiguration.FileName} is not read there; put the section \"{SiloConfiguration.Section}\" at the top, beside \"{section.Key}\"";
+                yield return $"{nested} in {SiloConfiguration.FileName} is not read there; move the section \"{SiloConfiguration.Section}\" to the top level, beside \"{section.Key}\"";
             }
         }
     }

@@ -74,15 +74,15 @@ internal sealed class OutsideSettings
             if (SettingNames.Find(spelling.Key) is not { } setting)
             {
                 var meant = Spelling.FindNearest(spelling.Key, Enum.GetValues<Setting>().Select(source.Write));
-                _doubts.Add($"{name} is not known; {(meant is null ? "'doozerd -h' names all settings" : $"did you mean {source.Prefix}{meant}?")}");
+                _doubts.Add($"{name} is not known; {(meant is null ? "'doozerd -h' lists all settings" : $"did you mean {source.Prefix}{meant}?")}");
             }
             else if (setting.IsSecret() && source == Source.File)
             {
-                _doubts.Add($"{name} is not used, because many can read that file; set {setting.Variable()}");
+                _doubts.Add($"{name} is not used, because that file is often readable by others; set {setting.Variable()}");
             }
             else if (ReadTexts(setting, [.. spelling]) is not { } texts)
             {
-                _doubts.Add($"{name} has several values, or names of its own, where one text is expected");
+                _doubts.Add($"{name} is a list or a section, but a single value is expected");
             }
             else if (setting.IsSwitch() && texts[0].Length > 0 && !bool.TryParse(texts[0], out _))
             {
@@ -91,7 +91,7 @@ internal sealed class OutsideSettings
             }
             else if (!found.TryAdd(setting, new(name, texts)) && !found[setting].Texts.SequenceEqual(texts, StringComparer.Ordinal))
             {
-                _doubts.Add($"{found[setting].Name} and {name} are one setting and differ; leave out one of them");
+                _doubts.Add($"{found[setting].Name} and {name} are the same setting with different values; remove one of them");
             }
         }
 
@@ -123,7 +123,7 @@ internal sealed class OutsideSettings
             if (isQuoted)
             {
                 // The whole cluster may have got it so, from one file.
-                _notices.Add($"the quotes around {setting.Variable()} are part of the secret: others need them too");
+                _notices.Add($"the quotes around {setting.Variable()} are part of the secret; other nodes and clients must include them too");
             }
 
             return text;

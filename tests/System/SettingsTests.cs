@@ -29,14 +29,14 @@ public sealed partial class SettingsTests : IDisposable
     [InlineData("MY_DOOZER_RWSECRET", "s", "did you mean DOOZER_RWSECRET?")]
     [InlineData("DOOZER_DATA_DIR", "/data", "did you mean DOOZER_DATA?")]
     [InlineData("DOOZER_SERCET_FILE", "s", "did you mean DOOZER_SECRET_FILE?")]
-    [InlineData("DOOZER_PORT", "8046", "DOOZER_PORT is not known; 'doozerd -h' names all settings")]
+    [InlineData("DOOZER_PORT", "8046", "DOOZER_PORT is not known; 'doozerd -h' lists all settings")]
     [InlineData("DOOZER_ATTACH", "", "the list of nodes (-a, DOOZER_ATTACH) is set but empty")]
     [InlineData("DOOZER_ATTACH", " , ", "the list of nodes (-a, DOOZER_ATTACH) is set but empty")]
     [InlineData("DOOZER_BOOT_URI", "", "the boot cluster (-b, DOOZER_BOOT_URI) is set but empty")]
     [InlineData("DOOZER_MEMORY", "yes", "DOOZER_MEMORY: write true or false, not 'yes'")]
     [InlineData("DOOZER_INSECURE", "treu", "DOOZER_INSECURE: write true or false, not 'treu'")]
     [InlineData("DOOZER_WEB_REMOTE", "1", "DOOZER_WEB_REMOTE: write true or false, not '1'")]
-    [InlineData("DOOZER_LISTEN__0", "127.0.0.1:9000", "where one text is expected")]
+    [InlineData("DOOZER_LISTEN__0", "127.0.0.1:9000", "a single value is expected")]
     public void Variable_NotUnderstood_IsDoubted(string name, string value, string expected) =>
         Assert.Contains(expected, Assert.Single(Read(Outside.Of((name, value))).Doubts), StringComparison.Ordinal);
 
@@ -121,11 +121,11 @@ public sealed partial class SettingsTests : IDisposable
 
     [Theory]
     [InlineData("\"Atach\": \"db1\"", "Doozer:Atach in appsettings.json is not known; did you mean Doozer:Attach?")]
-    [InlineData("\"Attach\": { \"First\": \"db1\" }", "Doozer:Attach in appsettings.json has several values, or names of its own")]
-    [InlineData("\"Listen\": [\"db1\", \"db2\"]", "Doozer:Listen in appsettings.json has several values")]
+    [InlineData("\"Attach\": { \"First\": \"db1\" }", "Doozer:Attach in appsettings.json is a list or a section")]
+    [InlineData("\"Listen\": [\"db1\", \"db2\"]", "Doozer:Listen in appsettings.json is a list or a section")]
     [InlineData("\"Insecure\": \"on\"", "Doozer:Insecure in appsettings.json: write true or false, not 'on'")]
-    [InlineData("\"Secret\": \"x\"", "many can read that file; set DOOZER_SECRET")]
-    [InlineData("\"SecretFile\": \"/a\", \"secret_file\": \"/b\"", "Doozer:SecretFile in appsettings.json and Doozer:secret_file in appsettings.json are one setting and differ")]
+    [InlineData("\"Secret\": \"x\"", "that file is often readable by others; set DOOZER_SECRET")]
+    [InlineData("\"SecretFile\": \"/a\", \"secret_file\": \"/b\"", "Doozer:SecretFile in appsettings.json and Doozer:secret_file in appsettings.json are the same setting with different values")]
     public void File_NameOrValueNotUnderstood_IsDoubtedByName(string content, string expected)
     {
         Write($"{{ \"Doozer\": {{ {content} }} }}");
@@ -135,7 +135,7 @@ public sealed partial class SettingsTests : IDisposable
 
     [Theory]
     [InlineData("appsettings.json", "{ \"Doozerd\": { \"Attach\": \"db1\" } }", "the section \"Doozerd\" in appsettings.json is not read; did you mean \"Doozer\"?")]
-    [InlineData("appsettings.json", "{ \"Attach\": \"db1\" }", "put it into the section \"Doozer\"")]
+    [InlineData("appsettings.json", "{ \"Attach\": \"db1\" }", "move it into the section \"Doozer\"")]
     [InlineData("appsettings.json", "{ \"Doozer\": { \"Attach\": null } }", "is set but empty")]
     [InlineData("appsettings.Production.json", "{ \"Doozer\": { \"Attach\": \"db1\" } }", "appsettings.Production.json is not read")]
     [InlineData("appsetting.json", "{ \"Doozer\": { \"Attach\": \"db1\" } }", "appsetting.json is not read")]
@@ -179,7 +179,7 @@ public sealed partial class SettingsTests : IDisposable
 
         var configuration = SiloConfiguration.AddLogging(new Microsoft.Extensions.Configuration.ConfigurationManager(), _root);
 
-        Assert.StartsWith("Logging:LogLevel:Orleans.Doozer: 'Warn' is no level of the log; write one of Trace, ", Assert.Single(Outside.In(_root).Notices), StringComparison.Ordinal);
+        Assert.StartsWith("Logging:LogLevel:Orleans.Doozer: 'Warn' is not a log level; use one of Trace, ", Assert.Single(Outside.In(_root).Notices), StringComparison.Ordinal);
         Assert.Equal((null, "debug"), (configuration["Logging:LogLevel:Orleans.Doozer"], configuration["Logging:LogLevel:Doozer"]));
     }
 
