@@ -1,13 +1,14 @@
 namespace Orleans.Doozer.Security;
 
-/// <summary>What the store keeps of an access token, as text in the file <see cref="PathOf"/>: its key's hash, and what its holder may do.</summary>
-/// <param name="Key">The hash of the key.</param>
-/// <param name="Reads">Patterns of what he may read.</param>
-/// <param name="Writes">Patterns of what he may write, and read.</param>
-/// <param name="Operates">Whether he may also change the cluster itself, below <c>/ctl</c>.</param>
+/// <summary>The stored record of an access token: its key hash and permissions, as text in the file
+/// <see cref="PathOf"/>.</summary>
+/// <param name="Key">The hash of the token's public key.</param>
+/// <param name="Reads">The glob patterns that the token may read.</param>
+/// <param name="Writes">The glob patterns that the token may read and write.</param>
+/// <param name="Operates">Whether the token may also administer the cluster, below <c>/ctl</c>.</param>
 public sealed record AccessEntry(string Key, IReadOnlyList<string> Reads, IReadOnlyList<string> Writes, bool Operates)
 {
-    /// <summary>The directory of the entries.</summary>
+    /// <summary>The directory that holds the entries.</summary>
     public const string Directory = "/ctl/access";
 
     private const string KeyWord = "key ";
@@ -15,16 +16,18 @@ public sealed record AccessEntry(string Key, IReadOnlyList<string> Reads, IReadO
     private const string WriteWord = "write ";
     private const string OperateWord = "operate";
 
-    /// <summary>The file of a token.</summary>
+    /// <summary>Gets the path of a token's entry.</summary>
     public static string PathOf(string name) => $"{Directory}/{name}";
 
-    /// <summary>The file of the newest token of a name, while the one before it still works: no token's name ends so.</summary>
+    /// <summary>Gets the path of a renewed token's entry, used while the previous token is still valid. No token name has this
+    /// suffix.</summary>
     public static string RenewedPathOf(string name) => $"{Directory}/{name}~new";
 
-    /// <summary>All files that a token of a name may be in.</summary>
+    /// <summary>Gets every path at which a token with this name may be stored.</summary>
     public static IReadOnlyList<string> PathsOf(string name) => [PathOf(name), RenewedPathOf(name)];
 
-    /// <summary>Reads an entry; null when a line is not understood: it may take a right away.</summary>
+    /// <summary>Parses an entry. Returns null if a line is not recognized, because that line might restrict a
+    /// permission.</summary>
     public static AccessEntry? Parse(string text)
     {
         ArgumentNullException.ThrowIfNull(text);
@@ -59,10 +62,10 @@ public sealed record AccessEntry(string Key, IReadOnlyList<string> Reads, IReadO
         return key is null ? null : new(key, reads, writes, operates);
     }
 
-    /// <summary>The rights in one line, for people.</summary>
+    /// <summary>Gets the permissions as one line for display.</summary>
     public string Rights => string.Join(", ", RightLines());
 
-    /// <summary>The file's text.</summary>
+    /// <summary>Formats the entry as it is stored.</summary>
     public override string ToString() => string.Concat(RightLines().Prepend(KeyWord + Key).Select(static line => line + "\n"));
 
     private IEnumerable<string> RightLines() =>

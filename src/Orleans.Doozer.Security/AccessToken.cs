@@ -4,23 +4,22 @@ using System.Security.Cryptography.X509Certificates;
 
 namespace Orleans.Doozer.Security;
 
-/// <summary>
-/// Lets somebody use a part of a store without the cluster's secret. He proves with a key of his own that he has the token, and knows the cluster by
-/// its key; the store keeps the hash of his key and what he may do (<see cref="AccessEntry"/>).
-/// </summary>
-/// <param name="Name">Names its holder; part of a path.</param>
-/// <param name="Secret">His key is derived from it. It is never sent.</param>
-/// <param name="Nodes">Hashes of the keys that the cluster's nodes show; none where an authority vouches for them.</param>
+/// <summary>Grants access to part of a store without the cluster secret. The client authenticates with a key derived from the
+/// token and recognizes the cluster by its public key. The store keeps the key's hash and the permissions
+/// (<see cref="AccessEntry"/>).</summary>
+/// <param name="Name">The name of the token, which is used in a path.</param>
+/// <param name="Secret">The secret from which the key is derived. It is never sent.</param>
+/// <param name="Nodes">The hashes of the nodes' public keys. Empty if a CA issues the nodes' certificates.</param>
 public sealed record AccessToken(string Name, string Secret, IReadOnlyList<string> Nodes)
 {
-    /// <summary>What the holder of a token is told whom the node does not know.</summary>
+    /// <summary>The error text for a token that the node does not know. Clients compare it, so it never changes.</summary>
     public const string Unknown = "the access token is not known here: it was taken back, or belongs to another cluster";
 
     private const string SubjectPrefix = "CN=doozer access ";
     private const int LongestName = 64;
     private const int KeyLength = 43;
 
-    /// <summary>The hash of the key that its holder shows.</summary>
+    /// <summary>Gets the hash of the token's public key.</summary>
     public string Key
     {
         get
@@ -30,10 +29,10 @@ public sealed record AccessToken(string Name, string Secret, IReadOnlyList<strin
         }
     }
 
-    /// <summary>Makes one for a cluster.</summary>
-    /// <param name="name">Names its holder: letters, digits, '-' and '.'.</param>
-    /// <param name="cluster">Proves to the holder that he speaks to this cluster.</param>
-    /// <exception cref="FormatException">The name is none.</exception>
+    /// <summary>Creates a token for a cluster.</summary>
+    /// <param name="name">The name of the token: letters, digits, '-' and '.'.</param>
+    /// <param name="cluster">The identity by which the client recognizes the cluster.</param>
+    /// <exception cref="FormatException">The name is invalid.</exception>
     public static AccessToken Create(string name, ClusterIdentity cluster)
     {
         ArgumentNullException.ThrowIfNull(cluster);
@@ -41,29 +40,30 @@ public sealed record AccessToken(string Name, string Secret, IReadOnlyList<strin
         return new(name, ClusterSecret.Create(), cluster.Keys);
     }
 
-    /// <summary>Reads what <see cref="ToString"/> wrote.</summary>
-    /// <exception cref="FormatException">It is none; the message does not repeat it.</exception>
+    /// <summary>Parses the output of <see cref="ToString"/>.</summary>
+    /// <exception cref="FormatException">The text is not a token. The message does not include the text.</exception>
     public static AccessToken Parse(string text)
     {
         ArgumentNullException.ThrowIfNull(text);
         var parts = text.Trim().Split(':');
         return parts.Length >= 2 && IsName(parts[0]) && parts[1].Length == ClusterSecret.Length && parts[2..].All(static key => key.Length == KeyLength)
             ? new(parts[0], parts[1], parts[2..])
-            : throw new FormatException("this is no access token (DOOZER_TOKEN); copy the whole line that 'doozer access add' printed; the cluster's secret belongs in DOOZER_SECRET");
+            : throw new FormatException("invalid access token (DOOZER_TOKEN); copy the whole line that 'doozer access add' printed; a cluster secret goes in DOOZER_SECRET");
     }
 
     /// <summary>Whether a text is a token with the keys of its cluster; no secret looks like that.</summary>
     internal static bool IsToken(string text) =>
         text.Split(':') is [var name, { Length: ClusterSecret.Length }, _, ..] parts && IsName(name) && parts[2..].All(static key => key.Length == KeyLength);
 
-    /// <summary>The hash of a certificate's key.</summary>
+    /// <summary>Computes the hash of a certificate's public key.</summary>
     public static string KeyOf(X509Certificate2 certificate)
     {
         ArgumentNullException.ThrowIfNull(certificate);
         return Base64Url.EncodeToString(SHA256.HashData(certificate.PublicKey.ExportSubjectPublicKeyInfo()));
     }
 
-    /// <summary>Whose token a certificate claims to be; null when it is no token's. Whether the store knows its key is still to be seen.</summary>
+    /// <summary>Gets the token name that a certificate claims, or null if it is not a token's certificate. The caller must still
+    /// verify the key against the store.</summary>
     public static string? NameOf(X509Certificate2 certificate)
     {
         ArgumentNullException.ThrowIfNull(certificate);
@@ -71,7 +71,7 @@ public sealed record AccessToken(string Name, string Secret, IReadOnlyList<strin
         return subject.StartsWith(SubjectPrefix, StringComparison.Ordinal) && IsName(subject[SubjectPrefix.Length..]) ? subject[SubjectPrefix.Length..] : null;
     }
 
-    /// <summary>The whole token, for a file or an environment variable. Whoever reads it has it.</summary>
+    /// <summary>Formats the complete token for a file or an environment variable. Treat the result as a secret.</summary>
     public override string ToString() => string.Join(':', [Name, Secret, .. Nodes]);
 
     internal X509Certificate2 CreateCertificate() => ClusterSecret.CreateCertificate(Secret, "orleans.doozer access key 1"u8, SubjectPrefix + Name);
@@ -83,7 +83,7 @@ public sealed record AccessToken(string Name, string Secret, IReadOnlyList<strin
     {
         if (!IsName(name))
         {
-            throw new FormatException($"the name of an access token has 1 to {LongestName} letters, digits, '-' and '.'");
+            throw new FormatException($"the name of an access token must have 1 to {LongestName} letters, digits, '-' and '.'");
         }
     }
 }

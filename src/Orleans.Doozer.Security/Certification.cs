@@ -21,7 +21,7 @@ internal sealed class Certification
         _roots.ImportFromPem(authority);
         if (_roots.Count == 0)
         {
-            throw new CryptographicException("there is no certificate of an authority");
+            throw new CryptographicException("the CA file contains no certificate");
         }
     }
 
@@ -38,7 +38,7 @@ internal sealed class Certification
         chain.ChainPolicy.DisableCertificateDownloads = true;
         return !chain.Build(certificate) ? Describe(chain)
             : _name is null || HasName(certificate, _name) ? null
-            : $"'{NameOf(certificate)}' does not carry the name '{_name}' (DOOZER_TLSNAME); a wildcard does not count";
+            : $"'{NameOf(certificate)}' does not contain the name '{_name}' (DOOZER_TLSNAME); wildcards do not match";
     }
 
     private string Describe(X509Chain chain)
@@ -48,17 +48,17 @@ internal sealed class Certification
         {
             return late.NotAfter < chain.ChainPolicy.VerificationTime
                 ? $"'{NameOf(late)}' ended on {late.NotAfter:yyyy-MM-dd}"
-                : $"'{NameOf(late)}' begins only on {late.NotBefore:yyyy-MM-dd HH:mm}; perhaps a clock is wrong";
+                : $"'{NameOf(late)}' is not valid before {late.NotBefore:yyyy-MM-dd HH:mm}; check the clocks";
         }
 
         // An authority says of itself only that it issued itself.
         var top = chain.ChainElements.Select(static element => element.Certificate).LastOrDefault(static each => each.Subject != each.Issuer) ?? chain.ChainElements[^1].Certificate;
         var issuing = _roots.FirstOrDefault(root => root.Subject != root.Issuer && (root.Subject == top.Issuer || root.Thumbprint == top.Thumbprint));
         return issuing is not null
-            ? $"'{NameOf(issuing)}' in DOOZER_TLSCA is no authority of its own: '{issuing.Issuer}' issued it; put that one's certificate there"
+            ? $"'{NameOf(issuing)}' in DOOZER_TLSCA is not a root CA: '{issuing.Issuer}' issued it; put the root certificate there"
             : !chain.ChainStatus.Any(static status => (status.Status & Foreign) != 0) ? string.Join("; ", chain.ChainStatus.Select(static status => status.StatusInformation.Trim()))
-            : _roots.Any(root => root.Subject == top.Issuer) ? $"another authority of the name '{top.Issuer}' issued '{NameOf(top)}', and not the one in DOOZER_TLSCA"
-            : $"'{top.Issuer}' issued '{NameOf(top)}', and DOOZER_TLSCA has only '{_roots[0].Subject}'; a certificate between them belongs behind the own one, in the same file";
+            : _roots.Any(root => root.Subject == top.Issuer) ? $"another CA named '{top.Issuer}' issued '{NameOf(top)}', not the one in DOOZER_TLSCA"
+            : $"'{top.Issuer}' issued '{NameOf(top)}', and DOOZER_TLSCA has only '{_roots[0].Subject}'; append any intermediate certificates to the certificate file";
     }
 
     /// <summary>Names are compared as they are: an authority gives '*.example.com' to web servers, which are to be kept out.</summary>

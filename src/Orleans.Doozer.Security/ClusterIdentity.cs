@@ -5,10 +5,8 @@ using System.Security.Cryptography.X509Certificates;
 
 namespace Orleans.Doozer.Security;
 
-/// <summary>
-/// How a process proves to the nodes and clients of its cluster that it belongs there, and has them prove it, before either looks at anything that
-/// the other sends. All traffic is encrypted then. Safe for use by many threads.
-/// </summary>
+/// <summary>The credentials with which the nodes and clients of a cluster authenticate each other and encrypt their traffic. This
+/// class is thread-safe.</summary>
 public sealed class ClusterIdentity
 {
     // A changed file counts a second later.
@@ -35,25 +33,26 @@ public sealed class ClusterIdentity
         _lookedAt = _time.GetTimestamp();
     }
 
-    /// <summary>When the own certificate ends; null for never, as with a secret.</summary>
+    /// <summary>Gets the expiration time of the local certificate, or null if it never expires, as with a secret.</summary>
     public DateTimeOffset? Expires => Current.Expires;
 
-    /// <summary>Why changed files could not be used, in one clause; null when they could. What they held before counts until then.</summary>
+    /// <summary>Gets the reason why changed files could not be loaded, or null. The previous credentials stay in use
+    /// meanwhile.</summary>
     public string? Problem { get; private set; }
 
-    /// <summary>Why the others refuse the own certificate, as far as that can be seen from here; null when they do not.</summary>
+    /// <summary>Gets the reason why peers would reject the local certificate, or null if none is known.</summary>
     public string? OwnProblem => Current.OwnProblem();
 
-    /// <summary>Whether the other side must show that it belongs to the cluster. It need not where only an own certificate was given.</summary>
+    /// <summary>Gets whether peers must authenticate. False if only a local certificate is configured.</summary>
     public bool AsksOthers => Current.Refuse is not null;
 
-    /// <summary>The secret that is shown, for pages where people sign in with it; null for none.</summary>
+    /// <summary>Gets the current secret, or null if there is none.</summary>
     public string? Secret => Current.Secret;
 
-    /// <summary>Hashes of the keys that members show, for who is to know them without the secret; none where an authority vouches for them.</summary>
+    /// <summary>Gets the hashes of the members' public keys. Empty if a CA issues the certificates.</summary>
     public IReadOnlyList<string> Keys => Current.Keys;
 
-    /// <summary>Whether this is an access token, which opens Doozer's port alone.</summary>
+    /// <summary>Gets whether this identity is an access token, which is valid only on the client port.</summary>
     public bool IsToken { get; private init; }
 
     private Credentials Current
@@ -69,35 +68,37 @@ public sealed class ClusterIdentity
         }
     }
 
-    /// <summary>From a secret that all nodes and clients have.</summary>
-    /// <param name="secret">What 'doozer secret' printed. While a cluster changes its secret there may be several, separated by commas or white
-    /// space: the first is shown, all are accepted.</param>
-    /// <exception cref="FormatException">It is too weak.</exception>
+    /// <summary>Creates an identity from the secret that all nodes and clients share.</summary>
+    /// <param name="secret">The output of <c>doozer secret</c>. During a rotation, pass several, separated by commas or white
+    /// space: the first is presented, and all are accepted.</param>
+    /// <exception cref="FormatException">A secret is too weak.</exception>
     public static ClusterIdentity FromSecret(string secret)
     {
         ArgumentNullException.ThrowIfNull(secret);
         return new(texts => Credentials.OfSecrets(texts[0]), [], [secret]);
     }
 
-    /// <summary>From a file with that secret. When the file changes, new connections use what it holds then.</summary>
-    /// <param name="file">The file.</param>
-    /// <param name="time">The clock; null for the system's.</param>
-    /// <exception cref="FormatException">It holds no secret, or a weak one.</exception>
-    /// <exception cref="IOException">It cannot be read.</exception>
+    /// <summary>Creates an identity from a file that holds the secret. New connections use the file's latest content.</summary>
+    /// <param name="file">The path of the file.</param>
+    /// <param name="time">The clock, or null for the system clock.</param>
+    /// <exception cref="FormatException">The file holds no secret, or a weak one.</exception>
+    /// <exception cref="IOException">The file cannot be read.</exception>
     public static ClusterIdentity FromSecretFile(string file, TimeProvider? time = null)
     {
         ArgumentNullException.ThrowIfNull(file);
         return new(texts => Credentials.OfSecrets(texts[0]), [file], Read([file]), time);
     }
 
-    /// <summary>From certificates that somebody else issued, in PEM files. When the files change, new connections use what they hold then.</summary>
-    /// <param name="authority">Who may take part: everybody with a certificate from here. Null asks nobody for one.</param>
-    /// <param name="certificate">The own certificate, followed by those between it and the authority. Null, for clients, shows none.</param>
-    /// <param name="key">Its key.</param>
-    /// <param name="name">A name that the other side's certificate must carry; null for any.</param>
-    /// <param name="time">The clock; null for the system's.</param>
-    /// <exception cref="CryptographicException">One of the files holds nothing of the kind.</exception>
-    /// <exception cref="IOException">One cannot be read.</exception>
+    /// <summary>Creates an identity from PEM files. New connections use the files' latest content.</summary>
+    /// <param name="authority">The CA certificate. Every certificate that it issued is accepted. Null does not authenticate
+    /// peers.</param>
+    /// <param name="certificate">The local certificate, followed by its intermediates. Clients may pass null to present
+    /// none.</param>
+    /// <param name="key">The private key of the certificate.</param>
+    /// <param name="name">A name that the peer's certificate must contain, or null for any.</param>
+    /// <param name="time">The clock, or null for the system clock.</param>
+    /// <exception cref="CryptographicException">A file does not hold a valid certificate or key.</exception>
+    /// <exception cref="IOException">A file cannot be read.</exception>
     public static ClusterIdentity FromCertificates(string? authority, string? certificate, string? key, string? name = null, TimeProvider? time = null)
     {
         string[] files = [.. new[] { authority, certificate, key }.OfType<string>()];
@@ -106,12 +107,13 @@ public sealed class ClusterIdentity
             texts => Credentials.OfCertificates(Text(texts, authority), Text(texts, certificate), Text(texts, key), name), files, Read(files), time);
     }
 
-    /// <summary>From an access token. It opens Doozer's port alone, and as far as its rights go.</summary>
-    /// <param name="token">The token.</param>
-    /// <param name="authority">A file with the certificate of who vouches for the nodes, where the token does not tell their keys.</param>
-    /// <param name="name">A name that their certificates must carry; null for any.</param>
+    /// <summary>Creates an identity from an access token. It is valid only on the client port, within the token's
+    /// permissions.</summary>
+    /// <param name="token">The access token.</param>
+    /// <param name="authority">A PEM file with the CA certificate, needed if the token does not include the nodes' keys.</param>
+    /// <param name="name">A name that the nodes' certificates must contain, or null for any.</param>
     /// <exception cref="CryptographicException">The file holds no certificate.</exception>
-    /// <exception cref="IOException">It cannot be read.</exception>
+    /// <exception cref="IOException">The file cannot be read.</exception>
     public static ClusterIdentity FromToken(AccessToken token, string? authority = null, string? name = null)
     {
         ArgumentNullException.ThrowIfNull(token);
@@ -119,12 +121,13 @@ public sealed class ClusterIdentity
         return new(texts => OfToken(token, texts.Count == 0 ? null : texts[0], name), files, Read(files)) { IsToken = true };
     }
 
-    /// <summary>From a file with an access token. When the file changes, new connections use what it holds then.</summary>
-    /// <param name="file">The file.</param>
-    /// <param name="authority">A file with the certificate of who vouches for the nodes, where the token does not tell their keys.</param>
-    /// <param name="name">A name that their certificates must carry; null for any.</param>
-    /// <param name="time">The clock; null for the system's.</param>
-    /// <exception cref="FormatException">It holds no token.</exception>
+    /// <summary>Creates an identity from a file that holds an access token. New connections use the file's latest
+    /// content.</summary>
+    /// <param name="file">The path of the file.</param>
+    /// <param name="authority">A PEM file with the CA certificate, needed if the token does not include the nodes' keys.</param>
+    /// <param name="name">A name that the nodes' certificates must contain, or null for any.</param>
+    /// <param name="time">The clock, or null for the system clock.</param>
+    /// <exception cref="FormatException">The file holds no token.</exception>
     /// <exception cref="IOException">A file cannot be read.</exception>
     public static ClusterIdentity FromTokenFile(string file, string? authority = null, string? name = null, TimeProvider? time = null)
     {
@@ -135,16 +138,16 @@ public sealed class ClusterIdentity
 
     private static Credentials OfToken(AccessToken token, string? authority, string? name) => token.Nodes.Count > 0 || authority is not null
         ? Credentials.OfToken(token, token.Nodes.Count > 0 ? null : authority, name)
-        : throw new FormatException("this cluster has certificates: set DOOZER_TLSCA beside the access token");
+        : throw new FormatException("this cluster uses certificates; set DOOZER_TLSCA in addition to the access token");
 
-    /// <summary>For whoever accepts a connection.</summary>
-    /// <param name="admitsTokens">Also lets those in who show a key of an access token. What they may do is then to be judged before anything that
-    /// they send is looked at (<see cref="AccessToken.NameOf"/>).</param>
+    /// <summary>Creates the TLS options for accepting a connection.</summary>
+    /// <param name="admitsTokens">Whether to also accept the certificate of an access token. The caller must then authorize it
+    /// before processing any request (<see cref="AccessToken.NameOf"/>).</param>
     public SslServerAuthenticationOptions ForServer(bool admitsTokens = false) => ForServer(admitsTokens, static _ => { });
 
-    /// <summary>As above, for whoever tells why somebody was refused.</summary>
-    /// <param name="admitsTokens">Also lets those in who show a key of an access token.</param>
-    /// <param name="refused">Told the reason, in one clause.</param>
+    /// <summary>Creates the TLS options for accepting a connection, and reports rejections.</summary>
+    /// <param name="admitsTokens">Whether to also accept the certificate of an access token.</param>
+    /// <param name="refused">Receives the reason when a client is rejected.</param>
     public SslServerAuthenticationOptions ForServer(bool admitsTokens, Action<string> refused)
     {
         ArgumentNullException.ThrowIfNull(refused);
@@ -170,8 +173,8 @@ public sealed class ClusterIdentity
         };
     }
 
-    /// <summary>For whoever opens one.</summary>
-    /// <param name="host">Whom he calls. It is sent in the clear, and not compared with the certificate.</param>
+    /// <summary>Creates the TLS options for opening a connection.</summary>
+    /// <param name="host">The server name. It is sent unencrypted and is not compared with the certificate.</param>
     public SslClientAuthenticationOptions ForClient(string host) => new()
     {
         TargetHost = host,
@@ -182,7 +185,7 @@ public sealed class ClusterIdentity
         AllowTlsResume = false,
     };
 
-    /// <summary>Whether a certificate shows that the other side belongs here.</summary>
+    /// <summary>Determines whether a certificate authenticates a member of the cluster.</summary>
     public bool Accepts(X509Certificate? certificate, X509Chain? chain) => Refuse(certificate, chain) is null;
 
     /// <summary>Why a certificate does not show that the other side belongs here, in one clause; null when it does.</summary>
@@ -206,16 +209,16 @@ public sealed class ClusterIdentity
         return null;
     }
 
-    /// <summary>Whether a text is a secret of the cluster, for pages where people sign in with it.</summary>
+    /// <summary>Determines whether a text is one of the cluster's secrets, for example at sign-in.</summary>
     public bool IsSecret(string text)
     {
         ArgumentNullException.ThrowIfNull(text);
         return Current.IsSecret(text);
     }
 
-    /// <summary>Ends what a certificate has opened, once the secret or authority that let it in counts no longer.</summary>
-    /// <param name="certificate">What the other side showed; null, and an access token, belong to nobody here.</param>
-    /// <param name="end">Called once, unless the result was disposed before.</param>
+    /// <summary>Registers a callback for when the secret or CA that authenticated a certificate is removed.</summary>
+    /// <param name="certificate">The peer's certificate. Nothing is registered for null or for an access token.</param>
+    /// <param name="end">Called once, unless the result is disposed first.</param>
     public IDisposable? WhileAccepted(X509Certificate? certificate, Action end)
     {
         if (_files.Count == 0 || certificate is not X509Certificate2 shown || AccessToken.NameOf(shown) is not null)
@@ -229,9 +232,9 @@ public sealed class ClusterIdentity
         return While(current => current.Refuse?.Invoke(kept, between) is null, end);
     }
 
-    /// <summary>Ends what a secret has opened (<see cref="IsSecret"/>), once it counts no longer.</summary>
+    /// <summary>Registers a callback for when a secret (<see cref="IsSecret"/>) is removed.</summary>
     /// <param name="text">The secret.</param>
-    /// <param name="end">Called once, unless the result was disposed before.</param>
+    /// <param name="end">Called once, unless the result is disposed first.</param>
     public IDisposable? WhileSecret(string text, Action end) => While(current => current.IsSecret(text), end);
 
     // .NET looks at a certificate before it asks us: it shall neither ask the machine's store nor download what a stranger's certificate names.

@@ -5,12 +5,10 @@ using System.Text;
 
 namespace Orleans.Doozer.Security;
 
-/// <summary>
-/// The secret of a cluster. Everybody who has it derives the same key pair from it, and proves with that key that he has it, in the handshake of
-/// TLS. So the secret itself is never sent, and nobody else can read or change what is.
-/// </summary>
-/// <remarks>The key is derived with HKDF (RFC 5869) and made a key of P-256 as FIPS 186-5, A.2.1, says. To compare the other side's public key
-/// with a known one, in place of asking an authority, is what RFC 7858 and RFC 8310 do with their pins.</remarks>
+/// <summary>Creates and validates cluster secrets. Nodes and clients derive the same key pair from the secret and authenticate
+/// with it in the TLS handshake, so the secret itself is never sent.</summary>
+/// <remarks>The P-256 key is derived with HKDF (RFC 5869) as FIPS 186-5, A.2.1 specifies. Peers pin the public key instead of
+/// trusting a CA, as in RFC 7858 and RFC 8310.</remarks>
 public static class ClusterSecret
 {
     /// <summary>The characters of a secret that was made here, and the fewest of any.</summary>
@@ -25,18 +23,18 @@ public static class ClusterSecret
     private static readonly BigInteger Order =
         BigInteger.Parse("0FFFFFFFF00000000FFFFFFFFFFFFFFFFBCE6FAADA7179E84F3B9CAC2FC632551", System.Globalization.NumberStyles.HexNumber, null);
 
-    /// <summary>A new secret of full strength: 32 letters and digits.</summary>
+    /// <summary>Generates a random secret of 32 letters and digits.</summary>
     public static string Create() => RandomNumberGenerator.GetString(Alphabet, Length);
 
-    /// <summary>Refuses a secret that could be guessed: whoever reaches a port may try as many as he likes at home.</summary>
-    /// <exception cref="FormatException">It is too weak; the message says what to do.</exception>
+    /// <summary>Rejects a secret that could be guessed. Any client that reaches a port can test guesses offline.</summary>
+    /// <exception cref="FormatException">The secret is too weak.</exception>
     public static void Require(string secret)
     {
         ArgumentNullException.ThrowIfNull(secret);
         if (secret.Length < Length || secret.Distinct().Count() < FewestCharacters)
         {
             throw new FormatException(
-                $"the secret is too weak: it needs at least {Length} characters and must not be made up; make one with 'doozer secret'");
+                $"the secret is too weak: it must be random and have at least {Length} characters; generate one with 'doozer secret'");
         }
     }
 

@@ -49,13 +49,13 @@ internal sealed record Credentials(SslStreamCertificateContext? Own, Func<X509Ce
         var secrets = text.Split(Separators, StringSplitOptions.RemoveEmptyEntries);
         if (secrets.Any(AccessToken.IsToken))
         {
-            throw new FormatException("an access token stands where the cluster's secret belongs; set DOOZER_TOKEN to it instead, for 'doozer'");
+            throw new FormatException("an access token was given as the cluster secret; for 'doozer', set DOOZER_TOKEN to it instead");
         }
 
         var certificates = secrets.Select(ClusterSecret.CreateCertificate).ToList();
         if (certificates.Count == 0)
         {
-            throw new FormatException("the secret is empty; make one with 'doozer secret'");
+            throw new FormatException("the secret is empty; generate one with 'doozer secret'");
         }
 
         var keys = certificates.ConvertAll(AccessToken.KeyOf);
@@ -95,7 +95,7 @@ internal sealed record Credentials(SslStreamCertificateContext? Own, Func<X509Ce
         {
             Expires = expires,
             Members = authority,
-            OwnProblem = () => context is null ? "there is none (DOOZER_TLSCERT)" : certification.Refuse(context.TargetCertificate, between!),
+            OwnProblem = () => context is null ? "no certificate is configured (DOOZER_TLSCERT)" : certification.Refuse(context.TargetCertificate, between!),
         };
     }
 

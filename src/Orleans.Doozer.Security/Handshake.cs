@@ -4,26 +4,28 @@ using System.Security.Authentication;
 
 namespace Orleans.Doozer.Security;
 
-/// <summary>The beginning of an encrypted connection. When it fails, it says why in words that help.</summary>
+/// <summary>Performs the TLS handshake, and reports the cause when it fails.</summary>
 public static class Handshake
 {
     // What every encrypted connection begins with: a record of the kind "handshake", in the version that all give there.
     private static readonly byte[] Beginning = [0x16, 0x03];
 
-    /// <summary>What a client without a secret is told by a node with one.</summary>
+    /// <summary>The error text for a client that connects without a required secret. Clients compare it, so it never
+    /// changes.</summary>
     public const string Wanted = "this cluster lets nobody in who has not its secret; set DOOZER_SECRET, or DOOZER_TLSCA where it has certificates";
 
-    /// <summary>Whether a connection begins as an encrypted one does.</summary>
-    /// <param name="first">What came first; two bytes are enough.</param>
+    /// <summary>Determines whether a connection starts with a TLS handshake.</summary>
+    /// <param name="first">The first bytes received. Two are enough.</param>
     public static bool IsEncrypted(ReadOnlySpan<byte> first) =>
         first.Length > 0 && first[..Math.Min(first.Length, Beginning.Length)].SequenceEqual(Beginning.AsSpan(0, Math.Min(first.Length, Beginning.Length)));
 
-    /// <summary>Has the other side prove who calls, and proves who answers.</summary>
-    /// <param name="socket">The accepted connection; it is closed with the result.</param>
-    /// <param name="identity">Who answers.</param>
-    /// <param name="cancellationToken">Gives up: a stranger may say nothing.</param>
-    /// <returns>Null when the caller does not encrypt; the connection is as it was then.</returns>
-    /// <exception cref="StrangerException">The caller does not belong to the cluster; the message says why.</exception>
+    /// <summary>Performs mutual authentication as the server.</summary>
+    /// <param name="socket">The accepted connection. Disposing the result closes it.</param>
+    /// <param name="identity">The server's identity.</param>
+    /// <param name="cancellationToken">Cancels the handshake. Use a timeout, because a client may send nothing.</param>
+    /// <returns>The encrypted stream, or null if the client does not use TLS. Then nothing has been read from the
+    /// socket.</returns>
+    /// <exception cref="StrangerException">The client is not a member of the cluster.</exception>
     public static async Task<Stream?> AsServerAsync(Socket socket, ClusterIdentity identity, CancellationToken cancellationToken)
     {
         ArgumentNullException.ThrowIfNull(socket);
@@ -46,7 +48,7 @@ public static class Handshake
         catch (AuthenticationException exception)
         {
             await encrypted.DisposeAsync().ConfigureAwait(false);
-            throw new StrangerException($"a caller that does not belong to the cluster: {reason ?? exception.Message}", exception);
+            throw new StrangerException($"a client that is not a member of the cluster: {reason ?? exception.Message}", exception);
         }
         catch
         {
@@ -55,13 +57,13 @@ public static class Handshake
         }
     }
 
-    /// <summary>Proves who calls, and has the other side prove who answers.</summary>
-    /// <param name="stream">The open connection; it is closed with the result.</param>
-    /// <param name="identity">Who calls.</param>
-    /// <param name="host">Who is called.</param>
-    /// <param name="cancellationToken">Gives up.</param>
-    /// <exception cref="StrangerException">The other side does not belong to the cluster, or does not encrypt; the message says which.</exception>
-    /// <exception cref="IOException">It has hung up; another attempt may find it.</exception>
+    /// <summary>Performs mutual authentication as the client.</summary>
+    /// <param name="stream">The open connection. Disposing the result closes it.</param>
+    /// <param name="identity">The client's identity.</param>
+    /// <param name="host">The server name.</param>
+    /// <param name="cancellationToken">Cancels the handshake.</param>
+    /// <exception cref="StrangerException">The server is not a member of the cluster, or does not use TLS.</exception>
+    /// <exception cref="IOException">The server closed the connection. A retry may succeed.</exception>
     public static async Task<Stream> AsClientAsync(Stream stream, ClusterIdentity identity, string host, CancellationToken cancellationToken)
     {
         ArgumentNullException.ThrowIfNull(identity);
@@ -79,17 +81,17 @@ public static class Handshake
         {
             await encrypted.DisposeAsync().ConfigureAwait(false);
             throw new StrangerException(
-                reason == Credentials.OtherSecret && identity.IsToken ? "it is not the cluster of this access token, or has a new secret since; ask for a new token ('doozer access add')"
+                reason == Credentials.OtherSecret && identity.IsToken ? "the access token is for another cluster, or the secret has changed; request a new token ('doozer access add')"
                 : reason == Credentials.OtherSecret ? "it has another secret or certificate than this program (DOOZER_SECRET, DOOZER_TLSCA)"
                 : reason is not null ? $"its certificate is not accepted here: {reason}"
-                : "it does not encrypt: it has no secret, so leave out DOOZER_SECRET here or set it there",
+                : "it does not encrypt: it has no secret; unset DOOZER_SECRET here, or set it on the node",
                 exception);
         }
         catch (IOException exception)
         {
             // So does a node that is just stopped or killed: nothing is known of its secret.
             await encrypted.DisposeAsync().ConfigureAwait(false);
-            throw new IOException($"it hung up before it said who it is: {exception.Message}", exception);
+            throw new IOException($"it closed the connection during the TLS handshake: {exception.Message}", exception);
         }
         catch
         {
@@ -120,7 +122,8 @@ public static class Handshake
     }
 }
 
-/// <summary>Two programs do not belong to one cluster, or only one of them has a secret. To try again helps only after somebody has changed that.</summary>
-/// <param name="reason">What is wrong, in one clause.</param>
-/// <param name="cause">What TLS said; null for nothing.</param>
+/// <summary>Authentication failed: the peers belong to different clusters, or only one has a secret. Retrying helps only after
+/// the configuration changes.</summary>
+/// <param name="reason">The cause, as one clause.</param>
+/// <param name="cause">The TLS error, if any.</param>
 public sealed class StrangerException(string reason, Exception? cause = null) : IOException(reason, cause);

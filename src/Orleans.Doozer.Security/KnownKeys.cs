@@ -1,25 +1,27 @@
 namespace Orleans.Doozer.Security;
 
-/// <summary>By which secrets the holder of an access token knows the cluster: the file <see cref="PathOf"/> of the token's key. When the secret changes, its other holders
-/// are told which tokens end with the old one.</summary>
+/// <summary>Records, in the file <see cref="PathOf"/>, which cluster keys an access token trusts. During a secret rotation this
+/// identifies the tokens that will stop working.</summary>
 public static class KnownKeys
 {
     private const string Directory = "/ctl/access-keys";
 
-    /// <summary>The file of a token.</summary>
-    /// <param name="key">The hash of its key (<see cref="AccessEntry.Key"/>).</param>
+    /// <summary>Gets the path of a token's record.</summary>
+    /// <param name="key">The hash of the token's key (<see cref="AccessEntry.Key"/>).</param>
     public static string PathOf(string key) => $"{Directory}/{key}";
 
-    /// <summary>What the file holds: hashes of the keys that the nodes may show.</summary>
+    /// <summary>Formats the record: the hashes of the node keys that the token trusts.</summary>
     public static string Format(AccessToken token)
     {
         ArgumentNullException.ThrowIfNull(token);
         return string.Join(' ', token.Nodes);
     }
 
-    /// <summary>Says which tokens do not know all secrets of their cluster, a sentence for each kind.</summary>
-    /// <param name="cluster">Hashes of the cluster's keys (<see cref="ClusterIdentity.Keys"/>), the one that is shown first.</param>
-    /// <param name="tokens">The name of each token and the text of its file; null for a token of a version that wrote none.</param>
+    /// <summary>Describes the tokens that do not trust all secrets of the cluster, in one message for each kind.</summary>
+    /// <param name="cluster">The hashes of the cluster's keys (<see cref="ClusterIdentity.Keys"/>), with the presented key
+    /// first.</param>
+    /// <param name="tokens">The name and the record of each token. The record is null if an earlier version created the
+    /// token.</param>
     public static IEnumerable<string> Describe(IReadOnlyList<string> cluster, IEnumerable<(string Name, string? Known)> tokens)
     {
         ArgumentNullException.ThrowIfNull(cluster);
@@ -34,12 +36,12 @@ public static class KnownKeys
             .Select(static token => token.Name).ToList();
         if (dead.Count > 0)
         {
-            yield return $"the secret was changed, so these access tokens no longer work: {string.Join(", ", dead)}; 'doozer access renew NAME' makes a new one";
+            yield return $"the secret was changed, so these access tokens no longer work: {string.Join(", ", dead)}; 'doozer access renew NAME' issues a new one";
         }
 
         if (ending.Count > 0)
         {
-            yield return $"these access tokens end with the old secret: {string.Join(", ", ending)}; 'doozer access renew NAME' makes a new one that knows both, if that command has both secrets too (DOOZER_SECRET_FILE)";
+            yield return $"these access tokens end with the old secret: {string.Join(", ", ending)}; 'doozer access renew NAME' issues one that trusts both secrets, if it runs with both (DOOZER_SECRET_FILE)";
         }
     }
 }

@@ -28,7 +28,7 @@ public sealed class CommandLineTests
     [InlineData("with -b give only other nodes", "-a", "127.0.0.1:8046,db2", "-b", "doozer:?ca=db3")]
     [InlineData("is not a number from 1", "--history", "-5")]
     [InlineData("is not a number of seconds", "-pulse", "soon")]
-    [InlineData("--tlscert and --tlskey need each other", "-tlscert", "only.pem")]
+    [InlineData("--tlscert and --tlskey must be set together", "-tlscert", "only.pem")]
     [InlineData("--secret-file cannot be read", "--secret-file", "/no/such/file")]
     [InlineData("doozer:?", "-b", "127.0.0.1:8046")]
     [InlineData("has no address", "-b", "doozer:?cn=east")]
@@ -103,7 +103,7 @@ public sealed class CommandLineTests
         var (root, own, other) = (authority.FilesOf("").Authority, issuing.FilesOf("db1"), issuing.FilesOf("db2"));
 
         Assert.Contains("'CN=issuing' issued 'db1', and --tlsca has only 'CN=authority'", Refuse(own with { Authority = root }), StringComparison.Ordinal);
-        Assert.Contains("'issuing' in --tlsca is no authority of its own", Refuse(own), StringComparison.Ordinal);
+        Assert.Contains("'issuing' in --tlsca is not a root CA", Refuse(own), StringComparison.Ordinal);
         Assert.Contains("--tlskey is not the key of the certificate in --tlscert", Refuse(own with { Key = other.Key }), StringComparison.Ordinal);
 
         authority.Write("late", days: -1);

@@ -160,7 +160,7 @@ public sealed class ClusterIdentityTests : IDisposable
     public async Task Certificates_Refused_SayWhyOnBothSides()
     {
         var stranger = await Meeting.OfAsync(_authority.Certify(host: "somebody"), _authority.Certify(wanted: "client"));
-        Assert.Contains("'somebody' does not carry the name 'client'", stranger.Server, StringComparison.Ordinal);
+        Assert.Contains("'somebody' does not contain the name 'client'", stranger.Server, StringComparison.Ordinal);
 
         var late = await Meeting.OfAsync(_authority.Certify(), _authority.Certify(days: -1, host: "late"));
         Assert.Contains("its certificate is not accepted here: 'late' ended on ", late.Client, StringComparison.Ordinal);
@@ -173,7 +173,7 @@ public sealed class ClusterIdentityTests : IDisposable
     /// <summary>Whoever makes an authority a second time gives it the same name.</summary>
     [Theory]
     [InlineData("other", "'CN=other' issued 'db1', and DOOZER_TLSCA has only 'CN=authority'")]
-    [InlineData("authority", "another authority of the name 'CN=authority' issued 'db1'")]
+    [InlineData("authority", "another CA named 'CN=authority' issued 'db1'")]
     public void Certificate_OfAnotherAuthority_SaysWhichIssuedIt(string name, string expected)
     {
         using var other = new Authority(name: name);
@@ -191,7 +191,7 @@ public sealed class ClusterIdentityTests : IDisposable
         issuing.Write("node", days: 9);
         var (root, own) = (_authority.FilesOf("").Authority, issuing.FilesOf("node"));
 
-        Assert.Contains("'issuing' in DOOZER_TLSCA is no authority of its own: 'CN=authority' issued it", issuing.Certify().OwnProblem, StringComparison.Ordinal);
+        Assert.Contains("'issuing' in DOOZER_TLSCA is not a root CA: 'CN=authority' issued it", issuing.Certify().OwnProblem, StringComparison.Ordinal);
         Assert.Contains("'CN=issuing' issued 'node', and DOOZER_TLSCA has only 'CN=authority'", ClusterIdentity.FromCertificates(root, own.Certificate, own.Key).OwnProblem, StringComparison.Ordinal);
 
         File.AppendAllText(own.Certificate!, "\n" + File.ReadAllText(own.Authority!));
