@@ -24,8 +24,8 @@ IHost Build(int number)
     var builder = Host.CreateApplicationBuilder();
     builder.Logging.AddFilter("", LogLevel.Error).AddFilter("Orleans.Doozer", LogLevel.Warning).AddFilter("Newspaper", LogLevel.Information);
     builder.UseOrleans(silo => silo
-        .UseDoozer(cluster)                             // membership, reminders, and who subscribes to streams
-        .AddDoozerGrainStorage("readers", cluster));    // small state of grains
+        .UseDoozer(cluster)                             // membership, reminders and stream subscriptions
+        .AddDoozerGrainStorage("readers", cluster));    // small grain state
 
     builder.UseOrleans(silo => silo
         .ConfigureEndpoints(IPAddress.Loopback, siloPort: 7300 + number, gatewayPort: 7350 + number)

@@ -7,9 +7,9 @@ var number = builder.Configuration.GetValue<int>("silo");
 string[] silos = ["127.0.0.1:7101", "127.0.0.1:7102", "127.0.0.1:7103"];
 builder.Host.UseOrleans(silo => silo
     .ConfigureEndpoints(IPAddress.Loopback, siloPort: 7000 + number, gatewayPort: 7050 + number)
-    .UseDoozerClustering(listen: silos[number - 1], silos, directory: null)     // the silos find each other, and keep their table with the store
+    .UseDoozerClustering(listen: silos[number - 1], silos, directory: null)     // membership without a database
     .AddDoozer(store => store.DataDirectory = $"data/{number}"));               // the store
-builder.Services.AddDoozerClient();                                             // IDoozer, for grains and all other services
+builder.Services.AddDoozerClient();                                             // registers IDoozer
 
 if (builder.Configuration.GetValue<bool>("memory"))
 {

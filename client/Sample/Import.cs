@@ -13,7 +13,7 @@ internal static class Import
             return Results.Conflict("another shop is importing");
         }
 
-        await ReadSuppliersAsync(held.Lost);    // cancelled when the lock is lost, before anybody else has it
+        await ReadSuppliersAsync(held.Lost);    // canceled if the lock is lost
         return Results.Ok("imported");
     }
 

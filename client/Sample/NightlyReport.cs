@@ -2,7 +2,7 @@ using Orleans.Doozer;
 
 namespace Shop;
 
-/// <summary>Is done once each night, by one of all shops. When that dies, another one does it.</summary>
+/// <summary>Runs nightly on one instance. If that instance fails, another one repeats the run.</summary>
 internal sealed class NightlyReport(ILogger<NightlyReport> log) : IScheduledJob
 {
     public async Task RunAsync(ScheduledRun run, CancellationToken stopping)

@@ -3,12 +3,12 @@ using Shop;
 var builder = WebApplication.CreateBuilder(args);
 var cluster = builder.Configuration["cluster"] ?? "doozer:?ca=127.0.0.1:8046";
 
-builder.Configuration.AddDoozer(cluster, "/config/shop");                       // settings that change while it runs
-builder.Services.AddDoozerClient(cluster);                                      // IDoozer for every service: locks, files, watches
-builder.Services.AddScheduledJob<NightlyReport>("nightly-report", "0 2 * * *"); // once each night, in one of all processes
-builder.Services.AddLeaderElectedService<StockWatch>("stock-watch");            // runs in one process at a time
-builder.Services.AnnounceDoozerEndpoint("shop");                                // others find this process, while its server listens
-builder.Services.AddServiceDiscovery().AddDoozerEndpoints();                    // http://shop is any of them
+builder.Configuration.AddDoozer(cluster, "/config/shop");                       // live configuration
+builder.Services.AddDoozerClient(cluster);                                      // registers IDoozer
+builder.Services.AddScheduledJob<NightlyReport>("nightly-report", "0 2 * * *"); // at least once, on one instance
+builder.Services.AddLeaderElectedService<StockWatch>("stock-watch");            // runs on one instance at a time
+builder.Services.AnnounceDoozerEndpoint("shop");                                // registers this instance
+builder.Services.AddServiceDiscovery().AddDoozerEndpoints();                    // resolves http://shop
 builder.Services.AddHealthChecks().AddDoozer().AddDoozerJobs();
 
 builder.Services.ConfigureHttpClientDefaults(client => client.AddServiceDiscovery());

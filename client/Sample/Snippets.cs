@@ -3,19 +3,19 @@ using Orleans.Doozer;
 
 namespace Shop;
 
-/// <summary>Code of the documents that the shop has no use for. It is compiled, so that it can be copied.</summary>
+/// <summary>Code samples of the manual that the shop does not use, kept here so that they compile.</summary>
 internal static class Snippets
 {
     /// <summary>README's first program.</summary>
     public static async Task GreetAsync()
     {
         await using var doozer = DoozerClient.Connect("doozer:?ca=127.0.0.1:8046");
-        await doozer.SetAsync("/app/greeting", "hello", Revision.Clobber);    // whatever was there
-        Console.WriteLine((await doozer.GetAsync("/app/greeting"))?.Text);
+        await doozer.SetAsync("/app/greeting", "hello", Revision.Clobber);    // unconditional write
+        Console.WriteLine((await doozer.GetAsync("/app/greeting"))?.Text);    // linearizable read
 
-        await using var held = await doozer.AcquireLockAsync("report");       // one process at a time
-        Console.WriteLine($"writing the report, token {held.Token}");
-        await Task.Delay(1000, held.Lost);                                    // cancelled when the lock is lost
+        await using var held = await doozer.AcquireLockAsync("report");
+        Console.WriteLine($"fencing token: {held.Token}");
+        await Task.Delay(1000, held.Lost);                                    // canceled if the lock is lost
     }
 
     /// <summary>One process at a time runs the code in the braces.</summary>
@@ -30,22 +30,22 @@ internal static class Snippets
     /// <summary>All kinds of locks.</summary>
     public static async Task LockAsync(IDoozer doozer, string address)
     {
-        // Null when somebody else has it. TimeSpan.Zero does not wait.
+        // Null if the lock is held. TimeSpan.Zero does not wait.
         await using var import = await doozer.TryAcquireLockAsync("import", TimeSpan.Zero);
 
-        // Readers share it. A writer takes AcquireLockAsync("prices").
+        // A reader lock. A writer calls AcquireLockAsync("prices").
         await using var prices = await doozer.AcquireLockAsync(LockTarget.Shared("prices"));
 
-        // At most five at a time. A semaphore and a lock of the same name know nothing of each other.
+        // At most five holders. A semaphore is independent of a lock with the same name.
         await using var printer = await doozer.AcquireLockAsync(LockTarget.Semaphore("printer", 5));
 
-        // One leader. The others read its address with doozer.WatchLeaderAsync("scheduler").
+        // Completes when this process is the leader, and publishes its address.
         await using var leading = await doozer.CampaignAsync("scheduler", Encoding.UTF8.GetBytes(address));
 
-        // Several locks, or null. Dispose of each.
+        // All locks or null. Dispose each one.
         var accounts = await doozer.TryAcquireLocksAsync(["account-1", "account-2"], TimeSpan.FromSeconds(5));
 
-        // A file that vanishes with this process.
+        // An ephemeral file, deleted when its lease expires.
         await using var lease = await doozer.TakeLeaseAsync(TimeSpan.FromSeconds(10));
         await doozer.Transaction().Set("/present/me", address, lease.Id).CommitAsync();
 
@@ -61,8 +61,8 @@ internal static class Snippets
         builder.Services.AddScheduledJob("prices", "*/5 8-18 * * MON-FRI", ReadPricesAsync, job =>
         {
             job.TimeZone = "Europe/Berlin";                     // default: UTC
-            job.StartWithin = TimeSpan.FromMinutes(5);          // a run that would begin later is left out
-            job.TimeLimit = TimeSpan.FromMinutes(2);            // then its token is cancelled, and it has failed
+            job.StartWithin = TimeSpan.FromMinutes(5);          // skip a run that would start later
+            job.TimeLimit = TimeSpan.FromMinutes(2);            // cancel and fail a longer run
         });
     }
 
@@ -76,7 +76,18 @@ internal static class Snippets
         }
     }
 
+    /// <summary>Options that survive an invalid change.</summary>
+    public static void KeepValidOptions(WebApplicationBuilder builder)
+    {
+        builder.Services.AddOptions<ShopOptions>().BindConfiguration("Shop").ValidateDataAnnotations().KeepLastValid();
+    }
+
     private static Task ReadPricesAsync(ScheduledRun run, CancellationToken stopping) => Task.Delay(TimeSpan.FromSeconds(1), stopping);
 
     private static Task CreateReportAsync(CancellationToken lost) => Task.Delay(TimeSpan.FromSeconds(1), lost);
+
+    public sealed class ShopOptions
+    {
+        public decimal Price { get; set; }
+    }
 }

@@ -15,12 +15,12 @@ internal static class Stock
         {
             try
             {
-                await doozer.SetAsync(path, left.Value - 1, left.Revision);    // only if nobody has changed it since it was read
+                await doozer.SetAsync(path, left.Value - 1, left.Revision);    // compare-and-set
                 return Results.Ok("sold");
             }
             catch (DoozerRevisionMismatchException)
             {
-                // Another shop was faster. How many are left now?
+                // Another instance wrote first; read again.
             }
         }
 

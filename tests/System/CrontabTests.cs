@@ -8,12 +8,12 @@ public sealed class CrontabTests(PrivateNode shared)
 {
     /// <summary>cron ends a command at a % without a backslash, and knows no variables but those of its table.</summary>
     [Fact]
-    public async Task Backup_ByTheCrontabOfTheReadme_SavesTheStoreAndDeletesOldFiles()
+    public async Task Backup_ByTheCrontabOfTheManual_SavesTheStoreAndDeletesOldFiles()
     {
         var root = Directory.CreateTempSubdirectory("doozer-backup-").FullName;
-        var lines = (await File.ReadAllLinesAsync(Path.Combine(Programs.Root, "client/Doozer.Cli/README.md"))).Select(line => line.Trim()).ToList();
+        var lines = (await File.ReadAllLinesAsync(Path.Combine(Programs.Root, "docs/operations/backup-restore.md"))).Select(line => line.Trim()).ToList();
         var last = lines.FindIndex(line => line.Contains(" * * * ", StringComparison.Ordinal));
-        var variables = lines[(lines.FindLastIndex(last, line => line.Length == 0) + 1)..last];
+        var variables = lines[(lines.FindLastIndex(last, line => line.StartsWith("```", StringComparison.Ordinal)) + 1)..last];
         var job = lines[last].Split(' ', 6)[5];
         Assert.DoesNotContain('%', job.Replace(@"\%", "", StringComparison.Ordinal));
         var (old, recent) = (Path.Combine(root, "doozer-2020-01-01"), Path.Combine(root, "doozer-yesterday"));

@@ -36,9 +36,9 @@ public sealed class KubernetesTests
 
     /// <summary>Somebody who writes a manifest of their own looks there.</summary>
     [Fact]
-    public void Readme_AboutKubernetes_NamesWhatTheManifestNeeds()
+    public void Manual_AboutKubernetes_NamesWhatTheManifestNeeds()
     {
-        var sentences = File.ReadAllText(Path.Combine(Programs.Root, "silo/README.md"));
+        var sentences = File.ReadAllText(Path.Combine(Programs.Root, "docs/operations/deployment.md"));
 
         Assert.Contains($"`podManagementPolicy: {Text(Find("StatefulSet"), "spec", "podManagementPolicy")}`", sentences, StringComparison.Ordinal);
         Assert.Contains($"`publishNotReadyAddresses: {Text(Find("Service"), "spec", "publishNotReadyAddresses")}`", sentences, StringComparison.Ordinal);
