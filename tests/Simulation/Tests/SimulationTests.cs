@@ -16,7 +16,7 @@ public class SimulationTests
     [Fact]
     public void Replica_FreshSeeds_SafeAndLive() => RunAll(SeedSweep.FreshSeed(), 100);
 
-    // Seeds that failed before the faults in the README were fixed.
+    // Regression seeds: each one once exposed a bug.
     [Fact]
     public void Replica_SeedsOfFormerFaults_SafeAndLive()
     {

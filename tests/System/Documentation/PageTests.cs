@@ -32,7 +32,7 @@ public sealed partial class PageTests
                      where !Path.Exists(link.File) || (link.Anchor.Length > 0 && !Manual.Anchors(link.File).Contains(link.Anchor))
                      select $"{page}: {link.File}#{link.Anchor}";
 
-        Assert.Equal("", string.Join('\n', broken));
+        Assert.All(broken, link => Assert.Fail(link));
     }
 
     [Fact]
