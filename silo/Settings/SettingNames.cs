@@ -8,8 +8,9 @@ internal static partial class SettingNames
 {
     public const string Prefix = "DOOZER_";
 
-    // 'doozer' reads the first three, and gives the others to the commands that it runs: doozerd may be one of them.
-    private static readonly string[] OfTheCommandLine = ["URI", "TOKEN", "TOKEN_FILE", "LOCK_FILE", "LOCK_TOKEN", "JOB_DUE", "JOB_COUNT", "JOB_ATTEMPT"];
+    // 'doozer' reads the first four, and gives the others to the commands that it runs: doozerd may be one of them.
+    private static readonly string[] OfTheCommandLine =
+        ["URI", "TOKEN", "TOKEN_FILE", "COMPLETE_LINE", "LOCK_FILE", "LOCK_TOKEN", "JOB_DUE", "JOB_COUNT", "JOB_ATTEMPT"];
     private static readonly Dictionary<string, Setting> Known = Enum.GetValues<Setting>().ToDictionary(setting => Spelling.Squeeze($"{setting}"), StringComparer.Ordinal);
 
     /// <summary>The setting of a name; null when there is none.</summary>
