@@ -92,12 +92,8 @@ internal sealed class WireConnection : IDisposable
         var socket = new Socket(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
         try
         {
-            // A watch may be silent for days: without probes a host that vanished would look like one with nothing to say.
-            socket.SetSocketOption(SocketOptionLevel.Socket, SocketOptionName.KeepAlive, true);
-            socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveTime, 10);
-            socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveInterval, 5);
-            socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveRetryCount, 3);
-            await socket.ConnectAsync(address.Host, address.Port, cancellationToken).ConfigureAwait(false);
+            await socket.ConnectToNodeAsync(address.Host, address.Port, cancellationToken).ConfigureAwait(false);
+            socket.TryEnableKeepAlive();
             var stream = new NetworkStream(socket, ownsSocket: true);
             return new WireConnection(
                 identity is null ? stream : await Handshake.AsClientAsync(stream, identity, address.Host, cancellationToken).ConfigureAwait(false), address, identity, time);
