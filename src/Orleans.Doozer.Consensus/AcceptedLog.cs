@@ -27,7 +27,7 @@ public sealed class AcceptedLog
     /// <summary>Puts an entry in its slot.</summary>
     public void Put(AcceptedEntry entry)
     {
-        Invariant.Require(entry.Slot > ReleasedTo, "no entry is put where the log was released or truncated");
+        Invariant.Require(entry.Slot > ReleasedTo, "an entry must not be added to a released or truncated slot");
         while (entry.Slot - ReleasedTo > _ring.Length)
         {
             Grow();

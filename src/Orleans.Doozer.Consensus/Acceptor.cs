@@ -75,7 +75,7 @@ public sealed class Acceptor
 
         // Accepting is promising (an Accept may overtake its Prepare), or a lower ballot could be accepted after this one.
         Promise(entry.Ballot, writes);
-        Invariant.Require(held is null || held.Ballot < entry.Ballot, "an accepted ballot never falls");
+        Invariant.Require(held is null || held.Ballot < entry.Ballot, "an accepted ballot must never decrease");
         _log.Put(entry);
         writes.Add(new AcceptWrite(entry));
         return new Accepted(entry.Ballot, entry.Slot);

@@ -13,7 +13,7 @@ public sealed class ConfigurationSchedule
     public ConfigurationSchedule(IEnumerable<ConfigurationChange> changes)
     {
         _changes = [.. changes];
-        Invariant.Require(_changes.Count > 0, "a schedule starts with a configuration");
+        Invariant.Require(_changes.Count > 0, "a schedule must start with a configuration");
     }
 
     /// <summary>The configuration that was scheduled last.</summary>
@@ -63,7 +63,7 @@ public sealed class ConfigurationSchedule
             return false;
         }
 
-        Invariant.Require(from > Latest.From, "configurations are scheduled in the order of their slots");
+        Invariant.Require(from > Latest.From, "configurations must be scheduled in slot order");
         _changes.Add(new(from, configuration));
         return true;
     }

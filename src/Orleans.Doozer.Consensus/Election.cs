@@ -1,27 +1,30 @@
 namespace Orleans.Doozer.Consensus;
 
-/// <summary>Times of the protocol, in milliseconds of the host's monotonic clock.</summary>
+/// <summary>Timing options of the consensus protocol, in milliseconds of the host's monotonic clock.</summary>
 public sealed record ConsensusTimes
 {
     private const long ShortestElectionMs = 50;
     private const long LongestMs = 3_600_000;
 
-    /// <summary>How often a leader speaks. Smaller: followers learn sooner of its death; larger: less idle traffic. Default 75.</summary>
+    /// <summary>Gets the leader's heartbeat interval. A shorter one detects a failed leader sooner; a longer one reduces idle
+    /// traffic. The default is 75.</summary>
     public long HeartbeatMs { get; init; } = 75;
 
-    /// <summary>The shortest silence after which a follower looks for a new leader. Default 300: four missed heartbeats.</summary>
+    /// <summary>Gets the minimum election timeout. The default is 300, or four missed heartbeats.</summary>
     public long ElectionMinMs { get; init; } = 300;
 
-    /// <summary>The longest such silence; the spread keeps two followers from competing. Default 600.</summary>
+    /// <summary>Gets the maximum election timeout. The range keeps followers from competing. The default is 600.</summary>
     public long ElectionMaxMs { get; init; } = 600;
 
-    /// <summary>After how long an unanswered message is sent again. Default 150; doubles up to eight times that.</summary>
+    /// <summary>Gets the delay before an unanswered message is resent. It doubles up to eight times this value. The default is
+    /// 150.</summary>
     public long RetryMs { get; init; } = 150;
 
-    /// <summary>After how long without answers from a majority a leader stops leading. Default 1500.</summary>
+    /// <summary>Gets how long a leader waits for replies from a majority before it steps down. The default is 1,500.</summary>
     public long LeaderSilenceMs { get; init; } = 1500;
 
-    /// <summary>How often a leader speaks to whom nothing happens; it says so, and is missed that much later. A longer rest would save little more.</summary>
+    /// <summary>Gets an idle leader's heartbeat interval. The leader announces it, and followers extend their election timeout
+    /// accordingly.</summary>
     public long RestMs => Math.Max(HeartbeatMs, Math.Min(ElectionMinMs, LeaderSilenceMs / 3));
 
     /// <summary>What is wrong with them; null when a cluster works with them. They must also suit its network: whoever is silent for less than a message
@@ -29,14 +32,15 @@ public sealed record ConsensusTimes
     public string? Describe() => this switch
     {
         { HeartbeatMs: var beat, ElectionMinMs: var silence } when beat is < 1 or > LongestMs || silence < 2 * beat =>
-            "ElectionMinMs must be at least twice HeartbeatMs, and that at least 1, or healthy leaders are unseated",
+            "ElectionMinMs must be at least twice HeartbeatMs, which must be at least 1; otherwise healthy leaders are replaced",
         { ElectionMinMs: < ShortestElectionMs } =>
-            $"ElectionMinMs must be at least {ShortestElectionMs}: a node looks at its clock only about every 15 ms, so healthy leaders would be unseated",
+            $"ElectionMinMs must be at least {ShortestElectionMs}: timers fire about every 15 ms, so healthy leaders would be "
+                + $"replaced",
         { ElectionMaxMs: var most, ElectionMinMs: var least } when most <= least =>
-            "ElectionMaxMs must be more than ElectionMinMs, or followers compete for ever",
-        { ElectionMaxMs: > LongestMs } => $"ElectionMaxMs must be at most {LongestMs}, an hour",
+            "ElectionMaxMs must be greater than ElectionMinMs; otherwise elections may never complete",
+        { ElectionMaxMs: > LongestMs } => $"ElectionMaxMs must be at most {LongestMs} (one hour)",
         { LeaderSilenceMs: var silence, HeartbeatMs: var beat } when 2 * silence < 3 * beat =>
-            "LeaderSilenceMs must be at least one and a half times HeartbeatMs, or healthy leaders give up before they are answered",
+            "LeaderSilenceMs must be at least one and a half times HeartbeatMs; otherwise healthy leaders step down too early",
         { RetryMs: < 1 or > LongestMs } => $"RetryMs must be between 1 and {LongestMs}",
         _ => null,
     };

@@ -72,7 +72,7 @@ public sealed class Learner(Slot applied)
     /// <summary>The entry of slot <see cref="Applied"/> + 1 was applied.</summary>
     public void MarkApplied(Slot slot)
     {
-        Invariant.Require(slot == Applied.Next, "slots are applied in order and without holes");
+        Invariant.Require(slot == Applied.Next, "slots must be applied in order and without gaps");
         Applied = slot;
         DecidedTo = Slot.Max(DecidedTo, slot);
         Heard(slot);
@@ -82,7 +82,7 @@ public sealed class Learner(Slot applied)
     /// <summary>A snapshot covers everything up to <paramref name="slot"/>.</summary>
     public void Install(Slot slot)
     {
-        Invariant.Require(slot > Applied, "a snapshot moves the state forward");
+        Invariant.Require(slot > Applied, "a snapshot must advance the state");
         Applied = slot;
         DecidedTo = Slot.Max(DecidedTo, slot);
         Heard(slot);

@@ -3,13 +3,13 @@ using System.Text;
 namespace Orleans.Doozer.Consensus;
 
 /// <summary>
-/// Names a node for ever: 80 random bits in base32, made with its data directory and never used again. A lost disk is a new node.
-/// Votes are counted by it, never by an address: addresses come back, an identity whose promises are lost must not.
+/// A node's permanent id: 80 random bits in base32, generated with its data directory. A node that loses its disk gets a new id.
+/// Votes are counted by id because addresses are reused, whereas an id whose promises were lost must never vote again.
 /// </summary>
 [GenerateSerializer, Immutable, Alias("doozer.NodeId")]
 public readonly record struct NodeId : IComparable<NodeId>
 {
-    /// <summary>No node has a longer name.</summary>
+    /// <summary>The maximum length of an id.</summary>
     public const int MostCharacters = 64;
 
     private const string Alphabet = "ABCDEFGHIJKLMNOPQRSTUVWXYZ234567";
@@ -20,16 +20,16 @@ public readonly record struct NodeId : IComparable<NodeId>
 
     private NodeId(string value) => _value = value;
 
-    /// <summary>Nobody; orders before every node.</summary>
+    /// <summary>Gets the empty id, which sorts before all others.</summary>
     public static NodeId None => default;
 
-    /// <summary>The text: 16 characters of base32; empty for <see cref="None"/>.</summary>
+    /// <summary>Gets the id as 16 base32 characters, or an empty string for <see cref="None"/>.</summary>
     public string Value => _value ?? "";
 
-    /// <summary>Whether this is nobody.</summary>
+    /// <summary>Gets whether this is the empty id.</summary>
     public bool IsNone => string.IsNullOrEmpty(_value);
 
-    /// <summary>Makes an identity from 10 bytes that the host drew at random.</summary>
+    /// <summary>Creates an id from 10 random bytes.</summary>
     public static NodeId FromRandom(ReadOnlySpan<byte> random)
     {
         ArgumentOutOfRangeException.ThrowIfNotEqual(random.Length, Bits / 8);
@@ -50,7 +50,7 @@ public readonly record struct NodeId : IComparable<NodeId>
         return new NodeId(text.ToString());
     }
 
-    /// <summary>Reads an identity; false when the text is none: 1 to 64 characters of those that a path's name may hold.</summary>
+    /// <summary>Tries to parse an id: 1 to 64 characters that are valid in a path segment.</summary>
     public static bool TryParse(string? text, out NodeId node)
     {
         node = default;
@@ -64,10 +64,10 @@ public readonly record struct NodeId : IComparable<NodeId>
         return true;
     }
 
-    /// <summary>Reads an identity.</summary>
-    /// <exception cref="FormatException">The text is none.</exception>
+    /// <summary>Parses an id.</summary>
+    /// <exception cref="FormatException">The text is not a valid id.</exception>
     public static NodeId Parse(string text) =>
-        TryParse(text, out var node) ? node : throw new FormatException($"'{text}' is no node id");
+        TryParse(text, out var node) ? node : throw new FormatException($"'{text}' is not a valid node id");
 
     /// <inheritdoc/>
     public int CompareTo(NodeId other) => string.CompareOrdinal(Value, other.Value);

@@ -94,7 +94,7 @@ public sealed class Proposer(NodeId self, ConsensusTimes times, long alpha)
         }
 
         // The voter has forgotten slots that this node would take for empty: the caller must have stopped this attempt.
-        Invariant.Require(promise.ReleasedTo < Next, "no promise is used that hides decided slots");
+        Invariant.Require(promise.ReleasedTo < Next, "a promise that omits decided slots must not be used");
         var complete = _promises.Receive(from, promise, Next, nowMs, outbox);
         FillTo = Slot.Max(FillTo, _promises.HighestAdopted);
         if (!complete)
@@ -164,9 +164,9 @@ public sealed class Proposer(NodeId self, ConsensusTimes times, long alpha)
     /// <returns>The proposed entry.</returns>
     public AcceptedEntry Propose(byte[] batch, ConfigurationSchedule schedule, long nowMs, List<Outgoing> outbox)
     {
-        Invariant.Require(IsLeading, "only a leader proposes");
+        Invariant.Require(IsLeading, "only a leader may propose");
         var found = _promises.TakeAdopted(Next);
-        Invariant.Require(found is null || batch.Length == 0, "a slot that somebody accepted in keeps its batch");
+        Invariant.Require(found is null || batch.Length == 0, "a slot with an accepted batch must keep that batch");
         var entry = new AcceptedEntry(Next, Ballot, found ?? batch);
         var proposal = new Proposal(entry, new Quorum(schedule.For(Next)), new RetryTimer(times, nowMs));
         _inFlight.Add(Next, proposal);

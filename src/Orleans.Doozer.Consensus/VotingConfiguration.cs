@@ -9,7 +9,7 @@ public sealed class VotingConfiguration : IEquatable<VotingConfiguration>
     public VotingConfiguration(IEnumerable<NodeId> voters)
     {
         _voters = [.. new SortedSet<NodeId>(voters)];
-        Invariant.Require(_voters.Length > 0, "a configuration has at least one voter");
+        Invariant.Require(_voters.Length > 0, "a configuration must have at least one voter");
     }
 
     /// <summary>The voters in order.</summary>

@@ -21,7 +21,7 @@ public sealed class DoozerOptionsTests
         { "RequestTimeout", options => options.RequestTimeout = TimeSpan.Zero },
         { "Pulse must not be negative", options => options.Pulse = TimeSpan.FromSeconds(-1) },
         { "ElectionMinMs", options => options.Times = options.Times with { ElectionMinMs = 1 } },
-        { "a node looks at its clock", options => options.Times = options.Times with { HeartbeatMs = 1, ElectionMinMs = 2 } },
+        { "timers fire about every", options => options.Times = options.Times with { HeartbeatMs = 1, ElectionMinMs = 2 } },
         { "LeaderSilenceMs", options => options.Times = options.Times with { HeartbeatMs = 1_001, ElectionMinMs = 3_000, ElectionMaxMs = 4_000 } },
         { "RetryMs", options => options.Times = options.Times with { RetryMs = 0 } },
         { "VoterTimeout", options => (options.VoterTimeout, options.Times) = (TimeSpan.FromSeconds(1), options.Times with { HeartbeatMs = 700 }) },
