@@ -37,7 +37,7 @@ public sealed class StateMachine
         _authors = new(view.Authors);
         view = view.With(_authors);
         TimeMs = timeMs;
-        Invariant.Require(options.History > 0, "a store keeps at least one revision");
+        Invariant.Require(options.History > 0, "a store must keep at least one revision");
         Options = options;
         _requests = requests;
         ChainHash = chainHash;
@@ -96,8 +96,8 @@ public sealed class StateMachine
     public static StateMachine Restore(StoreSnapshot snapshot, StateMachineOptions options) =>
         new(options, snapshot.View, snapshot.TimeMs, snapshot.ChainHash, new(snapshot.RequestLimit, snapshot.Requests, snapshot.Forgotten), snapshot.Leased);
 
-    /// <summary>Creates a store that begins with the effects of some commands, one revision for each. Its first slot is the position
-    /// of <paramref name="files"/>, or 0; requests from before that slot count as forgotten.</summary>
+    /// <summary>Creates a store that begins with the effects of some commands, one revision for each. Its first slot is the
+    /// position of <paramref name="files"/>, or 0; requests from before that slot count as forgotten.</summary>
     /// <param name="commands">The commands.</param>
     /// <param name="options">The limits.</param>
     /// <param name="files">What is there before them, none of it bound to a lease; null for nothing.</param>
@@ -106,7 +106,8 @@ public sealed class StateMachine
     public static StateMachine CreateGenesis(IReadOnlyList<Command> commands, StateMachineOptions options, StoreView? files = null, long timeMs = 0)
     {
         files ??= StoreView.Empty;
-        var machine = new StateMachine(options, files, 0, 0, new RequestTable(options.Requests, [], forgotten: files.Position), []);
+        var requests = new RequestTable(options.Requests, [], forgotten: files.Position);
+        var machine = new StateMachine(options, files, 0, 0, requests, []);
         var encoded = new List<byte[]>();
         foreach (var command in commands)
         {
@@ -115,7 +116,7 @@ public sealed class StateMachine
 
         foreach (var outcome in machine.ApplyCommands(files.Position, BatchCodec.Encode(encoded, timeMs)))
         {
-            Invariant.Require(outcome.Error == DoozerErrorCode.None, $"the first commands of a store are good: {outcome.Error}");
+            Invariant.Require(outcome.Error == DoozerErrorCode.None, $"a bootstrap command failed: {outcome.Error}");
         }
 
         machine._slots.Replace(machine.StateNow);
@@ -133,7 +134,7 @@ public sealed class StateMachine
     {
         if (slot != Applied.Next)
         {
-            throw new InvariantViolationException($"slot {slot} was to be applied after slot {Applied}");
+            throw new InvariantViolationException($"slot {slot} cannot be applied after slot {Applied}");
         }
 
         var outcomes = ApplyCommands(slot, batch, commands);
@@ -164,7 +165,7 @@ public sealed class StateMachine
     {
         if (slot > Applied)
         {
-            throw new InvariantViolationException($"slot {slot} was to be forgotten, but {Applied} is the last one applied");
+            throw new InvariantViolationException($"slot {slot} cannot be discarded: the last applied slot is {Applied}");
         }
 
         _slots.ForgetBefore(slot);

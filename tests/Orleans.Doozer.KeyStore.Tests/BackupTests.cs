@@ -63,7 +63,8 @@ public sealed class BackupTests
     [Fact]
     public void Refound_ClockIsCenturiesAhead_LeavesRoomForTheLog() =>
         Assert.Equal(
-            MessageRules.MostSlots / 2, Backup.Refound(Copy(Filled().Current), Microseconds + (100_000 * Day), Genesis).Slot.Value);
+            MessageRules.MostSlots / 2,
+            Backup.Refound(Copy(Filled().Current), Microseconds + (100_000 * Day), Genesis).Slot.Value);
 
     /// <summary>A lock's token, and what a write expects, must not come a second time. The restore knows nothing of the clusters since its backup.</summary>
     /// <param name="daysAhead">How far older versions have led the store ahead of the clock.</param>
@@ -130,7 +131,8 @@ public sealed class BackupTests
         Assert.Equal((Lease, LeaseId.None), (copy.View.LeaseOf("/lock/x"), copy.View.LeaseOf("/a/b")));
     }
 
-    private static Command Append(Grains.RequestId id) => new(id, new DoozerTransaction([], [new(WriteKind.Append, "/orders")], []));
+    private static Command Append(Grains.RequestId id) =>
+        new(id, new DoozerTransaction([], [new(WriteKind.Append, "/orders")], []));
 
     private static StateMachine Start(CapturedState state) =>
         StateMachine.Restore(SnapshotCodec.Decode(SnapshotCodec.Encode(state, [])), new());

@@ -58,7 +58,8 @@ public static class BatchCodec
     /// <summary>Takes a batch of the log apart into slices of its own memory.</summary>
     /// <exception cref="InvariantViolationException">A length does not fit, or the time makes no sense.</exception>
     public static IReadOnlyList<ReadOnlyMemory<byte>> Decode(ReadOnlyMemory<byte> batch, int newest = StoreFormat.Newest) =>
-        TryDecode(batch, newest) ?? throw new InvariantViolationException("a batch in the log cannot be decoded: a length does not fit into it, or its time makes no sense");
+        TryDecode(batch, newest) ?? throw new InvariantViolationException(
+            "a batch in the log cannot be decoded: it has an invalid length or timestamp");
 
     /// <summary>The same for a batch that is not in the log yet; null when it cannot be decoded.</summary>
     public static ReadOnlyMemory<byte>[]? TryDecode(ReadOnlyMemory<byte> batch, int newest = StoreFormat.Newest)

@@ -10,7 +10,8 @@ public sealed record Command(RequestId? Request, DoozerTransaction Transaction)
     /// <summary>Whose it is; null when nobody said, or the nodes do it themselves. Only where the store's format has come to <see cref="StoreFormat.Stamps"/>.</summary>
     public string? Author { get; init; }
 
-    /// <summary>Whether it has <see cref="StoreFormat.Legacy"/>, which had no rules for leases or for files below <c>/ctl</c>.</summary>
+    /// <summary>Whether it has <see cref="StoreFormat.Legacy"/>, which had no rules for leases or for files below
+    /// <c>/ctl</c>.</summary>
     internal bool IsLegacy { get; init; }
 
     /// <summary>A single write by Doozer's rule: only if the file is not newer than <paramref name="expected"/>.</summary>

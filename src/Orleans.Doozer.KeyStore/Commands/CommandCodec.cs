@@ -11,7 +11,7 @@ namespace Orleans.Doozer.KeyStore;
 /// <summary>The encoding of commands in the log and in the journal (commands.proto).</summary>
 public static class CommandCodec
 {
-    private const string Unreadable = "holds something that this program cannot read";
+    private const string Unreadable = "contains data that this version cannot read";
     private static readonly MessageParser<CommandMessage> Parser = CommandMessage.Parser.WithDiscardUnknownFields(true);
 
     /// <summary>Encodes a command.</summary>
@@ -75,7 +75,8 @@ public static class CommandCodec
         }
 
         // Unknown fields were dropped; then the rest is shorter. A newer program would have meant something by them.
-        problem = message.Version < StoreFormat.First || message.Version > newest ? $"has version {message.Version}, this program reads version {newest}: run a newer one"
+        problem = message.Version < StoreFormat.First || message.Version > newest
+            ? $"has version {message.Version}, but this node reads version {newest}; upgrade it"
             : message.CalculateSize() != bytes.Length || !IsKnown(message) ? Unreadable
             : null;
         return problem is null

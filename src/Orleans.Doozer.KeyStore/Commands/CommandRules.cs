@@ -51,7 +51,8 @@ internal static class CommandRules
         if (error == DoozerErrorCode.None && !command.IsLegacy)
         {
             error = write.Kind == WriteKind.Delete ? DoozerErrorCode.None : LeaseRules.Check(view, write, path, leases);
-            error = error == DoozerErrorCode.None ? ControlRules.Check(view, write, path, byNode: command.Request is null) : error;
+            error = error == DoozerErrorCode.None
+                ? ControlRules.Check(view, write, path, byNode: command.Request is null) : error;
         }
 
         if (error == DoozerErrorCode.None)

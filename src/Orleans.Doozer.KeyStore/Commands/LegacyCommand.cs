@@ -9,7 +9,8 @@ namespace Orleans.Doozer.KeyStore;
 /// </summary>
 internal static class LegacyCommand
 {
-    private static readonly MessageParser<LegacyCommandMessage> Parser = LegacyCommandMessage.Parser.WithDiscardUnknownFields(true);
+    private static readonly MessageParser<LegacyCommandMessage> Parser =
+        LegacyCommandMessage.Parser.WithDiscardUnknownFields(true);
 
     /// <summary>Checks whether a command starts with the version field of that format.</summary>
     public static bool Is(ReadOnlySpan<byte> bytes) => bytes is [0x08, StoreFormat.Legacy, ..];
@@ -26,7 +27,8 @@ internal static class LegacyCommand
 
         // A delete below a file compared its revision with that of a missing file; NotNewer always holds there.
         var write = new DoozerWrite((WriteKind)message.Kind, message.Path, message.Value.Memory);
-        var isExact = write.Kind == WriteKind.Delete && message.Expected < Revision.Clobber.Value && DoozerPath.IsValid(write.Path);
+        var isExact = write.Kind == WriteKind.Delete && message.Expected < Revision.Clobber.Value
+            && DoozerPath.IsValid(write.Path);
         var transaction = DoozerTransaction.OfOne(write, new(message.Expected), isExact ? CompareKind.At : CompareKind.NotNewer);
         return new(CommandCodec.ToRequestId(message.Request), transaction) { IsLegacy = true };
     }

@@ -57,7 +57,7 @@ internal sealed class RequestTable
 
     public RequestTable(int limit)
     {
-        Invariant.Require(limit > 0, "a store remembers at least one request");
+        Invariant.Require(limit > 0, "the request table must hold at least one request");
         Limit = limit;
         Window = new(_last, 0, 0, Slot.Zero);
     }
@@ -67,11 +67,11 @@ internal sealed class RequestTable
     {
         foreach (var entry in entries)
         {
-            Invariant.Require(!TryFind(entry.Key, out _), "a request is remembered once");
+            Invariant.Require(!TryFind(entry.Key, out _), "a request must occur only once in the request table");
             Remember(entry);
         }
 
-        Invariant.Require(Window.Count == entries.Count, "a snapshot holds no more requests than its store remembers");
+        Invariant.Require(Window.Count == entries.Count, "a snapshot must not exceed the request table's limit");
         Window = Window with { Forgotten = forgotten };
     }
 

@@ -51,8 +51,9 @@ public static class StoreFormat
         if (format > newest)
         {
             throw new NewerStoreException(
-                $"all nodes of this cluster run a newer version of Doozer, and their store may hold what this one cannot read (format {format}, this version reads {newest}). "
-                + "Start the version that the others run; the data directory can stay as it is.");
+                $"all nodes of this cluster run a newer version of Doozer, and the store may contain data that this version "
+                + $"cannot read (format {format}, this version reads {newest}). "
+                + "Start the version that the other nodes run; the data directory needs no change.");
         }
     }
 }

@@ -55,7 +55,8 @@ internal sealed class SlotLog
             return index >= 0 && _states[index].Slot == slot
                 ? _states[index]
                 : throw new InvariantViolationException(
-                    $"the state after slot {slot} was asked for, but of {First} to {Last} only that after every {_stride} revisions is kept");
+                    $"the state after slot {slot} is not available; slots {First} to {Last} keep one state per {_stride} "
+                        + $"revisions");
         }
     }
 

@@ -26,7 +26,8 @@ internal static class MessageRules
         Prepare prepare => Refuse(prepare.Ballot, from, known) ?? Refuse(prepare.From),
         Accept accept => Refuse(accept, from, known, batches),
         Heartbeat heartbeat => Refuse(heartbeat.Ballot, from, known) ?? Refuse(heartbeat.DecidedTo)
-            ?? (heartbeat.Confirmed - heartbeat.DecidedTo > known.Options.Alpha ? "it counts votes on slots that it cannot have proposed yet" : null),
+            ?? (heartbeat.Confirmed - heartbeat.DecidedTo > known.Options.Alpha
+                ? "it confirms votes for slots that cannot have been proposed yet" : null),
         PreVote preVote => Refuse(preVote.Applied),
         Fetch fetch => Refuse(fetch.From),
         Promise promise => Refuse(promise, known, batches),
@@ -38,13 +39,14 @@ internal static class MessageRules
         HighestAccepted highest => Refuse(highest.Slot),
         Fetched fetched => Refuse(fetched, known, batches),
         AppliedQuery or HighestAcceptedQuery or Accepted => null,
-        _ => "it is none",
+        _ => "its type is unknown",
     };
 
     private static string? Refuse(Accept accept, NodeId from, KnownState known, ReadBatches batches) =>
-        accept.Entry is not { Batch: not null } entry ? "it holds no batch"
+        accept.Entry is not { Batch: not null } entry ? "it has no batch"
         : Refuse(entry.Ballot, from, known) ?? Refuse(entry.Slot) ?? Refuse(accept.DecidedTo)
-            ?? (entry.Slot - accept.DecidedTo > known.Options.Alpha ? $"it proposes in slot {entry.Slot}, and {accept.DecidedTo} is the last decided one"
+            ?? (entry.Slot - accept.DecidedTo > known.Options.Alpha
+                ? $"it proposes in slot {entry.Slot}, but the last decided slot is {accept.DecidedTo}"
                 : !batches.TryRead(entry) ? "this version cannot read its batch"
                 : null);
 
@@ -53,22 +55,24 @@ internal static class MessageRules
         // As far as a voter accepts, or one accepted entry would make its promises worthless for good.
         var last = Slot.Max(known.Decided, promise.ReleasedTo) + known.Options.VoterLagSlots + MostBehind;
         return Refuse(promise.ReleasedTo) ?? Refuse(promise.Entries, ballot => ballot <= promise.Ballot, batches)
-            ?? (promise.Entries.Length == 0 ? promise.More ? "it says that more follows nothing" : null
-                : promise.Entries[^1].Slot > last ? $"it accepted slot {promise.Entries[^1].Slot}, far after all that is decided"
+            ?? (promise.Entries.Length == 0 ? promise.More ? "it has no entries but announces more" : null
+                : promise.Entries[^1].Slot > last
+                    ? $"it accepted slot {promise.Entries[^1].Slot}, far beyond the last decided slot"
                 : null);
     }
 
     private static string? Refuse(Fetched fetched, KnownState known, ReadBatches batches) =>
         Refuse(fetched.DecidedTo) ?? Refuse(fetched.Ballot, known) ?? Refuse(fetched.Entries, ballot => ballot.CanBeToldAfter(known.Seen), batches)
-            ?? (fetched.Entries.Length > 0 && fetched.Entries[^1].Slot - fetched.Entries[0].Slot != fetched.Entries.Length - 1 ? "its slots have holes"
-                : !fetched.Leader.IsNone && !NodeId.TryParse(fetched.Leader.Value, out _) ? "it names a leader that is none"
+            ?? (fetched.Entries.Length > 0 && fetched.Entries[^1].Slot - fetched.Entries[0].Slot != fetched.Entries.Length - 1
+                ? "its slots are not consecutive"
+                : !fetched.Leader.IsNone && !NodeId.TryParse(fetched.Leader.Value, out _) ? "its leader id is invalid"
                 : null);
 
     private static string? Refuse(AcceptedEntry[]? entries, Predicate<Ballot> canBe, ReadBatches batches)
     {
         if (entries is null)
         {
-            return "it holds no entries";
+            return "it has no entry list";
         }
 
         var (slot, owner) = (Slot.Zero, NodeId.None);
@@ -76,12 +80,12 @@ internal static class MessageRules
         {
             if (entry is not { Batch: not null } || entry.Slot <= slot || entry.Slot.Value > MostSlots || !canBe(entry.Ballot))
             {
-                return "it holds an entry that nobody can have accepted";
+                return "it has an entry that no node can have accepted";
             }
 
             if (entry.Ballot.Node != owner && !NodeId.TryParse(entry.Ballot.Node.Value, out owner))
             {
-                return "it holds an entry of nobody";
+                return "it has an entry with an invalid node id";
             }
 
             if (!batches.TryRead(entry))
@@ -97,16 +101,16 @@ internal static class MessageRules
 
     /// <summary>Only its owner speaks under a ballot. A promise goes to the disk with the owner's name, and must be readable there.</summary>
     private static string? Refuse(Ballot ballot, NodeId from, KnownState known) =>
-        ballot.Node != from ? $"node {from} speaks under ballot {ballot}"
+        ballot.Node != from ? $"node {from} used another node's ballot {ballot}"
         : ballot <= known.Seen ? null
-        : !ballot.CanFollow(known.Seen) ? $"no node can have come to ballot {ballot}: {known.Seen} is the highest that was heard of here"
+        : !ballot.CanFollow(known.Seen) ? $"ballot {ballot} is too far above the highest known ballot, {known.Seen}"
         : NodeId.TryParse(ballot.Node.Value, out _) ? null
-        : "its ballot is nobody's";
+        : "its ballot has no valid owner";
 
     private static string? Refuse(Ballot told, KnownState known) =>
         told <= known.Seen ? null
         : told.CanBeToldAfter(known.Seen) && NodeId.TryParse(told.Node.Value, out _) ? null
         : $"no node can have promised ballot {told}";
 
-    private static string? Refuse(Slot slot) => slot.Value is >= 0 and <= MostSlots ? null : $"there is no slot {slot}";
+    private static string? Refuse(Slot slot) => slot.Value is >= 0 and <= MostSlots ? null : $"slot {slot} is out of range";
 }

@@ -92,7 +92,8 @@ internal sealed class PendingCommands(ReplicaOptions options)
         }
 
         // Leading means that this ballot's batch is what was decided: the same commands in the same order.
-        Invariant.Require(tokens.Length == outcomes.Count, $"slot {slot} was decided with another batch than its leader proposed");
+        Invariant.Require(tokens.Length == outcomes.Count,
+            $"slot {slot} was decided with a different batch than its leader proposed");
         for (var i = 0; i < tokens.Length; i++)
         {
             if (tokens[i] == Own)

@@ -111,9 +111,10 @@ public sealed partial class Replica
         if (heartbeat.Confirmed is { } confirmed && (confirmed > _acceptor.Log.Highest || heartbeat.Ballot > _acceptor.Promised))
         {
             throw new ForgottenVotesException(
-                $"This node was started with an old copy of its disk: it had confirmed changes up to slot {confirmed} to node {leader}, and the disk ends at slot "
-                + $"{_acceptor.Log.Highest}. Others count on those changes, so it must not vote any more. "
-                + "Move its data directory away and start it again: as a new node it copies everything from the others.");
+                $"This node was started with an old copy of its disk: it acknowledged changes up to slot {confirmed} "
+                + $"to node {leader}, but its log ends at slot {_acceptor.Log.Highest}. "
+                + "Other nodes rely on those changes, so it must not vote again. "
+                + "Move its data directory away and restart it; it joins as a new node and copies the data from the others.");
         }
 
         _isRemembered = true;
@@ -126,11 +127,13 @@ public sealed partial class Replica
         {
             Invariant.Require(
                 heartbeat.Hash == _machine!.ChainHash,
-                $"this replica differs from its leader after slot {Applied}, so one of the two is damaged. Start this node again. If it stops for another leader "
-                + $"too, give it an empty data directory. Keep the old one: if another node was started with an old copy of its disk, only this one may have the changes "
-                + $"since then. If it stops for node {leader} alone, stop that one.");
+                $"this replica differs from its leader after slot {Applied}, so one of the two is damaged. Restart this node. "
+                + $"If it also stops under another leader, give it an empty data directory. Keep the old directory: "
+                + $"if another node was started with an old copy of its disk, it may hold the only copy of later changes. "
+                + $"If it stops only under leader {leader}, stop that node.");
             Invariant.Require(
-                heartbeat.ConfigurationFrom == _schedule!.Latest.From, $"this replica knows other voters than its leader after slot {Applied}");
+                heartbeat.ConfigurationFrom == _schedule!.Latest.From,
+                $"this replica and its leader have different voters after slot {Applied}");
         }
     }
 

@@ -71,7 +71,8 @@ public sealed partial class Replica
         _snapshots = new SnapshotPace(options, new DeterministicRandom(~seed));
         Invariant.Require(
             persisted.TruncatedTo <= (snapshot?.Slot ?? Slot.Zero),
-            $"the log is cut at slot {persisted.TruncatedTo}, but the base snapshot covers only slot {snapshot?.Slot ?? Slot.Zero}");
+            $"the log is truncated at slot {persisted.TruncatedTo}, but the base snapshot covers only slot "
+                + $"{snapshot?.Slot ?? Slot.Zero}");
         if (snapshot is not null)
         {
             Restore(snapshot);

@@ -35,13 +35,13 @@ internal static class ChunkFrame
         (checksum, last) = (0, false);
         if (chunk.Length < HeadBytes || BinaryPrimitives.ReadUInt32LittleEndian(chunk) != Format)
         {
-            return "is no chunk of a snapshot that this program reads";
+            return "is not in a snapshot format that this version reads";
         }
 
         var found = BinaryPrimitives.ReadInt32LittleEndian(chunk[NumberAt..]);
         if (found != number)
         {
-            return $"came in the place of another: it has the number {found}";
+            return $"is out of order: it has the number {found}";
         }
 
         checksum = BinaryPrimitives.ReadUInt64LittleEndian(chunk[ChecksumAt..]);

@@ -33,7 +33,7 @@ internal sealed class ChunkReader(IEnumerator<byte[]> chunks)
     /// <summary>Requires that nothing is left.</summary>
     public void Finish()
     {
-        Require(_rest.IsEmpty && _last, "there is more than its header announced");
+        Require(_rest.IsEmpty && _last, "it has more data than its header specifies");
         Require(!chunks.MoveNext(), "there are chunks after the last one");
     }
 
@@ -74,8 +74,8 @@ internal sealed class ChunkReader(IEnumerator<byte[]> chunks)
 
     private void NextChunk()
     {
-        Require(!_last, "it ends within a record");
-        Require(chunks.MoveNext(), $"it ends before its last chunk, after {_number}");
+        Require(!_last, "it is truncated within a record");
+        Require(chunks.MoveNext(), $"it is truncated after {_number} chunks");
         var problem = ChunkFrame.Check(chunks.Current, _number, _checksum, out _checksum, out _last);
         if (problem is not null)
         {

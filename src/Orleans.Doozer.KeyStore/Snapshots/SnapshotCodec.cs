@@ -134,14 +134,14 @@ public static class SnapshotCodec
         var header = reader.Read(SnapshotHeader.Parser);
         ChunkReader.Require(
             header.Version is StoreFormat.Legacy or FirstVersion or StampedVersion,
-            $"it has version {header.Version}, this program reads version {StampedVersion}: run a newer one");
+            $"it has version {header.Version}, but this node reads version {StampedVersion}; upgrade it");
         ChunkReader.Require(
             header is { Slot: >= 0, Revision: >= 0, Files: >= 0, RequestLimit: > 0 }
             && header.Requests >= 0 && header.Requests <= header.RequestLimit
             && header.TimeMs is >= 0 and <= StoreTime.LastMs
             && header.LastAuthor >= 0 && header.LastAuthor <= header.Authors.Count && header.Authors.Count <= AuthorTable.Most
             && header.Authors.All(author => AuthorName.IsReadable(author.Name)),
-            "its header makes no sense");
+            "its header is invalid");
         return header;
     }
 
@@ -153,7 +153,7 @@ public static class SnapshotCodec
             var voters = new List<NodeId>();
             foreach (var text in row.Voters)
             {
-                ChunkReader.Require(NodeId.TryParse(text, out var voter), $"'{text}' is no node id");
+                ChunkReader.Require(NodeId.TryParse(text, out var voter), $"'{text}' is not a valid node id");
                 voters.Add(voter);
             }
 
@@ -185,9 +185,10 @@ public static class SnapshotCodec
             var row = reader.Read(SnapshotFile.Parser);
             ChunkReader.Require(
                 DoozerPath.IsValid(row.Path) && row.Path.Length > 1 && row.Revision > 0 && row.Revision <= header.Revision,
-                $"the file '{row.Path}' of revision {row.Revision} cannot be");
+                $"the file '{row.Path}' at revision {row.Revision} is invalid");
             ChunkReader.Require(
-                row.TimeMs is >= 0 and <= StoreTime.LastMs && row.Author >= 0 && row.Author <= header.Authors.Count, $"the time or the author of '{row.Path}' cannot be");
+                row.TimeMs is >= 0 and <= StoreTime.LastMs && row.Author >= 0 && row.Author <= header.Authors.Count,
+                $"the time or author of '{row.Path}' is invalid");
             var stamp = new Stamp(row.TimeMs, row.AuthorName.Length == 0 ? row.Author : authors.AddFromBackup(row.AuthorName));
             var file = new StoredFile(row.Value.Span, new(row.Revision), new(row.Lease), stamp);
             builder.Add(row.Path, file);
@@ -197,7 +198,7 @@ public static class SnapshotCodec
             }
         }
 
-        ChunkReader.Require(builder.SizeBytes == header.SizeBytes, "its files have not the size that its header says");
+        ChunkReader.Require(builder.SizeBytes == header.SizeBytes, "the size of its files does not match its header");
         return builder.Build(new(header.Revision), new(header.Slot));
     }
 }

@@ -71,7 +71,7 @@ internal sealed class AuthorTable
     /// <summary>The number of a name that comes with its file; 0 when there is no room: whose number it took could still come.</summary>
     public int AddFromBackup(string name)
     {
-        ChunkReader.Require(AuthorName.IsReadable(name), "it names an author with characters that no name has");
+        ChunkReader.Require(AuthorName.IsReadable(name), "an author name contains invalid characters");
         return _numbers.ContainsKey(name) || _files.Count <= Most ? NumberOf(name, default) : 0;
     }
 

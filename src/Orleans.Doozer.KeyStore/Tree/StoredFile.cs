@@ -33,7 +33,7 @@ internal readonly struct StoredFile
     public bool Exists => _content is not null;
 
     /// <summary>What the tree keeps.</summary>
-    public object Item => _content ?? throw new InvalidOperationException("this is no file");
+    public object Item => _content ?? throw new InvalidOperationException("the entry is not a file");
 
     public Revision Revision => Exists ? new(Math.Abs(Number)) : Revision.Missing;
 
