@@ -12,8 +12,8 @@ using Orleans.TestingHost;
 namespace Orleans.Doozer.TestingHost;
 
 /// <summary>
-/// A cluster of Doozer nodes in this process: real silos, grains, votes and journals, over Orleans' in-memory transport and
-/// membership. Node 0 founds the cluster, the others join it; when <see cref="StartAsync"/> returns, all of them vote.
+/// An in-process Doozer cluster with real silos, grains, consensus and journals, on Orleans' in-memory transport and membership.
+/// Node 0 bootstraps the cluster and the others join it. When <see cref="StartAsync"/> returns, all nodes are voters.
 /// </summary>
 public sealed class DoozerTestCluster : IAsyncDisposable
 {
@@ -38,20 +38,20 @@ public sealed class DoozerTestCluster : IAsyncDisposable
         _cluster = builder.Build();
     }
 
-    /// <summary>The default store, as an application's Orleans client sees it.</summary>
+    /// <summary>Gets a client of the default store that uses the external Orleans client.</summary>
     public IDoozer Client => _cluster.Client.ServiceProvider.GetRequiredService<IDoozer>();
 
-    /// <summary>The Orleans client.</summary>
+    /// <summary>Gets the Orleans client.</summary>
     public IClusterClient ClusterClient => _cluster.Client;
 
-    /// <summary>The nodes that run now, in order of their numbers.</summary>
+    /// <summary>Gets the running nodes, ordered by index.</summary>
     public IReadOnlyList<DoozerTestNode> Nodes => [.. _nodes.OfType<DoozerTestNode>()];
 
-    /// <summary>How many nodes there are, running or not.</summary>
+    /// <summary>Gets the number of nodes, including stopped ones.</summary>
     public int Size => _nodes.Count;
 
-    /// <summary>Starts a cluster; returns when all its nodes have joined and vote.</summary>
-    /// <exception cref="TimeoutException">It took too long; the message says how far each node came.</exception>
+    /// <summary>Starts a cluster and waits until all its nodes have joined and are voters.</summary>
+    /// <exception cref="TimeoutException">Startup timed out. The message reports the state of each node.</exception>
     public static async Task<DoozerTestCluster> StartAsync(
         int nodes = 3, Action<DoozerTestClusterOptions>? configure = null, CancellationToken cancellationToken = default)
     {
@@ -73,20 +73,21 @@ public sealed class DoozerTestCluster : IAsyncDisposable
         }
     }
 
-    /// <summary>The running node of a number.</summary>
-    /// <exception cref="InvalidOperationException">It does not run.</exception>
+    /// <summary>Gets the running node with the specified index.</summary>
+    /// <exception cref="InvalidOperationException">The node is not running.</exception>
     public DoozerTestNode Node(int index) =>
-        _nodes[index] ?? throw new InvalidOperationException($"node {index} does not run; start it with StartNodeAsync({index})");
+        _nodes[index]
+            ?? throw new InvalidOperationException($"node {index} is not running; start it with StartNodeAsync({index})");
 
-    /// <summary>A service of a node's silo.</summary>
+    /// <summary>Gets a service from a node's silo.</summary>
     public T GetService<T>(int index)
         where T : notnull => Node(index).Services.GetRequiredService<T>();
 
-    /// <summary>The default store, through the grain factory of a node's silo: as a grain on that node sees it.</summary>
+    /// <summary>Gets a client of the default store that uses a node's grain factory, as a grain on that node would.</summary>
     public IDoozer ClientOf(int index) => GetService<IGrainFactory>(index).GetDoozer();
 
-    /// <summary>The node that leads, once all running nodes agree on it.</summary>
-    /// <exception cref="TimeoutException">They do not agree in time.</exception>
+    /// <summary>Waits until all running nodes agree on a leader, and returns it.</summary>
+    /// <exception cref="TimeoutException">The nodes did not agree in time.</exception>
     public async Task<DoozerTestNode> LeaderAsync(CancellationToken cancellationToken = default)
     {
         DoozerTestNode? leader = null;
@@ -97,8 +98,7 @@ public sealed class DoozerTestCluster : IAsyncDisposable
         return leader!;
     }
 
-    /// <summary>Stops a node. It leaves the cluster's membership in good order, as with SIGTERM; kill a process to test a
-    /// crash.</summary>
+    /// <summary>Stops a node gracefully, as SIGTERM does. To test a crash, kill a real process.</summary>
     public async Task StopNodeAsync(int index)
     {
         var node = Node(index);
@@ -106,20 +106,19 @@ public sealed class DoozerTestCluster : IAsyncDisposable
         await _cluster.StopSiloAsync(node.Silo);
     }
 
-    /// <summary>Starts a node that was stopped, on its data directory; a node in memory comes back as a new one, without a
-    /// vote.</summary>
+    /// <summary>Starts a stopped node with its data directory. An in-memory node returns as a new, non-voting node.</summary>
     public async Task<DoozerTestNode> StartNodeAsync(int index)
     {
         if (_nodes[index] is not null)
         {
-            throw new InvalidOperationException($"node {index} runs already");
+            throw new InvalidOperationException($"node {index} is already running");
         }
 
         var silo = await _cluster.StartSiloAsync(index, _cluster.Options);
         return _nodes[index] = new DoozerTestNode(index, silo);
     }
 
-    /// <summary>Adds a node; returns when it has joined, and unless told otherwise also votes.</summary>
+    /// <summary>Adds a node and waits until it has joined and, if <paramref name="votes"/> is true, is a voter.</summary>
     public async Task<DoozerTestNode> AddNodeAsync(bool votes = true, CancellationToken cancellationToken = default)
     {
         _nodes.Add(null);
@@ -128,13 +127,13 @@ public sealed class DoozerTestCluster : IAsyncDisposable
         if (votes)
         {
             await AddVoteAsync(node.Index, node.Id, cancellationToken);
-            await UntilAsync(() => node.IsVoter, $"node {node.Index} does not vote", cancellationToken);
+            await UntilAsync(() => node.IsVoter, $"node {node.Index} is not a voter", cancellationToken);
         }
 
         return node;
     }
 
-    /// <summary>Stops a node and starts it again on its data directory.</summary>
+    /// <summary>Stops a node and restarts it with its data directory.</summary>
     public async Task<DoozerTestNode> RestartNodeAsync(int index)
     {
         await StopNodeAsync(index);
@@ -142,8 +141,8 @@ public sealed class DoozerTestCluster : IAsyncDisposable
     }
 
     /// <summary>Waits until a condition holds.</summary>
-    /// <exception cref="TimeoutException">It does not come to hold in <see cref="DoozerTestClusterOptions.StartTimeout"/>; the
-    /// message is <paramref name="problem"/> and how each node stands.</exception>
+    /// <exception cref="TimeoutException">The condition did not hold within <see cref="DoozerTestClusterOptions.StartTimeout"/>.
+    /// The message contains <paramref name="problem"/> and the state of each node.</exception>
     public async Task UntilAsync(Func<bool> condition, string problem, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(condition);
@@ -187,7 +186,7 @@ public sealed class DoozerTestCluster : IAsyncDisposable
             await AddVoteAsync(slot, Node(slot).Id, cancellationToken);
         }
 
-        await UntilAsync(() => Nodes.All(HasItsVote), "not all nodes vote", cancellationToken);
+        await UntilAsync(() => Nodes.All(HasItsVote), "not all nodes are voters", cancellationToken);
         await LeaderAsync(cancellationToken);
     }
 
@@ -212,7 +211,7 @@ public sealed class DoozerTestCluster : IAsyncDisposable
             if (reply.Error is not (DoozerErrorCode.None or DoozerErrorCode.RevisionMismatch))
             {
                 throw DoozerException.From(
-                    reply.Error, $"CAL slot {slot} was not given to node {voter}: {reply.Detail ?? reply.Error.ToString()}");
+                    reply.Error, $"could not assign voter slot {slot} to node {voter}: {reply.Detail ?? reply.Error.ToString()}");
             }
         }
     }

@@ -1,24 +1,25 @@
 namespace Orleans.Doozer.TestingHost;
 
-/// <summary>Settings of a <see cref="DoozerTestCluster"/>.</summary>
+/// <summary>Options for a <see cref="DoozerTestCluster"/>.</summary>
 public sealed class DoozerTestClusterOptions
 {
-    /// <summary>Whether the nodes keep their data in directories below a temporary one, which is deleted with the cluster.
-    /// Without it a node that stops is gone for ever, and its vote with it. Default false: in memory.</summary>
+    /// <summary>Gets or sets whether the nodes store their data in a temporary directory, which is deleted with the cluster.
+    /// The default is false: data stays in memory, so a stopped node permanently loses its identity and its vote.</summary>
     public bool OnDisk { get; set; }
 
-    /// <summary>Settings of every node, called after the cluster's own; the number is the node's, from 0.</summary>
+    /// <summary>Gets or sets a callback that configures each node after the cluster's defaults. It receives the zero-based
+    /// index.</summary>
     public Action<int, DoozerOptions>? ConfigureNode { get; set; }
 
-    /// <summary>More for every silo, for example grains' storage or logging.</summary>
+    /// <summary>Gets or sets a callback that configures each silo, for example its grain storage or logging.</summary>
     public Action<ISiloBuilder>? ConfigureSilo { get; set; }
 
-    /// <summary>More for the Orleans client.</summary>
+    /// <summary>Gets or sets a callback that configures the Orleans client.</summary>
     public Action<IClientBuilder>? ConfigureClient { get; set; }
 
-    /// <summary>Settings of <see cref="DoozerTestCluster.Client"/>.</summary>
+    /// <summary>Gets or sets a callback that configures <see cref="DoozerTestCluster.Client"/>.</summary>
     public Action<DoozerClientOptions>? ConfigureDoozerClient { get; set; }
 
-    /// <summary>How long a start may take before it fails and says what is missing. Default 30 s.</summary>
+    /// <summary>Gets or sets the timeout for startup and for waiting on a condition. The default is 30 seconds.</summary>
     public TimeSpan StartTimeout { get; set; } = TimeSpan.FromSeconds(30);
 }

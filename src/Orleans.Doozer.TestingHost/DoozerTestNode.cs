@@ -6,7 +6,7 @@ using Orleans.TestingHost;
 
 namespace Orleans.Doozer.TestingHost;
 
-/// <summary>A node of a <see cref="DoozerTestCluster"/>, as long as it runs; after a restart there is another one.</summary>
+/// <summary>A running node of a <see cref="DoozerTestCluster"/>. A restart creates a new instance.</summary>
 public sealed class DoozerTestNode
 {
     private readonly StoreHosts _stores;
@@ -18,31 +18,31 @@ public sealed class DoozerTestNode
         _stores = silo.ServiceProvider.GetRequiredService<StoreHosts>();
     }
 
-    /// <summary>Its number in the cluster, from 0.</summary>
+    /// <summary>Gets the node's zero-based index in the cluster.</summary>
     public int Index { get; }
 
-    /// <summary>Its identity.</summary>
+    /// <summary>Gets the node's id.</summary>
     public NodeId Id => _stores.Self;
 
-    /// <summary>The silo that it is.</summary>
+    /// <summary>Gets the node's silo.</summary>
     public InProcessSiloHandle Silo { get; }
 
-    /// <summary>The silo's services.</summary>
+    /// <summary>Gets the silo's services.</summary>
     public IServiceProvider Services => Silo.ServiceProvider;
 
-    /// <summary>The default store on this node.</summary>
+    /// <summary>Gets the default store on this node.</summary>
     public IStoreNode Store => GetStore("default");
 
-    /// <summary>Whether it leads the default store, as it believes itself.</summary>
+    /// <summary>Gets whether the node considers itself the leader of the default store.</summary>
     public bool IsLeader => Leader == Id;
 
-    /// <summary>Whether it votes on the default store's next slot, as far as it knows.</summary>
+    /// <summary>Gets whether the node considers itself a voter for the default store's next slot.</summary>
     public bool IsVoter => _stores.GetHost("default").Status.IsVoter;
 
-    /// <summary>Whom it takes for the leader of the default store; none when it knows nobody.</summary>
+    /// <summary>Gets the leader of the default store as this node knows it, or <see cref="NodeId.None"/>.</summary>
     public NodeId Leader => _stores.GetHost("default").Leader.Node;
 
-    /// <summary>A store on this node.</summary>
+    /// <summary>Gets a store on this node by name.</summary>
     public IStoreNode GetStore(string store) => _stores.Get(store);
 
     internal string Describe() =>
