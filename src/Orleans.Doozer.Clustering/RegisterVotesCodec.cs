@@ -41,5 +41,6 @@ public static class RegisterVotesCodec
     }
 
     private static InvalidDataException Damaged() => new(
-        "The register's votes are damaged: their checksum is wrong. Give the node an empty data directory: it joins as a new node.");
+        "The register's votes are damaged: their checksum is wrong. Give the node an empty data directory: it joins as a new "
+            + "node.");
 }

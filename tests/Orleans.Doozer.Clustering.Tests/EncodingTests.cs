@@ -61,8 +61,10 @@ public sealed class EncodingTests
 
         var votes = RegisterVotesCodec.Decode(bytes);
 
-        Assert.Equal(("V2KONB4NLY57QCS5", "3d0dddce56cad28999ede7c6c22875fc", "local"), (votes.Node.Value, votes.ClusterId, votes.ClusterName));
-        Assert.Equal(["127.0.0.1:22312", "127.0.0.1:22313", "127.0.0.1:22311"], votes.Accepted!.Acceptors.Select(peer => peer.Address));
+        Assert.Equal(("V2KONB4NLY57QCS5", "3d0dddce56cad28999ede7c6c22875fc", "local"),
+            (votes.Node.Value, votes.ClusterId, votes.ClusterName));
+        Assert.Equal(["127.0.0.1:22312", "127.0.0.1:22313", "127.0.0.1:22311"],
+            votes.Accepted!.Acceptors.Select(peer => peer.Address));
         Assert.Equal([27311, 27312, 27313], votes.Accepted.Rows.Values.Select(row => row.ProxyPort).Distinct());
         Assert.Equal(votes.Accepted.AcceptorsVersion, votes.KnownVersion);
         Assert.Equal(votes.Promised, RegisterVotesCodec.Decode(RegisterVotesCodec.Encode(votes)).Promised);

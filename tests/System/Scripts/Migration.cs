@@ -1,8 +1,8 @@
 namespace Orleans.Doozer.SystemTests.Scripts;
 
 /// <summary>
-/// Kills all nodes of a version with journal format 3 under load and restarts them as this version. Every acknowledged write must be
-/// on every node with its revision, also after new writes and a second crash.
+/// Kills all nodes of a version with journal format 3 under load and restarts them as this version. Every acknowledged write must
+/// be on every node with its revision, also after new writes and a second crash.
 /// </summary>
 internal static class Migration
 {
@@ -34,13 +34,14 @@ internal static class Migration
             Directory.Delete(root, recursive: true);
             return summary;
 
-            // In the old version the first node bootstraps the cluster and the others attach to it. The command lines stay the same.
+            // In the old version the first node bootstraps the cluster and the others attach to it.
             DoozerdProcess Create(int index, string program)
             {
                 string[] attach = index == 0 ? [] : ["-a", $"{addresses[0]}"];
                 var data = Path.Combine(root, $"n{index}");
-                string[] arguments = ["-l", $"{addresses[index]}", "-w", "false", "-d", data, "--history", $"{100 << index}", .. attach];
-                nodes.Add(new(addresses[index].Host, addresses[index].Port, arguments) { Program = program, LogFile = data + ".log" });
+                var address = addresses[index];
+                string[] arguments = ["-l", $"{address}", "-w", "false", "-d", data, "--history", $"{100 << index}", .. attach];
+                nodes.Add(new(address.Host, address.Port, arguments) { Program = program, LogFile = data + ".log" });
                 return nodes[^1];
             }
         },
@@ -65,7 +66,8 @@ internal static class Migration
         foreach (var version in (string[])["old", "new"])
         {
             await Task.WhenAll(nodes.Select(node => node.KillAsync()));
-            run.Say(ScriptRun.Text($"killed all nodes of the {version} version after {load.AcknowledgedCount} acknowledged writes"));
+            run.Say(
+                ScriptRun.Text($"killed all nodes of the {version} version after {load.AcknowledgedCount} acknowledged writes"));
             load.BeginEpoch();
             var start = TimeProvider.System.GetTimestamp();
             nodes = [.. Enumerable.Range(0, count).Select(index => create(index, next))];
