@@ -267,7 +267,7 @@ public sealed class AdmissionTests
 
         var refusal = await second.CallAsync(Get("/a"));
 
-        Assert.StartsWith("limit exceeded: this node has 1 connections", refusal.ErrDetail, StringComparison.Ordinal);
+        Assert.StartsWith("limit exceeded: this node has reached its limit of 1 ", refusal.ErrDetail, StringComparison.Ordinal);
         Assert.Null(await ReceiveAsync(second));
         Assert.False((await first.CallAsync(Ask(DoozerVerb.Status))).HasErrCode);
     }

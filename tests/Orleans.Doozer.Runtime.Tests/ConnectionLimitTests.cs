@@ -59,7 +59,7 @@ public sealed class ConnectionLimitTests
         var team = Enumerable.Range(0, 1001).Select(_ => Connect("10.0.0.1", "team")).ToList();
         var late = Connect("10.0.0.1");
 
-        Assert.Contains("this node has 1001 connections", late.Features.Get<ConnectionIdentity>()!.Prove("team"), StringComparison.Ordinal);
+        Assert.Contains("limit of 1001 connections", late.Features.Get<ConnectionIdentity>()!.Prove("team"), StringComparison.Ordinal);
 
         Assert.All([.. team, late], connection => Assert.False(connection.IsAborted));
         team[5].Done.SetResult();

@@ -30,7 +30,8 @@ public sealed class LeaderNewsTests
         Assert.Equal(
             [
                 "Store default: the leader is A, ballot 1.A",
-                "Store default: nobody has led for 10 s, and until somebody does writes wait: a majority of {A B} must reach each other. 'doozer status' shows who does not answer",
+                "Store default: no leader for 10 s; writes wait until one is elected. A majority of {A B} must be able to reach "
+                    + "each other. 'doozer status' shows which nodes are unreachable",
                 "Store default: the leader is A, ballot 1.A",
             ],
             lines.Of("log"));
@@ -45,6 +46,7 @@ public sealed class LeaderNewsTests
         news.Look(NodeId.None, default, Voters, 0);
         news.Look(NodeId.None, default, Voters, 10_000);
 
-        Assert.EndsWith("must reach each other. Start those silos that are down, of 10.0.0.1:11111, B", Assert.Single(lines.Of("log")), StringComparison.Ordinal);
+        Assert.EndsWith("reach each other. Start any of these silos that are down: 10.0.0.1:11111, B",
+            Assert.Single(lines.Of("log")), StringComparison.Ordinal);
     }
 }

@@ -7,7 +7,8 @@ public sealed class PendingWriteTests
     /// <summary>Whoever reads only that the outcome is unknown looks for the trouble in the network.</summary>
     [Theory]
     [InlineData(false, DoozerErrorCode.Unavailable, "the disk of node A is full; nothing was changed")]
-    [InlineData(true, DoozerErrorCode.OutcomeUnknown, "the disk of node A is full; free space there; an attempt that was not answered may have been carried out; read the file to find out")]
+    [InlineData(true, DoozerErrorCode.OutcomeUnknown,
+        "the disk of node A is full; free space there; an unanswered attempt may have been applied; read the file to find out")]
     public async Task GiveUp_DiskIsFull_SaysSoWhateverBecameOfTheAttempts(bool mayHaveHappened, DoozerErrorCode code, string detail)
     {
         var write = new PendingWrite([1], 0, _ => { }) { MayHaveHappened = mayHaveHappened };

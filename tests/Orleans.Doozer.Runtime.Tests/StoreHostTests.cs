@@ -133,7 +133,7 @@ public sealed class StoreHostTests : IDisposable
         await using var host = Start(journal, SnapshotCodec.Decode(SnapshotCodec.Encode(_empty, [voters])));
         var from = sender is null ? _identity.Self : NodeId.Parse(sender);
         var refusal = await Assert.ThrowsAsync<DoozerException>(() => host.ReceiveAsync(from, new Prepare(new(long.MaxValue, from), new(1))));
-        Assert.Contains("cannot be true", refusal.Message, StringComparison.Ordinal);
+        Assert.Contains("invalid message", refusal.Message, StringComparison.Ordinal);
         Assert.IsType<Promise>(await host.ReceiveAsync(Other, new Prepare(new(1, Other), new(1))));
     }
 

@@ -34,7 +34,8 @@ public sealed class FounderTests : IDisposable
         await using var founder = new DoozerdProcess(TestPorts.TakeForDoozerd(1)[0], attach: null, Path.Combine(_root, "n0"));
         founder.Start();
         await Wait.UntilAsync(
-            () => Task.FromResult(founder.Log.Contains("founded cluster", StringComparison.Ordinal)), "the node founds its cluster");
+            () => Task.FromResult(founder.Log.Contains("bootstrapped cluster", StringComparison.Ordinal)),
+                "the node founds its cluster");
         await founder.KillAsync();
         await founder.StartAsync();
 

@@ -8,7 +8,7 @@ namespace Orleans.Doozer.SystemTests;
 /// <summary>Nodes that have little of what a machine has.</summary>
 public sealed class SmallMachineTests
 {
-    private const string FullLine = "Free space there, nothing else is needed\n";
+    private const string FullLine = "Free disk space; the node resumes automatically\n";
 
     [Fact]
     [Trait("Category", "Drill")]
@@ -100,7 +100,8 @@ public sealed class SmallMachineTests
             await Parallel.ForEachAsync(clients, async (client, stop) => Assert.Empty((await client.CallAsync(new() { Verb = DoozerVerb.Get, Path = "/f" }, stop)).ErrDetail));
             using var late = await WireConnection.OpenAsync(node.Address, CancellationToken.None, identity);
             Assert.Equal(
-                $"limit exceeded: this node has {Clients} connections, as many as its process may have: use another node, or let the process open more files",
+                $"limit exceeded: this node has reached its limit of {Clients} connections: use another node, or raise the "
+                    + $"process's open-file limit",
                 (await late.CallAsync(new() { Verb = DoozerVerb.Get, Path = "/f" }, CancellationToken.None)).ErrDetail);
             Assert.All(clients, client => Assert.True(client.IsOpen));
         }

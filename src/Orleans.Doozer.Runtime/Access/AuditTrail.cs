@@ -73,7 +73,7 @@ public sealed partial class AuditTrail
     [LoggerMessage(1, LogLevel.Information, "{Who} changed at revision {Revision}: {Changes}")]
     private static partial void Changed(ILogger logger, string who, long revision, string changes);
 
-    [LoggerMessage(2, LogLevel.Information, "{Who} tried to change, and the store answered {Error}: {Changes}")]
+    [LoggerMessage(2, LogLevel.Information, "{Who} attempted a change that failed with {Error}: {Changes}")]
     private static partial void Failed(ILogger logger, string who, DoozerErrorCode error, string changes);
 
     [LoggerMessage(3, LogLevel.Warning, "{Who} was refused: {What}")]

@@ -42,7 +42,8 @@ public sealed class ConnectionLimit(int most)
     }
 
     /// <summary>Why somebody finds no place.</summary>
-    internal string Problem => $"this node has {most} connections, as many as its process may have: use another node, or let the process open more files";
+    internal string Problem =>
+        $"this node has reached its limit of {most} connections: use another node, or raise the process's open-file limit";
 
     internal LinkedListNode<ConnectionContext> Enter(object group, ConnectionContext connection) => TryEnter(group, connection, replacesItsLike: true)!;
 

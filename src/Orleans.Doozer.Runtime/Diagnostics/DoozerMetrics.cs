@@ -22,7 +22,7 @@ public sealed class DoozerMetrics : IDisposable
     /// <summary>Seconds that the journal's syncs took.</summary>
     public const string SyncDuration = "doozer.journal.sync.duration";
 
-    /// <summary>Events that watches on this node were handed.</summary>
+    /// <summary>Events delivered to watches on this node.</summary>
     public const string WatchEvents = "doozer.watch.events";
 
     /// <summary>Bytes that are free on the disk of the node's data; none for a node in memory.</summary>
@@ -65,30 +65,42 @@ public sealed class DoozerMetrics : IDisposable
             Meter.Dispose();
         }
 
-        _writes = Meter.CreateHistogram(WriteDuration, "s", "Writes at this node's front door.", null, Buckets);
-        _reads = Meter.CreateHistogram(ReadDuration, "s", "Reads at this node's front door.", null, Buckets);
-        _syncs = Meter.CreateHistogram(SyncDuration, "s", "Syncs of the node's journal.", null, Buckets);
-        _watchEvents = Meter.CreateCounter<long>(WatchEvents, description: "Events that watches on this node were handed.");
-        _leaderChanges = Meter.CreateCounter<long>("doozer.leader.changes", description: "Changes of the leader or its ballot that this node saw.");
+        _writes = Meter.CreateHistogram(WriteDuration, "s", "Duration of writes received by this node.", null, Buckets);
+        _reads = Meter.CreateHistogram(ReadDuration, "s", "Duration of reads received by this node.", null, Buckets);
+        _syncs = Meter.CreateHistogram(SyncDuration, "s", "Duration of the journal's disk syncs.", null, Buckets);
+        _watchEvents = Meter.CreateCounter<long>(WatchEvents, description: "Events delivered to watches on this node.");
+        _leaderChanges = Meter.CreateCounter<long>("doozer.leader.changes",
+            description: "Leader or ballot changes observed by this node.");
         _rejected = Meter.CreateCounter<long>("doozer.ballots.rejected", description: "Rejections of this node's ballots.");
-        Gauge("doozer.store.revision", "The newest revision here.", status => status.Revision.Value);
-        Gauge("doozer.store.revision.oldest", "The oldest revision whose changes are kept.", status => status.OldestRevision.Value);
+        Gauge("doozer.store.revision", "The latest revision on this node.", status => status.Revision.Value);
+        Gauge("doozer.store.revision.oldest", "The oldest revision in the history.", status => status.OldestRevision.Value);
         Gauge("doozer.store.files", "Files in the store.", status => status.Files);
         Gauge("doozer.store.bytes", "Bytes of all paths and values.", status => status.Bytes);
-        Gauge("doozer.store.bytes.max", "How many of them this node takes.", status => status.MaxBytes);
-        Gauge("doozer.slot.applied", "The last slot applied here.", status => status.Applied.Value);
+        Gauge("doozer.store.bytes.max", "The store size limit of this node, in bytes.", status => status.MaxBytes);
+        Gauge("doozer.slot.applied", "The last slot applied on this node.", status => status.Applied.Value);
         Gauge("doozer.slot.decided", "The highest slot that this node knows to be decided.", status => status.Decided.Value);
         Gauge("doozer.slot.accepted", "The highest slot in this node's acceptor.", status => status.Accepted.Value);
         Gauge("doozer.ballot.round", "The round of the leader's ballot.", status => status.BallotRound);
-        Gauge("doozer.voters.missing", "Voters that do not answer this node, or were declared dead.", status => status.Voters.Count(IsMissing));
-        Sign("doozer.joined", "1 when the node follows the store.", status => status.HasJoined);
-        Sign("doozer.voter", "1 when the node votes.", status => status.IsVoter);
-        Sign("doozer.leader", "1 when the node leads.", status => status.Leader == status.Node);
-        Sign("doozer.leader.known", "1 when the node knows who leads.", status => !status.Leader.IsNone);
-        Gauge("doozer.behind", "1 when the node lacks decided slots that it knows of.", status => status.IsBehind ? 1 : 0);
-        Sign("doozer.writable", "1 when writes are taken here: a node leads, a majority has room on its disks, and this node has room on its disk and in its store and did not find itself broken.", status => status.CanWrite && !status.IsStoreFull && !status.Leader.IsNone && !IsStopped);
-        Gauge("doozer.disk.healthy", "0 when the node's disk is slow or reports errors.", status => status.DiskProblem is null && status.CanWrite ? 1 : 0);
-        Meter.CreateObservableGauge(DiskFree, () => _freeBytes?.Invoke() is { } free ? [new Measurement<long>(free)] : Array.Empty<Measurement<long>>(), "By", "Free space on the disk of the node's data.");
+        Gauge("doozer.voters.missing", "Voters that are unreachable from this node or were declared dead.",
+            status => status.Voters.Count(IsMissing));
+        Sign("doozer.joined", "1 if the node has joined the store.", status => status.HasJoined);
+        Sign("doozer.voter", "1 if the node is a voter.", status => status.IsVoter);
+        Sign("doozer.leader", "1 if the node is the leader.", status => status.Leader == status.Node);
+        Sign("doozer.leader.known", "1 if the node knows the current leader.", status => !status.Leader.IsNone);
+        Gauge("doozer.behind", "1 if the node has not applied all slots that it knows to be decided.",
+            status => status.IsBehind ? 1 : 0);
+        Sign(
+            "doozer.writable",
+            "1 if the node accepts writes: there is a leader, a majority has free disk space, and this node has free disk space, "
+                + "is below its store size limit and has not faulted.",
+            status => status.CanWrite && !status.IsStoreFull && !status.Leader.IsNone && !IsStopped);
+        Gauge("doozer.disk.healthy", "0 if the node's disk is slow or reports errors.",
+            status => status.DiskProblem is null && status.CanWrite ? 1 : 0);
+        Meter.CreateObservableGauge(
+            DiskFree,
+            () => _freeBytes?.Invoke() is { } free ? [new Measurement<long>(free)] : Array.Empty<Measurement<long>>(),
+            "By",
+            "Free space on the node's data disk.");
     }
 
     /// <summary>Numbers that nobody hears of, for a part beside the node itself. An exporter takes two meters of one name for one: with the second it would drop the

@@ -31,7 +31,8 @@ internal sealed class LeaseForwarder(StoreHost host, StoreHostServices services)
             await Task.Delay(Pause, services.Time, host.Leader.Changed).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
 
-        return Refusal(DoozerErrorCode.Unavailable, host.Broken is not null ? host.WhyNotServed : "no leader with a majority of the voters answers; no lease was prolonged; try again later");
+        return Refusal(DoozerErrorCode.Unavailable, host.Broken is not null ? host.WhyNotServed
+            : "no leader with a quorum is reachable; no lease was renewed; try again later");
     }
 
     private static LeaseReply Refusal(DoozerErrorCode error, string detail) => new(new ReadStatus(error, detail, default, 0), []);

@@ -27,7 +27,8 @@ internal sealed class PendingWrite(byte[] command, long deadlineMs, Action<int> 
     {
         if (result.Error == DoozerErrorCode.OutcomeUnknown)
         {
-            Fail(result.Error, "the retry came too late: the store no longer knows whether the first attempt succeeded; read the file to find out");
+            Fail(result.Error, "the store no longer knows whether the first attempt succeeded, because the retry came too late "
+                + "or the cluster was recovered or restored; read the file to find out");
             return;
         }
 
@@ -42,7 +43,7 @@ internal sealed class PendingWrite(byte[] command, long deadlineMs, Action<int> 
     {
         if (MayHaveHappened)
         {
-            const string Unknown = "an attempt that was not answered may have been carried out; read the file to find out";
+            const string Unknown = "an unanswered attempt may have been applied; read the file to find out";
             Fail(DoozerErrorCode.OutcomeUnknown, badDisks is null ? Unknown : $"{badDisks}; free space there; {Unknown}");
         }
         else

@@ -133,8 +133,9 @@ internal sealed class ReadRequests(IStoreNode node, TimeProvider time)
             var newest = await node.ReadAsync(DoozerRead.Linearizable, cancellationToken).ConfigureAwait(false);
             return newest.Revision >= read.Revision
                 ? await node.ReadAsync(read, cancellationToken).ConfigureAwait(false)
-                : throw new DoozerTooLateException($"this store has no revision {read.Revision}: its newest is {newest.Revision}. If the revision was told before, it was by "
-                    + "another store: the cluster was founded anew since. Read the current state, and go on from its revision");
+                : throw new DoozerTooLateException($"this store has no revision {read.Revision}: its latest is {newest.Revision}. "
+                    + "If the revision came from an earlier reply, the cluster has been bootstrapped again since then. "
+                    + "Read the current state and continue from its revision");
         }
     }
 }

@@ -73,7 +73,8 @@ internal sealed class StoreNode(StoreHost host, StoreHostServices services, Audi
         {
             return new(
                 DoozerErrorCode.LimitExceeded,
-                $"the store is full: {view.SizeBytes} bytes, this node takes {services.Options.MaxStoreBytes} (MaxStoreBytes, at most an eighth of the memory it may use), and the leader no more; "
+                $"the store is full: {view.SizeBytes} bytes; the limit of this node is {services.Options.MaxStoreBytes} "
+                + "(MaxStoreBytes, at most one eighth of its available memory), and the leader allows no more; "
                 + "delete files, or give the nodes more memory",
                 view.Revision,
                 view.Position.Value);

@@ -123,7 +123,8 @@ internal sealed class WriteForwarder
                 case CommandFate.LosesQuorum when NowMs > batch[i].DeadlineMs - (long)_services.Options.RequestTimeout.TotalMilliseconds + PatienceToHearMs:
                     batch[i].GiveUp(
                         DoozerErrorCode.VoteNeeded,
-                        "no majority of the nodes that would vote then answers, so the store would stop; nothing was changed; start them, or choose others with 'doozer members'");
+                        "a majority of the resulting voters is unreachable, so the store would become unavailable; "
+                        + "nothing was changed; start those nodes, or choose others with 'doozer members'");
                     break;
                 default:
                     batch[i].MayHaveHappened |= result.Fate == CommandFate.Unknown;
@@ -156,7 +157,7 @@ internal sealed class WriteForwarder
                 DoozerErrorCode.Unavailable,
                 _host.Broken is not null ? _host.WhyNotServed
                     : badDisks is not null ? $"{badDisks}; nothing was changed; free space there"
-                    : "no leader with a majority of the voters answers, or it is overloaded; nothing was changed; try again later",
+                    : "no leader with a quorum is reachable, or the leader is overloaded; nothing was changed; try again later",
                 badDisks);
             return false;
         });
@@ -164,8 +165,8 @@ internal sealed class WriteForwarder
 
     /// <summary>What this node knows of disks that keep the store from deciding; null when nothing.</summary>
     private string? DescribeBadDisks() =>
-        _services.Journal.IsFull ? $"the disk of node {_services.Self} is full, perhaps also those of others"
+        _services.Journal.IsFull ? $"the disk of node {_services.Self} is full, and other disks may be too"
         : _host.Machine?.Current is { } view && ControlFiles.VotersWithBadDisks(view) is { Count: > 0 } bad
-        ? $"no majority of the voters takes writes, and the disk of {string.Join(" and ", bad)} is full or fails, perhaps also those of others"
+        ? $"no quorum accepts writes: the disk of {string.Join(" and ", bad)} is full or failing, and other disks may be too"
         : null;
 }

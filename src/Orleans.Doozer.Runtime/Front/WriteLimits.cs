@@ -30,7 +30,8 @@ internal static class WriteLimits
         {
             if (!Enum.IsDefined(compare.Kind))
             {
-                return (DoozerErrorCode.UnknownVerb, $"this node's version does not know conditions of kind {(int)compare.Kind}; update the nodes first");
+                return (DoozerErrorCode.UnknownVerb,
+                    $"this node's version does not support conditions of kind {(int)compare.Kind}; upgrade the nodes first");
             }
 
             if (DoozerPath.Describe(compare.Path, options.MaxPathLength) is { } problem)
@@ -54,7 +55,8 @@ internal static class WriteLimits
             if (!Enum.IsDefined(write.Kind))
             {
                 return (DoozerErrorCode.UnknownVerb,
-                    $"this node's version does not know writes of kind {(int)write.Kind}; nothing was changed; update the nodes first");
+                    $"this node's version does not support writes of kind {(int)write.Kind}; nothing was changed; upgrade the "
+                        + $"nodes first");
             }
 
             if (write.Kind != WriteKind.Nop && DoozerPath.Describe(write.Path, options.MaxPathLength) is { } problem)
@@ -67,6 +69,7 @@ internal static class WriteLimits
 
         return bytes <= options.MaxValueBytes ? null
             : (DoozerErrorCode.LimitExceeded,
-                $"the {(writes.Length == 1 ? "value has" : "values have together")} {bytes} bytes; at most {options.MaxValueBytes} are allowed (MaxValueBytes)");
+                $"the {(writes.Length == 1 ? "value has" : "values total")} {bytes} bytes; at most {options.MaxValueBytes} are "
+                    + $"allowed (MaxValueBytes)");
     }
 }

@@ -55,5 +55,5 @@ internal sealed class KeyStoreGrain(StoreHosts stores) : NodeGrain(stores), IKey
         return Task.FromResult(Stores.GetInspector(Host.Store).ReadProtocol(after, limit));
     }
 
-    private static DoozerException Incomplete() => new(DoozerErrorCode.Other, "a node asked for nothing, or for more than it may");
+    private static DoozerException Incomplete() => new(DoozerErrorCode.Other, "a peer sent an incomplete or oversized request");
 }

@@ -33,7 +33,8 @@ internal abstract class NodeGrain(StoreHosts stores) : Grain
         {
             throw new DoozerException(
                 DoozerErrorCode.Other,
-                $"node {envelope.From} of cluster '{envelope.ClusterId}' spoke to node {stores.Self} of cluster '{stores.ClusterId}'");
+                $"node {envelope.From} of cluster '{envelope.ClusterId}' contacted node {stores.Self} of cluster "
+                    + $"'{stores.ClusterId}'");
         }
 
         return Named(envelope);
@@ -45,5 +46,5 @@ internal abstract class NodeGrain(StoreHosts stores) : Grain
     // It is kept here and there; no node has a longer name.
     private static NodeId Named(Envelope envelope) => envelope.From.Value.Length <= NodeId.MostCharacters
         ? envelope.From
-        : throw new DoozerException(DoozerErrorCode.Other, "no node has such a long name");
+        : throw new DoozerException(DoozerErrorCode.Other, "the node id is too long");
 }

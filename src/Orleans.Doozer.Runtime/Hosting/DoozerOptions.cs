@@ -3,30 +3,33 @@ using Orleans.Doozer.Consensus;
 
 namespace Orleans.Hosting;
 
-/// <summary>Settings of a node.</summary>
+/// <summary>Options for a Doozer node.</summary>
 public sealed class DoozerOptions
 {
     private string? _address;
 
-    /// <summary>Where the node keeps its identity, votes, log and snapshots. One node, one directory: never copy it, never share it.
-    /// Required unless <see cref="InMemory"/>.</summary>
+    /// <summary>Gets or sets the directory for the node's identity, votes, log and snapshots. Never copy it or share it between
+    /// nodes. Required unless <see cref="InMemory"/> is true.</summary>
     public string? DataDirectory { get; set; }
 
-    /// <summary>Keeps nothing on disk: the node is a new one after each start. For tests and demonstrations. Default false.</summary>
+    /// <summary>Gets or sets whether the node stores nothing on disk and gets a new identity at each start. Intended for tests
+    /// and demos. The default is false.</summary>
     public bool InMemory { get; set; }
 
-    /// <summary>Whether this node never founds a store, also when there is none yet. There is seldom a reason for it: the silos agree in their membership
-    /// table on who founds a store, once, whoever starts first or has lost its disk. Default false.</summary>
+    /// <summary>Gets or sets whether the node only joins and never bootstraps a store, even if none exists. This is rarely
+    /// needed: the silos use their membership table to bootstrap each store exactly once, regardless of start order or lost
+    /// disks. The default is false.</summary>
     public bool Join { get; set; }
 
-    /// <summary>The cluster's name, kept in <c>/ctl/name</c>. Default <c>local</c>.</summary>
+    /// <summary>Gets or sets the cluster name, which is stored in <c>/ctl/name</c>. The default is <c>local</c>.</summary>
     public string ClusterName { get; set; } = "local";
 
-    /// <summary>The names of the stores. Default one, <c>default</c>.</summary>
+    /// <summary>Gets the names of the stores. The default is one store named <c>default</c>.</summary>
     public IList<string> Stores { get; } = ["default"];
 
-    /// <summary>The address under which the node is known in <c>/ctl/node/.../addr</c>: of its TCP gateway, where it has one. No two nodes may share it: one that comes
-    /// with the address of a silent one takes over its vote. Default: the silo's own.</summary>
+    /// <summary>Gets or sets the address that the node publishes in <c>/ctl/node/ID/addr</c>: its TCP endpoint, if it has one. It
+    /// must be unique, because a node with the address of an unresponsive voter takes over that vote. The default is the silo's
+    /// endpoint.</summary>
     public string Address
     {
         get => _address ?? SiloEndpoint ?? "127.0.0.1:8046";
@@ -36,65 +39,73 @@ public sealed class DoozerOptions
     /// <summary>Where the silo is, once that is known.</summary>
     internal string? SiloEndpoint { get; set; }
 
-    /// <summary>More files for the node to keep under its entry <c>/ctl/node/ID</c>: names and texts.</summary>
+    /// <summary>Gets the names and contents of additional files that the node maintains under <c>/ctl/node/ID</c>.</summary>
     public IDictionary<string, string> NodeFiles { get; } = new SortedDictionary<string, string>(StringComparer.Ordinal);
 
-    /// <summary>How many revisions stay readable and watchable. More costs memory: a few hundred bytes each, and the values.
-    /// Default 100,000.</summary>
+    /// <summary>Gets or sets the number of revisions that remain readable and watchable. Each costs a few hundred bytes of memory
+    /// plus its value. The default is 100,000.</summary>
     public int History { get; set; } = 100_000;
 
-    /// <summary>How many bytes of the log stay readable and watchable at most: where values are large, fewer revisions than
-    /// <see cref="History"/>. The log is kept in memory and on the disk, for up to a quarter more than this or, if that is more, as many
-    /// bytes more as the store holds. Default 256 MiB, but at most an eighth of the memory that the process may use.</summary>
+    /// <summary>Gets or sets the maximum size in bytes of the readable and watchable log. With large values, this retains fewer
+    /// revisions than <see cref="History"/>. The log in memory and on disk can exceed the limit by 25% or by the size of the
+    /// store, whichever is larger. The default is 256 MiB, capped at one eighth of the memory available to the process.</summary>
     public long HistoryBytes { get; set; } = ProcessLimits.ShareOfMemory(8, 256L << 20);
 
-    /// <summary>Up to how many nodes the leader lets vote by itself: an odd number. More need an empty slot under /ctl/cal, made by an
-    /// operator. With 0 the voters are the operator's business alone. Give all nodes the same. Default 3.</summary>
+    /// <summary>Gets or sets the maximum number of voters that the leader assigns automatically. It must be odd, or 0 to manage
+    /// voters manually. An operator can add more by creating empty slots under <c>/ctl/cal</c>. Use the same value on all nodes.
+    /// The default is 3.</summary>
     public int Voters { get; set; } = 3;
 
-    /// <summary>How many nodes a new store has from its first moment on. With 3 it takes the first write of a client when three nodes vote, some seconds after the
-    /// start, so that no disk ever has the only copy of it; if they do not come, after 10 s. With 1 it takes it at once. Default: 3 where
-    /// <c>UseDoozerClustering</c> has a list of three silos or more, otherwise 1. With another clustering set it yourself.</summary>
+    /// <summary>Gets or sets the number of voters that a new store waits for. With 3, the store accepts its first client write
+    /// when three nodes vote, so that no disk holds the only copy, or after 10 seconds if they do not join. With 1, it accepts
+    /// writes immediately. The default is 3 if <c>UseDoozerClustering</c> lists at least three silos, and 1 otherwise. Set it
+    /// explicitly with other clustering providers.</summary>
     public int? FirstVoters { get; set; }
 
-    /// <summary>After how long a silence the leader gives a node's vote to another one; zero is never. Give all nodes the same.
-    /// Default 60 s.</summary>
+    /// <summary>Gets or sets how long a voter may be unresponsive before the leader reassigns its vote. Zero disables
+    /// reassignment. Use the same value on all nodes. The default is 60 seconds.</summary>
     public TimeSpan VoterTimeout { get; set; } = TimeSpan.FromSeconds(60);
 
-    /// <summary>The zone this node is in (a rack, a data centre): votes go to different zones first. Default none.</summary>
+    /// <summary>Gets or sets the node's failure zone, such as a rack or data center. Voters are spread across zones first. The
+    /// default is none.</summary>
     public string? Zone { get; set; }
 
-    /// <summary>How often the node writes how far it is to <c>/ctl/node/.../applied</c>, for those who watch that file. Each time takes a revision.
-    /// Default zero: never. The nodes know it of each other without it.</summary>
+    /// <summary>Gets or sets how often the node writes its applied revision to <c>/ctl/node/ID/applied</c> for external watchers.
+    /// Each write uses a revision, and the nodes do not need it. The default is zero, which disables it.</summary>
     public TimeSpan Pulse { get; set; }
 
-    /// <summary>How long a request is retried before it is given up as unavailable or unknown. Default 10 s.</summary>
+    /// <summary>Gets or sets how long a request is retried before it fails as unavailable or with an unknown outcome. The default
+    /// is 10 seconds.</summary>
     public TimeSpan RequestTimeout { get; set; } = TimeSpan.FromSeconds(10);
 
-    /// <summary>The largest value in bytes. Default 1 MiB.</summary>
+    /// <summary>Gets or sets the maximum size of a value in bytes. The default is 1 MiB.</summary>
     public int MaxValueBytes { get; set; } = 1 << 20;
 
-    /// <summary>The longest path in characters. Default 1024.</summary>
+    /// <summary>Gets or sets the maximum length of a path in characters. The default is 1,024.</summary>
     public int MaxPathLength { get; set; } = DoozerPath.DefaultMaxLength;
 
-    /// <summary>How many writes may be under way from this node at once; more are refused. Default 20,000.</summary>
+    /// <summary>Gets or sets the maximum number of in-flight writes on this node. Further writes are rejected. The default is
+    /// 20,000.</summary>
     public int MaxPendingRequests { get; set; } = 20_000;
 
-    /// <summary>How many bytes of values those writes may hold together; more are refused. Default 256 MiB, but at most a sixteenth of the memory,
-    /// and less below 192 MiB.</summary>
+    /// <summary>Gets or sets the maximum total size in bytes of in-flight writes on this node. Further writes are rejected. The
+    /// default is 256 MiB, capped at one sixteenth of the available memory, and lower if that is below 192 MiB.</summary>
     public long MaxPendingBytes { get; set; } = Math.Max(2L << 20, Math.Min(ProcessLimits.ShareOfMemory(16, 256L << 20), ProcessLimits.ShareOfMemory(4, 1L << 40) - (36L << 20)));
 
-    /// <summary>How many watches may wait on this node at once; more are refused. Default 200,000.</summary>
+    /// <summary>Gets or sets the maximum number of concurrent watches on this node. Further watches are rejected. The default is
+    /// 200,000.</summary>
     public int MaxWatchers { get; set; } = 200_000;
 
-    /// <summary>How many bytes of paths and values a store may hold; beyond, only deletes pass. Default 2 GiB, but at most an eighth of the memory
-    /// that the process may use: a node that runs out of it would run out of it at each start.</summary>
+    /// <summary>Gets or sets the maximum total size in bytes of a store's paths and values. Above it, only deletes are accepted.
+    /// The default is 2 GiB, capped at one eighth of the memory available to the process, because a node whose store does not fit
+    /// in memory would fail at every start.</summary>
     public long MaxStoreBytes { get; set; } = ProcessLimits.ShareOfMemory(8, 2L << 30);
 
-    /// <summary>Whether external Orleans clients are refused at every grain but the store's public ones: for a silo that is there for
-    /// the store only. Default false.</summary>
+    /// <summary>Gets or sets whether external Orleans clients are restricted to the store's public grains. Intended for silos
+    /// that host only the store. The default is false.</summary>
     public bool RefuseOtherGrains { get; set; }
 
-    /// <summary>The times of the protocol. Change them only all together and on all nodes.</summary>
+    /// <summary>Gets or sets the timing of the consensus protocol. Change the values together, and identically on all
+    /// nodes.</summary>
     public ConsensusTimes Times { get; set; } = new();
 }

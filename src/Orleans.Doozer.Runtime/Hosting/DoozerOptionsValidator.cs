@@ -20,7 +20,8 @@ internal sealed class DoozerOptionsValidator(IOptions<DoozerOptions> options) : 
         {
             return options.InMemory
                 ? "a node is either in memory or has a data directory: set only one of InMemory and DataDirectory"
-                : "a node needs a data directory: set DataDirectory (doozerd: -d), or InMemory (doozerd: --memory) to keep nothing";
+                : "a node needs a data directory: set DataDirectory (doozerd: -d), or InMemory (doozerd: --memory) to store "
+                    + "nothing on disk";
         }
 
         if (options.Stores.Count == 0 || options.Stores.Any(name => !IsName(name)))
@@ -46,13 +47,13 @@ internal sealed class DoozerOptionsValidator(IOptions<DoozerOptions> options) : 
         { MaxPendingBytes: < 1 } => "MaxPendingBytes must be at least 1",
         { MaxWatchers: < 1 } => "MaxWatchers must be at least 1",
         { MaxStoreBytes: < 1 } => "MaxStoreBytes must be at least 1",
-        { RequestTimeout.Ticks: <= 0 } => "RequestTimeout must be more than zero",
+        { RequestTimeout.Ticks: <= 0 } => "RequestTimeout must be greater than zero",
         { Voters: var voters } when voters != 0 && (voters is < 0 or > 31 || voters % 2 == 0) =>
-            "Voters must be an odd number up to 31, or 0 to leave the voters to the operator (doozerd: --voters)",
+            "Voters must be an odd number up to 31, or 0 to manage the voters manually (doozerd: --voters)",
         { VoterTimeout: var timeout } when timeout != TimeSpan.Zero && timeout < TimeSpan.FromSeconds(1) =>
-            "VoterTimeout must be at least one second, or zero to switch it off (doozerd: --timeout)",
+            "VoterTimeout must be at least one second, or zero to disable it (doozerd: --timeout)",
         { Zone.Length: > 256 } => "Zone must be at most 256 characters (doozerd: --zone)",
-        { Pulse.Ticks: < 0 } => "Pulse must not be negative; zero switches it off (doozerd: --pulse)",
+        { Pulse.Ticks: < 0 } => "Pulse must not be negative; zero disables it (doozerd: --pulse)",
         { VoterTimeout: var timeout, Times.HeartbeatMs: var beat } when timeout != TimeSpan.Zero && timeout.TotalMilliseconds < 1.5 * beat =>
             "VoterTimeout must be at least one and a half times Times.HeartbeatMs, or healthy voters lose their votes",
         _ => options.Times.Describe(),

@@ -13,14 +13,14 @@ using Orleans.Runtime.Hosting;
 
 namespace Orleans.Hosting;
 
-/// <summary>Puts a store inside an Orleans cluster.</summary>
+/// <summary>Extension methods that host a Doozer store in an Orleans cluster.</summary>
 public static class DoozerSiloBuilderExtensions
 {
     /// <summary>
-    /// Makes this silo a node of a Doozer store. The silo's name becomes the node's id. The same call serves on each silo: one of them founds the store, the
-    /// others join it.
+    /// Makes this silo a node of a Doozer store. The silo's name becomes the node's id. Use the same call on every silo:
+    /// one silo bootstraps the store and the others join it.
     /// </summary>
-    /// <exception cref="OrleansConfigurationException">When the silo starts: a setting is wrong; the message says which.</exception>
+    /// <exception cref="OrleansConfigurationException">Thrown at silo startup if an option is invalid.</exception>
     public static ISiloBuilder AddDoozer(this ISiloBuilder builder, Action<DoozerOptions> configure)
     {
         ArgumentNullException.ThrowIfNull(builder);

@@ -45,7 +45,7 @@ public sealed class DataDirectory : IDisposable
         path = System.IO.Path.GetFullPath(path);
         if (File.Exists(path))
         {
-            throw new JournalException($"The data directory '{path}' is a file. Name a directory.");
+            throw new JournalException($"The data directory '{path}' is a file. Specify a directory.");
         }
 
         DirectoryLock? taken = null;
@@ -71,7 +71,8 @@ public sealed class DataDirectory : IDisposable
             {
                 throw new JournalException(
                     $"The data directory '{path}' cannot be created or written: {error.Message} "
-                    + (JournalErrors.IsFull(path) ? "Free space there." : "Give the node's user write permission there, or name another directory."), error);
+                    + (JournalErrors.IsFull(path) ? "Free space there."
+                        : "Give the node's user write permission there, or specify another directory."), error);
             }
 
             if (error is SqliteException)
@@ -130,7 +131,7 @@ public sealed class DataDirectory : IDisposable
             ObjectDisposedException.ThrowIf(_disposed, this);
             if (_writer is not null)
             {
-                throw new InvalidOperationException($"The data directory '{Path}' has a journal already.");
+                throw new InvalidOperationException($"The data directory '{Path}' already has an open journal.");
             }
 
             _writer = writer;

@@ -11,9 +11,10 @@ namespace Orleans.Doozer.Runtime.Journal;
 /// Converts a journal of format 3, whose votes are in <c>votes-*.log</c> files beside the database, to the current format.
 /// </summary>
 /// <remarks>
-/// The new database is built in a subdirectory and replaces the old one with a single rename, so a crash leaves one whole journal.
-/// The old database stays as <see cref="BackupName"/>, and the vote files are never changed. Batches, snapshots and records are
-/// copied byte for byte: each node migrates on its own, and all must keep the same votes and the same hash of the log.
+/// The new database is built in a subdirectory and replaces the old one with a single rename, so a crash leaves one whole
+/// journal. The old database stays as <see cref="BackupName"/>, and the vote files are never changed. Batches, snapshots and
+/// records are copied byte for byte: each node migrates on its own, and all must keep the same votes and the same hash of the
+/// log.
 /// </remarks>
 internal sealed class Format3Migration
 {
@@ -181,7 +182,8 @@ internal sealed class Format3Migration
             var node = Encoding.UTF8.GetString(content, end + VoteHeaderBytes, vote.NodeLength);
             var batch = content.AsSpan(end + VoteHeaderBytes + vote.NodeLength, vote.BatchLength).ToArray();
             var ballot = new Ballot(vote.Round, node.Length == 0 ? NodeId.None : NodeId.Parse(node));
-            _new.Write(store, [new AcceptWrite(new(LogKey.SlotOf(vote.Key), ballot, batch)), new DecidedWrite(new(vote.Decided))]);
+            _new.Write(store, [new AcceptWrite(new(LogKey.SlotOf(vote.Key), ballot, batch)),
+                new DecidedWrite(new(vote.Decided))]);
         }
 
         // A crash may have torn the last commit, which was never acknowledged. A later vote that was written when the file was

@@ -56,7 +56,8 @@ internal static class JournalDatabase
             isNew = CheckFormat(connection, directory, alsoAccepted);
             if (Pragma(connection, "journal_mode=WAL") is not "wal")
             {
-                throw new JournalException($"The file system of '{directory}' cannot hold a write-ahead log. Use a local disk.");
+                throw new JournalException(
+                    $"The file system of '{directory}' does not support a write-ahead log. Use a local disk.");
             }
 
             // FULL syncs the log at every commit; NORMAL would lose promises with the power. The next two are for macOS, where
@@ -171,7 +172,7 @@ internal static class JournalDatabase
         if (format > Format)
         {
             throw new JournalException(
-                $"The journal in '{directory}' was written by a newer version (format {format}, this one knows {Format}). "
+                $"The journal in '{directory}' was written by a newer version (format {format}; this version uses {Format}). "
                 + "Start the node with the newer version.");
         }
 
@@ -183,14 +184,16 @@ internal static class JournalDatabase
         if (!isEmpty && format is > 0 and < Format)
         {
             throw new JournalException(
-                $"The journal in '{directory}' was written by an earlier version (format {format}, this one knows {Format}), which alone can read it. To keep the files, "
-                + "start the old nodes with the doozerd that they had, and new nodes with empty data directories at other addresses. Then copy them: "
+                $"The journal in '{directory}' was written by an earlier version (format {format}; this version uses {Format}) "
+                + "and cannot be migrated. To keep the files, start the old nodes with their old doozerd, and start new nodes "
+                + "with empty data directories at other addresses. Then copy the files: "
                 + "doozer -a doozer:?ca=OLD-NODE dump '/**' | doozer -a doozer:?ca=NEW-NODE load");
         }
 
         if (isEmpty || format != Format)
         {
-            throw new JournalException($"The database of the journal in '{directory}' lost its tables. {JournalErrors.Replace}");
+            throw new JournalException(
+                $"The database of the journal in '{directory}' is missing its tables. {JournalErrors.Replace}");
         }
 
         return false;

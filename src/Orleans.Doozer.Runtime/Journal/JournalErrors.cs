@@ -21,10 +21,10 @@ internal static class JournalErrors
         new($"The record {record} of the journal in '{place}' is damaged: its checksum does not match. {Replace}");
 
     public static JournalException Missing(string place, string record) =>
-        new($"The record {record} of the journal in '{place}' is missing although others need it. {Replace}");
+        new($"The record {record} of the journal in '{place}' is missing, but other records depend on it. {Replace}");
 
     public static JournalException Closed(string place) =>
-        new($"The journal in '{place}' is closed. The node is stopping; ask another node.");
+        new($"The journal in '{place}' is closed. The node is stopping; use another node.");
 
     /// <summary>Why a journal stopped or could not be read.</summary>
     public static JournalException From(Exception cause, string place) => cause switch
@@ -32,7 +32,7 @@ internal static class JournalErrors
         JournalException known => known,
         SqliteException sqlite => new(Describe(sqlite, place), sqlite),
         _ => new(
-            $"The journal in '{place}' met an error it does not know: {cause.Message} Restart the node; report it if it returns.",
+            $"The journal in '{place}' failed unexpectedly: {cause.Message} Restart the node, and report the error if it recurs.",
             cause),
     };
 
@@ -44,14 +44,14 @@ internal static class JournalErrors
         SqliteFull or SqliteIoError or SqliteCannotOpen when error.SqliteErrorCode == SqliteFull || IsFull(place) => $"The journal in '{place}' cannot write: its disk is full. Free space there and restart the node.",
         SqliteIoError =>
             $"The journal in '{place}' cannot read or write: the disk reports an I/O error (SQLite {error.SqliteExtendedErrorCode}). "
-            + "Check the disk and restart the node; replace the disk and join again as a new node if it returns.",
+            + "Check the disk and restart the node; if the error recurs, replace the disk and join again as a new node.",
         SqliteCorrupt or SqliteNotADatabase => $"The database of the journal in '{place}' is damaged: {error.Message}. {Replace}",
         SqliteReadOnly or SqliteCannotOpen =>
             $"The database of the journal in '{place}' cannot be opened for writing: {error.Message}. "
             + "Give the node's user write permission on a writable disk.",
         SqliteBusy =>
             $"Another program holds a write lock on the database of the journal in '{place}'. "
-            + "Close it (only reading is allowed beside a running node) and restart the node.",
-        _ => $"The journal in '{place}' failed: {error.Message}. Restart the node; report it if it returns.",
+            + "Close it (only read access is allowed while the node runs) and restart the node.",
+        _ => $"The journal in '{place}' failed: {error.Message}. Restart the node, and report the error if it recurs.",
     };
 }

@@ -19,7 +19,7 @@ public static class JournalFile
         if (Array.Find([file + "-wal", next + "-wal"], File.Exists) is { } open)
         {
             // SQLite would take it for the log of whatever database lies beside it.
-            throw new JournalException($"'{open}' is still there, so its journal was not closed. Nothing has changed; try again.");
+            throw new JournalException($"'{open}' still exists, so its journal was not closed. Nothing has changed; try again.");
         }
 
         // The directory is synced with the first commit in the new journal, because that makes a log.

@@ -19,10 +19,12 @@ internal static partial class JournalLog
     public static partial void SlowSync(ILogger logger, string path, long milliseconds);
 
     [LoggerMessage(EventId = 2005, Level = LogLevel.Error,
-        Message = "The disk of '{Path}' is full. This node gives no votes until there is room; reads go on. Free space there, nothing else is needed")]
+        Message = "The disk of '{Path}' is full. This node does not vote, but still serves reads. "
+            + "Free disk space; the node resumes automatically")]
     public static partial void Full(ILogger logger, string path);
 
-    [LoggerMessage(EventId = 2006, Level = LogLevel.Information, Message = "The disk of '{Path}' has room again; this node votes again")]
+    [LoggerMessage(EventId = 2006, Level = LogLevel.Information,
+        Message = "The disk of '{Path}' has free space again; this node resumes voting")]
     public static partial void HasRoom(ILogger logger, string path);
 
     [LoggerMessage(EventId = 2003, Level = LogLevel.Critical, Message = "Journal stopped: {Reason}")]

@@ -21,7 +21,7 @@ internal static class JournalRecords
         ArgumentException.ThrowIfNullOrEmpty(name);
         if (name.StartsWith(Reserved, StringComparison.Ordinal))
         {
-            throw new ArgumentException($"Records below '{Reserved}' are the data directory's own.", nameof(name));
+            throw new ArgumentException($"Records below '{Reserved}' are reserved for the data directory.", nameof(name));
         }
     }
 

@@ -58,7 +58,8 @@ internal sealed class LogCopy(SqliteConnection connection, string place, Journal
         _due = isWhole ? 0 : _due;
         _failed = 0;
         _problem = length > _length && _length > MostPages
-            ? $"Another program reads the database in '{place}' and does not end: its log has {length / 256} MB and grows. Close that program."
+            ? $"Another program keeps a read transaction open on the database in '{place}', "
+                + $"so its write-ahead log has reached {length / 256} MB and keeps growing. Close that program."
             : null;
         _length = length;
     }

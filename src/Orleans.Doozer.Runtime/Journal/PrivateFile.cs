@@ -49,7 +49,8 @@ internal static class PrivateFile
         if (new FileInfo(path).LinkTarget is not null)
         {
             throw new JournalException(
-                $"'{path}' is a link to another file. The node did not write to it, because somebody else may have put it there. Delete the link, if nothing that you need is behind it.");
+                $"'{path}' is a link to another file. The node did not write to it, because another user may have created it. "
+                + "Delete the link unless you need its target.");
         }
     }
 }

@@ -25,7 +25,8 @@ internal sealed class SnapshotSaver(JournalWriter writer)
             await WriteAsync(
                 store,
                 generation ?? throw new ArgumentOutOfRangeException(
-                    nameof(slot), $"The base snapshot of store '{store}' covers a later slot; one of slot {slot} would lose log."),
+                    nameof(slot),
+                    $"The base snapshot of store '{store}' is newer than slot {slot}; replacing it would lose entries."),
                 slot, chunks, cancellationToken);
         }
         finally

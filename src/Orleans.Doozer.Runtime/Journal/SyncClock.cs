@@ -16,9 +16,9 @@ internal sealed class SyncClock(string place, TimeProvider time)
         {
             var (begun, slow) = (Volatile.Read(ref _begun), Volatile.Read(ref _slow));
             return begun != None && time.GetElapsedTime(begun) is var waits && waits > TooLong
-                ? $"The disk of '{place}' has not answered for {waits.TotalSeconds:0} s. Check the disk."
+                ? $"The disk of '{place}' has not responded for {waits.TotalSeconds:0} s. Check the disk."
                 : slow != None && time.GetElapsedTime(slow) < Memory
-                ? $"The disk of '{place}' took more than {TooLong.TotalSeconds:0} s for a write. Check the disk, and what else uses it."
+                ? $"The disk of '{place}' took more than {TooLong.TotalSeconds:0} s for a write. Check the disk and its load."
                 : null;
         }
     }

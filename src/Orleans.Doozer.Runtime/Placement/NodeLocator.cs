@@ -18,11 +18,11 @@ public sealed class NodeLocator(IClusterMembershipService membership)
         var key = grain.Key.ToString() ?? "";
         if (!NodeGrainKeys.TryParse(key, out _, out var node))
         {
-            throw new DoozerException(DoozerErrorCode.Other, $"the grain key '{key}' names no node");
+            throw new DoozerException(DoozerErrorCode.Other, $"the grain key '{key}' does not contain a node id");
         }
 
         // Not an OrleansException on purpose: the runtime would retry it for most of a second, while the caller has other nodes to ask.
-        return Find(node) ?? throw new DoozerUnavailableException($"node {node} is not active in this cluster now");
+        return Find(node) ?? throw new DoozerUnavailableException($"node {node} is not currently active in this cluster");
     }
 
     /// <summary>The silo of a node; null when it is not active.</summary>

@@ -41,5 +41,6 @@ internal sealed record FoundingEntry(string Store, string ClusterId, NodeId Foun
     private static FoundingEntry Parse(string store, string text) =>
         text.Split('/') is [{ Length: > 0 } cluster, var founder, var kind] && (founder.Length == 0 || NodeId.TryParse(founder, out _))
             ? new(store, cluster, founder.Length == 0 ? NodeId.None : NodeId.Parse(founder), kind == Memory)
-            : throw new DoozerException(DoozerErrorCode.Other, $"the membership table has a row '{NamePrefix}{store}' that nobody can read: '{text}'");
+            : throw new DoozerException(DoozerErrorCode.Other,
+                $"the membership table has an unreadable row '{NamePrefix}{store}': '{text}'");
 }

@@ -33,7 +33,7 @@ internal sealed class GrainPeers(IGrainFactory grains, NodeLocator locator) : IP
             AppliedQuery query => _keyStore.Applied(envelope, query),
             PreVote preVote => _keyStore.PreVote(envelope, preVote),
             Fetch fetch => _keyStore.Fetch(envelope, fetch),
-            _ => throw new InvalidOperationException($"{request.GetType().Name} is no request"),
+            _ => throw new InvalidOperationException($"{request.GetType().Name} is not a request"),
         };
 
         public Task<ProposeReply> ProposeAsync(Envelope envelope, ProposeRequest request) => _keyStore.Propose(envelope, request);

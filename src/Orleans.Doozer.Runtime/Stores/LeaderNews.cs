@@ -34,6 +34,7 @@ internal sealed class LeaderNews(string store, ILogger logger, Func<NodeId, stri
         }
     }
 
-    private string Advise(VotingConfiguration voters) => locate is null ? "'doozer status' shows who does not answer"
-        : $"Start those silos that are down, of {string.Join(", ", voters.Voters.Select(voter => locate(voter) ?? voter.Value))}";
+    private string Advise(VotingConfiguration voters) => locate is null ? "'doozer status' shows which nodes are unreachable"
+        : $"Start any of these silos that are down: "
+            + $"{string.Join(", ", voters.Voters.Select(voter => locate(voter) ?? voter.Value))}";
 }

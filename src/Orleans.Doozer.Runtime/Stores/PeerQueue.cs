@@ -43,7 +43,7 @@ internal sealed class PeerQueue
         if (Interlocked.Add(ref share.Bytes, bytes) > Limit)
         {
             Leave(share, bytes);
-            throw new DoozerUnavailableException($"too many messages of node {from} wait here; it may send them again");
+            throw new DoozerUnavailableException($"too many messages from node {from} are queued; retry later");
         }
 
         return (share, bytes);

@@ -48,18 +48,19 @@ internal sealed class SnapshotTransfer(StoreHost host, StoreHostServices service
                 // Two nodes that took the snapshot from each other would start over for ever: the first goes on while it asks.
                 if (_chunks is not null && _reader != reader && services.Time.GetElapsedTime(_asked) < ReaderSilence)
                 {
-                    throw new DoozerUnavailableException($"node {_reader} copies the state from node {host.Self} now; try again in a moment");
+                    throw new DoozerUnavailableException(
+                        $"node {_reader} is copying the snapshot of node {host.Self}; try again shortly");
                 }
 
                 var snapshot = services.Journal.LoadSnapshot(host.Store)
-                    ?? throw new DoozerUnavailableException($"node {host.Self} has no state to copy yet");
+                    ?? throw new DoozerUnavailableException($"node {host.Self} has no snapshot to copy yet");
                 _chunks?.Dispose();
                 (_slot, _chunks, _reader, _next) = (snapshot.Slot, snapshot.Chunks.GetEnumerator(), reader, 0);
             }
 
             if (_chunks is null || _reader != reader || _next != chunk)
             {
-                throw new DoozerUnavailableException("another node began to copy the state; start over");
+                throw new DoozerUnavailableException("another node started copying the snapshot; restart the transfer");
             }
 
             _next++;
@@ -150,7 +151,7 @@ internal sealed class SnapshotTransfer(StoreHost host, StoreHostServices service
         var snapshot = SnapshotCodec.Decode(chunks);
         Invariant.Require(
             snapshot.Slot == slot && new Replica(host.Self, new(), PersistedState.Empty, snapshot, 0).Voters is not null,
-            $"the state that was copied is not of slot {slot}");
+            $"the copied snapshot does not match slot {slot}");
         return snapshot;
     }
 
@@ -179,7 +180,9 @@ internal sealed class SnapshotTransfer(StoreHost host, StoreHostServices service
             if (room < 0)
             {
                 throw new DoozerException(
-                    DoozerErrorCode.LimitExceeded, $"the state of node {source} is several times as large as the stores that this node takes (MaxStoreBytes); give it more memory");
+                    DoozerErrorCode.LimitExceeded,
+                    $"the snapshot of node {source} is several times as large as this node's store size limit (MaxStoreBytes); "
+                    + "give this node more memory");
             }
 
             await Task.Delay(TimeSpan.FromSeconds(1.0 / ChunksPerSecond), services.Time, _stop.Token);

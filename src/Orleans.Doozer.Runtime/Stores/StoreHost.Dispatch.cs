@@ -127,7 +127,7 @@ internal sealed partial class StoreHost
         }
 
         (reply.Caller as TaskCompletionSource<Message>)?.TrySetException(
-            new DoozerException(DoozerErrorCode.Other, $"node {Self} refuses a message that cannot be true: {reason}"));
+            new DoozerException(DoozerErrorCode.Other, $"node {Self} rejected an invalid message: {reason}"));
     }
 
     private async Task ReplyFromJournalAsync(PendingReply reply, JournalRead wanted)

@@ -99,7 +99,7 @@ internal sealed partial class StoreHost : IReplicaHost, IAsyncDisposable
     /// <summary>What a caller is told while there is none.</summary>
     public string WhyNotServed => _fault is null
         ? $"node {Self} has not joined store '{Store}' yet; use another node"
-        : $"node {Self} is broken and answers nobody; use another node";
+        : $"node {Self} has faulted and no longer serves requests; use another node";
 
     /// <summary>Who leads, with a token that is cancelled when that changes.</summary>
     public LeaderView Leader => _leader;
@@ -214,7 +214,7 @@ internal sealed partial class StoreHost : IReplicaHost, IAsyncDisposable
                 // Nodes that were frozen together are still a majority, though the operator may have given them up: what they acknowledged now would be lost.
                 if (NowMs - lastMs > LongPauseMs && _timer is not null && _mayGoOn is not null && !await _mayGoOn())
                 {
-                    Stop(new DoozerUnavailableException("it stood still, and the other nodes have gone on without it"));
+                    Stop(new DoozerUnavailableException("it was paused, and the other nodes continued without it"));
                     break;
                 }
 

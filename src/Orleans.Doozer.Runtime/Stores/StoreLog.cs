@@ -8,12 +8,13 @@ internal static partial class StoreLog
     [LoggerMessage(1, LogLevel.Information, "Store {Store}: the leader is {Leader}, ballot {Ballot}")]
     public static partial void LeaderChanged(ILogger logger, string store, NodeId leader, Ballot ballot);
 
-    [LoggerMessage(20, LogLevel.Error, "Store {Store}: it has {Size} bytes, and this node takes {Limit}. If the leader takes no more, only deletes pass. Delete files, or give the node more memory: "
-        + "it takes an eighth of that")]
+    [LoggerMessage(20, LogLevel.Error, "Store {Store}: its size is {Size} bytes, above this node's limit of {Limit}. "
+        + "If the leader's limit is exceeded too, only deletes are accepted. "
+        + "Delete files, or give the node more memory: the limit is one eighth of it")]
     public static partial void Full(ILogger logger, string store, long size, long limit);
 
-    [LoggerMessage(15, LogLevel.Warning, "Store {Store}: nobody has led for 10 s, and until somebody does writes wait: a majority of {Voters} must reach each other. "
-        + "{Advice}")]
+    [LoggerMessage(15, LogLevel.Warning, "Store {Store}: no leader for 10 s; writes wait until one is elected. "
+        + "A majority of {Voters} must be able to reach each other. {Advice}")]
     public static partial void LeaderMissing(ILogger logger, string store, VotingConfiguration voters, string advice);
 
     [LoggerMessage(2, LogLevel.Critical, "Store {Store}: this node has stopped voting and serving: {Reason}")]
@@ -22,10 +23,11 @@ internal static partial class StoreLog
     [LoggerMessage(3, LogLevel.Debug, "Store {Store}: lost a message to or from node {Node}: {Reason}")]
     public static partial void MessageLost(ILogger logger, string store, NodeId node, string reason);
 
-    [LoggerMessage(4, LogLevel.Information, "Store {Store}: founded cluster {Cluster}, node {Node} is its first voter")]
+    [LoggerMessage(4, LogLevel.Information, "Store {Store}: bootstrapped cluster {Cluster}; node {Node} is its first voter")]
     public static partial void Founded(ILogger logger, string store, string? cluster, NodeId node);
 
-    [LoggerMessage(21, LogLevel.Warning, "Store {Store}: this silo has founded a new one, and cannot know whether other silos have one: {Reason}. "
+    [LoggerMessage(21, LogLevel.Warning, "Store {Store}: this silo bootstrapped a new store "
+        + "and cannot tell whether other silos already have one: {Reason}. "
         + "If there are other silos, {Advice}, and start this one with an empty data directory")]
     public static partial void FoundedAlone(ILogger logger, string store, string reason, string advice);
 
@@ -38,13 +40,13 @@ internal static partial class StoreLog
     [LoggerMessage(7, LogLevel.Information, "Store {Store}: copying the data from node {Node}")]
     public static partial void SnapshotFetching(ILogger logger, string store, NodeId node);
 
-    [LoggerMessage(8, LogLevel.Information, "Store {Store}: copied a snapshot of {Bytes} bytes; the changes after its slot {Slot} follow")]
+    [LoggerMessage(8, LogLevel.Information, "Store {Store}: copied a snapshot of {Bytes} bytes; catching up from slot {Slot}")]
     public static partial void SnapshotInstalled(ILogger logger, string store, long bytes, Slot slot);
 
     [LoggerMessage(9, LogLevel.Warning, "Store {Store}: could not copy the data; retrying: {Reason}")]
     public static partial void SnapshotFailed(ILogger logger, string store, string reason);
 
-    [LoggerMessage(14, LogLevel.Information, "Store {Store}: waits to copy the data: {Reason}")]
+    [LoggerMessage(14, LogLevel.Information, "Store {Store}: waiting to copy the data: {Reason}")]
     public static partial void SnapshotWaits(ILogger logger, string store, string reason);
 
     [LoggerMessage(10, LogLevel.Information, "Store {Store}: saved a snapshot up to slot {Slot}")]
@@ -56,25 +58,28 @@ internal static partial class StoreLog
     [LoggerMessage(12, LogLevel.Debug, "Store {Store}: could not write this node's files below /ctl/node; retrying: {Reason}")]
     public static partial void RegistrationFailed(ILogger logger, string store, string reason);
 
-    [LoggerMessage(16, LogLevel.Error, "This node must not be started from its data directory again, but could not write that there: {Reason}")]
+    [LoggerMessage(16, LogLevel.Error,
+        "Could not mark the data directory as fenced. Do not start a node from it again: {Reason}")]
     public static partial void NotBarred(ILogger logger, string reason);
 
-    [LoggerMessage(17, LogLevel.Error, "Store {Store}: this node may have to stop soon, its disk fails: {Problem}")]
+    [LoggerMessage(17, LogLevel.Error, "Store {Store}: the disk is failing, and this node may have to stop: {Problem}")]
     public static partial void DiskFails(ILogger logger, string store, string problem);
 
-    [LoggerMessage(18, LogLevel.Information, "Store {Store}: the disk works again")]
+    [LoggerMessage(18, LogLevel.Information, "Store {Store}: the disk has recovered")]
     public static partial void DiskIsWell(ILogger logger, string store);
 
     [LoggerMessage(13, LogLevel.Warning,
-        "Store {Store}: refused a message of node {Node} that cannot be true, and tells of no others like it for a minute. Is that node broken or stolen? {Reason}")]
+        "Store {Store}: rejected an invalid message from node {Node}: {Reason}. Check whether that node is faulty or "
+        + "compromised. Similar warnings are suppressed for one minute")]
     public static partial void Refused(ILogger logger, string store, NodeId node, string reason);
 
-    [LoggerMessage(17, LogLevel.Debug, "Store {Store}: could not enter it in the membership table; trying again: {Reason}")]
+    [LoggerMessage(17, LogLevel.Debug, "Store {Store}: could not record it in the membership table; retrying: {Reason}")]
     public static partial void NotEntered(ILogger logger, string store, string reason);
 
-    [LoggerMessage(18, LogLevel.Debug, "Store {Store}: node {Node} has none: {Reason}")]
+    [LoggerMessage(18, LogLevel.Debug, "Store {Store}: node {Node} does not have it: {Reason}")]
     public static partial void HasNoStore(ILogger logger, string store, NodeId node, string reason);
 
-    [LoggerMessage(19, LogLevel.Warning, "Store {Store}: waits for the membership table, which tells whether the store exists: {Reason}")]
+    [LoggerMessage(19, LogLevel.Warning,
+        "Store {Store}: waiting for the membership table, which records whether the store exists: {Reason}")]
     public static partial void TableSilent(ILogger logger, string store, string reason);
 }

@@ -45,7 +45,8 @@ internal sealed class WatchHub(StoreHost host, StoreHostServices services) : IAs
             {
                 throw new DoozerException(
                     DoozerErrorCode.LimitExceeded,
-                    $"{_count} watches wait on node {host.Self} already, the limit (MaxWatchers); use another node or fewer watches");
+                    $"node {host.Self} has reached its limit of {_count} watches (MaxWatchers); use another node or fewer "
+                        + $"watches");
             }
 
             var isFirst = _count == 0;

@@ -185,7 +185,7 @@ public sealed class WriteTests(SharedCluster shared)
         var reply = await shared.Cluster.ClusterClient.GetGrain<IStoreGrain>("default").Write(request, CancellationToken.None);
 
         Assert.Equal(DoozerErrorCode.UnknownVerb, reply.Error);
-        Assert.Contains("does not know writes of kind 7", reply.Detail, StringComparison.Ordinal);
+        Assert.Contains("does not support writes of kind 7", reply.Detail, StringComparison.Ordinal);
         Assert.Equal(before, await Client.RevisionAsync());
     }
 

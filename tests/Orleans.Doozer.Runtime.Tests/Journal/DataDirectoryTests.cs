@@ -187,7 +187,7 @@ public sealed class DataDirectoryTests : IDisposable
     {
         File.WriteAllText(_scratch.Below("file"), "");
         var error = Assert.Throws<JournalException>(() => DataDirectory.Open(_scratch.Below("file")));
-        Assert.Contains("is a file. Name a directory.", error.Message, StringComparison.Ordinal);
+        Assert.Contains("is a file. Specify a directory.", error.Message, StringComparison.Ordinal);
     }
 
     [SkippableTheory]
@@ -205,7 +205,7 @@ public sealed class DataDirectoryTests : IDisposable
     }
 
     [Theory]
-    [InlineData("PRAGMA user_version=6", "was written by a newer version (format 6, this one knows 5)")]
+    [InlineData("PRAGMA user_version=6", "was written by a newer version (format 6; this version uses 5)")]
     [InlineData("PRAGMA user_version=2", "doozer -a doozer:?ca=OLD-NODE dump '/**' | doozer -a doozer:?ca=NEW-NODE load")]
     [InlineData("PRAGMA application_id=7", "is not the database of a node")]
     [InlineData("UPDATE record SET value = CAST('AAAAAAAAAAAAAAAA' AS BLOB) WHERE name = 'identity/node'", "record(name 'identity/node')")]

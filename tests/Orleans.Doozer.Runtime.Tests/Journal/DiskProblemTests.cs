@@ -70,7 +70,7 @@ public sealed class DiskProblemTests : IDisposable
         clock.Measure(() =>
         {
             time.Advance(TimeSpan.FromSeconds(9));
-            Assert.Equal("The disk of 'data' has not answered for 9 s. Check the disk.", clock.Problem);
+            Assert.Equal("The disk of 'data' has not responded for 9 s. Check the disk.", clock.Problem);
         });
         Assert.StartsWith("The disk of 'data' took more than 2 s for a write.", clock.Problem, StringComparison.Ordinal);
 

@@ -8,8 +8,9 @@ using static Orleans.Doozer.Runtime.Tests.Journal.JournalTesting;
 namespace Orleans.Doozer.Runtime.Tests.Journal;
 
 /// <summary>
-/// Format3.zip holds the data directories of a three-node cluster of commit e18b6ce after kill -9, and the files that it listed last.
-/// The base snapshots are at slots 0, 2589 and 1855. The log has writes below /ctl and deletes that today's rules judge differently.
+/// Format3.zip holds the data directories of a three-node cluster of commit e18b6ce after kill -9, and the files that it listed
+/// last. The base snapshots are at slots 0, 2589 and 1855. The log has writes below /ctl and deletes that today's rules judge
+/// differently.
 /// </summary>
 public sealed class Format3MigrationTests : IDisposable
 {
@@ -52,7 +53,8 @@ public sealed class Format3MigrationTests : IDisposable
             var machine = Replay(open.Journal);
 
             // The encoding includes the hash of the log and the outcome of every request.
-            states.Add(Convert.ToHexString([.. SnapshotCodec.Encode(machine.CaptureAt(machine.Applied), []).SelectMany(chunk => chunk)]));
+            states.Add(Convert.ToHexString(
+                [.. SnapshotCodec.Encode(machine.CaptureAt(machine.Applied), []).SelectMany(chunk => chunk)]));
         }
 
         Assert.Single(states);
@@ -168,7 +170,8 @@ public sealed class Format3MigrationTests : IDisposable
 
     private void AssertFiles(StateMachine machine) => Assert.Equal(
         File.ReadAllLines(_scratch.Below("files.txt")),
-        machine.Current.Walk(Glob.Everything).Select(file => $"{file.Path}={Encoding.UTF8.GetString(file.Value.Span)}@{file.Revision}"));
+        machine.Current.Walk(Glob.Everything).Select(
+            file => $"{file.Path}={Encoding.UTF8.GetString(file.Value.Span)}@{file.Revision}"));
 
     private void AssertRefused(string name, string record)
     {

@@ -147,10 +147,16 @@ public sealed class SqliteJournalDamageTests : IDisposable
     public async Task Write_DiskFullAndTooMuchWaits_IsBackloggedUntilThereIsRoom()
     {
         var room = Room.None;
-        var options = new JournalOptions { Room = () => room, RoomPause = TimeSpan.FromMilliseconds(1), MaxBacklogBytes = 1 << 20 };
+        var options = new JournalOptions
+        {
+            Room = () => room,
+            RoomPause = TimeSpan.FromMilliseconds(1),
+            MaxBacklogBytes = 1 << 20,
+        };
         await using var open = new OpenJournal(_scratch.Path, options);
 
-        var writes = Enumerable.Range(1, 20).Select(slot => open.Journal.AppendAsync("a", Accept(slot, batch: new byte[1 << 16]))).ToList();
+        var writes = Enumerable.Range(1, 20)
+            .Select(slot => open.Journal.AppendAsync("a", Accept(slot, batch: new byte[1 << 16]))).ToList();
         Assert.True(open.Journal.IsBacklogged);
         room = Room.Enough;
 

@@ -103,5 +103,7 @@ internal sealed class Wipes(ScriptRun run, DoozerdCluster cluster)
         }
     }
 
-    private bool FoundedAgain(int index) => cluster.Nodes[index].Log.Contains("founded cluster", StringComparison.OrdinalIgnoreCase);
+    private bool FoundedAgain(int index) =>
+        cluster.Nodes[index].Log.Contains("founded cluster", StringComparison.OrdinalIgnoreCase)
+        || cluster.Nodes[index].Log.Contains("bootstrapped cluster", StringComparison.OrdinalIgnoreCase);
 }
