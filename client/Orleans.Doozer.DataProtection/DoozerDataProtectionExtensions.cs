@@ -1,30 +1,77 @@
 using Microsoft.AspNetCore.DataProtection.KeyManagement;
+using Microsoft.AspNetCore.DataProtection.KeyManagement.Internal;
 using Microsoft.Extensions.DependencyInjection;
-using Microsoft.Extensions.Options;
+using Microsoft.Extensions.DependencyInjection.Extensions;
+using Microsoft.Extensions.Logging;
 using Orleans.Doozer;
 
-#pragma warning disable IDE0130 // The verb lives where those are that it stands beside.
+#pragma warning disable IDE0130 // The method belongs in the namespace of the other PersistKeysTo methods.
 
 namespace Microsoft.AspNetCore.DataProtection;
 
-/// <summary>Keeps the keys of Data Protection in a store.</summary>
-public static class DoozerDataProtectionExtensions
+/// <summary>Stores ASP.NET Core Data Protection keys in a Doozer cluster.</summary>
+public static partial class DoozerDataProtectionExtensions
 {
-    /// <summary>Lets all instances of an application have the same keys: what one has protected, such as the cookie of a user who has signed in, any other can read.
-    /// <see cref="IDoozer"/> has to be registered too.</summary>
-    /// <param name="builder">What <c>AddDataProtection</c> gives.</param>
-    /// <param name="application">The application's name, the same in all its instances. Others cannot read what it protects.</param>
+    /// <summary>Shares one key ring among all instances of an application, so that each can read the cookies and tokens that
+    /// the others protect. New and revoked keys reach all instances through a watch. Requires a registered
+    /// <see cref="IDoozer"/>.</summary>
+    /// <param name="builder">The result of <c>AddDataProtection</c>.</param>
+    /// <param name="application">The name under <c>/keys</c> that holds the keys. It is also the Data Protection application
+    /// name, unless <c>SetApplicationName</c> is called after this method.</param>
     public static IDataProtectionBuilder PersistKeysToDoozer(this IDataProtectionBuilder builder, string application)
     {
         ArgumentNullException.ThrowIfNull(builder);
         var directory = KeyFiles.DirectoryOf(application);
-        builder.Services.AddSingleton<IConfigureOptions<KeyManagementOptions>>(provider => new ConfigureOptions<KeyManagementOptions>(
-            options => options.XmlRepository = new KeyFiles(
-                provider.GetService<IDoozer>() ?? throw new InvalidOperationException(
-                    "PersistKeysToDoozer needs a client of the cluster, and this application has none. Add services.AddDoozerClient(\"doozer:?ca=host:8046\"), with the address of the cluster."),
-                directory)));
-
-        // Otherwise each instance has the name of the folder that it was started in.
-        return builder.SetApplicationName(application);
+        var services = builder.Services;
+        services.AddSingleton(provider => new KeyFiles(RequireClient(provider), directory, TimeOf(provider)));
+        services.AddOptions<KeyManagementOptions>()
+            .Configure<IServiceProvider>((options, provider) => options.XmlRepository = provider.GetRequiredService<KeyFiles>());
+        services.AddOptions<DataProtectionOptions>()
+            .Configure<IServiceProvider>((options, provider) => SetApplicationName(options, application, provider));
+        AddRefresher(services);
+        return builder;
     }
+
+    // The default name is the content root, which can differ between instances.
+    private static void SetApplicationName(DataProtectionOptions options, string application, IServiceProvider provider)
+    {
+        // Existing data was protected under the name given here, so an earlier explicit name cannot take precedence.
+        if (options.ApplicationDiscriminator is { } earlier
+            && earlier != application
+            && earlier != provider.GetApplicationUniqueIdentifier()
+            && provider.GetService<ILogger<KeyFiles>>() is { } logger)
+        {
+            LogNameReplaced(logger, application, earlier);
+        }
+
+        options.ApplicationDiscriminator = application;
+    }
+
+    // Only the key ring provider gets the wrapper: the application still resolves its own IKeyManager.
+    private static void AddRefresher(IServiceCollection services)
+    {
+        // There is no type after an earlier call, or when the application has a provider with its own caching.
+        if (services.LastOrDefault(service => service.ServiceType == typeof(IKeyRingProvider))?.ImplementationType is not { } type
+            || type.Assembly != typeof(IKeyRingProvider).Assembly)
+        {
+            return;
+        }
+
+        services.AddSingleton<ExpiringKeyManager>();
+        services.Replace(ServiceDescriptor.Singleton(provider =>
+            (IKeyRingProvider)ActivatorUtilities.CreateInstance(provider, type, provider.GetRequiredService<ExpiringKeyManager>())));
+        services.AddHostedService(provider => ActivatorUtilities.CreateInstance<KeyRingRefresher>(
+            provider, RequireClient(provider), TimeOf(provider)));
+    }
+
+    private static TimeProvider TimeOf(IServiceProvider provider) => provider.GetService<TimeProvider>() ?? TimeProvider.System;
+
+    private static IDoozer RequireClient(IServiceProvider provider) => provider.GetService<IDoozer>()
+        ?? throw new InvalidOperationException(
+            "PersistKeysToDoozer needs a client of the cluster, but none is registered. "
+            + "Call services.AddDoozerClient(\"doozer:?ca=host:8046\") with the address of the cluster.");
+
+    [LoggerMessage(2, LogLevel.Warning, "PersistKeysToDoozer(\"{Application}\") replaces the application name '{Earlier}', so data "
+        + "protected under that name cannot be read. To keep that name, call SetApplicationName after PersistKeysToDoozer.")]
+    private static partial void LogNameReplaced(ILogger logger, string application, string earlier);
 }

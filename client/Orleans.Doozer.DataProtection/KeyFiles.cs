@@ -1,33 +1,100 @@
 using System.Text;
+using System.Xml;
 using System.Xml.Linq;
 using Microsoft.AspNetCore.DataProtection.Repositories;
 
 namespace Orleans.Doozer;
 
-/// <summary>The keys of an application: a file for each. They are asked for at the start, and once a day.</summary>
-internal sealed class KeyFiles(IDoozer doozer, string directory) : IXmlRepository
+/// <summary>Stores each key and each revocation of an application in its own file.</summary>
+/// <remarks><see cref="IXmlRepository"/> is synchronous. Calls run on the thread pool, so that the caller's synchronization
+/// context cannot deadlock them.</remarks>
+internal sealed class KeyFiles(IDoozer doozer, string directory, TimeProvider time) : IXmlRepository
 {
     private const string Root = "/keys";
 
+    // Without a key ring, every request that protects data blocks a pool thread here. During an outage, reads therefore fail
+    // immediately, except for one short attempt in each retry interval.
+    private static readonly TimeSpan RetryInterval = TimeSpan.FromSeconds(3);
+    private static readonly TimeSpan RetryWait = TimeSpan.FromSeconds(1);
+    private volatile Outage? _outage;
+
+    /// <summary>Gets the pattern that matches all of the application's files.</summary>
+    public string Glob => $"{directory}/*";
+
     public static string DirectoryOf(string application) => DoozerPath.Combine(Root, DoozerPath.Escape(application));
 
-    // The interface knows no tasks. They run elsewhere, so that whatever context the caller has cannot stop them.
-    public IReadOnlyCollection<XElement> GetAllElements() => Task.Run(ReadAsync).GetAwaiter().GetResult();
+    public IReadOnlyCollection<XElement> GetAllElements()
+    {
+        if (_outage is not { } outage)
+        {
+            return Task.Run(ReadAsync).GetAwaiter().GetResult();
+        }
+
+        if (time.GetElapsedTime(outage.Since) >= RetryInterval)
+        {
+            // A retry that outlasts the wait continues in the background, and clears the outage if it succeeds.
+            _outage = outage with { Since = time.GetTimestamp() };
+            var retry = Task.Run(ReadAsync);
+            _ = retry.ContinueWith(
+                static failed => failed.Exception, default, TaskContinuationOptions.OnlyOnFaulted, TaskScheduler.Default);
+            if (Task.WaitAny(retry, Task.Delay(RetryWait, time)) == 0)
+            {
+                return retry.GetAwaiter().GetResult();
+            }
+        }
+
+        throw new DoozerUnavailableException($"Cannot read the Data Protection keys in {directory}: {outage.Reason}");
+    }
 
     public void StoreElement(XElement element, string friendlyName)
     {
+        var path = DoozerPath.Combine(directory, DoozerPath.Escape(friendlyName));
         var value = Encoding.UTF8.GetBytes(element.ToString(SaveOptions.DisableFormatting));
-        Task.Run(() => doozer.SetAsync(DoozerPath.Combine(directory, DoozerPath.Escape(friendlyName)), value, Revision.Clobber)).GetAwaiter().GetResult();
+        Task.Run(() => doozer.SetAsync(path, value, Revision.Clobber)).GetAwaiter().GetResult();
     }
 
     private async Task<IReadOnlyCollection<XElement>> ReadAsync()
     {
-        var keys = new List<XElement>();
-        await foreach (var file in doozer.WalkAsync($"{directory}/*").ConfigureAwait(false))
+        var files = new List<DoozerEntry>();
+        try
         {
-            keys.Add(XElement.Parse(file.Text));
+            await foreach (var file in doozer.WalkAsync(Glob).ConfigureAwait(false))
+            {
+                files.Add(file);
+            }
+        }
+        catch (DoozerUnavailableException exception)
+        {
+            _outage = new(time.GetTimestamp(), exception.Message);
+            throw;
+        }
+        catch (DoozerException exception) when (exception.Code == DoozerErrorCode.AccessDenied)
+        {
+            throw new DoozerException(
+                exception.Code,
+                $"Cannot read the Data Protection keys: {exception.Message}. An access token needs --write '{Glob}'.",
+                exception);
         }
 
-        return keys;
+        _outage = null;
+        return files.ConvertAll(Parse);
     }
+
+    private static XElement Parse(DoozerEntry file)
+    {
+        try
+        {
+            // Key files copied from PersistKeysToFileSystem start with a byte order mark.
+            using var text = new StreamReader(new MemoryStream(file.Value.ToArray()), detectEncodingFromByteOrderMarks: true);
+            return XElement.Load(text);
+        }
+        catch (XmlException exception)
+        {
+            // The file may be a revocation, so skipping it could make a revoked key valid again.
+            throw new XmlException(
+                $"Cannot read the Data Protection file {file.Path}: {exception.Message} Restore or delete the file.", exception);
+        }
+    }
+
+    private sealed record Outage(long Since, string Reason);
 }
