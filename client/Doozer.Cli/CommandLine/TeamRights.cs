@@ -4,7 +4,8 @@ using Orleans.Doozer.Security;
 
 namespace Doozer.Cli.CommandLine;
 
-/// <summary>What a service needs that uses locks, elections, jobs, settings and discovery by the names of the .NET client: its own, and those that begin with its name and a slash.</summary>
+/// <summary>The permissions that a service needs for the locks, elections, jobs, settings, endpoints and Data Protection keys
+/// that carry its name.</summary>
 internal static class TeamRights
 {
     /// <summary>The client writes a slash within a name so.</summary>
@@ -26,6 +27,7 @@ internal static class TeamRights
         $"/semaphore/{name}/**", $"/semaphore/{name}{Slash}*/**",
         JobFiles.AllOf(name), JobFiles.AllOf($"{name}{Slash}*"),
         $"/service/{name}/**",
+        $"/keys/{name}/*",
     ];
 
     private static string Check(string name, string verb) => name.Length > 0 && name.All(character => char.IsAsciiLetterOrDigit(character) || character is '-' or '.' or '_')

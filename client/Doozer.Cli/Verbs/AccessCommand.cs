@@ -34,7 +34,7 @@ internal sealed class AccessCommand : Verb
           --for NAME    allow what a service of this name needs: to read its settings below
                         /config/NAME and where all services are; to have jobs, locks,
                         elections and semaphores that are called NAME or NAME/..., and to
-                        announce its address
+                        announce its address and store Data Protection keys in /keys/NAME
           --read GLOB   allow to read these files; may be given several times
           --write GLOB  allow to write and read them; may be given several times
           --operate     allow to change the cluster too: voters, tokens, all below /ctl

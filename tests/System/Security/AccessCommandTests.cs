@@ -19,6 +19,7 @@ public sealed class AccessCommandTests(PrivateNode shared)
 
         Assert.Equal((0, "", 2), (rights.ExitCode, rights.Error, rights.Output.Trim().Split('\n').Length));
         Assert.Matches("\nteam +.*/config/team", rights.Output);
+        Assert.Contains("/keys/team/*", rights.Output, StringComparison.Ordinal);
         Assert.Equal((0, "", 2), (locks.ExitCode, locks.Error, locks.Output.Trim().Split('\n').Length));
         Assert.Matches("\nteam +holds ", locks.Output);
         Assert.Equal((0, "", 2), (leases.ExitCode, leases.Error, leases.Output.Trim().Split('\n').Length));
