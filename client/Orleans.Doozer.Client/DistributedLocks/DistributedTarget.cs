@@ -2,7 +2,7 @@ using Medallion.Threading;
 
 namespace Orleans.Doozer;
 
-/// <summary>A lock or semaphore that can be taken. The methods that do not return a task block the calling thread, as that library has them.</summary>
+/// <summary>Implements the DistributedLock interfaces for a lock or semaphore. The synchronous methods block.</summary>
 internal sealed class DistributedTarget(IDoozer doozer, LockTarget target) : IDistributedLock, IDistributedSemaphore
 {
     public string Name => target.Name;
@@ -15,14 +15,24 @@ internal sealed class DistributedTarget(IDoozer doozer, LockTarget target) : IDi
     public IDistributedSynchronizationHandle Acquire(TimeSpan? timeout, CancellationToken cancellationToken) =>
         Task.Run(async () => await AcquireAsync(timeout, cancellationToken).ConfigureAwait(false), CancellationToken.None).GetAwaiter().GetResult();
 
-    public async ValueTask<IDistributedSynchronizationHandle?> TryAcquireAsync(TimeSpan timeout, CancellationToken cancellationToken)
+    // DistributedLock throws for an invalid timeout from the call itself and not from the task, so these two are not async.
+    public ValueTask<IDistributedSynchronizationHandle?> TryAcquireAsync(TimeSpan timeout, CancellationToken cancellationToken)
     {
         TimeLimit.Require(timeout);
-        var held = await doozer.TryAcquireLockAsync(target, timeout, cancellationToken).ConfigureAwait(false);
-        return held is null ? null : new DoozerLockHandle(held);
+        return WaitAsync();
+
+        async ValueTask<IDistributedSynchronizationHandle?> WaitAsync() =>
+            await doozer.TryAcquireLockAsync(target, timeout, cancellationToken).ConfigureAwait(false) is { } held
+                ? new DoozerLockHandle(held)
+                : null;
     }
 
-    public async ValueTask<IDistributedSynchronizationHandle> AcquireAsync(TimeSpan? timeout, CancellationToken cancellationToken) =>
-        await TryAcquireAsync(timeout ?? Timeout.InfiniteTimeSpan, cancellationToken).ConfigureAwait(false)
-            ?? throw new TimeoutException($"'{Name}' was not free within {timeout}; its holder is the first file below {target.Path}");
+    public ValueTask<IDistributedSynchronizationHandle> AcquireAsync(TimeSpan? timeout, CancellationToken cancellationToken)
+    {
+        return RequireAsync(TryAcquireAsync(timeout ?? Timeout.InfiniteTimeSpan, cancellationToken));
+
+        async ValueTask<IDistributedSynchronizationHandle> RequireAsync(ValueTask<IDistributedSynchronizationHandle?> attempt) =>
+            await attempt.ConfigureAwait(false) ?? throw new TimeoutException(
+                $"Timed out after {timeout} waiting for the lock '{Name}'. The first file in {target.Path} names its holder.");
+    }
 }

@@ -2,24 +2,32 @@ using Medallion.Threading;
 
 namespace Orleans.Doozer;
 
-/// <summary>A lock that was taken through the interfaces of the DistributedLock library.</summary>
+/// <summary>Represents a lock acquired through the DistributedLock interfaces.</summary>
 public sealed class DoozerLockHandle : IDistributedSynchronizationHandle
 {
     private readonly IDoozerLock _held;
+    private volatile bool _isDisposed;
 
     internal DoozerLockHandle(IDoozerLock held) => _held = held;
 
-    // That library's promise: a handle that nobody kept lets its lock go.
-    /// <summary>Lets the lock go.</summary>
+    /// <summary>Releases the lock of an abandoned handle, as DistributedLock specifies.</summary>
     ~DoozerLockHandle() => _ = _held.DisposeAsync().AsTask();
 
-    /// <summary>The lock itself: its fencing token, and writes that are carried out only while it is held.</summary>
+    /// <summary>Gets the underlying lock, which provides the fencing token and writes conditional on holding the lock.</summary>
     public IDoozerLock Lock => _held;
 
     /// <inheritdoc/>
-    public CancellationToken HandleLostToken => _held.Lost;
+    /// <exception cref="ObjectDisposedException">The handle is disposed.</exception>
+    public CancellationToken HandleLostToken
+    {
+        get
+        {
+            ObjectDisposedException.ThrowIf(_isDisposed, this);
+            return _held.Lost;
+        }
+    }
 
-    /// <summary>Lets the lock go, and blocks until that is done.</summary>
+    /// <summary>Releases the lock and blocks until the release completes.</summary>
     public void Dispose()
     {
         Task.Run(async () => await DisposeAsync().ConfigureAwait(false)).GetAwaiter().GetResult();
@@ -29,6 +37,7 @@ public sealed class DoozerLockHandle : IDistributedSynchronizationHandle
     /// <inheritdoc/>
     public ValueTask DisposeAsync()
     {
+        _isDisposed = true;
         GC.SuppressFinalize(this);
         return _held.DisposeAsync();
     }

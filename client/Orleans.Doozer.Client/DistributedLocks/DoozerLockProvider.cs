@@ -3,10 +3,9 @@ using Medallion.Threading;
 namespace Orleans.Doozer;
 
 /// <summary>
-/// Doozer's locks behind the interfaces of the DistributedLock library, for code that already uses them. The handles also offer the fencing token:
-/// cast them to <see cref="DoozerLockHandle"/>. An empty name is one as any other, as that library has it.
+/// Provides Doozer locks through the DistributedLock interfaces. Cast a handle to <see cref="DoozerLockHandle"/> to get its
+/// fencing token. As in DistributedLock, the empty string is a valid name.
 /// </summary>
-/// <param name="doozer">The store.</param>
 public sealed class DoozerLockProvider(IDoozer doozer)
     : IDistributedLockProvider, IDistributedReaderWriterLockProvider, IDistributedSemaphoreProvider
 {

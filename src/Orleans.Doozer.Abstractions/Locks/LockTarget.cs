@@ -5,15 +5,8 @@ public sealed class LockTarget
 {
     private const int NumberLength = 17;
 
-    private LockTarget(string name, string path, string directory, string[] inTheWay, int places)
-    {
-        if (directory.Length + NumberLength > DoozerPath.DefaultMaxLength)
-        {
-            throw new ArgumentException($"the name of a shared lock takes {directory.Length} characters in a path; choose a shorter or a much longer one", nameof(name));
-        }
-
+    private LockTarget(string name, string path, string directory, string[] inTheWay, int places) =>
         (Name, Path, Directory, InTheWay, Places) = (name, path, directory, inTheWay, places);
-    }
 
     /// <summary>Its name.</summary>
     public string Name { get; }
@@ -40,14 +33,21 @@ public sealed class LockTarget
         return new(name, path, path, [path, SharedBelow(path)], 1);
     }
 
-    /// <summary>The same lock, held by all who share it, and by nobody else meanwhile: for those who only read.</summary>
-    /// <exception cref="ArgumentException">The name is empty, or takes from 995 to 1001 characters in a path.</exception>
+    /// <summary>Identifies the shared (reader) side of a lock. Shared holders exclude only the exclusive holder.</summary>
+    /// <remarks>If the escaped name has 995 to 1,001 characters, shared holders also exclude each other.</remarks>
+    /// <exception cref="ArgumentException">The name is empty.</exception>
     public static LockTarget Shared(string name) => Shared(name, mayBeEmpty: false);
 
     internal static LockTarget Shared(string name, bool mayBeEmpty)
     {
         var path = LockFile.PathOf(name, mayBeEmpty);
-        return new(name, path, SharedBelow(path), [path], 1);
+        var shared = SharedBelow(path);
+
+        // Released clients look for readers only in this directory. If a file does not fit there, a reader anywhere else would
+        // be invisible to their writers, so it queues as a writer.
+        return shared.Length + NumberLength <= DoozerPath.DefaultMaxLength
+            ? new(name, path, shared, [path], 1)
+            : Exclusive(name, mayBeEmpty);
     }
 
     /// <summary>A semaphore, held by some at a time. All must give the same number.</summary>

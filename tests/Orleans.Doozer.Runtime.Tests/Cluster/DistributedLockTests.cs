@@ -44,6 +44,41 @@ public sealed class DistributedLockTests(SharedCluster shared) : IAsyncLifetime
         Assert.Null(await Provider.CreateReaderWriterLock("").TryAcquireWriteLockAsync());
     }
 
+    [Theory]
+    [InlineData(994)]
+    [InlineData(995)]
+    [InlineData(1001)]
+    [InlineData(1002)]
+    public async Task ReaderWriterLock_NameNearThePathLimit_ReadersAndWritersExcludeEachOther(int length)
+    {
+        var both = Provider.CreateReaderWriterLock(new string('a', length));
+        await using (await both.AcquireReadLockAsync())
+        {
+            Assert.Null(await both.TryAcquireWriteLockAsync());
+        }
+
+        await using var write = await both.AcquireWriteLockAsync();
+        Assert.Null(await both.TryAcquireReadLockAsync());
+    }
+
+    [Fact]
+    public void AcquireAsync_InvalidTimeout_ThrowsFromTheCallItself()
+    {
+        var (target, invalid) = (Provider.CreateLock(_name), TimeSpan.FromSeconds(-2));
+
+        Assert.Throws<ArgumentOutOfRangeException>(() => { _ = target.AcquireAsync(invalid).AsTask(); });
+        Assert.Throws<ArgumentOutOfRangeException>(() => { _ = target.TryAcquireAsync(invalid).AsTask(); });
+    }
+
+    [Fact]
+    public async Task HandleLostToken_AfterDispose_Throws()
+    {
+        var handle = await Provider.CreateLock(_name).AcquireAsync();
+        await handle.DisposeAsync();
+
+        Assert.Throws<ObjectDisposedException>(() => handle.HandleLostToken);
+    }
+
     [Fact]
     public async Task Acquire_Cancelled_Throws()
     {
