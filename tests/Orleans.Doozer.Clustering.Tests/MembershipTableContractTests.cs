@@ -143,7 +143,7 @@ public sealed class MembershipTableContractTests
     }
 
     [Fact]
-    public async Task CleanupDefunctSiloEntries_OldRowsOfEveryStatus_LeavesActiveAndNewOnes()
+    public async Task CleanupDefunctSiloEntries_OldRowsOfEveryStatus_DeletesOnlyTheDeadOne()
     {
         await using var cluster = await RegisterCluster.StartAsync(1);
         using var table = new DoozerMembershipTable(cluster.Nodes[0]);
@@ -159,7 +159,7 @@ public sealed class MembershipTableContractTests
         await table.CleanupDefunctSiloEntriesAsync(DateTimeOffset.UtcNow.AddDays(-7), default);
 
         var left = (await table.ReadAllAsync(default)).Members.Select(member => member.Item1.Status).Order().ToArray();
-        Assert.Equal([SiloStatus.Joining, SiloStatus.Active], left);
+        Assert.Equal(Enum.GetValues<SiloStatus>().Except([SiloStatus.Dead]).Append(SiloStatus.Joining).Order(), left);
     }
 
     [Fact]

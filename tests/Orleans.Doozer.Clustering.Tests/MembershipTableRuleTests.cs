@@ -217,6 +217,9 @@ public sealed class MembershipTableRuleTests
         entry.IAmAliveTime = DateTime.UtcNow.AddSeconds(3);
         await table.UpdateIAmAlive(entry);
         Assert.Equal(entry.IAmAliveTime, (await table.ReadAll()).Members[0].Item1.IAmAliveTime);
+        entry.Status = SiloStatus.Dead;
+        data = await table.ReadRow(entry.SiloAddress);
+        Assert.True(await table.UpdateRow(entry, data.Members[0].Item2, data.Version.Next()));
         await table.CleanupDefunctSiloEntries(DateTimeOffset.UtcNow.AddDays(1));
         Assert.Empty((await table.ReadAll()).Members);
         Assert.True(await table.InsertRow(Entry(), (await table.ReadAll()).Version.Next()));

@@ -8,16 +8,16 @@ using Orleans.Messaging;
 
 namespace Microsoft.Extensions.DependencyInjection;
 
-/// <summary>Clustering of an Orleans application by a Doozer cluster.</summary>
+/// <summary>Stores an Orleans application's membership table in a Doozer cluster.</summary>
 public static class DoozerMembershipExtensions
 {
     /// <summary>
-    /// Keeps the membership of an Orleans application in a Doozer cluster, for its silos (<c>silo.Services</c>) and for its clients
-    /// (<c>client.Services</c>). The application's own <see cref="ClusterOptions"/> say which cluster it is. <see cref="IDoozer"/> is registered too, if
-    /// the application does not do so itself.
+    /// Adds the Doozer membership provider to a silo (<c>silo.Services</c>) or an Orleans client (<c>client.Services</c>). The
+    /// table belongs to the application's <see cref="ClusterOptions.ClusterId"/>. Also registers <see cref="IDoozer"/>, unless
+    /// the application does.
     /// </summary>
-    /// <param name="services">The silo's or the client's services.</param>
-    /// <param name="uri">Some of the Doozer cluster's nodes: <c>doozer:?ca=host:8046&amp;ca=host:8046</c>.</param>
+    /// <param name="services">The services of the silo or client.</param>
+    /// <param name="uri">One or more nodes of the Doozer cluster: <c>doozer:?ca=host:8046&amp;ca=host:8046</c>.</param>
     public static IServiceCollection AddDoozerMembership(this IServiceCollection services, string uri)
     {
         ArgumentNullException.ThrowIfNull(services);

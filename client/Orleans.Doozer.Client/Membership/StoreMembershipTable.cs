@@ -51,8 +51,9 @@ internal sealed class StoreMembershipTable(IDoozer doozer, IOptions<ClusterOptio
         var table = await ReadAllAsync(cancellationToken).ConfigureAwait(false);
         foreach (var (entry, etag) in table.Members)
         {
-            var last = entry.IAmAliveTime > entry.StartTime ? entry.IAmAliveTime : entry.StartTime;
-            if (entry.Status != SiloStatus.Active && last < beforeDate.UtcDateTime)
+            var votes = entry.SuspectTimes?.Select(vote => vote.Item2) ?? [];
+            var last = votes.Append(entry.StartTime).Append(entry.IAmAliveTime).Max();
+            if (entry.Status == SiloStatus.Dead && last < beforeDate.UtcDateTime)
             {
                 var silo = _files.Silo(entry.SiloAddress);
                 await doozer.If(silo).IsAt(MembershipFiles.Etag(etag)).Delete(silo).Delete(_files.Alive(entry.SiloAddress)).CommitAsync(cancellationToken)

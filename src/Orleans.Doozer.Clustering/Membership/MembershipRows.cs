@@ -84,9 +84,9 @@ internal static class MembershipRows
     public static RegisterState? Cleanup(
         RegisterState state, IReadOnlyDictionary<string, long> alive, DateTimeOffset before)
     {
-        // The table's own contract test also wants old rows gone that never became Active; a live joiner is younger than any date asked for.
+        // A silo in any other state may still be running, and must be able to read that it was declared dead.
         var defunct = state.Rows.Values
-            .Where(row => row.Status != (int)SiloStatus.Active && LastSign(row, alive) < before.UtcTicks)
+            .Where(row => row.Status == Dead && LastSign(row, alive) < before.UtcTicks)
             .Select(row => row.Silo)
             .ToList();
         return defunct.Count == 0 ? null : Step(state with { Rows = state.Rows.RemoveRange(defunct) }, Etag(state));

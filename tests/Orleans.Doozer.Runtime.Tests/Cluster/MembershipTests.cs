@@ -48,10 +48,15 @@ public sealed class MembershipTests(SharedCluster shared)
     }
 
     [Fact]
-    public async Task Silos_ThatAreDeadForLong_AreCleanedUpAndSignsOfLifeCount()
+    public async Task Cleanup_OldRows_DeletesOnlyDeadOnesWithoutARecentHeartbeatOrVote()
     {
         var table = Table();
-        MembershipEntry[] entries = [Entry(SiloStatus.Dead), Entry(SiloStatus.Dead), Entry(SiloStatus.Active)];
+        MembershipEntry[] entries =
+        [
+            Entry(SiloStatus.Dead), Entry(SiloStatus.Dead), Entry(SiloStatus.Dead), Entry(SiloStatus.Active),
+            Entry(SiloStatus.Joining), Entry(SiloStatus.ShuttingDown), Entry(SiloStatus.Stopping),
+        ];
+        entries[2].SuspectTimes = [Tuple.Create(Address(), DateTime.UtcNow)];
         foreach (var entry in entries)
         {
             entry.StartTime = entry.IAmAliveTime = DateTime.UtcNow.AddDays(-9);
