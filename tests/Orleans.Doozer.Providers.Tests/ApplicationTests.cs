@@ -45,8 +45,8 @@ public sealed class ApplicationTests(SharedCluster shared)
     [InlineData("Clustering", "ServiceKey", "elsewhere", "set ConnectionStrings:elsewhere")]
     [InlineData("Clustering", "ConnectionName", "", "Listen is not set")]
     [InlineData("Reminders", "ConnectionName", "elsewhere", "set ConnectionStrings:elsewhere")]
-    [InlineData("Reminders", "ConnectionString", "", "set ConnectionName")]
-    [InlineData("GrainStorage:readers", "ServiceKey", "", "Orleans:GrainStorage:readers: no cluster is named")]
+    [InlineData("Reminders", "ConnectionString", "", "Set ConnectionName")]
+    [InlineData("GrainStorage:readers", "ServiceKey", "", "Orleans:GrainStorage:readers: no cluster is configured")]
     public async Task Configuration_WithoutAnAddress_IsRefusedInOneLine(string section, string key, string value, string expected)
     {
         var refused = await Assert.ThrowsAnyAsync<Exception>(() => Application.StartSiloAsync(

@@ -1,5 +1,6 @@
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
+using Orleans.Storage;
 
 namespace Orleans.Doozer.Providers.Tests;
 
@@ -8,6 +9,17 @@ public sealed class RegistrationTests
 {
     private const string Own = "doozer:?ca=127.0.0.1:1";
     private const string Other = "doozer:?ca=127.0.0.1:2";
+
+    [Fact]
+    public async Task AddDoozerGrainStorageAsDefault_GrainNamesNoStorage_GetsDoozer()
+    {
+        var builder = Host.CreateApplicationBuilder();
+        builder.UseOrleans(silo => silo.UseDoozerMembership(Other).AddDoozerGrainStorageAsDefault(Other));
+
+        await using var services = builder.Services.BuildServiceProvider();
+
+        Assert.IsType<DoozerGrainStorage>(services.GetRequiredService<IGrainStorage>());
+    }
 
     [Theory]
     [InlineData(new[] { Own }, new string[0])]

@@ -103,7 +103,13 @@ public sealed class ReminderTableTests(SharedCluster shared)
         await using var table = new DoozerReminderTable(shared.Client, files, log.CreateLogger<DoozerReminderTable>());
         var good = Reminder("cart/1", "good");
         await table.UpsertRow(good);
-        string[] contents = ["", "null", "{}", """{"grain":"cart","name":"a","start":"2026-01-01T00:00:00Z","period":"00:01:00"}""", "\u0001"];
+        string[] contents =
+        [
+            "", "null", "{}", """{"grain":"cart","name":"a","start":"2026-01-01T00:00:00Z","period":"00:01:00"}""", "\u0001",
+            """{"grain":"cart/1","name":"a","start":"2026-01-01T00:00:00Z","period":"00:00:00"}""",
+            """{"grain":"cart/1","name":"a","start":"2026-01-01T00:00:00Z","period":"-00:01:00"}""",
+            """{"grain":"cart/1","name":"","start":"2026-01-01T00:00:00Z","period":"00:01:00"}""",
+        ];
         foreach (var (i, content) in contents.Index())
         {
             await shared.Client.SetAsync(files.Of(good.GrainId, $"bad-{i}"), content, Revision.Clobber);

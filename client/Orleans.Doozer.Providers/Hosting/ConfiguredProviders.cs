@@ -28,7 +28,8 @@ internal sealed class MembershipProvider : IProviderBuilder<ISiloBuilder>
 
         // Both packages have a provider of this name, and Orleans takes either.
         var type = Type.GetType(Register) ?? throw section.Wrong(
-            "no cluster is named: set ConnectionName to the name of its connection string. Silos that keep the membership among themselves need the package Orleans.Doozer.Clustering.");
+            "no cluster is configured. Set ConnectionName to the name of its connection string, or add the package "
+                + "Orleans.Doozer.Clustering to replicate the membership table among the silos.");
         ((IProviderBuilder<ISiloBuilder>)Activator.CreateInstance(type)!).Configure(builder, name, configurationSection);
     }
 }
@@ -45,7 +46,9 @@ internal sealed class ReminderProvider : IProviderBuilder<ISiloBuilder>
         var section = new ClusteringSection(configurationSection);
         return section.ReadService(builder.Configuration)
             ?? (configurationSection["ConnectionString"] is { Length: > 0 } uri ? uri
-                : throw section.Wrong("no cluster is named: set ConnectionName to the name of its connection string, or ConnectionString to some nodes, as doozer:?ca=host:8046."));
+                : throw section.Wrong(
+                    "no cluster is configured. Set ConnectionName to the name of its connection string, "
+                        + "or ConnectionString to a URI such as doozer:?ca=host:8046."));
     }
 }
 

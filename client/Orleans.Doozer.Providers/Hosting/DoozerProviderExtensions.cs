@@ -13,20 +13,20 @@ using Orleans.Storage;
 
 namespace Orleans.Hosting;
 
-/// <summary>What an Orleans application needs beside itself, kept by a cluster of doozerd nodes.</summary>
+/// <summary>Adds Orleans providers for membership, reminders and grain storage that use a cluster of doozerd nodes.</summary>
 public static class DoozerProviderExtensions
 {
-    /// <summary>Lets an application have nothing but a Doozer cluster beside it: that keeps its membership, its reminders, and who subscribes to its streams
-    /// (<c>PubSubStore</c>). Its clients need <c>client.Services.AddDoozerMembership</c>.</summary>
+    /// <summary>Uses a Doozer cluster for membership, reminders and stream subscriptions (<c>PubSubStore</c>). The application's
+    /// Orleans clients call <c>client.Services.AddDoozerMembership</c>.</summary>
     /// <param name="builder">The silo.</param>
-    /// <param name="cluster">Some of the Doozer cluster's nodes: <c>doozer:?ca=host:8046&amp;ca=host:8046</c>.</param>
+    /// <param name="cluster">One or more nodes of the Doozer cluster: <c>doozer:?ca=host:8046&amp;ca=host:8046</c>.</param>
     public static ISiloBuilder UseDoozer(this ISiloBuilder builder, string cluster) =>
         builder.UseDoozerMembership(cluster).UseDoozerReminderService(cluster).AddDoozerGrainStorage(ProviderConstants.DEFAULT_PUBSUB_PROVIDER_NAME, cluster);
 
-    /// <summary>Keeps the membership of an application in a Doozer cluster: which silos it has, and which of them live. It belongs to the application's
+    /// <summary>Stores the membership table in a Doozer cluster, under the application's
     /// <see cref="ClusterOptions.ClusterId"/>.</summary>
     /// <param name="builder">The silo.</param>
-    /// <param name="cluster">Some of the Doozer cluster's nodes.</param>
+    /// <param name="cluster">One or more nodes of the Doozer cluster.</param>
     public static ISiloBuilder UseDoozerMembership(this ISiloBuilder builder, string cluster)
     {
         ArgumentNullException.ThrowIfNull(builder);
@@ -34,9 +34,9 @@ public static class DoozerProviderExtensions
         return builder;
     }
 
-    /// <summary>Keeps the reminders of an application in a Doozer cluster. They belong to its <see cref="ClusterOptions.ServiceId"/>.</summary>
+    /// <summary>Stores reminders in a Doozer cluster, under the application's <see cref="ClusterOptions.ServiceId"/>.</summary>
     /// <param name="builder">The silo.</param>
-    /// <param name="cluster">Some of the Doozer cluster's nodes: <c>doozer:?ca=host:8046&amp;ca=host:8046</c>.</param>
+    /// <param name="cluster">One or more nodes of the Doozer cluster: <c>doozer:?ca=host:8046&amp;ca=host:8046</c>.</param>
     public static ISiloBuilder UseDoozerReminderService(this ISiloBuilder builder, string cluster)
     {
         ArgumentNullException.ThrowIfNull(builder);
@@ -46,12 +46,20 @@ public static class DoozerProviderExtensions
         return builder;
     }
 
-    /// <summary>Keeps small state of grains in a Doozer cluster, such as settings, counters, and the subscribers of streams (<c>PubSubStore</c>). It belongs to the application's
-    /// <see cref="ClusterOptions.ServiceId"/>.</summary>
+    /// <summary>Adds Doozer as the default grain storage, for small state only.</summary>
     /// <param name="builder">The silo.</param>
-    /// <param name="name">The storage's name, as grains ask for it.</param>
-    /// <param name="cluster">Some of the Doozer cluster's nodes. State that is written often should have a cluster of its own.</param>
-    /// <param name="configure">Changes settings.</param>
+    /// <param name="cluster">One or more nodes of the Doozer cluster.</param>
+    /// <param name="configure">Configures the storage.</param>
+    public static ISiloBuilder AddDoozerGrainStorageAsDefault(
+        this ISiloBuilder builder, string cluster, Action<DoozerGrainStorageOptions>? configure = null) =>
+        builder.AddDoozerGrainStorage(ProviderConstants.DEFAULT_STORAGE_PROVIDER_NAME, cluster, configure);
+
+    /// <summary>Adds a named grain storage for small state, such as settings, counters and stream subscriptions. The state is
+    /// stored under the application's <see cref="ClusterOptions.ServiceId"/>.</summary>
+    /// <param name="builder">The silo.</param>
+    /// <param name="name">The storage name that grains specify.</param>
+    /// <param name="cluster">One or more nodes of the Doozer cluster. Use a separate cluster for frequently written state.</param>
+    /// <param name="configure">Configures the storage.</param>
     public static ISiloBuilder AddDoozerGrainStorage(
         this ISiloBuilder builder, string name, string cluster, Action<DoozerGrainStorageOptions>? configure = null)
     {

@@ -24,7 +24,8 @@ internal sealed partial class DoozerReminderTable(IDoozer doozer, ReminderFiles 
         catch (OperationCanceledException)
         {
             throw new DoozerUnavailableException(
-                $"The reminders below {files.Root} could not be brought to revision {newest} within {Patience.TotalSeconds:0} s. Orleans tries again; the present ones go on.");
+                $"The reminders in {files.Root} did not catch up to revision {newest} within {Patience.TotalSeconds:0} s. "
+                    + "Orleans will retry; reminders that are already loaded continue to fire.");
         }
     }
 
@@ -109,6 +110,7 @@ internal sealed partial class DoozerReminderTable(IDoozer doozer, ReminderFiles 
         return new(reminders);
     }
 
-    [LoggerMessage(1, LogLevel.Error, "The file {Path} holds no reminder, so none is due. Delete it, or let its grain register the reminder again. {Problem}")]
+    [LoggerMessage(1, LogLevel.Error,
+        "Skipping {Path}: it is not a valid reminder. {Problem} Delete the file, or register the reminder again.")]
     private partial void LogUnreadable(string path, string problem);
 }

@@ -40,13 +40,13 @@ internal sealed class ReminderFiles(string serviceId)
         (reminder, problem) = (null, null);
         try
         {
-            var record = JsonSerializer.Deserialize(file.Value.Span, ReminderRecordJson.Default.ReminderRecord) ?? throw new JsonException("it is null");
+            var record = JsonSerializer.Deserialize(file.Value.Span, ReminderRecordJson.Default.ReminderRecord) ?? throw new JsonException("The value is null.");
             reminder = new()
             {
-                GrainId = GrainId.TryParse(record.Grain, out var grain) ? grain : throw new JsonException($"'{record.Grain}' is no grain id"),
-                ReminderName = record.Name,
+                GrainId = GrainId.TryParse(record.Grain, out var grain) ? grain : throw new JsonException($"'{record.Grain}' is not a grain id."),
+                ReminderName = record.Name.Length > 0 ? record.Name : throw new JsonException("The name is empty."),
                 StartAt = record.Start,
-                Period = record.Period,
+                Period = record.Period > TimeSpan.Zero ? record.Period : throw new JsonException("The period is not positive."),
                 ETag = file.Revision.ToString(),
             };
             return true;

@@ -38,8 +38,8 @@ internal sealed class DoozerGrainStorage(
         catch (DoozerException exception) when (exception.Code == DoozerErrorCode.LimitExceeded)
         {
             throw new OrleansException(
-                $"The state '{stateName}' of grain {Shorten(grainId)} was not written: {exception.Message}. Doozer keeps small state that must never be wrong. Keep large state "
-                    + "in a database or in blob storage, with another storage provider of Orleans.",
+                $"The state '{stateName}' of grain {Shorten(grainId)} was not written: {exception.Message}. "
+                    + "Doozer is designed for small state. Use a database or blob storage provider for large state.",
                 exception);
         }
 
@@ -74,8 +74,9 @@ internal sealed class DoozerGrainStorage(
         }
 
         throw new InconsistentStateException(
-            $"The state '{stateName}' of grain {Shorten(grainId)} is not the one that this activation has read, so it was not changed. Somebody else wrote it, or the store is "
-                + "another one. Orleans ends the activation, and the next call reads the state anew.",
+            $"The state '{stateName}' of grain {Shorten(grainId)} was not written: its ETag does not match. "
+                + "Another activation changed it, or the store was restored or replaced. "
+                + "Orleans deactivates the grain, and the next call reloads the state.",
             storedEtag: null, currentEtag: etag);
     }
 

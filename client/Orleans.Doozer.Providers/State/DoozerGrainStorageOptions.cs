@@ -4,9 +4,10 @@ using Orleans.Storage;
 
 namespace Orleans.Hosting;
 
-/// <summary>Settings of a grain storage in a Doozer cluster.</summary>
+/// <summary>Configures a Doozer grain storage provider.</summary>
 public sealed class DoozerGrainStorageOptions : IStorageProviderSerializerOptions
 {
-    /// <summary>Makes bytes of state. Default: the one that is registered under the storage's name, or else Orleans' own, which writes JSON.</summary>
+    /// <summary>Gets or sets the state serializer. The default is the serializer registered under the storage's name, or else
+    /// Orleans' JSON serializer.</summary>
     public IGrainStorageSerializer GrainStorageSerializer { get; set; } = null!;
 }
