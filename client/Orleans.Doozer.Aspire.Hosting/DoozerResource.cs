@@ -4,17 +4,17 @@ using Orleans.Doozer.Aspire.Hosting;
 
 namespace Aspire.Hosting.ApplicationModel;
 
-/// <summary>A Doozer cluster on this machine. The resource is its first node; each further one is a resource of its own.</summary>
+/// <summary>Represents a local Doozer cluster. This resource is the first node; each additional node is a child resource.</summary>
 /// <param name="name">The name of the resource and of the connection string.</param>
 /// <param name="workingDirectory">The directory of the application host's project.</param>
-/// <param name="secret">What nodes and clients prove to each other that they know.</param>
+/// <param name="secret">The shared secret that authenticates nodes and clients.</param>
 public sealed class DoozerResource(string name, string workingDirectory, ParameterResource secret)
     : ExecutableResource(name, "dotnet", workingDirectory), IResourceWithConnectionString
 {
-    /// <summary>The secret of the cluster. Whoever refers to it gets it as <c>DOOZER_SECRET</c>.</summary>
+    /// <summary>Gets the cluster secret. Resources that reference the cluster receive it as <c>DOOZER_SECRET</c>.</summary>
     public ParameterResource Secret => secret;
 
-    /// <summary>The addresses of all nodes, as a client takes them: <c>doozer:?ca=127.0.0.1:8046&amp;ca=127.0.0.1:8047</c>.</summary>
+    /// <summary>Gets the URI of all nodes: <c>doozer:?ca=127.0.0.1:8046&amp;ca=127.0.0.1:8047</c>.</summary>
     public ReferenceExpression ConnectionStringExpression => Published is { } published
         ? ReferenceExpression.Create($"{published}")
         : ReferenceExpression.Create($"{"doozer:?" + string.Join('&', Addresses.Select(address => "ca=" + address))}");

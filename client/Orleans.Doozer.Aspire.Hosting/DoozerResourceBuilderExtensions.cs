@@ -14,13 +14,13 @@ public static class DoozerResourceBuilderExtensions
     private const string Reference = "Reference";
     private const int SecretLength = 32;
 
-    /// <summary>Adds a Doozer cluster with one node. It is there while the application host runs; a published application uses a cluster that exists,
-    /// and asks for its connection string and its secret.</summary>
+    /// <summary>Adds a single-node Doozer cluster that runs with the application host. A published application uses an existing
+    /// cluster instead, and takes its connection string and secret as parameters.</summary>
     /// <param name="builder">The application host.</param>
     /// <param name="name">The name of the resource and of the connection string.</param>
-    /// <param name="secret">The secret of the cluster, at least 32 characters. By default one is made.</param>
-    /// <param name="port">The port of the first node; the next ones follow it. By default ports that are free, from 8046. A node also needs the ports 5000,
-    /// 10000, 15000 and 20000 above its own.</param>
+    /// <param name="secret">The cluster secret, at least 32 characters. By default, one is generated.</param>
+    /// <param name="port">The first node's port; further nodes use consecutive ports. The default is free ports from 8046.
+    /// A node also uses the ports 5000, 10000, 15000 and 20000 above its own.</param>
     public static IResourceBuilder<DoozerResource> AddDoozer(
         this IDistributedApplicationBuilder builder, [ResourceName] string name, IResourceBuilder<ParameterResource>? secret = null, int? port = null)
     {
@@ -65,9 +65,9 @@ public static class DoozerResourceBuilderExtensions
         return AddNode(builder, cluster, cluster);
     }
 
-    /// <summary>Gives the cluster so many nodes. Three of them go on when one fails.</summary>
+    /// <summary>Sets the number of nodes. Three nodes tolerate one failure.</summary>
     /// <param name="builder">The cluster.</param>
-    /// <param name="replicas">How many nodes it has; no fewer than before.</param>
+    /// <param name="replicas">The number of nodes. A later call cannot lower it.</param>
     public static IResourceBuilder<DoozerResource> WithReplicas(this IResourceBuilder<DoozerResource> builder, int replicas)
     {
         ArgumentNullException.ThrowIfNull(builder);
@@ -87,9 +87,9 @@ public static class DoozerResourceBuilderExtensions
         return builder;
     }
 
-    /// <summary>Keeps the data of the cluster, so that the next run of the application host finds it.</summary>
+    /// <summary>Persists the cluster's data between runs of the application host.</summary>
     /// <param name="builder">The cluster.</param>
-    /// <param name="directory">Where the nodes keep their data. A relative path begins at the application host's project.</param>
+    /// <param name="directory">The data directory. A relative path starts at the application host's project directory.</param>
     public static IResourceBuilder<DoozerResource> WithDataDirectory(this IResourceBuilder<DoozerResource> builder, string directory)
     {
         ArgumentNullException.ThrowIfNull(builder);
@@ -98,10 +98,10 @@ public static class DoozerResourceBuilderExtensions
         return builder;
     }
 
-    /// <summary>Gives a project the connection string of the cluster, and its secret as <c>DOOZER_SECRET</c>.</summary>
+    /// <summary>Passes the cluster's connection string to a project, and its secret as <c>DOOZER_SECRET</c>.</summary>
     /// <param name="builder">The project.</param>
     /// <param name="source">The cluster.</param>
-    /// <param name="connectionName">What the project calls the connection string; by default as the cluster is called.</param>
+    /// <param name="connectionName">The name of the connection string. The default is the cluster's name.</param>
     /// <param name="optional">Whether the project also starts without a connection string.</param>
     public static IResourceBuilder<TDestination> WithReference<TDestination>(
         this IResourceBuilder<TDestination> builder, IResourceBuilder<DoozerResource> source, string? connectionName = null, bool optional = false)
