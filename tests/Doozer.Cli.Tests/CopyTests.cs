@@ -56,7 +56,7 @@ public sealed class CopyTests : IAsyncLifetime
         CommandResult result = await CommandRun.OfAsync("-a", peer.Uri, "backup", file);
 
         Assert.Equal((2, ""), (result.ExitCode, result.Output));
-        Assert.StartsWith("Error: part 2 of the copy is damaged", result.Error, StringComparison.Ordinal);
+        Assert.StartsWith("Error: chunk 2 of the snapshot is damaged", result.Error, StringComparison.Ordinal);
         Assert.Equal(("an older one", 1), (await File.ReadAllTextAsync(file), Directory.GetFiles(_directory).Length));
     }
 
@@ -177,7 +177,7 @@ public sealed class CopyTests : IAsyncLifetime
 
         CommandResult refused = await RunAsync(Text, "load");
         Assert.Equal(
-            (1, "", "Error: 1 of 3 files exist with another content, the first is /b; nothing was written; --overwrite replaces them\n"),
+            (1, "", "Error: 1 of 3 files exist with a different value, the first is /b; nothing was written; --overwrite replaces them\n"),
             (refused.ExitCode, refused.Output, refused.Error));
         Assert.Equal(8, _host.Store.Current.Revision.Value);
 
@@ -202,17 +202,17 @@ public sealed class CopyTests : IAsyncLifetime
     }
 
     [Theory]
-    [InlineData("/a 1\nb 2", "line 2: it does not begin with a path")]
-    [InlineData("\n/a x\\y", @"line 2: a backslash in the content is written \\")]
+    [InlineData("/a 1\nb 2", "line 2: expected a path at the start of the line")]
+    [InlineData("\n/a x\\y", @"line 2: a backslash in a value must be written as \\")]
     [InlineData("/a x\\", "line 1: a backslash")]
     [InlineData("/a \\x4", "line 1: a backslash")]
-    [InlineData("/a 1\n/a 2", "line 2: /a is there twice")]
-    [InlineData("/a 1\n/b half of i", "line 2: it has no line end, so the text may have been cut off there")]
-    [InlineData("/a 1\n/ha", "line 2: it has no line end")]
-    [InlineData("# colours\n/a bl", "line 2: it has no line end")]
-    [InlineData("/a\t1\n", "line 1: one space, and nothing else, separates a path from its content")]
-    [InlineData("\"/a\",1\n", "line 1: it does not begin with a path")]
-    [InlineData("/ctl/cal/0 X", "line 1: the files below /ctl belong to the cluster itself")]
+    [InlineData("/a 1\n/a 2", "line 2: /a appears twice")]
+    [InlineData("/a 1\n/b half of i", "line 2: the final newline is missing, so the input may be truncated")]
+    [InlineData("/a 1\n/ha", "line 2: the final newline is missing")]
+    [InlineData("# colours\n/a bl", "line 2: the final newline is missing")]
+    [InlineData("/a\t1\n", "line 1: the path and the value must be separated by one space")]
+    [InlineData("\"/a\",1\n", "line 1: expected a path at the start of the line")]
+    [InlineData("/ctl/cal/0 X", "line 1: files below /ctl are reserved for the cluster")]
     public async Task Load_Mistake_IsNamedAndNothingWritten(string text, string expected)
     {
         CommandResult result = await RunAsync(text, "load");
@@ -242,9 +242,9 @@ public sealed class CopyTests : IAsyncLifetime
     }
 
     [Theory]
-    [InlineData("/dir C:\\temp\\new\r\n", 0, "doozer: /dir looks like a path of Windows")]
+    [InlineData("/dir C:\\temp\\new\r\n", 0, "doozer: /dir looks like a Windows path")]
     [InlineData("# a \n/empty \n/a blue \r\n", 0, "doozer: line 3 ends in a space")]
-    [InlineData("DZS1\0\0\0\0", 2, "Error: this is a backup, and no text")]
+    [InlineData("DZS1\0\0\0\0", 2, "Error: the input is a backup file, not text")]
     public async Task Load_OfSomethingElseThanItSeems_SaysWhatItIs(string input, int exitCode, string error)
     {
         CommandResult result = await new CommandRun().RunAsync(["-a", $"doozer:?ca={_host.Address}", "load"], Encoding.UTF8.GetBytes(input));

@@ -37,7 +37,7 @@ public sealed class DelAllTests : IAsyncLifetime
         long before = _host.Store.Current.Revision.Value;
         CommandResult deleted = await RunAsync("delall", "/app/**");
         Assert.Equal((0, "deleted 100 files; 1 stay, because they vanish with a lease ('doozer lease')\n"), (deleted.ExitCode, deleted.Output));
-        Assert.Equal($"to have them back: doozer -r {before} dump '/app/**' | doozer load\n", deleted.Error);
+        Assert.Equal($"to restore them: doozer -r {before} dump '/app/**' | doozer load\n", deleted.Error);
         Assert.Equal("/other x\n", (await RunAsync("dump", "/**")).Output);
         Assert.Equal(100, (await RunAsync("-r", $"{before}", "dump", "/app/**")).Output.Count(character => character == '\n'));
 
@@ -54,7 +54,7 @@ public sealed class DelAllTests : IAsyncLifetime
     {
         CommandResult result = await CommandRun.OfAsync("delall", glob);
 
-        Assert.Equal((2, $"Error: delall: {glob} means the files of everybody; to delete them all, add --force; run 'doozer help delall'\n"), (result.ExitCode, result.Error));
+        Assert.Equal((2, $"Error: delall: {glob} matches every application's files; to delete them all, add --force; run 'doozer help delall'\n"), (result.ExitCode, result.Error));
     }
 
     [Fact]
@@ -82,7 +82,7 @@ public sealed class DelAllTests : IAsyncLifetime
         CommandResult result = await CommandRun.OfAsync("-a", peer.Uri, "delall", "/??");
 
         Assert.Equal((2, 1), (commits, result.ExitCode));
-        Assert.Equal("Error: somebody changed /80 just now; run the command again; 64 of 80 files were deleted before\n", result.Error);
+        Assert.Equal("Error: /80 was modified concurrently; run the command again; 64 of 80 files were already deleted\n", result.Error);
     }
 
     /// <summary>An attempt before this one, whose answer was lost, still deletes while this one reads.</summary>

@@ -42,7 +42,7 @@ public sealed class LogTests : IAsyncLifetime
         CommandResult missing = await RunAsync("log", "/missing");
 
         Assert.Equal((3, "/config is a directory; for the files in it write '/config/**'\n"), (directory.ExitCode, directory.Error));
-        Assert.Equal((3, "No change of /missing is known\n"), (missing.ExitCode, missing.Error));
+        Assert.Equal((3, "No changes to /missing in the history\n"), (missing.ExitCode, missing.Error));
     }
 
     [Fact]

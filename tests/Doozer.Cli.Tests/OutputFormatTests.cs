@@ -118,7 +118,7 @@ public sealed class OutputFormatTests
 
         CommandResult result = await CommandRun.OfAsync("-a", peer.Uri, "-r", "1", "wait", "-t", "1ms", "/x");
 
-        Assert.Equal((2, "", "Error: no change came within the time limit (-t)\n"), (result.ExitCode, result.Output, result.Error));
+        Assert.Equal((2, "", "Error: no change within the timeout (-t)\n"), (result.ExitCode, result.Output, result.Error));
     }
 
     [Fact]

@@ -125,8 +125,8 @@ public sealed class PulseTests
     }
 
     [Theory]
-    [InlineData("get -t 50ms /x", "Error: no answer came within the time limit (-t)\n")]
-    [InlineData("set -t 500ms /x 0 v", "Error: outcome unknown: no answer came within the time limit (-t); the change may or may not have happened, read the file before you try again\n")]
+    [InlineData("get -t 50ms /x", "Error: no response within the timeout (-t)\n")]
+    [InlineData("set -t 500ms /x 0 v", "Error: outcome unknown: no response within the timeout (-t); the change may or may not have happened, read the file before you try again\n")]
     public async Task Command_WithATimeLimit_EndsByThen(string line, string error)
     {
         await using var peer = new ScriptedPeer(async connection =>

@@ -26,7 +26,7 @@ public sealed class TwoClustersTests
         CommandResult result = await new CommandRun { Time = new() }.RunAsync(["-a", $"{one.Uri}&ca={two.Address}", .. line.Split(' ')], []);
 
         Assert.Equal(
-            (2, "", $"Error: {one.Address} belongs to cluster one and {two.Address} to cluster two; give addresses of one cluster only\n", 0),
+            (2, "", $"Error: {one.Address} belongs to cluster one and {two.Address} to cluster two; list addresses of only one cluster\n", 0),
             (result.ExitCode, result.Output, result.Error, writes));
     }
 

@@ -97,7 +97,7 @@ public sealed class WriteTests
 
         CommandResult result = await new CommandRun().RunAsync(["-a", peer.Uri, "nop"], [], stop.Token);
 
-        Assert.Equal((2, $"Error: outcome unknown: interrupted before the answer came{Advice}"), (result.ExitCode, result.Error));
+        Assert.Equal((2, $"Error: outcome unknown: interrupted before the response arrived{Advice}"), (result.ExitCode, result.Error));
     }
 
     [Fact]

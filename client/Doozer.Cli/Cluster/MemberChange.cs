@@ -122,10 +122,10 @@ internal sealed record MemberChange(
         string? problem = node.Health switch
         {
             NodeHealth.Joining => "has not copied the data yet; wait until 'doozer status' shows it as healthy",
-            NodeHealth.DiskFull => "has no room on its disk; free some",
+            NodeHealth.DiskFull => "has a full disk; free some space",
             NodeHealth.Unreachable or NodeHealth.Gone => $"is unreachable from here ({node.Reason}); start it",
             NodeHealth.Broken => $"is broken ({node.Reason}); start it again",
-            NodeHealth.DiskFailing => $"has a failing disk ({node.Reason}); mend or replace it",
+            NodeHealth.DiskFailing => $"has a failing disk ({node.Reason}); repair or replace it",
             NodeHealth.Stopping => "is stopping; start it again",
             NodeHealth.Behind when node.IsLate =>
                 string.Create(CultureInfo.InvariantCulture, $"is {node.Lag} revisions behind; wait until it has caught up"),
@@ -143,7 +143,7 @@ internal sealed record MemberChange(
         if (!force && able < (voters.Count / 2) + 1)
         {
             throw new CommandException(
-                $"{how} node {shortId} only {able} of {voters.Count} voters would be reachable{(able < voters.Count(state.IsReachable) ? " and able to vote" : "")}: without a majority nobody "
+                $"{how} node {shortId} only {able} of {voters.Count} voters would be reachable{(able < voters.Count(state.IsReachable) ? " and able to vote" : "")}: without a majority no client "
                 + "could write; start the other voters first, or use --force to do it anyway");
         }
     }

@@ -28,7 +28,7 @@ internal sealed class MemberWait(ClusterSurvey survey, CliConsole console, TimeS
                 {
                     throw new CommandException(votes
                         ? $"node {state.Short(id)} lost its slot again before the change took effect; check 'doozer members'"
-                        : $"the cluster gave node {state.Short(id)} a slot again, because its version does not know the file 'standby'; "
+                        : $"the cluster gave node {state.Short(id)} a slot again, because its version does not support the 'standby' file; "
                             + "stop the node first, then remove it");
                 }
 
@@ -51,7 +51,7 @@ internal sealed class MemberWait(ClusterSurvey survey, CliConsole console, TimeS
         }
         catch (OperationCanceledException) when (cancellationToken.IsCancellationRequested)
         {
-            throw new CommandException("interrupted; the change is stored and still takes effect, check 'doozer status'");
+            throw new CommandException("interrupted; the change is stored and will still take effect; check 'doozer status'");
         }
     }
 

@@ -73,7 +73,7 @@ internal sealed class MemberWriter(Session session)
     }
 
     private static CommandException Contested() => new(
-        "somebody else changed the voters at the same time; check 'doozer members' and try again", ExitCode.RevisionMismatch);
+        "the voters were changed concurrently; check 'doozer members' and try again", ExitCode.RevisionMismatch);
 
     private async Task<long> WriteAsync(Request request, CancellationToken cancellationToken)
     {

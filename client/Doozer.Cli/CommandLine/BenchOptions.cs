@@ -84,7 +84,7 @@ internal sealed class BenchOptions
     private static TimeSpan? Time(ParseResult parsed, Option<string?> option) =>
         parsed.GetValue(option) is not { } text ? null
             : GoDuration.TryParse(text, out TimeSpan time) && time >= TimeSpan.Zero ? time
-            : throw new UsageException($"{option.Name}: \"{text}\" is not a time; write it like 10s or 1m30s", Verb);
+            : throw new UsageException($"{option.Name}: \"{text}\" is not a duration; write it like 10s or 1m30s", Verb);
 
     private Option<string?> Add(string name)
     {

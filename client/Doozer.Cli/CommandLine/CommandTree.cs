@@ -8,7 +8,7 @@ namespace Doozer.Cli.CommandLine;
 /// <summary>Builds the command line out of the verbs, and turns its mistakes into one line each.</summary>
 internal sealed class CommandTree
 {
-    internal const string Late = "no answer came within the time limit (-t)";
+    internal const string Late = "no response within the timeout (-t)";
 
     private readonly Options options = new();
     private readonly Argument<string[]> arguments = new("arguments") { Arity = ArgumentArity.ZeroOrMore };

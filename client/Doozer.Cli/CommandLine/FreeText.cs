@@ -84,7 +84,7 @@ internal sealed class FreeText(IEnumerable<Option> common, IEnumerable<Option> t
         }
 
         throw new UsageException(
-            $"{verb.Name}: what stands in the value's place may be an option: write -- before a value, and options before the path", verb.Name);
+            $"{verb.Name}: the value is ambiguous, because it looks like an option: write -- before a value, and options before the path", verb.Name);
     }
 
     /// <summary>Whether it is the name of an option whose value is the next word.</summary>

@@ -16,27 +16,28 @@ internal static class HelpText
         var text = new StringBuilder("""
             Usage: doozer [options] <command> [options] [arguments]
 
-            Reads, changes and watches the files of a Doozer cluster.
+            Reads, writes and watches the files of a Doozer cluster. A file is a key and its value.
 
             Options, before or after the command:
               -a URI   the cluster to use (default doozer:?ca=127.0.0.1:8046)
-              -b URI   the boot cluster: it knows the addresses when -a gives only a cluster's name (cn=)
-              -r REV   get, stat, find, dump, backup: read at this revision; wait, watch: start at it
-              -t TIME  or --timeout TIME, a time limit such as 1m30s for all that the cluster does
-                       (default: none, but 30s without an answer). For wait, lock and elect: how long
-                       to wait; for status: the answer of each node; for members: until the change
-                       takes effect
-              -h       print this help, or the help of the command
+              -b URI   the boot cluster, which resolves a cluster name (cn=) in -a to addresses
+              -r REV   get, stat, ls, find, dump, export, backup: read at this revision;
+                       wait, watch: start at this revision
+              -t TIME  or --timeout TIME, an overall timeout such as 1m30s (default: none, but a
+                       command fails after 30s without a response). For wait, lock and elect: how
+                       long to wait; for status: the timeout for each node; for members: how long
+                       to wait for the change to take effect
+              -h       print this help, or the help for the command
               -v       print the version
 
             Environment:
-              DOOZER_URI       used when -a is not given
-              DOOZER_BOOT_URI  used when -b is not given
-              DOOZER_SECRET    the cluster's secret, or DOOZER_SECRET_FILE, a file with it
-              DOOZER_TOKEN     in place of the secret: an access token ('doozer help access'),
-                               or DOOZER_TOKEN_FILE, a file with it
-              DOOZER_TLSCA     for a cluster with certificates: a file with its authority's; with
-                               DOOZER_TLSCERT and DOOZER_TLSKEY, your own certificate and its key
+              DOOZER_URI       the default for -a
+              DOOZER_BOOT_URI  the default for -b
+              DOOZER_SECRET    the cluster secret; or DOOZER_SECRET_FILE, a file that contains it
+              DOOZER_TOKEN     an access token to use instead of the secret ('doozer help access');
+                               or DOOZER_TOKEN_FILE, a file that contains it
+              DOOZER_TLSCA     for mTLS, the CA certificate file; DOOZER_TLSCERT and DOOZER_TLSKEY
+                               are the client's certificate and key files
 
             Commands:
 
@@ -50,11 +51,11 @@ internal static class HelpText
         text.Append("""
 
             A URI lists nodes of the cluster: doozer:?ca=host1&ca=host2:8046
-            Where nodes were started with DOOZER_RWSECRET or DOOZER_ROSECRET, it ends with that: &sk=secret
+            If the nodes use DOOZER_RWSECRET or DOOZER_ROSECRET, append it: &sk=secret
             One node is enough. With several, the command still works when one of them is down.
 
-            Exit codes: 0 success, 1 the file does not have the revision that you gave, 2 any other failure,
-            3 'get': there is no such file. 'lock' and 'elect' have more: 'doozer help lock'.
+            Exit codes: 0 success, 1 a revision or condition did not match, 2 any other failure,
+            3 not found (get, ls, rm and others). For lock and elect, see 'doozer help lock'.
 
             """);
         return text.ToString();

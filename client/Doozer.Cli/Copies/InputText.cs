@@ -16,7 +16,7 @@ internal static class InputText
     {
         if (input.Span.StartsWith("DZS1\0"u8))
         {
-            throw new CommandException("this is a backup, and no text; 'doozerd --restore FILE' founds a cluster with it; nothing was written");
+            throw new CommandException("the input is a backup file, not text; 'doozer help backup' explains how to restore it; nothing was written");
         }
 
         ReadOnlyMemory<byte> text = ToUtf8(input);
@@ -46,7 +46,7 @@ internal static class InputText
             ReadOnlySpan<byte> line = text[range].TrimEnd(CarriageReturn).TrimStart(" \t"u8);
             if (line is [not (byte)'#', .., (byte)' ' or (byte)'\t'] && line.TrimEnd(" \t"u8).Contains((byte)' '))
             {
-                return $"doozer: line {number} ends in a space, which is a part of its value";
+                return $"doozer: line {number} ends in a space, which becomes part of its value";
             }
         }
 

@@ -27,7 +27,7 @@ internal sealed class SnapshotReader(Session session, string glob, long revision
             at = response.Rev;
             if (ChunkFrame.Check(response.Value.Span, number, checksum, out checksum, out isLast) is { } problem)
             {
-                throw new CommandException($"part {number} of the copy {problem}; run the command again, with another node if that does not help");
+                throw new CommandException($"chunk {number} of the snapshot {problem}; run the command again, with another node if that does not help");
             }
 
             if (number == 0)

@@ -10,11 +10,11 @@ namespace Doozer.Cli.Copies;
 internal sealed record TreeFile(string Path, ByteString Value)
 {
     internal const string Help = """
-        Each line is a file: its path, a space, and its content up to the end of the line.
-        In the content, \n is a line end, \r a carriage return, \t a tab, \\ a backslash,
-        and \x00 to \xff any other byte that is no readable text. Empty lines and lines that
-        begin with # do not count. Of several lines the last one needs its end too: a text
-        without it may have been cut off.
+        Each line is a file: its path, a space, and its value up to the end of the line. In
+        the value, \n is a newline, \r a carriage return, \t a tab, \\ a backslash, and \x00
+        to \xff any other byte that is not printable text. Blank lines and lines that begin
+        with # are ignored. Input of several lines must end with a newline; otherwise it is
+        rejected as possibly truncated.
 
         """;
 
@@ -47,14 +47,14 @@ internal static partial class TreeText
 
             int space = line.IndexOf((byte)' ');
             string path = Encoding.UTF8.GetString(space < 0 ? line : line[..space]);
-            string? problem = path[0] != '/' ? "it does not begin with a path"
-                : path.StartsWith("/ctl/", StringComparison.Ordinal) ? "the files below /ctl belong to the cluster itself"
-                : path.Any(char.IsWhiteSpace) ? "one space, and nothing else, separates a path from its content"
-                : !paths.Add(path) ? $"{path} is there twice"
+            string? problem = path[0] != '/' ? "expected a path at the start of the line"
+                : path.StartsWith("/ctl/", StringComparison.Ordinal) ? "files below /ctl are reserved for the cluster"
+                : path.Any(char.IsWhiteSpace) ? "the path and the value must be separated by one space"
+                : !paths.Add(path) ? $"{path} appears twice"
                 : null;
             ByteString value = ByteString.Empty;
             problem ??= space < 0 ? null : Unescape(line[(space + 1)..], out value);
-            problem ??= end < 0 && number > 1 ? "it has no line end, so the text may have been cut off there; if it is whole, end the line" : null;
+            problem ??= end < 0 && number > 1 ? "the final newline is missing, so the input may be truncated; if it is complete, add the newline" : null;
             if (problem is not null)
             {
                 throw new CommandException($"line {number}: {problem}; nothing was written; see 'doozer help load'");
@@ -91,7 +91,7 @@ internal static partial class TreeText
 
             if (length == 0)
             {
-                return @"a backslash in the content is written \\";
+                return @"a backslash in a value must be written as \\";
             }
 
             bytes[count++] = first;

@@ -80,8 +80,9 @@ internal sealed class EnvParser(TextReader reader, ImportFile file)
         rest = rest[(equals + 1)..];
         return name.Length > 0 && name.All(character => char.IsLetterOrDigit(character) || character is '_' or '.' or '-' or ':')
             ? name
-            : throw new ImportSyntaxException(
-                line, "expected NAME=VALUE, with only letters, digits and _ . - : in NAME ('doozer help import' lists the formats)");
+            : throw new ImportSyntaxException(line, line == 1
+                ? "the input starts with neither JSON nor NAME=VALUE; 'doozer help import' lists the formats"
+                : "expected NAME=VALUE, with only letters, digits and _ . - : in NAME");
     }
 
     private string ReadPlain(string name, ReadOnlySpan<char> rest)

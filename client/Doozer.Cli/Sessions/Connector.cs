@@ -124,7 +124,7 @@ internal sealed class Connector(DoozerUri uri, CliConsole console) : IDisposable
         }
 
         outage.Begin();
-        string tried = $"{broken.Address} ({ReasonOf(broken.Address) ?? (broken.StoodStill ? "it stands still" : "connection broke")})";
+        string tried = $"{broken.Address} ({ReasonOf(broken.Address) ?? (broken.StoodStill ? "unresponsive" : "connection broke")})";
         while (true)
         {
             TimeSpan delay = outage.NextDelay();

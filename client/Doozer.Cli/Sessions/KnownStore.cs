@@ -40,8 +40,8 @@ internal sealed class KnownStore(DoozerUri uri, TimeProvider time)
         (string? other, long boundary) = await meeting;
         if (other is not null && request.HasRev && request.Rev <= boundary)
         {
-            throw new ServerErrorException(ServerError.TooLate, $"this is another store: {other} was founded or restored after this command began, and its "
-                + "revisions are others; start the command again");
+            throw new ServerErrorException(ServerError.TooLate, $"this is another store: {other} was bootstrapped or restored after this command began, and its "
+                + "revisions are different; run the command again");
         }
     }
 
@@ -142,7 +142,7 @@ internal sealed class OtherStoreException : CommandException
 
     /// <summary>The URI leads to two clusters.</summary>
     internal OtherStoreException(ServerAddress one, string cluster, ServerAddress other, string otherCluster)
-        : this($"{one} belongs to cluster {ServerError.Printable(cluster)} and {other} to cluster {ServerError.Printable(otherCluster)}; give addresses of one cluster only") =>
+        : this($"{one} belongs to cluster {ServerError.Printable(cluster)} and {other} to cluster {ServerError.Printable(otherCluster)}; list addresses of only one cluster") =>
         IsOfUri = true;
 
     /// <summary>The addresses that the user gave are of two clusters. Which one is meant nobody here knows.</summary>

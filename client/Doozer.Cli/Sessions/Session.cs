@@ -145,7 +145,7 @@ internal sealed class Session(Connector connector) : IDisposable
 
     /// <summary>Why values are too large.</summary>
     internal static string DescribeLimit(long bytes, int bytesMax) => string.Create(
-        CultureInfo.InvariantCulture, $"the content has {bytes} bytes; at most {bytesMax} bytes are allowed, in one transaction too");
+        CultureInfo.InvariantCulture, $"the content has {bytes} bytes; at most {bytesMax} bytes are allowed per value and per transaction");
 
     /// <summary>The name in a directory's n-th place at one revision, or null past its end.</summary>
     internal async Task<string?> GetDirectoryEntryAsync(
@@ -250,7 +250,7 @@ internal sealed class Session(Connector connector) : IDisposable
     {
         _ when !isWriting => wasSent && request.Verb == DoozerVerb.Transaction && exception is CommandException or OperationCanceledException ? exception.Message : null,
         ConnectionLostException or WireProtocolException { IsSent: true } => exception.Message,
-        OperationCanceledException when request.Verb is not (DoozerVerb.Status or DoozerVerb.Lease) => "interrupted before the answer came",
+        OperationCanceledException when request.Verb is not (DoozerVerb.Status or DoozerVerb.Lease) => "interrupted before the response arrived",
         _ => null,
     };
 }

@@ -236,7 +236,7 @@ internal sealed class SessionStore : ILockStore, IAsyncDisposable
             await lease.DisposeAsync();
             if (!wasLost && deleting is not { IsCompleted: true })
             {
-                console.WriteError($"doozer: the cluster does not answer; the lock ends by itself within {leaseTime.TotalSeconds:0.#} s");
+                console.WriteError($"doozer: the cluster does not answer; the lock expires within {leaseTime.TotalSeconds:0.#} s");
             }
         }
 

@@ -17,38 +17,39 @@ internal sealed class AccessCommand : Verb
 
     internal override string Arguments => "[add|change|renew|remove <name>]";
 
-    internal override string Summary => "list, make or take back access tokens, which open a part of the store";
+    internal override string Summary => "list, create or revoke access tokens";
 
     internal override string Details => """
-        An access token lets somebody use a part of the store without the cluster's
-        secret. Without arguments, lists the tokens and what each allows; whoever has a
-        token sees that one.
+        An access token grants access to part of the store without the cluster secret.
+        Without arguments, this command lists the tokens and their permissions; a client
+        that uses a token sees only its own.
 
-        'add' makes one and prints it, once: give it to its user, who sets DOOZER_TOKEN to
-        it, or DOOZER_TOKEN_FILE to a file with it. 'change' replaces what it allows,
-        'remove' takes it back. Both end the connections of its user at once, with all
-        watches, and with the commands that run under a lock which the token no longer
-        allows ('doozer help lock'). Such a lock is free when its lease ends, or when you
-        delete its file ('doozer help locks').
+        'add' creates a token and prints it, once. Its user sets DOOZER_TOKEN to it, or
+        DOOZER_TOKEN_FILE to a file that contains it. 'change' replaces its permissions, and
+        'remove' revokes it. Both immediately close the token's connections and watches, and
+        terminate commands that run under a lock which the token no longer permits ('doozer
+        help lock'). Such a lock is released when its lease expires, or when you delete its
+        file ('doozer help locks').
 
           --for NAME    allow what a service of this name needs: to read its settings below
                         /config/NAME and where all services are; to have jobs, locks,
                         elections and semaphores that are called NAME or NAME/..., and to
                         announce its address and store Data Protection keys in /keys/NAME
           --read GLOB   allow to read these files; may be given several times
-          --write GLOB  allow to write and read them; may be given several times
-          --operate     allow to change the cluster too: voters, tokens, all below /ctl
+          --write GLOB  allow writing and reading these files; may be repeated
+          --operate     also allow changing the cluster: voters, tokens, and all of /ctl
 
         Example:
           doozer access add shop --for shop
 
-        'renew' prints a new token of the same name that allows the same. The one before
-        works on, until you renew again or remove the name. Do it while the cluster's
-        secret changes: each token knows the cluster by its secrets, and ends with the last
-        one that it knows. 'doozer status' and 'doozer access' say which ones that are.
+        'renew' prints a new token with the same name and permissions. The previous token
+        remains valid until you renew again or remove the name. Renew tokens while you rotate
+        the cluster secret: a token authenticates the cluster by the secrets that it was
+        issued with, and stops working when the last of them is removed. 'doozer status' and
+        'doozer access' list the affected tokens.
 
-        Tokens work with 'doozer', with the .NET client, and with whatever else speaks
-        Doozer's protocol. Nodes need the cluster's secret.
+        Tokens work with 'doozer', the .NET client, and any other client of the Doozer
+        protocol. Nodes need the cluster secret.
 
         """;
 
@@ -71,7 +72,7 @@ internal sealed class AccessCommand : Verb
         if (takesRights != rights.Rights.Length > 0)
         {
             throw new UsageException(
-                takesRights ? $"{Name}: say what it allows: --for NAME, --read GLOB, --write GLOB or --operate" : $"{Name}: rights go with 'add' and 'change' only", Name);
+                takesRights ? $"{Name}: specify its permissions: --for NAME, --read GLOB, --write GLOB or --operate" : $"{Name}: permissions apply only to 'add' and 'change'", Name);
         }
 
         DoozerUri uri = await context.FindClusterAsync(cancellationToken);
@@ -117,7 +118,7 @@ internal sealed class AccessCommand : Verb
         await CheckAsync(session, rights, cancellationToken);
         if (!await TryCommitAsync(session, [new(AccessEntry.PathOf(name), DoozerRevision.Missing, rights with { Key = token.Key })], Remember(token), cancellationToken))
         {
-            throw new CommandException("there is an access token with this name already; use another name, 'change', 'renew' or 'remove'", ExitCode.RevisionMismatch);
+            throw new CommandException("an access token with this name already exists; use another name, 'change', 'renew' or 'remove'", ExitCode.RevisionMismatch);
         }
 
         return token;
@@ -141,7 +142,7 @@ internal sealed class AccessCommand : Verb
     {
         if (cluster is null)
         {
-            throw new CommandException("this cluster has no secret, so everybody may do everything; give it one first: 'doozer help secret'");
+            throw new CommandException("this cluster has no secret, so every client has full access; set a secret first: 'doozer help secret'");
         }
 
         try
@@ -240,10 +241,10 @@ internal sealed class AccessCommand : Verb
         [new TransactionWrite { Kind = (int)WriteKind.Set, Path = KnownKeys.PathOf(token.Key), Value = ByteString.CopyFromUtf8(KnownKeys.Format(token)) }];
 
     private static CommandException NotUnderstood(string name) =>
-        new($"{AccessEntry.PathOf(name)} is no entry of a token, or one of a newer version; remove the token and add it again");
+        new($"{AccessEntry.PathOf(name)} is not a valid token entry, or was written by a newer version; remove the token and add it again");
 
     private static CommandException ChangedMeanwhile() =>
-        new("somebody else changed the token at the same time; look with 'doozer access' and try again", ExitCode.RevisionMismatch);
+        new("the token was changed concurrently; check 'doozer access' and try again", ExitCode.RevisionMismatch);
 
     /// <summary>What becomes of an entry, which has this revision now; null takes it back.</summary>
     private sealed record Change(string Path, long Expected, AccessEntry? Entry);

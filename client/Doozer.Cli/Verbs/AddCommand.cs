@@ -9,14 +9,13 @@ internal sealed class AddCommand : Verb
 
     internal override string Arguments => "<path> [value]";
 
-    internal override string Summary => "create a file";
+    internal override string Summary => "create a file if it does not exist";
 
     internal override string Details => $"""
-        Creates the file at <path> with [value], or without it with the bytes of standard
-        input, and prints its revision. If the file exists, it stays as it is and the exit
-        code is 1.
+        Creates the file at <path> with [value], or with the bytes of standard input, and
+        prints its revision. If the file exists, it is not changed and the exit code is 1.
 
-        The same as: set <path> 0 [value]
+        Equivalent to: set <path> 0 [value]
 
         {SetCommand.TextHelp}
         """;

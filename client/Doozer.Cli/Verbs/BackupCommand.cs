@@ -16,30 +16,44 @@ internal sealed class BackupCommand : Verb
 
     internal override string Arguments => "<file>";
 
-    internal override string Summary => "copy the whole store into a local file";
+    internal override string Summary => "save a snapshot of the store to a local file";
 
     internal override IEnumerable<string> Synonyms => ["snapshot", "restore"];
 
     internal override string Details => """
-        Copies all files of the cluster, as they are at one moment, into a local file. The
-        cluster works on meanwhile; any node will do. At the end it prints the revision:
+        Saves a consistent snapshot of all files to a local file, and prints its revision.
+        The cluster keeps serving, and any node can provide the snapshot:
 
           doozer backup /backups/doozer-$(date +%F)
           revision 48213: 1024 files, 3471 KiB
 
-        In a crontab write \% for %.
+        In a crontab, write \% for %.
 
-        The file gets its name only when it is whole and on the disk; an older one of that
-        name stays until then. With - it goes to standard output.
+        The file is renamed into place once it is complete and flushed to disk; an existing
+        file is kept until then. If <file> is -, the backup goes to standard output.
 
-        It needs a majority of the voters. When that is lost, save what a surviving node has:
-        'doozer status' prints its revision, and -r takes it:
+        A backup needs a quorum. Without one, you can still save the data of a surviving
+        node by passing its revision, which 'doozer status' prints, to -r:
 
           doozer -a 'doozer:?ca=10.0.0.2' -r 48213 backup /backups/rescued
 
-        To make a new cluster from it, start one node with an empty data directory:
+        A restore bootstraps a new cluster. Writes made after the backup are lost, and locks,
+        access tokens and other files below /ctl are not restored. To restore:
 
-          doozerd -l 10.0.0.1:8046 -d /var/lib/doozer --restore /backups/doozer-2026-12-18
+          1. Stop every node of the old cluster, and wait until each has exited. Otherwise
+             two clusters may accept writes.
+          2. On each node, move the contents of the data directory elsewhere (the systemd
+             unit uses /var/lib/doozerd). Keep them until you have verified the restore.
+          3. Start one node with its usual options and --restore. Always list all nodes with
+             -a: the restore uses that list to check that the old cluster has stopped, and to
+             fence its nodes.
+
+               doozerd -l 10.0.0.1:8046 -a 10.0.0.1:8046,10.0.0.2:8046,10.0.0.3:8046 \
+                 -d /var/lib/doozerd --restore /backups/doozer-2026-12-18
+
+          4. With systemd, stop that process once it is serving, and give the restored files
+             the owner of the data directory.
+          5. Start the nodes as usual, without --restore, and check 'doozer status'.
 
         """;
 

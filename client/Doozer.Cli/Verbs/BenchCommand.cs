@@ -15,36 +15,35 @@ internal sealed class BenchCommand : Verb
 
     internal override string Arguments => "<workload>";
 
-    internal override string Summary => "measure how fast the cluster is";
+    internal override string Summary => "measure throughput and latency";
 
     internal override IEnumerable<string> Choices => ["put", "range", "watch", "watch-latency"];
 
     internal override string Details => """
-        Sends many requests to the cluster. Prints how many it answered per second and
-        how long they took. The workloads and options have the names of etcd's own
-        benchmark tool:
+        Runs a workload against the cluster, and prints its throughput and latency. The
+        workloads and options have the same names as in etcd's benchmark tool:
 
           put            write files
           range          write files, then measure linearizable reads
           watch          write at a fixed rate while many watches receive the changes
-          watch-latency  write one file after the other; measure the time until each
-                         watch, and until the last watch, received the change
+          watch-latency  write sequentially; measure the time until each watch, and the
+                         last watch, receives the change
 
           --clients N          clients, each with one request at a time (default 1)
           --conns N            connections, spread over the nodes in the URI (default 1)
           --total N            number of requests (default 10000)
-          --duration TIME      run for this time instead, for example 10s
-          --warm-up TIME       run first for this time without measuring (default 3s)
-          --key-size N         minimum length of a file's name (default 8)
-          --val-size N         bytes in a file (default 8)
-          --rate N             requests per second; 0 is no limit (default 0)
+          --duration TIME      run for this duration instead, for example 10s
+          --warm-up TIME       unmeasured warm-up period (default 3s)
+          --key-size N         minimum length of a file name (default 8)
+          --val-size N         value size in bytes (default 8)
+          --rate N             requests per second; 0 is unlimited (default 0)
           --key-space-size N   number of files (default 1)
-          --sequential-keys    use the files in order, not at random
+          --sequential-keys    use the files in order instead of at random
           --streams, --watch-per-stream, --watched-key-total, --put-total, --put-rate
-                               for the watches, as in etcd's tool
+                               options of the watch workloads, as in etcd's tool
           --json               print the result as JSON
 
-        The files are written below /bench/ and stay there.
+        The files are written below /bench/ and are not deleted afterward.
 
         """;
 

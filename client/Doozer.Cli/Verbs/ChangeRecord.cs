@@ -18,10 +18,10 @@ internal sealed record ChangeRecord(string Path, long Revision, int Flags, ByteS
           <path> <rev> <set|del> <len>
           <body>
 
-        <rev> is the revision of the change, <body> the new content and <len> its length
+        <rev> is the revision of the change, <body> the new value and <len> its length
         in bytes.
 
-          --long  also print when it was made, and by whom:
+          --long  also print the time and author of the change:
                   <path> <rev> <set|del> <len> <time> <author>
 
         """ + StampText.Help;

@@ -18,23 +18,23 @@ internal sealed class DelAllCommand : Verb
 
     internal override string Arguments => "<glob>";
 
-    internal override string Summary => "delete all files that match";
+    internal override string Summary => "delete all files that match a glob";
 
     internal override string Details => """
-        Deletes the files that 'doozer dump <glob>' prints, and says how many:
+        Deletes the files that 'doozer dump <glob>' would print, and reports their number:
 
           doozer dump '/config/**' > config.txt
           doozer delall '/config/**'
           deleted 12 files
 
-        It also says how to have them back; that works for as long as the history reaches.
+        It also prints a command that restores them, which works while their revision is
+        still in the history.
 
-        So the files below /ctl stay, and so do locks and other files that vanish with a
-        lease. A file that somebody changes meanwhile stays too; the command then stops
-        there, and the exit code is 1.
+        Files below /ctl and ephemeral files, such as locks, are kept. If a file is modified
+        concurrently, it is kept, the command stops, and the exit code is 1.
 
-          --dry-run  print the paths of the files, and delete nothing
-          --force    needed for a glob without any name, such as '/**'
+          --dry-run  print the paths and delete nothing
+          --force    required for a glob that contains no name, such as '/**'
 
         """;
 
@@ -44,12 +44,12 @@ internal sealed class DelAllCommand : Verb
     {
         if (context.Path.StartsWith("/ctl/", StringComparison.Ordinal))
         {
-            throw new CommandException("the files below /ctl belong to the cluster itself; 'doozer del' deletes one of them");
+            throw new CommandException("files below /ctl are reserved for the cluster; 'doozer del' deletes one of them");
         }
 
         if (context.Options is { Force: false, DryRun: false } && context.Path.Contains('*', StringComparison.Ordinal) && !context.Path.Any(char.IsAsciiLetterOrDigit))
         {
-            throw new UsageException($"{Name}: {context.Path} means the files of everybody; to delete them all, add --force", Name);
+            throw new UsageException($"{Name}: {context.Path} matches every application's files; to delete them all, add --force", Name);
         }
 
         using Session session = await context.OpenSessionAsync(cancellationToken);
@@ -74,7 +74,7 @@ internal sealed class DelAllCommand : Verb
             }
             catch (CommandException exception) when (exception is not OutcomeUnknownException)
             {
-                throw new CommandException($"{exception.Message}; {deleted} of {files.Count} files were deleted before", exception.ExitCode);
+                throw new CommandException($"{exception.Message}; {deleted} of {files.Count} files were already deleted", exception.ExitCode);
             }
         }
 
@@ -83,7 +83,7 @@ internal sealed class DelAllCommand : Verb
         context.Output.Write(string.Create(CultureInfo.InvariantCulture, $"deleted {deleted} file{(deleted == 1 ? "" : "s")}{others}\n"));
         if (files.Count > 0)
         {
-            context.Console.WriteError(string.Create(CultureInfo.InvariantCulture, $"to have them back: doozer -r {revision} dump '{context.Path}' | doozer load"));
+            context.Console.WriteError(string.Create(CultureInfo.InvariantCulture, $"to restore them: doozer -r {revision} dump '{context.Path}' | doozer load"));
         }
 
         return ExitCode.Success;
@@ -133,7 +133,7 @@ internal sealed class DelAllCommand : Verb
             if (left.Length == files.Length || files.Zip(found).Any(file => file.Second.Rev != DoozerRevision.Missing && file.Second.Rev != file.First.Revision))
             {
                 string changed = files.Zip(found).Where(file => file.Second.Rev != file.First.Revision).Select(file => file.First.Path).FirstOrDefault(files[0].Path);
-                throw new CommandException($"somebody changed {changed} just now; run the command again", ExitCode.RevisionMismatch);
+                throw new CommandException($"{changed} was modified concurrently; run the command again", ExitCode.RevisionMismatch);
             }
 
             files = left;

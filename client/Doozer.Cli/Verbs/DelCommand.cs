@@ -11,14 +11,14 @@ internal sealed class DelCommand : Verb
 
     internal override string Arguments => "<path> <rev>";
 
-    internal override string Summary => "delete a file";
+    internal override string Summary => "delete a file if it has the given revision";
 
     internal override string Details => """
         Deletes the file at <path>. Prints nothing.
 
-        <rev> is the revision that the file has, as 'doozer stat' prints it. If the file
-        has another one, it stays and the exit code is 1.
-        Use -1 as <rev> to delete it in any case. 'doozer delall' deletes many files.
+        <rev> is the file's expected revision, as 'doozer stat' prints it. If the revision
+        differs, the file is kept and the exit code is 1. Use -1, or 'doozer rm', to delete
+        unconditionally. 'doozer delall' deletes many files.
 
         """;
 

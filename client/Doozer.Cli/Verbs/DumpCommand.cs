@@ -16,18 +16,17 @@ internal sealed class DumpCommand : Verb
     internal override string Summary => "print files as text, for 'load'";
 
     internal override string Details => $"""
-        Prints all files that match <glob>, as they are at one moment. 'doozer load' writes
-        them into another cluster:
+        Prints a consistent snapshot of all files that match <glob>. 'doozer load' writes
+        them to another cluster:
 
           doozer dump '/config/**' > config.txt
           doozer -a 'doozer:?ca=10.0.1.1' load < config.txt
 
-        With -r it prints them as they were at an earlier revision, for as long as the
-        history reaches: so a file or a tree that was deleted can be had back.
+        With -r, it prints the files at an earlier revision that is still in the history.
+        Use that to recover deleted files.
 
-        It leaves out what only means something in this cluster: the files below /ctl, and
-        locks and other files that vanish with a lease. When no file is left, the exit code
-        is 3.
+        It omits files below /ctl and ephemeral files, such as locks. The exit code is 3 if
+        no other file matches.
 
         {TreeFile.Help}
         """;

@@ -12,27 +12,27 @@ internal sealed class ElectCommand : LockingVerb
 
     internal override string Arguments => "<name> -- <command>";
 
-    internal override string Summary => "run a command while leading";
+    internal override string Summary => "run a command while elected leader";
 
     internal override string Details => $"""
-        Of all who run this with the same <name>, one leads. It runs <command>, and exits
-        with the command's exit code; then the next one leads:
+        Campaigns in the election <name>. Once elected, it runs <command> and exits with the
+        command's exit code; the next candidate then becomes the leader:
 
           doozer elect scheduler --value "$(hostname):8080" -- ./scheduler
 
-        'doozer leader scheduler' tells the others who leads. .NET clients take part in the
-        same elections. Who leads holds the lock 'leader/<name>'.
+        'doozer leader scheduler' prints the leader's value. .NET clients take part in the
+        same elections. The leader holds the lock 'leader/<name>'.
 
-          --value TEXT  what the others shall know of the leader, for example its address
-                        (default: the name of this machine)
+          --value TEXT  the value to publish while leading, such as an address
+                        (default: the host name)
         {CommonHelp}
         """;
 
     internal override IEnumerable<Option> OptionsOf(Options options) => [options.LeaderValue, .. base.OptionsOf(options)];
 
-    protected override string Prize(string name) => $"the lead of {name}";
+    protected override string Prize(string name) => $"the leadership of {name}";
 
-    protected override string WhereToLook(string name) => $"'doozer leader {name}' shows who has it";
+    protected override string WhereToLook(string name) => $"'doozer leader {name}' shows the leader";
 
     protected override string LockOf(string name) => $"leader/{name}";
 

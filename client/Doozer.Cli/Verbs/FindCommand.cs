@@ -10,12 +10,12 @@ internal sealed class FindCommand : Verb
 
     internal override string Arguments => "<path>";
 
-    internal override string Summary => "list a directory and everything below it";
+    internal override string Summary => "list a directory recursively";
 
     internal override string Details => """
         Prints <path> and the path of every file and directory below it, one per line.
-        Each directory comes before its entries; the entries are sorted. The list shows
-        one moment: the current revision, or the one given with -r.
+        Each directory precedes its entries, which are sorted. The list is a consistent
+        snapshot of the current revision, or of the one given with -r.
 
         """;
 

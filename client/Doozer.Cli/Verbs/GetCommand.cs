@@ -11,17 +11,17 @@ internal sealed class GetCommand : Verb
 
     internal override string Arguments => "<path>";
 
-    internal override string Summary => "print a file";
+    internal override string Summary => "print a file's value";
 
     internal override IEnumerable<string> Synonyms => ["cat", "read", "show"];
 
     internal override string Details => """
-        Prints the bytes of the file at <path> and nothing else. When there is no file,
-        it prints nothing there, says so on standard error, and the exit code is 3:
+        Prints the value of the file at <path>, without adding a newline. If the file does
+        not exist, it reports that on standard error and the exit code is 3:
 
           password=$(doozer get /db/password) || exit 1
 
-        With -r, prints the content at that revision.
+        With -r, it prints the value at that revision.
 
         """;
 

@@ -9,12 +9,12 @@ internal sealed class HelpCommand : Verb
 
     internal override string Arguments => "<command>";
 
-    internal override string Summary => "explain a command";
+    internal override string Summary => "print the help for a command";
 
     internal override IEnumerable<string> Choices => All.Select(verb => verb.Name);
 
     internal override string Details => """
-        Prints the help of <command>, or the list of all commands.
+        Prints the help for <command>, or the list of all commands.
 
         """;
 

@@ -16,18 +16,18 @@ internal sealed class LeaderCommand : Verb
 
     internal override string Arguments => "<name>";
 
-    internal override string Summary => "print who leads";
+    internal override string Summary => "print the leader of an election";
 
     internal override string Details => """
-        Prints what the leader of the election <name> has published (see 'doozer help
-        elect'). When nobody leads, it prints nothing there, says so on standard error, and
-        the exit code is 3:
+        Prints the value that the leader of the election <name> has published (see 'doozer
+        help elect'). If there is no leader, it reports that on standard error and the exit
+        code is 3:
 
           curl "http://$(doozer leader scheduler)/jobs"
 
-          --watch  print who leads, and then each change until you interrupt it: a line
-                   '<rev> leads <value>' or '<rev> nobody'. <rev> is higher for each
-                   leader than for all before it.
+          --watch  print the current leader and each change until interrupted, as lines
+                   '<rev> leads <value>' or '<rev> nobody'. <rev> increases with each
+                   new leader.
 
         """;
 
@@ -37,7 +37,7 @@ internal sealed class LeaderCommand : Verb
     {
         if (context.Arguments[0].Length == 0)
         {
-            throw new UsageException("give a name that is not empty", Name);
+            throw new UsageException("the name must not be empty", Name);
         }
 
         string path = LockFile.LeaderPathOf(context.Arguments[0]);

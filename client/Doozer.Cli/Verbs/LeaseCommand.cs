@@ -15,17 +15,17 @@ internal sealed class LeaseCommand : Verb
 
     internal override string Arguments => "[end <id>]";
 
-    internal override string Summary => "list leases, or end one";
+    internal override string Summary => "list leases, or revoke one";
 
     internal override string Details => """
-        A lease is time that a client must renew: when it ends, its locks and all other
-        files that are bound to it vanish. Without arguments, prints for each lease how
-        many seconds are left, how many it gets with each renewal, and whose it is.
+        A lease expires unless its client renews it. Its locks and other ephemeral files are
+        then deleted. Without arguments, this command prints each lease's remaining seconds,
+        its TTL and its owner.
 
-        With an access token it lists the leases that were taken with that token.
+        With an access token, it lists the leases that were granted to that token.
 
-        'end' ends a lease now. Its owner notices, and loses its locks. The exit code is
-        1 when there is no such lease.
+        'end' revokes a lease immediately. Its owner is notified and loses its locks. The
+        exit code is 1 if the lease does not exist.
 
         """;
 

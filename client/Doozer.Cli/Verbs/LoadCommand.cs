@@ -18,16 +18,16 @@ internal sealed class LoadCommand : Verb
     internal override string Summary => "write the files that 'dump' printed";
 
     internal override string Details => $"""
-        Reads files from standard input, as 'doozer dump' prints them, and writes them:
+        Reads files in the format of 'doozer dump' from standard input, and writes them:
 
           doozer load < config.txt
           wrote 12 files
 
-        When one of them exists already with another content, it writes nothing and the exit
-        code is 1. It skips files that are there with the same content. So after an
-        interruption, run it again.
+        If a file exists with a different value, nothing is written and the exit code is 1.
+        Files that already have their value are skipped, so an interrupted load can be rerun.
+        For appsettings.json, .env, Consul and etcd, use 'doozer import'.
 
-          --overwrite  replace files that exist
+          --overwrite  replace existing files
 
         {TreeFile.Help}
         """;
@@ -45,7 +45,7 @@ internal sealed class LoadCommand : Verb
 
         if (files.Find(file => file.Value.Span is [>= (byte)'A' and <= (byte)'Z', (byte)':', (byte)'\t' or (byte)'\n' or (byte)'\r', ..]) is { } windows)
         {
-            context.Console.WriteError($@"doozer: {windows.Path} looks like a path of Windows, and is read with a tab or line end in it; if it is one, write each backslash as \\");
+            context.Console.WriteError($@"doozer: {windows.Path} looks like a Windows path, but its escapes are read as a tab or newline; if it is a path, write each backslash as \\");
         }
 
         using Session session = await context.OpenSessionAsync(cancellationToken);
@@ -88,7 +88,7 @@ internal sealed class LoadCommand : Verb
         }
 
         return others.Count == 0 || overwrite ? missing : throw new CommandException(
-            $"{others.Count} of {files.Count} files exist with another content, the first is {others[0]}; nothing was written; --overwrite replaces them",
+            $"{others.Count} of {files.Count} files exist with a different value, the first is {others[0]}; nothing was written; --overwrite replaces them",
             ExitCode.RevisionMismatch);
     }
 }

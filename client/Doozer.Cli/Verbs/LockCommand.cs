@@ -10,18 +10,18 @@ internal sealed class LockCommand : LockingVerb
     internal override string Summary => "run a command while holding a lock";
 
     internal override string Details => $"""
-        Waits until the lock <name> is free, runs <command> while it holds the lock, and
-        exits with the command's exit code:
+        Acquires the lock <name>, runs <command> while holding it, and exits with the
+        command's exit code:
 
           doozer lock nightly-report -- ./report.sh --all
-          doozer lock -t 0 backup -- ./backup.sh || exit    # not if another one runs
+          doozer lock -t 0 backup -- ./backup.sh || exit    # skip if already running
 
-        Who waits longest gets the lock next. .NET clients take the same locks.
+        Waiters acquire the lock in FIFO order. .NET clients use the same locks.
 
         {CommonHelp}
         """;
 
     protected override string Prize(string name) => $"the lock {name}";
 
-    protected override string WhereToLook(string name) => "'doozer locks' shows who holds it";
+    protected override string WhereToLook(string name) => "'doozer locks' shows the holder";
 }

@@ -11,32 +11,32 @@ namespace Doozer.Cli.Verbs;
 internal abstract class LockingVerb : Verb
 {
     protected const string CommonHelp = """
-          -t TIME       how long to wait (default: for ever); 0 does not wait
-          --lease TIME  how long the others wait if this machine dies, from 1s to 24h
-                        (default 20s)
+          -t TIME       how long to wait (default: indefinitely); 0 does not wait
+          --lease TIME  the lease TTL: how long waiters are blocked if this machine fails,
+                        from 1s to 24h (default 20s)
 
-        The lock is lost when the cluster cannot be reached for most of the lease's time.
-        It is lost at once when somebody ends the lease or deletes the lock's file, or
-        when the cluster no longer accepts your token or secret. Then the command gets
-        SIGTERM, and SIGKILL after a tenth of the lease's time (2s at most when it was
-        lost at once).
+        The lock is lost if the cluster is unreachable for most of the TTL. It is lost
+        immediately if the lease is revoked, the lock's file is deleted, or the cluster no
+        longer accepts your token or secret. The command then receives SIGTERM, and SIGKILL
+        after a tenth of the TTL (at most 2s if the lock was lost immediately). On Windows,
+        the command and its child processes are killed immediately, and Ctrl-C reaches the
+        command through the console.
 
-        The command gets all signals that doozer gets. If doozer itself is killed with
-        'kill -9', Linux kills the command too, but not the programs that the command has
-        started.
+        Signals that doozer receives are forwarded to the command. If doozer is killed with
+        'kill -9', Linux kills the command too, but not the command's child processes.
 
-        The command finds in its environment:
-          DOOZER_LOCK_TOKEN  a number, higher for each holder than for all before it; let
-                             other systems refuse writes that come with a lower one
+        The command's environment contains:
+          DOOZER_LOCK_TOKEN  the fencing token, which increases with each acquisition; make
+                             other systems reject writes that carry a lower token
           DOOZER_LOCK_FILE   a file that exists while the lock is held; begin a transaction
                              with "if $DOOZER_LOCK_FILE exists" (see 'doozer help txn')
 
-        Exit codes besides those of the command:
-          123  the lock was lost, and the command ended
-          124  the lock was not free in time (-t)
-          125  the cluster refused or did not answer; the command did not run
-          126  the command cannot be run
-          127  there is no such command
+        Exit codes, in addition to those of the command:
+          123  the lock was lost, and the command was terminated
+          124  the lock was not acquired within the timeout (-t)
+          125  the cluster rejected the request or did not answer; the command did not run
+          126  the command cannot be executed
+          127  the command was not found
 
         """;
 
@@ -57,7 +57,7 @@ internal abstract class LockingVerb : Verb
         TimeSpan leaseTime = context.Options.LeaseTime ?? DefaultLease;
         if (leaseTime < TimeSpan.FromSeconds(1) || leaseTime > TimeSpan.FromHours(24) || context.Arguments[0].Length == 0)
         {
-            throw new UsageException("give a name that is not empty, and --lease a time from 1s to 24h", Name);
+            throw new UsageException("the name must not be empty, and --lease must be from 1s to 24h", Name);
         }
 
         try
@@ -72,7 +72,7 @@ internal abstract class LockingVerb : Verb
         {
             string? silence = exception is DoozerUnavailableException { Message: CommandTree.Late } ? CommandTree.Late : (exception.InnerException as OutcomeUnknownException)?.Reason;
             throw new CommandException(silence is null ? exception.Message
-                : $"{silence}; the lock was not taken, and a place in its queue, if one was made, ends with its lease within {leaseTime.TotalSeconds:0.#} s", ExitCode.LockFailure);
+                : $"{silence}; the lock was not acquired, and any queue entry expires with its lease within {leaseTime.TotalSeconds:0.#} s", ExitCode.LockFailure);
         }
         catch (OperationCanceledException) when (cancellationToken.IsCancellationRequested)
         {
@@ -106,14 +106,14 @@ internal abstract class LockingVerb : Verb
             LeaseTaken = () => session.Patience = limit == TimeSpan.Zero ? Outage.Limit : TimeSpan.MaxValue,
         };
         IDoozerLock held = await TakeAsync(context, store, limit, cancellationToken)
-            ?? throw new CommandException($"{Prize(name)} was not free in time; {WhereToLook(name)}", ExitCode.LockTimeout);
+            ?? throw new CommandException($"{Prize(name)} was not acquired within the timeout; {WhereToLook(name)}", ExitCode.LockTimeout);
         session.Patience = TimeSpan.MaxValue;
         string file = DoozerWrite.AppendedPath(LockFile.PathOf(held.Name), held.Token);
         session.Readmitted = () => _ = ConfirmAsync(held, file);
         using var lost = CancellationTokenSource.CreateLinkedTokenSource(held.Lost, store.Refused);
         return await LockedCommand.RunAsync(
             context, signals, held.Token, file, [], () => store.HasTimeLeft && leaseTime > DefaultLease ? DefaultLease / 10 : leaseTime / 10, lost.Token, cancellationToken)
-            ?? throw new CommandException($"{Prize(name)} was lost, so the command was ended{(store.Refusal is { } refusal ? $": {refusal}" : "")}", ExitCode.LockLost);
+            ?? throw new CommandException($"{Prize(name)} was lost, so the command was terminated{(store.Refusal is { } refusal ? $": {refusal}" : "")}", ExitCode.LockLost);
     }
 
     private async Task<IDoozerLock?> TakeAsync(VerbContext context, SessionStore store, TimeSpan limit, CancellationToken cancellationToken)

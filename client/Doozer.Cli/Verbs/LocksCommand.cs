@@ -9,17 +9,17 @@ internal sealed class LocksCommand : Verb
 {
     internal override string Name => "locks";
 
-    internal override string Summary => "show who holds and who waits for each lock";
+    internal override string Summary => "list the holders and waiters of each lock";
 
     internal override string Details => """
-        Prints one line for each who holds a lock or waits for it, the next first.
-        ASKED is when it asked for the lock. .NET clients may also share a lock, and have
-        semaphores. Who leads an election holds the lock 'leader/<name>'.
+        Prints one line for each holder and waiter of a lock, in queue order. ASKED is the
+        time of the request. The list includes the shared locks and semaphores of .NET
+        clients. The leader of an election holds the lock 'leader/<name>'.
 
-        With an access token it lists the locks that the token allows.
+        With an access token, it lists the locks that the token has permission for.
 
-        To take a lock away from its holder, delete its FILE. The holder notices at once,
-        and the next one gets the lock:
+        To force the release of a lock, delete its FILE. The holder is notified immediately,
+        and the next waiter acquires the lock:
 
           doozer del /lock/nightly-report/0000000000000042 -1
 

@@ -16,20 +16,20 @@ internal sealed class LogCommand : Verb
 
     internal override string Arguments => "<path|glob>";
 
-    internal override string Summary => "print what changed, when, and by whom";
+    internal override string Summary => "print the change history, with times and authors";
 
     internal override IEnumerable<string> Synonyms => ["history"];
 
     internal override string Details => $"""
-        Prints the changes to a file, or to all files that match <glob>, the newest first:
+        Prints the changes to a file, or to all files that match <glob>, newest first:
 
           <time> <rev> <set|del> <len> <path> <author>
 
         {StampText.Help}
-        It goes back as far as the history of the node does. Of a file whose last change is
-        older it prints that one. With -r it leaves out what came after that revision.
+        The log covers the node's retained history. If a file's last change is older, that
+        change is printed. With -r, changes after that revision are omitted.
 
-        When nothing has changed, the exit code is 3.
+        The exit code is 3 if there are no changes.
 
         """;
 
@@ -57,7 +57,7 @@ internal sealed class LogCommand : Verb
         await PrintOlderAsync(context, session, newest, printed, cancellationToken);
         if (printed.Count == 0)
         {
-            context.Console.WriteError(await context.FindDirectoryAsync(session, cancellationToken) ?? $"No change of {context.Path} is known");
+            context.Console.WriteError(await context.FindDirectoryAsync(session, cancellationToken) ?? $"No changes to {context.Path} in the history");
             return ExitCode.NoFile;
         }
 
@@ -85,7 +85,7 @@ internal sealed class LogCommand : Verb
     private static async Task<HistoryAnswer> AskAsync(Session session, Request request, CancellationToken cancellationToken)
     {
         Response response = await session.ReadAsync(request, cancellationToken, ServerError.UnknownVerb);
-        return response.HasErrCode ? throw new CommandException("the node is too old to tell its history; update doozerd") : HistoryAnswer.Parser.ParseFrom(response.Value);
+        return response.HasErrCode ? throw new CommandException("the node is too old to report its history; update doozerd") : HistoryAnswer.Parser.ParseFrom(response.Value);
     }
 
     private static void Print(OutputWriter output, long revision, string kind, int length, string path, long timeMs, string author) =>

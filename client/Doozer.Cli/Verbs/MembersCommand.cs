@@ -20,23 +20,22 @@ internal sealed class MembersCommand : Verb
     internal override bool HasOwnLimit => true;
 
     internal override string Details => """
-        Without arguments, lists the voters and then the nodes without a vote. Each voter
-        has a slot: a file below /ctl/cal that contains the node's id.
+        Without arguments, lists the voters and then the non-voters. Each voter has a slot:
+        a file below /ctl/cal that contains the node's id.
 
-        'add' gives a node a vote. If the cluster has as many voters as the nodes' option
-        --voters says, another node gives its vote up; with --slot there is one more.
-        'remove' takes its vote away; the cluster does not give it back by itself, only
-        'add' does. Both wait until the change takes effect.
-        <node> is the node's id, the beginning of its id, or its address.
+        'add' promotes a node to voter. If the cluster already has as many voters as the
+        nodes' --voters option specifies, another voter is demoted; with --slot, the number
+        of voters grows instead. 'remove' demotes a voter, and the cluster does not promote
+        it again automatically; only 'add' does. Both wait until the change takes effect.
+        <node> is the node's id, a prefix of its id, or its address.
 
-        The command refuses a change after which no majority of the voters would be
-        reachable. It also refuses to add a node that is unreachable or behind. It never
-        removes the last voter. The exit code is 1 when somebody else changed the voters
-        at the same time.
+        The command refuses a change that would leave no reachable quorum, and refuses to
+        add a node that is unreachable or behind. It never removes the last voter. The exit
+        code is 1 if the voters were changed concurrently.
 
           --slot N        add: use the slot /ctl/cal/N, which must be free
-          --force         ignore that nodes are unreachable or behind
-          --timeout TIME  time limit until the change takes effect (default 30s)
+          --force         proceed even if nodes are unreachable or behind
+          --timeout TIME  how long to wait for the change to take effect (default 30s)
           --json          print the JSON document of 'doozer status'
 
         """;

@@ -8,11 +8,10 @@ internal sealed class NopCommand : Verb
 {
     internal override string Name => "nop";
 
-    internal override string Summary => "check that the cluster can write";
+    internal override string Summary => "check that the cluster accepts writes";
 
     internal override string Details => """
-        Makes a write that changes no file. It succeeds when a majority of the voters
-        answers, and uses up one revision.
+        Commits a write that changes no file. It needs a quorum, and consumes one revision.
 
         """;
 

@@ -11,7 +11,7 @@ internal sealed class RevCommand : Verb
     internal override string Summary => "print the current revision";
 
     internal override string Details => """
-        Prints the current revision: the number of the newest change in the cluster.
+        Prints the current revision: the number of the latest change in the cluster.
 
         """;
 

@@ -7,21 +7,24 @@ internal sealed class SecretCommand : Verb
 {
     internal override string Name => "secret";
 
-    internal override string Summary => "make a secret for a new cluster";
+    internal override string Summary => "generate a cluster secret";
 
     internal override string Details => """
-        Prints a new secret. Set DOOZER_SECRET to it for all nodes and clients of a cluster, or write it into a file and name that file in
-        DOOZER_SECRET_FILE. Nobody without the secret gets in then, and all traffic is encrypted. It asks no cluster and changes nothing.
+        Prints a new random secret, without contacting a cluster. On all nodes and clients,
+        set DOOZER_SECRET to it, or DOOZER_SECRET_FILE to a file that contains it. The cluster
+        then rejects unauthenticated connections and encrypts its traffic. The web UI stays
+        on plain HTTP while it listens on a loopback address.
 
-        To change the secret of a cluster that works, use a file on each machine, with one secret in each line. The first one is shown to others,
-        all are accepted:
-          1. add the new secret as the second line, everywhere; 'doozer status' then
-             says which access tokens to renew ('doozer help access')
-          2. make it the first line, everywhere
-          3. delete the old one
-          4. restart the nodes one after the other: that ends what is still connected
-             with the old secret
-        A changed file counts after a second. Wait for that before the next step.
+        To rotate the secret without a restart, use a file with one secret per line on each
+        node and client. The first secret is presented to peers, and all are accepted. A
+        changed file is reloaded within a second. Complete each step on every machine, and
+        wait for the reload, before you begin the next:
+
+          1. Add the new secret as the second line. 'doozer status' now lists the access
+             tokens that depend on the old secret; renew them ('doozer help access').
+          2. Move the new secret to the first line.
+          3. Delete the old secret. This closes the connections and web UI sessions that
+             authenticated with it.
 
         """;
 

@@ -12,7 +12,7 @@ internal sealed class SelfCommand : Verb
     internal override string Summary => "print the node's id";
 
     internal override string Details => """
-        Prints the id of the node that answers, without a line end.
+        Prints the id of the node that answers, without a trailing newline.
 
         """;
 

@@ -9,8 +9,8 @@ namespace Doozer.Cli.Verbs;
 internal sealed class SetCommand : Verb
 {
     internal const string TextHelp = """
-        A value may look like an option. Where it comes from a variable, write -- before it:
-        "-a=x" alone could be either, and is refused.
+        A value may look like an option. In scripts, write -- before the value: without it,
+        a value such as "-a=x" is ambiguous and is rejected.
 
         """;
 
@@ -18,15 +18,16 @@ internal sealed class SetCommand : Verb
 
     internal override string Arguments => "<path> <rev> [value]";
 
-    internal override string Summary => "write a file";
+    internal override string Summary => "write a file if it has the given revision";
 
     internal override string Details => $"""
         Writes [value] to the file at <path> and prints the file's new revision. Without
-        [value] it writes the bytes of standard input.
+        [value], it writes the bytes of standard input.
 
-        <rev> is the revision that the file has, as 'doozer stat' prints it. If the file
-        has another one or was deleted, nothing is written and the exit code is 1.
-        Use 0 as <rev> to write only if the file does not exist, -1 to write in any case.
+        <rev> is the file's expected revision, as 'doozer stat' prints it. If the revision
+        differs or the file was deleted, nothing is written and the exit code is 1. Use 0 to
+        write only if the file does not exist. Use -1, or 'doozer put', to write
+        unconditionally.
 
         {TextHelp}
         """;

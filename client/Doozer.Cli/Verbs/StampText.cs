@@ -6,9 +6,9 @@ namespace Doozer.Cli.Verbs;
 internal static class StampText
 {
     internal const string Help = """
-        <time> is that of the store, in UTC. <author> is what the client said of itself, or
-        what its node has proof of: 'token:' and the name of an access token, or 'web:' and
-        an address for a change in the web view. What is not known is a dash.
+        <time> is the store's time, in UTC. <author> is the name that the client reported, or
+        an identity that the node verified: 'token:' and the name of an access token, or
+        'web:' and an address for a change in the web UI. An unknown value is a dash.
 
         """;
 

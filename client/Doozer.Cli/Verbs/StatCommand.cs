@@ -17,13 +17,13 @@ internal sealed class StatCommand : Verb
     internal override string Summary => "print a file's revision and length";
 
     internal override string Details => """
-        Prints the revision of the file at <path> and its length in bytes. For a
-        directory, prints the letter d and the number of entries. The exit code is 2
-        when there is nothing at <path>.
+        Prints the revision of the file at <path> and its length in bytes. For a directory,
+        it prints the letter d and the number of entries. The exit code is 2 if <path> does
+        not exist.
 
-        With -r, prints what was there at that revision.
+        With -r, it describes <path> at that revision.
 
-          --long  also print when the file was last changed, and by whom:
+          --long  also print the time and author of the last change:
                   <rev> <len> <time> <author>
 
         """ + StampText.Help;

@@ -13,39 +13,40 @@ internal sealed class StatusCommand : Verb
 
     internal override string Name => "status";
 
-    internal override string Summary => "show every node: who leads, who votes, who is behind";
+    internal override string Summary => "show each node's role, health and replication progress";
 
     internal override bool HasOwnLimit => true;
 
     internal override IEnumerable<string> Synonyms => ["health", "endpoint", "info"];
 
     internal override string Details => """
-        Asks every node and prints one line for each, then how many leases and locks there
-        are, if there are any, and one line about the cluster.
-        This works even when the cluster has no quorum. The exit code is 0 when the
-        leader and a quorum of the voters answer, otherwise 2.
+        Queries every node and prints one line for each, then the number of leases and locks
+        if there are any, then a summary of the cluster. This works without a quorum. The
+        exit code is 0 if the leader and a quorum of the voters answer, and 2 otherwise.
 
-        The last line also says whether one more voter may fail or be stopped: while it
-        says "but", wait. "Without zone a" means that writes stop if all of it fails.
+        The summary also reports whether the cluster tolerates the loss of another voter. Do
+        not stop a node while it contains "but". "Without zone a" means that writes stop if
+        that entire zone fails.
 
         Roles:  leader
                 voter
-                follower     has all the data, but no vote
-                standby      a follower that 'doozer members remove' keeps from voting
-                none         it does not answer, and has no vote
+                follower     a non-voting replica (a learner in etcd)
+                standby      a follower that 'doozer members remove' excluded from voting
+                none         an unreachable non-voter
         States: healthy
-                behind       has not applied the newest changes yet
+                behind       has not applied the latest changes yet
                 joining      has not copied the data yet
-                waiting      runs, and cannot serve yet: a line below says what it waits for
-                stopping     was told to stop
-                disk full    gives no votes until there is room
+                waiting      is running but cannot serve yet; the reason is printed below
+                stopping     is shutting down
+                disk full    does not vote until space is freed
                 disk failing still votes, but its disk is slow or reports errors
-                broken       found an error in itself, and answers nobody
+                broken       detected an internal error and serves no requests
                 unreachable  does not answer: it is down, still starting, or retired
 
-          --json          print a JSON document; there an unreachable node without a vote
-                          is "gone", and one that waits "joining" with a reason
-          --timeout TIME  time limit for the answer of each node (default 2s)
+          --json          print a JSON document, even if no node answers. In it, an
+                          unreachable non-voter is "gone", and a waiting node is "joining"
+                          with a reason
+          --timeout TIME  timeout for each node's response (default 2s)
 
         """;
 

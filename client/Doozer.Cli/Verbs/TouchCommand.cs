@@ -14,9 +14,9 @@ internal sealed class TouchCommand : Verb
     internal override string Summary => "give a file a new revision";
 
     internal override string Details => """
-        Writes the file at <path> again with the same bytes, so that it gets a new
-        revision. Creates an empty file if there is none. The exit code is 1 when
-        somebody else changed the file at the same time.
+        Rewrites the file at <path> with the same value, so that it gets a new revision.
+        Creates an empty file if none exists. The exit code is 1 if the file was modified
+        concurrently.
 
         """;
 

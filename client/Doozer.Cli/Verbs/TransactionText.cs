@@ -48,7 +48,7 @@ internal static class TransactionText
             {
                 // The line may be a part of a value, and that a password: it is not repeated.
                 throw new CommandException(
-                    $"line {index + 1} is no part of a transaction; nothing was changed; a value of several lines needs set-file; see 'doozer help txn'");
+                    $"line {index + 1} is not a valid transaction statement; nothing was changed; a multi-line value needs set-file; see 'doozer help txn'");
             }
         }
 

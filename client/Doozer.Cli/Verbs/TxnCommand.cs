@@ -11,43 +11,43 @@ internal sealed class TxnCommand : Verb
 {
     internal override string Name => "txn";
 
-    internal override string Summary => "change several files together, or none of them";
+    internal override string Summary => "run an atomic transaction";
 
     internal override string Details => """
-        Reads a transaction from standard input, one part on each line:
+        Reads a transaction from standard input, one statement per line:
 
           doozer txn <<END
-          if /config/colour at $revision
+          if /config/color at $revision
           if /config/frozen missing
-          set /config/colour blue
+          set /config/color blue
           del /config/draft
           else
-          append /log $HOSTNAME came too late
-          read /config/colour
+          append /log $HOSTNAME was too late
+          read /config/color
           END
 
-        If all conditions hold, it makes the changes before 'else', otherwise those after
-        it. Conditions and changes:
+        If all conditions hold, it applies the changes before 'else'; otherwise it applies
+        those after 'else'. The statements are:
 
           if PATH at REV        the file has exactly this revision
-          if PATH exists        there is a file
-          if PATH missing       there is nothing
-          if PATH is TEXT       there is a file with exactly this content
-          set PATH TEXT         writes the file, whatever was there
-          set-file PATH FILE    writes the content of a local file
-          append DIR TEXT       adds a file to a directory, named after its revision
-          del PATH              deletes the file, if there is one
-          read PATH             prints what is there afterwards, in either case
+          if PATH exists        the file exists
+          if PATH missing       no file or directory exists at PATH
+          if PATH is TEXT       the file exists and has exactly this value
+          set PATH TEXT         create or replace the file
+          set-file PATH FILE    write the content of a local file
+          append DIR TEXT       add a file to a directory, named after its revision
+          del PATH              delete the file if it exists
+          read PATH             print the file after the transaction, in either branch
 
-        TEXT is the rest of the line as it is, without the line end. Empty lines and lines
-        that begin with # do not count. Blanks before a line do not either.
+        TEXT is the rest of the line, verbatim and without the newline. Blank lines, lines
+        that begin with #, and leading white space are ignored.
 
-        It prints 'then' or 'else' and the revision of the last change, then for each
-        'read' a line '<path> <rev> <len>' and the content on the next line; for a
-        directory '<path> d <entries>', and '<path> missing' when there is nothing.
+        The command prints 'then' or 'else' and the revision of the last change. For each
+        'read', it prints '<path> <rev> <len>' and the value on the next line;
+        '<path> d <entries>' for a directory; or '<path> missing'.
 
-        Exit codes: 0 the conditions held, 1 they did not, 2 nothing was changed because
-        of an error.
+        Exit codes: 0 the conditions held, 1 they did not, 2 an error; nothing was changed,
+        unless the message says "outcome unknown".
 
         """;
 

@@ -17,12 +17,12 @@ internal sealed class WaitCommand : Verb
     internal override bool HasOwnLimit => true;
 
     internal override string Details => $"""
-        Waits for a change to a file that matches <glob>, prints it and ends.
+        Waits for a change to a file that matches <glob>, prints it, and exits.
 
-        It starts with the current revision, or with the one given with -r. So without
-        -r it also prints a change that has just been made.
-        With -t the command fails after that time. Write a time as numbers with units,
-        such as 1m30s or 250ms; the units are ns, us, ms, s, m and h.
+        It starts at the current revision, or at the one given with -r, inclusive. Without
+        -r, it therefore also prints a change that has just been made.
+        With -t, the command fails after that duration. Write a duration as numbers with
+        units, such as 1m30s or 250ms; the units are ns, us, ms, s, m and h.
 
         {ChangeRecord.Help}
         """;
@@ -55,7 +55,7 @@ internal sealed class WaitCommand : Verb
         }
         catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
         {
-            throw new CommandException("no change came within the time limit (-t)");
+            throw new CommandException("no change within the timeout (-t)");
         }
     }
 }

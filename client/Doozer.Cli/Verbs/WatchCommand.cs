@@ -24,12 +24,12 @@ internal sealed class WatchCommand : Verb
     internal override string Summary => "print changes as they happen";
 
     internal override string Details => $"""
-        Prints every change to files that match <glob>, until you interrupt it. When its
-        node fails, it continues on another node and misses nothing. It fails when the
-        cluster was founded anew or restored meanwhile: that is another store.
+        Prints every change to files that match <glob>, until interrupted. If its node fails,
+        it resumes on another node without missing a change. It fails if the cluster was
+        bootstrapped again or restored, because the revision history is then different.
 
-        It starts with the current revision, or with the one given with -r. With -t it
-        ends after that time.
+        It starts at the current revision, or at the one given with -r, inclusive. With -t,
+        it exits after that duration.
 
         {ChangeRecord.Help}
         """;

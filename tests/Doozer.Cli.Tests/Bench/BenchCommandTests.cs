@@ -61,7 +61,7 @@ public sealed class BenchCommandTests
     [InlineData("--clients: \"0\" is not a whole number from 1 to 100000", "put", "--clients", "0")]
     [InlineData("--clients: \"many\" is not a whole number from 1 to 100000", "put", "--clients", "many")]
     [InlineData("--val-size: \"9999999\" is not a whole number from 0 to 1048576", "put", "--val-size", "9999999")]
-    [InlineData("--duration: \"10\" is not a time; write it like 10s or 1m30s", "put", "--duration", "10")]
+    [InlineData("--duration: \"10\" is not a duration; write it like 10s or 1m30s", "put", "--duration", "10")]
     [InlineData("bench: unknown option: --force", "put", "--force")]
     public async Task Misuse_AnyKind_IsOneLineWithAHint(string line, params string[] arguments)
     {

@@ -48,7 +48,7 @@ public sealed class MemberChangeTests
         ClusterState state = States.Of(change: report => report.DiskFull = report.Node == States.Id(3));
 
         Assert.StartsWith(
-            "without node NODE2 only 1 of 2 voters would be reachable and able to vote: without a majority nobody could write",
+            "without node NODE2 only 1 of 2 voters would be reachable and able to vote: without a majority no client could write",
             Refusal(() => MemberChange.Remove(state, States.Id(2), force: false)),
             StringComparison.Ordinal);
     }
@@ -154,7 +154,7 @@ public sealed class MemberChangeTests
         ClusterState state = States.Of([3]);
 
         Assert.Equal(
-            "without node NODE2 only 1 of 2 voters would be reachable: without a majority nobody could write; "
+            "without node NODE2 only 1 of 2 voters would be reachable: without a majority no client could write; "
             + "start the other voters first, or use --force to do it anyway",
             Refusal(() => MemberChange.Remove(state, States.Id(2), force: false)));
         Assert.Equal(2, MemberChange.Remove(state, States.Id(2), force: true).Voters.Count);

@@ -67,7 +67,7 @@ public sealed class MembersCommandTests
 
         Assert.Equal((1, "OTHER"), (result.ExitCode, store.Get("/ctl/cal/1")));
         Assert.EndsWith(
-            "somebody else changed the voters at the same time; check 'doozer members' and try again\n", result.Error, StringComparison.Ordinal);
+            "the voters were changed concurrently; check 'doozer members' and try again\n", result.Error, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -105,7 +105,7 @@ public sealed class MembersCommandTests
         CommandResult result = await CommandRun.OfAsync("-a", uri, "members", "remove", "NODE2");
 
         Assert.Equal(
-            (1, "Error: somebody else changed the voters at the same time; check 'doozer members' and try again\n"),
+            (1, "Error: the voters were changed concurrently; check 'doozer members' and try again\n"),
             (result.ExitCode, result.Error));
         Assert.NotEqual("", store.Get("/ctl/cal/1"));
     }

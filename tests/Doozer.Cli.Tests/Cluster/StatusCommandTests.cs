@@ -150,7 +150,7 @@ public sealed class StatusCommandTests
         Assert.Contains("unreachable: it belongs to cluster c2", one.Output, StringComparison.Ordinal);
         Assert.Contains("\n2 of 3 voters reachable", one.Output, StringComparison.Ordinal);
         Assert.Equal(
-            (2, $"Error: {addresses[0]} belongs to cluster c1 and {addresses[2]} to cluster c2; give addresses of one cluster only\n"),
+            (2, $"Error: {addresses[0]} belongs to cluster c1 and {addresses[2]} to cluster c2; list addresses of only one cluster\n"),
             (both.ExitCode, both.Error));
     }
 

@@ -25,7 +25,7 @@ public sealed class ElectionTests
 
         CommandResult result = await CommandRun.OfAsync("-a", uri, "elect", "--value", "here", "a b", "--", "sh", "-c", script, Program, uri);
 
-        Assert.Equal((exitCode, exitCode == 123 ? "Error: the lead of a b was lost, so the command was ended\n" : ""), (result.ExitCode, result.Error));
+        Assert.Equal((exitCode, exitCode == 123 ? "Error: the leadership of a b was lost, so the command was terminated\n" : ""), (result.ExitCode, result.Error));
         Assert.Equal((0, 0), (host.Store.Current.Stat("/lock").Length, host.Store.Current.Stat("/leader").Length));
         CommandResult leader = await CommandRun.OfAsync("-a", uri, "leader", "a b");
         Assert.Equal((3, "", "Nobody leads a b\n"), (leader.ExitCode, leader.Output, leader.Error));

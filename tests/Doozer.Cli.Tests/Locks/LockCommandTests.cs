@@ -11,7 +11,7 @@ namespace Doozer.Cli.Tests.Locks;
 public sealed class LockCommandTests : IAsyncLifetime
 {
     private static readonly string Program = Environment.GetEnvironmentVariable("DOOZER_TEST_DOOZER") ?? Path.Combine(AppContext.BaseDirectory, "doozer");
-    private const string NotTaken = "; the lock was not taken, and a place in its queue, if one was made, ends with its lease within 20 s\n";
+    private const string NotTaken = "; the lock was not acquired, and any queue entry expires with its lease within 20 s\n";
     private GatewayHost _host = null!;
 
     private string Uri => $"doozer:?ca={_host.Address}";
@@ -36,7 +36,7 @@ public sealed class LockCommandTests : IAsyncLifetime
     {
         CommandResult result = await LockAsync("-t", "0", "job", "--", "sh", "-c", script, Program, Uri);
 
-        Assert.Equal((exitCode, exitCode == 123 ? "Error: the lock job was lost, so the command was ended\n" : ""), (result.ExitCode, result.Error));
+        Assert.Equal((exitCode, exitCode == 123 ? "Error: the lock job was lost, so the command was terminated\n" : ""), (result.ExitCode, result.Error));
         Assert.Equal(0, _host.Store.Current.Stat("/lock").Length);
     }
 
@@ -101,7 +101,7 @@ public sealed class LockCommandTests : IAsyncLifetime
             []);
 
         Assert.Equal(123, result.ExitCode);
-        Assert.StartsWith("Error: the lock job was lost, so the command was ended: ", result.Error, StringComparison.Ordinal);
+        Assert.StartsWith("Error: the lock job was lost, so the command was terminated: ", result.Error, StringComparison.Ordinal);
         Assert.Contains(reason, result.Error, StringComparison.Ordinal);
     }
 
@@ -139,7 +139,7 @@ public sealed class LockCommandTests : IAsyncLifetime
     [SkippableTheory]
     [InlineData("wrong number of arguments", "lock", "job", "true")]
     [InlineData("wrong number of arguments", "lock", "job", "--")]
-    [InlineData("--lease a time from 1s to 24h", "lock", "--lease", "10ms", "job", "--", "true")]
+    [InlineData("--lease must be from 1s to 24h", "lock", "--lease", "10ms", "job", "--", "true")]
     [InlineData("unknown option: -x", "lock", "job", "-x", "--", "true")]
     public async Task Lock_WrongUse_SaysSo(string expected, params string[] arguments)
     {
@@ -178,7 +178,7 @@ public sealed class LockCommandTests : IAsyncLifetime
         await asked.Task.WaitAsync(TimeSpan.FromSeconds(60));
         run.Time.Advance(TimeSpan.FromSeconds(5));
 
-        Assert.Equal((125, $"Error: no answer came within the time limit (-t){NotTaken}"), ((await command).ExitCode, (await command).Error));
+        Assert.Equal((125, $"Error: no response within the timeout (-t){NotTaken}"), ((await command).ExitCode, (await command).Error));
     }
 
     [SkippableFact]

@@ -65,14 +65,14 @@ public sealed class TransactionTests : IAsyncLifetime
     }
 
     [Theory]
-    [InlineData("set", "line 1 is no part")]
-    [InlineData("get /f", "line 1 is no part")]
-    [InlineData("del /f\nif /f at x", "line 2 is no part")]
-    [InlineData("if /f", "line 1 is no part")]
-    [InlineData("else\nelse", "line 2 is no part")]
+    [InlineData("set", "line 1 is not a valid transaction statement")]
+    [InlineData("get /f", "line 1 is not a valid transaction statement")]
+    [InlineData("del /f\nif /f at x", "line 2 is not a valid transaction statement")]
+    [InlineData("if /f", "line 1 is not a valid transaction statement")]
+    [InlineData("else\nelse", "line 2 is not a valid transaction statement")]
     [InlineData("set-file /f /no/such/file", "cannot read the file")]
     [InlineData("del x", "BAD_PATH")]
-    [InlineData("set /key -----BEGIN\nhunter2\n", "line 2 is no part of a transaction; nothing was changed; a value of several lines needs set-file")]
+    [InlineData("set /key -----BEGIN\nhunter2\n", "line 2 is not a valid transaction statement; nothing was changed; a multi-line value needs set-file")]
     public async Task Transaction_Mistake_IsNamedAndNothingDone(string text, string expected)
     {
         CommandResult result = await RunAsync(text, "txn");
