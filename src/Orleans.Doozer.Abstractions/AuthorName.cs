@@ -21,7 +21,7 @@ internal static class AuthorName
     /// <summary>Says in a sentence why a client cannot call itself so; null when it can.</summary>
     public static string? Describe(string name) =>
         name.Length > MaxLength ? $"it has {name.Length} characters; at most {MaxLength} are allowed"
-        : IsProof(name) ? $"only a node says '{Token}' and '{WebView}', when it has proof"
+        : IsProof(name) ? $"'{Token}' and '{WebView}' are reserved for identities that a node has authenticated"
         : Clean(name) != name ? "it is empty, begins or ends with a space, or has control characters"
         : null;
 

@@ -126,13 +126,13 @@ public static class DoozerPath
             var name = slash < 0 ? rest : rest[..slash];
             if (name.IsEmpty)
             {
-                return $"the path '{Shorten(path)}' has an empty name; write no '//' and no '/' at the end";
+                return $"the path '{Shorten(path)}' has an empty name; remove any '//' and a trailing '/'";
             }
 
             var bad = name.IndexOfAnyExcept(NameCharacters);
             if (bad >= 0)
             {
-                return $"the path '{Shorten(path)}' holds the character U+{(int)name[bad]:X4}; "
+                return $"the path '{Shorten(path)}' contains the character U+{(int)name[bad]:X4}; "
                     + "a name is made of ASCII letters, digits and . - _ : @ + = , ~ %";
             }
 

@@ -34,14 +34,18 @@ internal static class ProcessLimits
     /// <summary>Why a node cannot run in this process, and what to do; null if it can.</summary>
     public static string? Problem =>
         Files < LeastFiles
-            ? $"this process may have {Files} files and connections open, and needs {LeastFiles} at least: allow it more, with 'ulimit -n 4096' before the start, "
+            ? $"this process may have {Files} files and connections open, and needs {LeastFiles} at least: raise the limit with "
+                + "'ulimit -n 4096' before the start, "
                 + "LimitNOFILE=4096 in a unit file, or --ulimit nofile=4096 for a container"
             : AddressSpace < LeastAddressSpace ? $"this process may use {AddressSpace >> 20} MiB of virtual memory, and .NET reserves {LeastAddressSpace >> 20} at least: {MoreAddresses}"
-            : IsContainerTooSmall ? $"the container or machine of this process has less than {LeastContainer >> 20} MiB of memory: give it more, better 256"
-            : Memory < LeastMemory ? $"{DescribeMemory()}, and needs {LeastMemory >> 20} MiB at least, better 256: {MoreMemory}" : null;
+            : IsContainerTooSmall ? $"the container or machine of this process has less than {LeastContainer >> 20} MiB of "
+                + "memory: increase it, preferably to 256 MiB"
+            : Memory < LeastMemory ? $"{DescribeMemory()}, and needs {LeastMemory >> 20} MiB at least, preferably 256: "
+                + $"{MoreMemory}" : null;
 
     /// <summary>What may end a node in this process later, and what to do; null for nothing.</summary>
-    public static string? Doubt => Memory < SafeMemory ? $"{DescribeMemory()}; below {SafeMemory >> 20} large values that others write can end this node: {MoreMemory}" : null;
+    public static string? Doubt => Memory < SafeMemory ? $"{DescribeMemory()}; below {SafeMemory >> 20} MiB, large values "
+        + $"written by clients can crash this node: {MoreMemory}" : null;
 
     /// <summary>What to tell when memory ran out.</summary>
     public static string OutOfMemory => $"{DescribeMemory()}, and that was too little: {MoreMemory}{History}";
@@ -59,7 +63,7 @@ internal static class ProcessLimits
     // .NET reserves half of the addresses for what it may allocate.
     private static string MoreMemory => AddressSpace / 2 < Memory
         ? $"it may use only {AddressSpace >> 20} MiB of virtual memory, and .NET reserves much more than it uses; {MoreAddresses}"
-        : "allow it more, with the memory limit of its container or DOTNET_GCHeapHardLimit";
+        : "raise the memory limit of its container, or DOTNET_GCHeapHardLimit";
 
     private static string MoreAddresses => "lift that limit, with 'ulimit -v unlimited' before the start or LimitAS=infinity in a unit file";
 

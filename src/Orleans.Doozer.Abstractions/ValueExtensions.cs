@@ -66,7 +66,8 @@ public static class ValueExtensions
 
     private static JsonTypeInfo<T> TypeOf<T>() => JsonSerializer.IsReflectionEnabledByDefault
         ? (JsonTypeInfo<T>)JsonSerializerOptions.Web.GetTypeInfo(typeof(T))
-        : SimpleValues.Default.GetTypeInfo(typeof(T)) as JsonTypeInfo<T> ?? throw new NotSupportedException($"This program cannot look at the type {typeof(T).Name} while it runs, because of PublishAot or trimming. {NeedsType} "
+        : SimpleValues.Default.GetTypeInfo(typeof(T)) as JsonTypeInfo<T> ?? throw new NotSupportedException($"Reflection on the "
+            + $"type {typeof(T).Name} is unavailable because of PublishAot or trimming. {NeedsType} "
             + "For 'dotnet run file.cs' the line '#:property PublishAot=false' helps too.");
 
     private static T Read<T>(DoozerEntry entry, JsonTypeInfo<T> type)
@@ -77,7 +78,8 @@ public static class ValueExtensions
         }
         catch (JsonException exception)
         {
-            throw new JsonException($"The file '{entry.Path}' holds no {typeof(T).Name} as JSON: {exception.Message}", exception);
+            throw new JsonException($"The file '{entry.Path}' does not contain a JSON {typeof(T).Name}: "
+                + $"{exception.Message}", exception);
         }
     }
 

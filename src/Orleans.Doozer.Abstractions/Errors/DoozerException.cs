@@ -41,14 +41,16 @@ public class DoozerException : Exception
         DoozerErrorCode.ReadOnly => "this node has not joined the cluster yet and cannot write; wait, or use another node",
         DoozerErrorCode.LimitExceeded => "a limit was exceeded; nothing was changed",
         DoozerErrorCode.AccessDenied => "the secret does not allow this",
-        DoozerErrorCode.LeaseEnded => "the lease has ended; nothing was changed; take a new one",
-        DoozerErrorCode.BadLease => "a lease takes from 1 s to 24 h; its file begins with the time in milliseconds; nothing was changed",
+        DoozerErrorCode.LeaseEnded => "the lease has ended; nothing was changed; acquire a new one",
+        DoozerErrorCode.BadLease => "a lease file must begin with a TTL from 1 s to 24 h, in milliseconds; nothing was changed",
         DoozerErrorCode.NoMember => "only a node that has joined this cluster can vote, and the file takes its id without a line end, or nothing; "
-            + "nothing was changed; give votes with 'doozer members add <node>'",
-        DoozerErrorCode.VoteNeeded => "the vote of a node cannot be deleted or bound to a lease, and the last one not taken away; nothing was changed; "
-            + "take votes away with 'doozer members remove <node>', the last one after another node has got one",
-        DoozerErrorCode.Reserved => "the nodes write this file themselves; nothing was changed; leave out /ctl when you copy or delete a whole tree, "
-            + "and change who votes with 'doozer members'",
+            + "nothing was changed; add voters with 'doozer members add <node>'",
+        DoozerErrorCode.VoteNeeded => "a voter's file cannot be deleted or bound to a lease, and the last voter cannot be "
+            + "removed; nothing was changed; "
+            + "remove voters with 'doozer members remove <node>', and add another before removing the last",
+        DoozerErrorCode.Reserved => "the nodes write this file themselves; nothing was changed; exclude /ctl when you copy or "
+            + "delete a whole tree, "
+            + "and change the voters with 'doozer members'",
         DoozerErrorCode.MissingArgument => "an argument is missing",
         DoozerErrorCode.Range => "the offset is past the end of the list",
         _ => $"the request was refused: {code}",
