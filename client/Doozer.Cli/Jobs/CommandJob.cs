@@ -55,19 +55,22 @@ internal sealed class CommandJob(VerbContext context, SessionStore doozer, strin
         board.Forget(name);
         if (job.State is not null && board.See(JobFiles.StateOf(name), job.State.Format(), job.Revision.Value) is { } problem)
         {
-            context.Console.WriteError($"doozer: others have given this job a schedule that cannot be read here, and run it alone: {problem}");
+            context.Console.WriteError($"doozer: cannot read the schedule that another process stored, so only other processes "
+                + $"run this job: {problem}");
         }
 
         if (!isSharedTold && board.FindShared().FirstOrDefault().Application is { } other)
         {
             isSharedTold = true;
-            context.Console.WriteError($"doozer: the application {other} has a job of this name too, so each run is done by only one of them; choose another name, unless both do the same work");
+            context.Console.WriteError($"doozer: the application {other} has a job of this name too, so each run happens in "
+                + "only one of them; choose another name, unless both do the same work");
         }
 
         if (board.FindReplanned().FirstOrDefault().Plan is { } replanned && replanned != toldPlan)
         {
             toldPlan = replanned;
-            context.Console.WriteError($"doozer: the job is due at {replanned} now, as a process that started later said; that stays when it ends, until this command is started again");
+            context.Console.WriteError($"doozer: a process that started later changed the schedule to {replanned}; the change "
+                + "outlives that process, so restart this command to revert it");
         }
 
         if (job.Owner is not null)
@@ -139,13 +142,15 @@ internal sealed class CommandJob(VerbContext context, SessionStore doozer, strin
         bool wasInterrupted = interrupted.IsCancellationRequested;
         if (status is null)
         {
-            context.Console.WriteError($"doozer: the run of {variables["DOOZER_JOB_DUE"]} was lost, so the command was ended, and another machine begins it anew");
+            context.Console.WriteError($"doozer: the run of {variables["DOOZER_JOB_DUE"]} was lost, so the command was "
+                + "terminated; another machine will retry it");
         }
         else if ((status == 0 || !wasInterrupted)
             && !await claim.TryEndAsync(new JobEnd(turn, began, clock.Now, claim.Owner, status == 0 ? null : $"exit code {status}")))
         {
             // Without that another machine does it again, as after an interrupt.
-            context.Console.WriteError("doozer: the run was lost before the cluster knew that it had ended, so another machine may do it again");
+            context.Console.WriteError("doozer: the run was lost before its completion was recorded, so another machine may "
+                + "run it again");
         }
 
         return wasInterrupted ? status : null;

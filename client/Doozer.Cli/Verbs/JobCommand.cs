@@ -25,26 +25,29 @@ internal sealed class JobCommand : Verb
 
           doozer job nightly-report '0 2 * * *' -- ./report.sh --all
 
-        <cron> is 'minute hour day month weekday'; a sixth field before them is the second.
-        It runs until you interrupt it. 'doozer jobs' shows when it ran, and how it ended.
+        <cron> is 'minute hour day month weekday'; an optional first field is the second.
+        Sunday is 0 or 7, unlike in Quartz. If both day and weekday are given, both must
+        match, unlike in cron.
+        It runs until you interrupt it. 'doozer jobs' shows the last run and its result.
 
-          --zone NAME   the time zone of <cron>, such as Europe/Berlin (default UTC)
-          --lease TIME  how long the others wait if this machine dies, from 1s to 24h
+          --zone NAME   the time zone of <cron>: an IANA name such as Europe/Berlin, or
+                        a Windows name (default UTC)
+          --lease TIME  how long the others wait if this machine crashes, from 1s to 24h
                         (default 20s)
 
-        A run that was missed because no machine was there is made up for, once. When a
-        machine dies or loses the cluster, another one runs the command again. It is ended
-        as with 'doozer lock', and gets signals, DOOZER_LOCK_TOKEN and DOOZER_LOCK_FILE as
-        there. It also finds in its environment:
-          DOOZER_JOB_DUE      when it was due, as 2026-01-31T02:00:00Z
-          DOOZER_JOB_COUNT    for how many due times this run stands; 0 when somebody asked
-                              for it
-          DOOZER_JOB_ATTEMPT  more than 1 after a machine that did not end this run
+        Due times missed while no machine was running are covered by one run. If a machine
+        crashes or loses the cluster, another one retries the command. As with
+        'doozer lock', the command is terminated when its run is lost, and receives
+        signals, DOOZER_LOCK_TOKEN and DOOZER_LOCK_FILE. Its environment also contains:
+          DOOZER_JOB_DUE      the due time, such as 2026-01-31T02:00:00Z
+          DOOZER_JOB_COUNT    the number of due times that this run covers; 0 for a
+                              manual run
+          DOOZER_JOB_ATTEMPT  greater than 1 if an earlier attempt was interrupted
 
-        When you interrupt it, the command gets the signal. The exit code is then that of
-        the command, or 0 when none runs. Others:
-          125  the cluster refuses this program
-          127  there is no such command
+        An interrupt is forwarded to the command. The exit code is then that of the
+        command, or 0 if none is running. Other exit codes:
+          125  the cluster rejected this client
+          127  the command was not found
 
         """;
 
@@ -65,7 +68,8 @@ internal sealed class JobCommand : Verb
         TimeSpan leaseTime = context.Options.LeaseTime ?? DefaultLease;
         if (leaseTime < TimeSpan.FromSeconds(1) || leaseTime > TimeSpan.FromHours(24) || name.Length == 0 || DoozerPath.Escape(name).Length > JobFiles.LongestName)
         {
-            throw new UsageException($"give a name of 1 to {JobFiles.LongestName} characters, and --lease a time from 1s to 24h", Name);
+            throw new UsageException($"the name must have 1 to {JobFiles.LongestName} characters, and --lease must be from 1s "
+                + "to 24h", Name);
         }
 
         try

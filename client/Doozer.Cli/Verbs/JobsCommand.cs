@@ -21,21 +21,22 @@ internal sealed class JobsCommand : Verb
 
     internal override string Arguments => "[run|pause|resume|forget <name>]";
 
-    internal override string Summary => "list the jobs that run when they are due, or change one";
+    internal override string Summary => "list scheduled jobs, or run, pause, resume or forget one";
 
     internal override string Details => """
-        Prints for each job when it is due, when that is next, whether it runs now, and
-        how its last run ended. Applications have jobs (AddScheduledJob), and so has
-        'doozer job'.
+        Prints each job's schedule, next due time, current state and last result. Jobs
+        come from applications (AddScheduledJob) and from 'doozer job'. A job that is more
+        than a minute late gets a warning on standard error.
 
-          run     runs it now, in one of the processes that have it
-          pause   runs it no more, except by 'run'; a run that has begun goes on
-          resume  runs it again from its next due time on
-          forget  deletes what the store knows of it, for a job that no program has any
-                  more; if one has it, it comes back
+          run     runs the job now, in one of its processes; warns if none starts it
+                  within 2 s
+          pause   stops scheduled runs; 'run' still works, and a current run continues
+          resume  resumes the schedule at the next due time
+          forget  deletes the state of a job that no program has anymore; a program that
+                  still has the job recreates it
 
-        Exit codes: 1 it runs already, so 'run' and 'forget' do nothing; 3 there is no
-        such job.
+        Exit codes: 1 the job is already running, so 'run' and 'forget' do nothing; 3 there
+        is no such job.
 
         """;
 
@@ -110,7 +111,8 @@ internal sealed class JobsCommand : Verb
     }
 
     private static CommandException Busy(string name, JobEntry job) => new(
-        job.Owner is { } owner ? $"the job {name} runs already: {owner}" : $"the job {name} is about to run already", ExitCode.RevisionMismatch);
+        job.Owner is { } owner ? $"the job {name} is already running: {owner}" : $"the job {name} already has a pending "
+            + "run", ExitCode.RevisionMismatch);
 
     private static async Task<string> ListAsync(OwnToken token, CliConsole console, CancellationToken cancellationToken)
     {

@@ -51,8 +51,8 @@ public sealed class JobCommandTests : IAsyncLifetime
         await WaitAsync("waits");
         await RunAsync("jobs", "run", "a report");
         await WaitAsync("runs: ");
-        Assert.Contains("runs already: ", (await RunAsync("jobs", "run", "a report")).Error, StringComparison.Ordinal);
-        Assert.Contains("runs already: ", (await RunAsync("jobs", "forget", "a report")).Error, StringComparison.Ordinal);
+        Assert.Contains("is already running: ", (await RunAsync("jobs", "run", "a report")).Error, StringComparison.Ordinal);
+        Assert.Contains("is already running: ", (await RunAsync("jobs", "forget", "a report")).Error, StringComparison.Ordinal);
 
         _ = SendSignal(job.Id, 15);
 
