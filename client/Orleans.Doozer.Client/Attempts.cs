@@ -69,7 +69,7 @@ internal sealed class Attempts(DoozerClientOptions options, ClusterConnection co
                 if (await Task.WhenAny(call, sign).ConfigureAwait(false) == sign && !await sign.ConfigureAwait(false))
                 {
                     Abandon(call);
-                    throw new TimeoutException("the node gives no sign of life");
+                    throw new TimeoutException("the node is unresponsive");
                 }
             }
         }

@@ -81,7 +81,8 @@ public sealed class DoozerClient : IDoozer, ILockStore, IAsyncDisposable, IDispo
             {
                 if (Volatile.Read(ref _isDisposed) == 0)
                 {
-                    logger.LockLost(name, OwnTrouble.Describe() ?? "this program was cut off from the cluster or stood still for too long, or somebody took the lock away");
+                    logger.LockLost(name, OwnTrouble.Describe() ?? "this process was partitioned from the cluster or paused for "
+                        + "too long, or the lock was broken");
                 }
             },
         });
@@ -235,7 +236,8 @@ public sealed class DoozerClient : IDoozer, ILockStore, IAsyncDisposable, IDispo
 
         return read is { Count: > 0 } && reply.Found is null
             ? throw new DoozerTooLateException(
-                $"the transaction was carried out, at revision {reply.Revision}; what it was to read then is no longer in the history")
+                $"the transaction was applied at revision {reply.Revision}, but the results of its reads are no longer "
+                + "in the history")
             : new(reply.Error == DoozerErrorCode.None, reply.Revision, reply.Found ?? []) { Time = reply.Time };
     }
 
@@ -255,7 +257,7 @@ public sealed class DoozerClient : IDoozer, ILockStore, IAsyncDisposable, IDispo
     {
         if (time.TotalMilliseconds is < LeaseFile.ShortestMs or > LeaseFile.LongestMs)
         {
-            throw new ArgumentOutOfRangeException(nameof(time), time, "a lease takes from 1 s to 24 h");
+            throw new ArgumentOutOfRangeException(nameof(time), time, "the TTL of a lease must be between 1 s and 24 h");
         }
 
         return await AnswerAsync(
@@ -348,7 +350,8 @@ public sealed class DoozerClient : IDoozer, ILockStore, IAsyncDisposable, IDispo
     bool ILockStore.OutlastsOutages => _connection.Opened.IsCompletedSuccessfully;
 
     /// <inheritdoc/>
-    DoozerUnavailableException ILockStore.Unanswered(LockTarget target) => new($"the cluster did not say whether the lock '{target.Name}' is free: {Trouble}");
+    DoozerUnavailableException ILockStore.Unanswered(LockTarget target) => new($"the cluster did not report whether the lock "
+        + $"'{target.Name}' is free: {Trouble}");
 
     /// <inheritdoc/>
     async Task<(IReadOnlyList<string> Names, Revision Revision)> ILockStore.ListBeforeAsync(

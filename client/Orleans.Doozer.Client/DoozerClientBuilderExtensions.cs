@@ -47,7 +47,8 @@ public static class DoozerClientBuilderExtensions
     {
         var nodes = registers.Select(address => RegisterAddress.TryParse(address, out _, out _)
             ? new NodeAddress(address, address)
-            : throw new OrleansConfigurationException($"UseDoozerClustering: '{address}' is no address: write host:port.")).ToList();
+            : throw new OrleansConfigurationException($"UseDoozerClustering: '{address}' is not a valid address: write "
+                + "host:port.")).ToList();
         return nodes.Count > 0
             ? builder.FindGateways(nodes, clusterName, identity)
             : throw new OrleansConfigurationException("UseDoozerClustering: no address is given: name at least one register, as host:port.");

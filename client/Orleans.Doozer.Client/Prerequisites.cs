@@ -19,7 +19,7 @@ internal static class Prerequisites
         {
             throw new InvalidOperationException(
                 "AddDoozerClient() without an address uses the Orleans client of the application, and this application has none. "
-                + "Give it the address of the cluster, such as AddDoozerClient(\"doozer:?ca=host:8046\").");
+                + "Pass the address of the cluster, such as AddDoozerClient(\"doozer:?ca=host:8046\").");
         }
     }
 }

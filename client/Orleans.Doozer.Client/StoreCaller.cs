@@ -246,7 +246,8 @@ internal sealed class StoreCaller
 
     /// <summary>A node that lacks a majority takes requests, and can answer only some of them.</summary>
     private static string DescribeLoss(Exception exception) =>
-        exception is TimeoutException ? "a node did not answer in time, as one does that lacks a majority of the others" : exception.Message;
+        exception is TimeoutException ? "a node did not answer in time, possibly because it cannot reach a "
+            + "majority" : exception.Message;
 
     private static TimeSpan Shorter(TimeSpan one, TimeSpan other) => one < other ? one : other;
 

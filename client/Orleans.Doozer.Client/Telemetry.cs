@@ -15,7 +15,7 @@ internal static class Telemetry
     private static readonly Histogram<double> Duration = Meter.CreateHistogram<double>(
         "db.client.operation.duration",
         "s",
-        "How long requests to the store take, retries included.",
+        "Duration of requests to the store, including retries.",
         advice: new InstrumentAdvice<double> { HistogramBucketBoundaries = [0.001, 0.005, 0.01, 0.05, 0.1, 0.5, 1, 5, 10] });
 
     /// <summary>Whether anybody listens.</summary>

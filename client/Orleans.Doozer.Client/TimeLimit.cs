@@ -23,7 +23,8 @@ internal readonly struct TimeLimit(TimeProvider time, TimeSpan limit, ClusterCon
     {
         if (timeout != Timeout.InfiniteTimeSpan && (timeout < TimeSpan.Zero || timeout > Longest))
         {
-            throw new ArgumentOutOfRangeException(name, timeout, $"a time limit is from zero to {Longest.Days} days, or Timeout.InfiniteTimeSpan");
+            throw new ArgumentOutOfRangeException(name, timeout, $"a timeout must be from zero to {Longest.Days} days, or "
+                + "Timeout.InfiniteTimeSpan");
         }
     }
 

@@ -25,7 +25,7 @@ public sealed class HostingTests
 
     [Theory]
     [InlineData("nonsense", "it must start with doozer:?")]
-    [InlineData("doozer:?ca=a:60000", "port 60000 + 15000 is no port")]
+    [InlineData("doozer:?ca=a:60000", "port 60000 + 15000 is not a valid port")]
     public void Client_BadUri_IsRefusedWithASentence(string uri, string expected)
     {
         var refusal = Assert.Throws<OrleansConfigurationException>(

@@ -36,7 +36,7 @@ public static class DoozerConfigurationExtensions
         this IConfigurationBuilder builder, IDoozer doozer, string directory, Action<DoozerConfigurationSource>? configure = null)
     {
         ArgumentNullException.ThrowIfNull(doozer);
-        return builder.Add(new DoozerConfigurationSource("the client that was given", directory, () => doozer), configure);
+        return builder.Add(new DoozerConfigurationSource("the supplied client", directory, () => doozer), configure);
     }
 
     private static IConfigurationBuilder Add(

@@ -46,7 +46,7 @@ internal sealed class DoozerConfigurationProvider(DoozerConfigurationSource sour
             Dispose();
             throw new InvalidOperationException(
                 $"The settings below {source.Directory} cannot be read yet: they come through this application's own silo or Orleans client, and its host is not started. "
-                + "Add them after 'await app.StartAsync()', or set Optional or LastCopy: then they follow as soon as the host runs.");
+                + "Add them after 'await app.StartAsync()', or set Optional or LastCopy to load them once the host has started.");
         }
 
         AwaitFirst(doozer, isEarly ? TimeSpan.Zero : timeout);
@@ -68,7 +68,8 @@ internal sealed class DoozerConfigurationProvider(DoozerConfigurationSource sour
             if (copy is not null)
             {
                 Data = copy;
-                SayUnless(isEarly, $"The cluster at {source.Cluster} does not answer{ReasonOf(doozer)}. The settings below {source.Directory} are those of the last copy, {source.LastCopy}, until it does.");
+                SayUnless(isEarly, $"The cluster at {source.Cluster} does not answer{ReasonOf(doozer)}. Until it does, the "
+                    + $"settings below {source.Directory} come from the last copy, {source.LastCopy}.");
                 return;
             }
         }
@@ -85,7 +86,7 @@ internal sealed class DoozerConfigurationProvider(DoozerConfigurationSource sour
         throw new DoozerUnavailableException(
             $"The settings below {source.Directory} cannot be read: the cluster at {source.Cluster} did not answer within {timeout.TotalSeconds:0.#} s{reason}. "
             + (source.LastCopy is { } path ? $"There is no last copy in {path} to start from. Start the cluster" : "Start it, or set LastCopy to start from the last settings")
-            + ", or set Optional to start without.");
+            + ", or set Optional to start without them.");
     }
 
     /// <summary>The start would wait for the settings, and they for the start. Another thread may be about to begin it.</summary>
@@ -114,7 +115,8 @@ internal sealed class DoozerConfigurationProvider(DoozerConfigurationSource sour
             if (usual == TimeSpan.Zero && !isTold && source.Notice < timeout)
             {
                 isTold = true;
-                source.Say($"The start waits for the settings below {source.Directory}, {timeout.TotalSeconds:0} s at most. The cluster at {source.Cluster} has not answered yet{ReasonOf(doozer)}.");
+                source.Say($"Startup is waiting for the settings below {source.Directory}, for at most {timeout.TotalSeconds:0} "
+                    + $"s. The cluster at {source.Cluster} has not answered yet{ReasonOf(doozer)}.");
             }
 
             Task.WaitAny([_first.Task], usual > TimeSpan.Zero && usual < end.Left ? usual : end.Left);
@@ -122,7 +124,7 @@ internal sealed class DoozerConfigurationProvider(DoozerConfigurationSource sour
 
         if (isTold && _first.Task.IsCompletedSuccessfully)
         {
-            source.Say("The settings are there.");
+            source.Say("The settings were loaded.");
         }
     }
 
@@ -154,7 +156,7 @@ internal sealed class DoozerConfigurationProvider(DoozerConfigurationSource sour
                     // Before the first settings it is the start that fails.
                     if (!_first.TrySetException(exception))
                     {
-                        source.Say($"The settings below {source.Directory} may be old, and are read again: {exception.Message}");
+                        source.Say($"The settings below {source.Directory} may be stale; retrying: {exception.Message}");
                     }
 
                     await Task.Delay(Pause, _stop.Token).ConfigureAwait(false);
@@ -181,7 +183,8 @@ internal sealed class DoozerConfigurationProvider(DoozerConfigurationSource sour
             var settings = SettingFiles.Read(source.Directory, state.Files.Values, TellOnce);
             if (settings.Count == 0 && !_first.Task.IsCompleted)
             {
-                source.Say($"There are no settings below {source.Directory} in the cluster at {source.Cluster}. If that is the wrong directory, correct it; 'doozer find /' shows all.");
+                source.Say($"There are no settings below {source.Directory} in the cluster at {source.Cluster}. If that is the "
+                    + "wrong directory, correct it; 'doozer find /' lists all files.");
             }
 
             lock (_lock)
@@ -213,7 +216,8 @@ internal sealed class DoozerConfigurationProvider(DoozerConfigurationSource sour
         }
         catch (Exception exception)
         {
-            source.Say($"The settings below {source.Directory} have changed, and a part of the application cannot use them: {exception.GetBaseException().Message}");
+            source.Say($"The settings below {source.Directory} have changed, but a change listener failed: "
+                + $"{exception.GetBaseException().Message}");
         }
     }
 }

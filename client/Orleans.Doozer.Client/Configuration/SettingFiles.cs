@@ -18,20 +18,23 @@ internal static class SettingFiles
             var key = SettingFormat.KeyOf(directory, file.Path);
             if (paths.TryGetValue(key, out var other))
             {
-                report($"The files {other} and {file.Path} are the same setting to .NET, '{key}'{(other.Equals(file.Path, StringComparison.OrdinalIgnoreCase) ? ": it does not tell capital from small letters" : "")}. "
-                    + "The second one counts; delete one of them.");
+                report($"The files {other} and {file.Path} are the same setting to .NET, "
+                    + $"'{key}'{(other.Equals(file.Path, StringComparison.OrdinalIgnoreCase) ? ", because keys are case-insensitive" : "")}. "
+                    + "The second one is used; delete one of them.");
             }
 
             var text = SettingFormat.TextOf(file.Value);
             if (IsObject(file.Path, text))
             {
                 // To read what is in it would change applications that take the text as it is.
-                report($"The file {file.Path} is one setting, '{key}', and the JSON in it is not read as settings. Give each of them a file of its own: "
+                report($"The file {file.Path} is one setting, '{key}', and the JSON in it is not read as settings. Use 'doozer "
+                    + "import', or one file for each setting: "
                     + $"{DoozerPath.Combine(directory, "Prices/Discount")} is Prices:Discount.");
             }
             else if (IsList(text))
             {
-                report($"The file {file.Path} is one text to .NET, which makes an empty list of it. Delete it, and give each entry of a list a file of its own: {file.Path}/0, {file.Path}/1.");
+                report($"The file {file.Path} is a single string, which .NET binds as an empty list. Delete it, and store each "
+                    + $"element in its own file: {file.Path}/0, {file.Path}/1.");
             }
 
             if (file.Path[directory.Length..] is var name && name.Contains("__", StringComparison.Ordinal))

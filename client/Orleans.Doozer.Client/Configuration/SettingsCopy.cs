@@ -29,11 +29,11 @@ internal sealed class SettingsCopy(string path, Action<string> report)
         }
         catch (JsonException exception)
         {
-            report($"The copy of the settings in {path} is damaged, so only the cluster has them: {exception.Message}");
+            report($"The copy of the settings in {path} is damaged and is ignored: {exception.Message}");
         }
         catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
         {
-            report($"The copy of the settings in {path} cannot be read, so only the cluster has them: {exception.Message}");
+            report($"The copy of the settings in {path} cannot be read and is ignored: {exception.Message}");
         }
 
         return null;
@@ -64,7 +64,7 @@ internal sealed class SettingsCopy(string path, Action<string> report)
         }
         catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
         {
-            report($"The copy of the settings in {path} is old, because it cannot be written: {exception.Message}");
+            report($"The copy of the settings in {path} is stale, because it cannot be written: {exception.Message}");
         }
     }
 }

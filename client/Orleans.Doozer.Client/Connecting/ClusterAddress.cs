@@ -15,7 +15,8 @@ internal static class ClusterAddress
         if (string.IsNullOrEmpty(uri))
         {
             throw new ArgumentException(
-                "There is no address of a Doozer cluster, such as doozer:?ca=host:8046. If the program reads it from a connection string, the configuration has none of that name.",
+                "The address of the Doozer cluster is missing; expected a URI such as doozer:?ca=host:8046. If it comes from a "
+                + "connection string, check that the configuration has one of that name.",
                 nameof(uri));
         }
     }
@@ -38,5 +39,6 @@ internal static class ClusterAddress
     /// <exception cref="FormatException">A port leaves no room for one.</exception>
     public static IReadOnlyList<NodeAddress> RegistersOf(DoozerUri uri) => [.. uri.Addresses.Select(address => address.Port + RegisterAddress.Offset is var port and <= IPEndPoint.MaxPort
         ? new NodeAddress($"{address}", $"{address with { Port = port }}")
-        : throw new FormatException($"{address} has no register: port {address.Port} + {RegisterAddress.Offset} is no port"))];
+        : throw new FormatException($"{address} has no register: port {address.Port} + {RegisterAddress.Offset} is not a "
+            + "valid port"))];
 }

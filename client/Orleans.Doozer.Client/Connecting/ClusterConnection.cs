@@ -26,7 +26,8 @@ internal sealed class ClusterConnection(Task? opened = null)
     public string? Away { get; set; }
 
     /// <summary>Why there is none yet.</summary>
-    public string Problem { get; set; } = "the application's Orleans client is not connected to its cluster yet; it is when the host has started";
+    public string Problem { get; set; } = "the application's Orleans client is not connected to its cluster yet; it connects "
+        + "when the host starts";
 
     /// <summary>The newest revision that the cluster has told.</summary>
     public Func<Revision> Reached { get; set; } = () => default;

@@ -23,7 +23,8 @@ internal sealed class ClusteringProvider : IProviderBuilder<IClientBuilder>
         var addresses = section.ReadAddresses();
         if (addresses.Count == 0)
         {
-            throw section.Wrong("no address is set: give registers of the cluster in Attach, a ConnectionString doozer:?ca=host:port, or the ConnectionName of a cluster of doozerd.");
+            throw section.Wrong("no address is set: specify the cluster's membership registers in Attach, a ConnectionString "
+                + "doozer:?ca=host:port, or the ConnectionName of a cluster of doozerd.");
         }
 
         builder.UseDoozerClustering(addresses, section.ClusterName ?? builder.Configuration["Orleans:ClusterId"] ?? "local", section.ReadIdentity());

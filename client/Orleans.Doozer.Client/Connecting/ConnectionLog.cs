@@ -24,43 +24,51 @@ internal static partial class ConnectionLog
     [LoggerMessage(1, LogLevel.Information, "Connected to the cluster at {Nodes}.")]
     public static partial void Connected(this ILogger logger, string nodes);
 
-    [LoggerMessage(2, LogLevel.Warning, "The cluster at {Nodes} is out of reach. Calls wait for it; this connects again as soon as it answers.")]
+    [LoggerMessage(2, LogLevel.Warning, "The cluster at {Nodes} is unreachable. Calls wait while the client reconnects.")]
     public static partial void Lost(this ILogger logger, string nodes);
 
     [LoggerMessage(3, LogLevel.Error, "{Reason}")]
     public static partial void Refused(this ILogger logger, string reason);
 
-    [LoggerMessage(4, LogLevel.Warning, "The cluster at {Nodes} is another one now, {Cluster}. Its revisions go on above those of the last one, so it is used.")]
+    [LoggerMessage(4, LogLevel.Warning,
+        "The cluster at {Nodes} was replaced by {Cluster}. The client uses it, because its revisions continue above those of "
+        + "the previous one.")]
     public static partial void Replaced(this ILogger logger, string nodes, string cluster);
 
     [LoggerMessage(5, LogLevel.Warning,
-        "Waiting for the cluster at {Nodes}. {Advice}; the application goes on as soon as it answers. The last attempt: {Reason}")]
+        "Waiting for the cluster at {Nodes}. {Advice}; the application continues as soon as it answers. The last "
+        + "attempt: {Reason}")]
     private static partial void Waiting(this ILogger logger, object nodes, string advice, string reason);
 
     [LoggerMessage(6, LogLevel.Warning,
         "Some nodes of the cluster can be reached, but no majority of them answers: nothing can be written, and only local reads are served. "
-        + "Nodes that have just started need some seconds; start those that are down. This goes on as soon as a majority answers.")]
+        + "Newly started nodes need a few seconds; start any that are down. The client resumes when a majority answers.")]
     public static partial void Undecided(this ILogger logger);
 
     [LoggerMessage(10, LogLevel.Warning, "The application has registered a client for two clusters, {Unused} and {Used}, and only gets the second. "
         + "To have both, register each with a key of its own: services.AddKeyedDoozerClient(key, uri), and [FromKeyedServices(key)] IDoozer.")]
     public static partial void Unused(this ILogger logger, string unused, string used);
 
-    [LoggerMessage(11, LogLevel.Warning, "This program does not hear its cluster, which may be well: {Reason}.")]
+    [LoggerMessage(11, LogLevel.Warning,
+        "This process cannot handle responses from its cluster, which may be healthy: {Reason}.")]
     public static partial void HeldUp(this ILogger logger, string reason);
 
-    [LoggerMessage(13, LogLevel.Information, "This program hears its cluster again.")]
+    [LoggerMessage(13, LogLevel.Information, "This process is handling responses from its cluster again.")]
     public static partial void HearsAgain(this ILogger logger);
 
-    [LoggerMessage(12, LogLevel.Warning, "The lock '{Name}' is lost: {Reason}. What it guards must end; IDoozerLock.Lost says so to your code.")]
+    [LoggerMessage(12, LogLevel.Warning,
+        "The lock '{Name}' is lost: {Reason}. The work that it protects must stop; observe IDoozerLock.Lost.")]
     public static partial void LockLost(this ILogger logger, string name, string reason);
 
-    [LoggerMessage(9, LogLevel.Warning, "No node of the cluster answers any more, though some connections are open. Calls wait for it; this goes on as soon as a majority answers.")]
+    [LoggerMessage(9, LogLevel.Warning,
+        "No node of the cluster answers any more, though some connections are open. Calls wait until a majority answers.")]
     public static partial void Silenced(this ILogger logger);
 
     [LoggerMessage(7, LogLevel.Information, "A majority of the cluster's nodes answers again.")]
     public static partial void DecidesAgain(this ILogger logger);
 
-    [LoggerMessage(8, LogLevel.Warning, "Some addresses of the cluster lead to no node, so this program does without them. Start those nodes, or correct the addresses: {Reasons}")]
+    [LoggerMessage(8, LogLevel.Warning,
+        "Some addresses of the cluster lead to no node, so the client is not using them. Start those nodes, or correct the "
+        + "addresses: {Reasons}")]
     public static partial void Silent(this ILogger logger, string reasons);
 }

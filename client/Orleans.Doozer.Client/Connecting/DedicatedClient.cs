@@ -171,8 +171,10 @@ internal sealed class DedicatedClient : IAsyncDisposable
                 }
 
                 _begunAnew = table.ClusterId;
-                Connection.Refuse($"the cluster at {node.Name} is another one than before ({table.ClusterId}), and begins anew: it is at revision {first}, and this program has seen "
-                    + $"revision {last}. What was written then is not there. If that is meant, start this program again; if not, correct the address or restore a backup");
+                Connection.Refuse($"the cluster at {node.Name} was replaced by a new one ({table.ClusterId}): it is at revision "
+                    + $"{first}, and this program has seen "
+                    + $"revision {last}. Earlier writes are missing. If that is intended, restart this program; otherwise "
+                    + "correct the address or restore a backup");
                 _logger.Refused(Connection.Problem);
                 return false;
             }
@@ -245,7 +247,7 @@ internal sealed class DedicatedClient : IAsyncDisposable
         }
         else
         {
-            Connection.Away = $"the cluster at {Nodes} is out of reach";
+            Connection.Away = $"the cluster at {Nodes} is unreachable";
             _news.Lost(Nodes);
         }
     }

@@ -14,7 +14,8 @@ internal sealed class ErrorStreamLoggers : ILoggerFactory, ILogger
 
     public ILogger CreateLogger(string categoryName) => this;
 
-    public void AddProvider(ILoggerProvider provider) => throw new NotSupportedException("give Connect a logger factory of your own");
+    public void AddProvider(ILoggerProvider provider) => throw new NotSupportedException("pass your own logger "
+        + "factory to Connect");
 
     public void Dispose()
     {

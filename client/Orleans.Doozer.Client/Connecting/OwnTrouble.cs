@@ -56,8 +56,9 @@ internal static class OwnTrouble
     /// <param name="items">How many work items wait for a thread of the pool.</param>
     /// <param name="late">How long one waits, or how long after its time this program was woken.</param>
     internal static string? Describe(long items, TimeSpan late) => late < Pause ? null
-        : items < ManyItems ? $"this program itself stood still for {late.TotalSeconds:0} s, or had all its threads blocked"
-        : $"{items} work items of this program wait for a thread, and so do the cluster's answers; do not block threads: use await, and neither Wait nor Result";
+        : items < ManyItems ? $"this process was paused for {late.TotalSeconds:0} s, or had all its threads blocked"
+        : $"{items} work items of this process are waiting for a thread, which delays the cluster's responses; do not block "
+            + "threads: use await instead of Wait or Result";
 
     private static async Task ProbeAsync()
     {

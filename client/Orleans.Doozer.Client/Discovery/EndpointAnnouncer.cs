@@ -26,7 +26,8 @@ internal sealed partial class EndpointAnnouncer(
     public override Task StartAsync(CancellationToken cancellationToken) =>
         announcement.Address is null && ServiceAddress.ServerOf(services) is null
             ? throw new InvalidOperationException(
-                $"This application has no web server whose address could be announced. Give the address: AnnounceDoozerEndpoint(\"{_service}\", new Uri(\"http://10.0.0.7:5000\")).")
+                $"This application has no web server whose address could be announced. Specify the address: "
+                + "AnnounceDoozerEndpoint(\"{_service}\", new Uri(\"http://10.0.0.7:5000\")).")
             : base.StartAsync(cancellationToken);
 
     public Task StartingAsync(CancellationToken cancellationToken) => Task.CompletedTask;
@@ -49,13 +50,13 @@ internal sealed partial class EndpointAnnouncer(
         var addresses = announcement.Address is { } given ? [given] : ServiceAddress.ListenedBy(ServiceAddress.ServerOf(services)!);
         if (addresses.Count == 0)
         {
-            LogWaiting(_service, "its server listens on no address that others can call");
+            LogWaiting(_service, "its server has no address that clients can call");
             return;
         }
 
         if (!Uri.TryCreate($"http://{_service}/", UriKind.Absolute, out var called) || !called.Host.Equals(_service, StringComparison.OrdinalIgnoreCase))
         {
-            LogWaiting(_service, "no URL can have that name; use letters, digits, '-' and '.'");
+            LogWaiting(_service, "the name is not a valid host name; use letters, digits, '-' and '.'");
         }
 
         string? told = null;
@@ -109,9 +110,9 @@ internal sealed partial class EndpointAnnouncer(
         }
     }
 
-    [LoggerMessage(1, LogLevel.Information, "Others find '{Service}' at {Address}.")]
+    [LoggerMessage(1, LogLevel.Information, "Announced the service '{Service}' at {Address}.")]
     private partial void LogAnnounced(string service, string address);
 
-    [LoggerMessage(2, LogLevel.Warning, "Others cannot find this process as '{Service}': {Reason}")]
+    [LoggerMessage(2, LogLevel.Warning, "Clients cannot discover this process as '{Service}': {Reason}")]
     private partial void LogWaiting(string service, string reason);
 }

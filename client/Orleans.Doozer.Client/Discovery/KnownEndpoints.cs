@@ -61,7 +61,8 @@ internal sealed partial class KnownEndpoints(
         {
             var reason = doozer is DoozerClient client ? client.Trouble : "it has not answered yet";
             throw new HttpRequestException(
-                HttpRequestError.NameResolutionError, $"The cluster cannot say where the service '{service}' is: {reason}. There is no host of that name either: {problem}");
+                HttpRequestError.NameResolutionError, $"Cannot resolve the service '{service}' through the cluster: {reason}. "
+                    + $"There is no host of that name either: {problem}");
         }
     }
 
@@ -161,9 +162,10 @@ internal sealed partial class KnownEndpoints(
         .ToLookup(file => ServiceFiles.NameOf(file.Path), file => new Uri(file.Text), StringComparer.OrdinalIgnoreCase);
 
     [LoggerMessage(2, LogLevel.Warning,
-        "The cluster has not said yet where other services are. Until it does, http://NAME goes to the host of that name, if there is one.")]
+        "Service endpoints have not been loaded from the cluster yet. Until then, http://NAME resolves to the host of that "
+        + "name, if there is one.")]
     private partial void LogNothingKnown();
 
-    [LoggerMessage(1, LogLevel.Warning, "The addresses of other services may be old: {Reason}")]
+    [LoggerMessage(1, LogLevel.Warning, "The addresses of other services may be stale: {Reason}")]
     private partial void LogUnknown(string reason);
 }

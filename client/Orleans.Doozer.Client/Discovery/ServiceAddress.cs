@@ -16,9 +16,9 @@ internal static class ServiceAddress
     public static string? Describe(Uri address) => address switch
     {
         { IsAbsoluteUri: false } => "it is relative",
-        { Host: "" } => "it names no host",
-        { Port: 0 } => "port 0 stands for any port",
-        _ when IsAnyHost(address) => $"{address.Host} stands for all addresses of a machine",
+        { Host: "" } => "it has no host",
+        { Port: 0 } => "port 0 is a wildcard",
+        _ when IsAnyHost(address) => $"{address.Host} is a wildcard address",
         _ => null,
     };
 

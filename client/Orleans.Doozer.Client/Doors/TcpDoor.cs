@@ -65,7 +65,8 @@ internal sealed class TcpDoor(WireConnection wire, RouteAnswer route, Func<Cance
         if (size > route.FrameBytes)
         {
             return new(DoozerErrorCode.LimitExceeded,
-                $"the transaction takes {size} bytes with its paths and conditions; at most {route.FrameBytes} go through this port; nothing was changed", default, 0);
+                $"the transaction takes {size} bytes with its paths and conditions; at most {route.FrameBytes} are allowed on "
+                + "this port; nothing was changed", default, 0);
         }
 
         var (status, response) = await CallAsync(DoozerVerb.Transaction, call, cancellationToken, request.Author).ConfigureAwait(false);
@@ -267,7 +268,8 @@ internal sealed class TcpDoor(WireConnection wire, RouteAnswer route, Func<Cance
 
         if (request.Value.Length + Around > route.FrameBytes)
         {
-            return (new(DoozerErrorCode.LimitExceeded, $"the request takes {request.Value.Length} bytes; at most {route.FrameBytes} go through this port", default, 0), new());
+            return (new(DoozerErrorCode.LimitExceeded, $"the request takes {request.Value.Length} bytes; at most "
+                + $"{route.FrameBytes} are allowed on this port", default, 0), new());
         }
 
         try

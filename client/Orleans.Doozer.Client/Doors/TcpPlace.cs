@@ -70,7 +70,8 @@ internal sealed class TcpPlace(ServerAddress address, bool isGiven)
             NotAdmittedException refusal => (refusal.Reason, true),
             CommandException refusal => (refusal.Message, true),
             DoozerException { Code: DoozerErrorCode.UnknownVerb } =>
-                ("this node's version serves .NET programs through Orleans only; update it, or leave out SinglePort and use the cluster's secret", true),
+                ("this node's version serves .NET programs through Orleans only; upgrade it, or disable SinglePort and use the "
+                    + "cluster's secret", true),
             DoozerException refusal => (refusal.Message, !IsFull && refusal.Code is not (DoozerErrorCode.Unavailable or DoozerErrorCode.ReadOnly)),
             ConnectionLostException when identity is not null && _hangUps >= NotAdmittedException.HangUpsMax => (NotAdmittedException.AfterHangUps(identity), true),
             _ => (ConnectFailure.Describe(exception), false),

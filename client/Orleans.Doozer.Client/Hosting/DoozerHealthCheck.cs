@@ -27,7 +27,8 @@ internal sealed class DoozerHealthCheck(Func<IDoozer> find, TimeSpan timeout, La
         catch (Exception exception) when (exception is DoozerException || (exception is OperationCanceledException && !cancellationToken.IsCancellationRequested))
         {
             var reason = exception is DoozerException ? exception.Message : (doozer as DoozerClient)?.Trouble ?? "no answer in time";
-            return new(context.Registration.FailureStatus, OwnTrouble.Describe() is { } own ? $"this program does not hear the cluster: {own}"
+            return new(context.Registration.FailureStatus, OwnTrouble.Describe() is { } own ? $"this process cannot handle the "
+                + $"cluster's responses: {own}"
                 : exception is DoozerException and not DoozerUnavailableException ? reason : $"the cluster does not answer: {reason}");
         }
     }

@@ -35,7 +35,8 @@ public static class DoozerHostingExtensions
         ArgumentException.ThrowIfNullOrEmpty(election);
         services.TryAddScoped<CurrentLeadership>();
         services.TryAddScoped(provider => provider.GetRequiredService<CurrentLeadership>().Value
-            ?? throw new InvalidOperationException("Only a service that was started by AddLeaderElectedService can take its Leadership."));
+            ?? throw new InvalidOperationException("Only a service that was started by AddLeaderElectedService can inject "
+                + "Leadership."));
         services.AddSingleton(new ElectedService(election, typeof(T)));
         return services.AddWorker(provider => ActivatorUtilities.CreateInstance<LeaderElectedService<T>>(
             provider, election, Prerequisites.RequireClient(provider, nameof(AddLeaderElectedService))));
@@ -65,7 +66,8 @@ public static class DoozerHostingExtensions
         ArgumentNullException.ThrowIfNull(address);
         return ServiceAddress.Describe(address) is { } problem
             ? throw new ArgumentException(
-                $"Others cannot reach '{address}': {problem}. Leave the address out to announce what the server listens on, or give the one that others use.", nameof(address))
+                $"Clients cannot reach '{address}': {problem}. Omit the address to announce the server's own, or specify the "
+                + "one that clients use.", nameof(address))
             : services.Announce(new(service, address));
     }
 

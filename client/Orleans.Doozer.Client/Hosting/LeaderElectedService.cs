@@ -151,20 +151,22 @@ internal sealed partial class LeaderElectedService<[DynamicallyAccessedMembers(D
     [LoggerMessage(1, LogLevel.Information, "This process leads '{Election}'; the service starts.")]
     private partial void LogLeads(string election);
 
-    [LoggerMessage(2, LogLevel.Warning, "This process no longer leads '{Election}'; the service has ended, and another process may run it.")]
+    [LoggerMessage(2, LogLevel.Warning,
+        "This process no longer leads '{Election}'; the service has stopped, and another process may run it.")]
     private partial void LogLost(string election);
 
-    [LoggerMessage(4, LogLevel.Warning, "This process cannot take part in the election of '{Election}', and tries again: {Reason}")]
+    [LoggerMessage(4, LogLevel.Warning, "Cannot campaign in the election '{Election}'; retrying: {Reason}")]
     private partial void LogCannotCampaign(string election, string reason);
 
     [LoggerMessage(5, LogLevel.Error,
-        "{First} and {Second} are both elected as '{Election}', so only one of them ever runs in this process. Give each another name in AddLeaderElectedService.")]
+        "{First} and {Second} are both elected as '{Election}', so only one of them ever runs in this process. Give each a "
+        + "unique name in AddLeaderElectedService.")]
     private partial void LogNameIsTaken(string election, string first, string second);
 
     [LoggerMessage(6, LogLevel.Error,
         "{Service} runs in every process, not only in the one that leads '{Election}': it is registered with AddHostedService too. Delete that line.")]
     private partial void LogRunsAlways(string election, string service);
 
-    [LoggerMessage(3, LogLevel.Error, "The service of '{Election}' ended with an error; another process may lead now.")]
+    [LoggerMessage(3, LogLevel.Error, "The service of '{Election}' failed; another process may become the leader.")]
     private partial void LogFailed(Exception exception, string election);
 }

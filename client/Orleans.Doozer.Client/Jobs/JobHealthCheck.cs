@@ -17,10 +17,12 @@ internal sealed class JobHealthCheck(IServiceProvider services) : IHealthCheck
 
         var cluster = await new DoozerHealthCheck(services.GetRequiredService<IDoozer>, DoozerHealthCheck.Patience).CheckHealthAsync(context, cancellationToken).ConfigureAwait(false);
         var (late, failed) = jobs.FindTroubles();
-        var troubles = new[] { cluster }.Where(result => result.Status != HealthStatus.Healthy).Select(result => $"no job begins: {result.Description}")
+        var troubles = new[] { cluster }.Where(result => result.Status != HealthStatus.Healthy).Select(result => $"no job can "
+            + $"start: {result.Description}")
             .Concat(late.Where(job => job.Delay > Tolerance).Select(job => $"{job.Job} is late by {(job.Delay.Days > 0 ? $"{job.Delay.Days} days and " : "")}{job.Delay:hh\\:mm\\:ss}"))
-            .Concat(jobs.FindReplanned().Select(job => $"{job.Job} is due at {job.Plan}, as another process said"))
+            .Concat(jobs.FindReplanned().Select(job => $"{job.Job} has the schedule {job.Plan}, set by another process"))
             .Concat(failed.Select(job => $"{job.Job} failed: {job.Error}")).ToList();
-        return troubles.Count == 0 ? HealthCheckResult.Healthy("all jobs are well") : HealthCheckResult.Degraded(string.Join("; ", troubles));
+        return troubles.Count == 0 ? HealthCheckResult.Healthy("all jobs are "
+            + "healthy") : HealthCheckResult.Degraded(string.Join("; ", troubles));
     }
 }

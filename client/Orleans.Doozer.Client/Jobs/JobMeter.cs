@@ -15,13 +15,13 @@ internal sealed class JobMeter : IDisposable
         _duration = _meter.CreateHistogram<double>(
             "doozer.job.duration",
             "s",
-            "How long the runs of jobs in this process take.",
+            "Duration of job runs in this process.",
             advice: new InstrumentAdvice<double> { HistogramBucketBoundaries = [0.1, 0.5, 1, 5, 10, 30, 60, 300, 900, 1800, 3600, 7200] });
         _meter.CreateObservableGauge(
             "doozer.job.delay",
             () => findLate().Select(late => new Measurement<double>(late.Delay.TotalSeconds, new KeyValuePair<string, object?>(Job, late.Job))),
             "s",
-            "How long jobs have been due without being begun.");
+            "Time for which a due job has not started.");
     }
 
     /// <summary>A run has ended.</summary>

@@ -25,13 +25,14 @@ internal sealed partial class JobRun(ScheduledJob job, JobClaim claim, IServiceS
         catch (Exception exception) when (claim.Lost.IsCancellationRequested || stopping.IsCancellationRequested)
         {
             // Libraries such as gRPC and SqlClient report a cancellation with exception types of their own.
-            var reason = claim.Lost.IsCancellationRequested ? "it was cut off from the cluster, or stood still" : "it stops";
+            var reason = claim.Lost.IsCancellationRequested ? "this process was partitioned from the cluster or paused" : "this "
+                + "process is shutting down";
             LogLeft(exception is OperationCanceledException ? null : exception, job.Name, turn.Due, reason);
             return;
         }
         catch (Exception exception) when (limit.IsCancellationRequested)
         {
-            (error, type) = ($"it took longer than {job.TimeLimit}", "timeout");
+            (error, type) = ($"exceeded the time limit of {job.TimeLimit}", "timeout");
             LogFailed(exception is OperationCanceledException ? null : exception, job.Name, turn.Due, error);
         }
         catch (Exception exception)
@@ -68,15 +69,16 @@ internal sealed partial class JobRun(ScheduledJob job, JobClaim claim, IServiceS
         await job.RunAsync(run, end).ConfigureAwait(false);
     }
 
-    [LoggerMessage(11, LogLevel.Information, "The job '{Job}' of {Due} begins, attempt {Attempt}.")]
+    [LoggerMessage(11, LogLevel.Information, "The job '{Job}' due at {Due} is starting, attempt {Attempt}.")]
     private partial void LogBegins(string job, DateTimeOffset due, int attempt);
 
-    [LoggerMessage(12, LogLevel.Warning, "This process leaves the job '{Job}' of {Due} to another one, which begins it anew: {Reason}.")]
+    [LoggerMessage(12, LogLevel.Warning, "The job '{Job}' due at {Due} was interrupted and will be retried: {Reason}.")]
     private partial void LogLeft(Exception? exception, string job, DateTimeOffset due, string reason);
 
-    [LoggerMessage(13, LogLevel.Error, "The job '{Job}' of {Due} failed, and is done again when it is next due: {Reason}")]
+    [LoggerMessage(13, LogLevel.Error, "The job '{Job}' due at {Due} failed, and runs again when it is next due: {Reason}")]
     private partial void LogFailed(Exception? exception, string job, DateTimeOffset due, string reason);
 
-    [LoggerMessage(14, LogLevel.Warning, "The job '{Job}' of {Due} ended, and the cluster could not be told in time. So another process may do it again.")]
+    [LoggerMessage(14, LogLevel.Warning,
+        "The job '{Job}' due at {Due} finished, but its completion was not recorded in time. Another process may run it again.")]
     private partial void LogLate(string job, DateTimeOffset due);
 }

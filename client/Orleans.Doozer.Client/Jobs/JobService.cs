@@ -272,21 +272,23 @@ internal sealed partial class JobService(
 
     private void Tell(Action news) => _news.Writer.TryWrite(news);
 
-    [LoggerMessage(1, LogLevel.Warning, "This process cannot take part in its jobs, and tries again: {Reason}")]
+    [LoggerMessage(1, LogLevel.Warning, "This process cannot run its jobs; retrying: {Reason}")]
     private partial void LogCannotWork(string reason);
 
-    [LoggerMessage(2, LogLevel.Warning, "This process leaves a job to others, because it cannot read {Path}: {Reason}")]
+    [LoggerMessage(2, LogLevel.Warning, "Cannot read {Path}, so only other processes run this job: {Reason}")]
     private partial void LogCannotRead(string path, string reason);
 
-    [LoggerMessage(3, LogLevel.Information, "The job '{Job}' was due at {Old}. From now on it is due at {New}, for all processes.")]
+    [LoggerMessage(3, LogLevel.Information, "The schedule of the job '{Job}' changed from {Old} to {New} for all processes.")]
     private partial void LogReplaced(string job, JobPlan old, JobPlan @new);
 
     [LoggerMessage(6, LogLevel.Warning,
-        "The job '{Job}' is due at {New} now, not at {Own} as this process has it: a process that started later said so. That stays when the other process ends; to go back, start this one again.")]
+        "The job '{Job}' has the schedule {New} instead of {Own}, because a process that started later changed it. The change "
+        + "outlives that process; restart this one to revert it.")]
     private partial void LogReplanned(string job, JobPlan @new, JobPlan own);
 
     [LoggerMessage(5, LogLevel.Warning,
-        "The applications {Own} and {Other} both have a job '{Job}', so each of its runs is done by only one of them. Give the job another name in one application, unless both do the same work.")]
+        "The applications {Own} and {Other} both have a job '{Job}', so each run happens in only one of them. Rename the job in "
+        + "one application, unless both do the same work.")]
     private partial void LogShared(string job, string own, string other);
 
     [LoggerMessage(7, LogLevel.Warning,
@@ -296,6 +298,6 @@ internal sealed partial class JobService(
     [LoggerMessage(8, LogLevel.Warning, "Check the schedule of the job '{Job}': {Warning}")]
     private partial void LogAmbiguous(string job, string warning);
 
-    [LoggerMessage(4, LogLevel.Debug, "Another process was faster to begin the job '{Job}'.")]
+    [LoggerMessage(4, LogLevel.Debug, "Another process was faster to claim the job '{Job}'.")]
     private partial void LogRefused(string job);
 }

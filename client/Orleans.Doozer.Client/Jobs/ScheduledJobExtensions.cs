@@ -52,7 +52,7 @@ public static class ScheduledJobExtensions
         configure?.Invoke(options);
         if (options.Describe() is { } problem)
         {
-            throw new ArgumentException($"The job '{name}' is wrong: {problem}.", nameof(configure));
+            throw new ArgumentException($"The job '{name}' is invalid: {problem}.", nameof(configure));
         }
 
         var plan = new JobPlan(cron, JobZone.Normalize(options.TimeZone), options.StartWithin);
@@ -64,7 +64,8 @@ public static class ScheduledJobExtensions
 
         if (services.Any(service => service.ServiceType == typeof(ScheduledJob) && ((ScheduledJob)service.ImplementationInstance!).Name == name))
         {
-            throw new ArgumentException($"There are two jobs '{name}', and only one of them would run. Give each another name.", nameof(name));
+            throw new ArgumentException($"There are two jobs '{name}', and only one of them would run. Give each a unique "
+                + "name.", nameof(name));
         }
 
         try
@@ -73,7 +74,7 @@ public static class ScheduledJobExtensions
         }
         catch (FormatException exception)
         {
-            throw new ArgumentException($"The job '{name}' is wrong: {exception.Message}", nameof(cron), exception);
+            throw new ArgumentException($"The job '{name}' is invalid: {exception.Message}", nameof(cron), exception);
         }
 
         if (!services.Any(service => service.ServiceType == typeof(JobService)))

@@ -194,7 +194,8 @@ internal sealed class LockQueue(ILockStore doozer, SharedLease leases, string ow
             seen = time.GetTimestamp();
             if ((await doozer.GetAsync(path, cancellationToken: cancellationToken).ConfigureAwait(false))?.Revision != place.Revision)
             {
-                throw new DoozerException(DoozerErrorCode.LeaseEnded, $"somebody took {path} away, the place in the queue for a lock");
+                throw new DoozerException(DoozerErrorCode.LeaseEnded, $"the lock queue entry {path} was deleted by "
+                    + "another client");
             }
         }
 

@@ -26,7 +26,8 @@ internal sealed class NodePicker(IStoreDoors ways, StoreCaller caller, Attempts 
             var route = await caller.RouteAsync(cancellationToken).ConfigureAwait(false);
             if (cluster is not null && route.Status.Cluster is { } found && found != cluster)
             {
-                throw new DoozerTooLateException("this is another store: the cluster was founded or restored after the watch began, and the revisions of the old one mean "
+                throw new DoozerTooLateException("this is another store: the cluster was bootstrapped again or restored after "
+                    + "the watch began, and the revisions of the old one mean "
                     + "nothing here; read the current state, and watch from its revision");
             }
 

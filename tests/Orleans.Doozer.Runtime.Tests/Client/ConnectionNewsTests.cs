@@ -36,8 +36,8 @@ public sealed class ConnectionNewsTests : IDisposable
     [Theory]
     [InlineData(3, 0.2, null)]
     [InlineData(2300, 0.2, null)]
-    [InlineData(170, 9, "170 work items of this program wait for a thread")]
-    [InlineData(3, 5, "this program itself stood still for 5 s")]
+    [InlineData(170, 9, "170 work items of this process are waiting for a thread")]
+    [InlineData(3, 5, "this process was paused for 5 s")]
     public void OwnTrouble_ThreadsBlockedOrProgramPaused_IsToldInPlaceOfAnOutage(long items, double lateSeconds, string? expected) =>
         Assert.StartsWith(expected ?? "nothing", OwnTrouble.Describe(items, TimeSpan.FromSeconds(lateSeconds)) ?? "nothing", StringComparison.Ordinal);
 

@@ -95,8 +95,8 @@ public sealed class LockLossTests : IAsyncDisposable
     [Fact]
     public async Task Call_OfSeveralRequestsAndTheClusterIsAway_TakesAsLongAsOneAndSaysWhatWasNotTold()
     {
-        await RequireAnswerAsync(client => client.TryAcquireLockAsync("y", TimeSpan.Zero), "the cluster did not say whether the lock 'y' is free: ");
-        await RequireAnswerAsync(client => client.TryAcquireLockAsync(LockTarget.Semaphore("y", 2), TimeSpan.Zero), "the cluster did not say whether the lock 'y' is free: ");
+        await RequireAnswerAsync(client => client.TryAcquireLockAsync("y", TimeSpan.Zero), "the cluster did not report whether the lock 'y' is free: ");
+        await RequireAnswerAsync(client => client.TryAcquireLockAsync(LockTarget.Semaphore("y", 2), TimeSpan.Zero), "the cluster did not report whether the lock 'y' is free: ");
         await RequireAnswerAsync(client => client.TakeLeaseAsync(TimeSpan.FromSeconds(10)), "the cluster did not grant a lease: ");
 
         async Task RequireAnswerAsync(Func<DoozerClient, Task> call, string message)

@@ -82,7 +82,7 @@ public sealed class SettingFilesTests : IDisposable
 
         Directory.Delete($"{_copy}.{Environment.ProcessId}");
         Assert.Equal("1", copy.Read()!["A"]);
-        Assert.Contains("is old", Assert.Single(_reports), StringComparison.Ordinal);
+        Assert.Contains("is stale", Assert.Single(_reports), StringComparison.Ordinal);
     }
 
     /// <summary>Then a part of the next copy is beside it.</summary>
@@ -136,7 +136,7 @@ public sealed class SettingFilesTests : IDisposable
 
         Assert.Throws<ObjectDisposedException>(() => new ConfigurationBuilder().Add(source).Build());
 
-        Assert.Equal("The start waits for the settings below /c, 20 s at most. The cluster at db1 has not answered yet: nobody answers at db1:8046.", Assert.Single(_reports));
+        Assert.Equal("Startup is waiting for the settings below /c, for at most 20 s. The cluster at db1 has not answered yet: nobody answers at db1:8046.", Assert.Single(_reports));
     }
 
     /// <summary>On a busy machine the first connection takes longer, and a cluster that is well would be called silent.</summary>

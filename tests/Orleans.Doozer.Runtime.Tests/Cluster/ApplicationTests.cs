@@ -210,7 +210,7 @@ public sealed class ApplicationTests(SharedCluster shared)
 
         Assert.True(FindAsync(known, "example.net").IsCompletedSuccessfully);
         var unknown = await Assert.ThrowsAsync<HttpRequestException>(() => FindAsync(known, "shop"));
-        Assert.StartsWith("The cluster cannot say where the service 'shop' is: ", unknown.Message, StringComparison.Ordinal);
+        Assert.StartsWith("Cannot resolve the service 'shop' through the cluster: ", unknown.Message, StringComparison.Ordinal);
         Assert.Contains("127.0.0.1:1", unknown.Message, StringComparison.Ordinal);
     }
 

@@ -76,7 +76,7 @@ public sealed class ConfigurationTests(SharedCluster shared) : IDisposable
 
         await shared.Client.CreateAsync($"{_directory}/Discount", "1o");
 
-        await log.UntilAsync(line => line.Contains("a part of the application cannot use them", StringComparison.Ordinal) && line.Contains("'Discount'", StringComparison.Ordinal));
+        await log.UntilAsync(line => line.Contains("a change listener failed", StringComparison.Ordinal) && line.Contains("'Discount'", StringComparison.Ordinal));
         await host.StopAsync();
     }
 

@@ -153,7 +153,7 @@ public sealed class JobTests(SharedCluster shared) : IAsyncLifetime
             (_, stopping) => WaitForCancellationAsync(wrapsCancellation, stopping),
             options => options.TimeLimit = TimeSpan.FromMilliseconds(1));
 
-        Assert.Equal("it took longer than 00:00:00.0010000", (await EndAsync(await AskAsync())).Last!.Error);
+        Assert.Equal("exceeded the time limit of 00:00:00.0010000", (await EndAsync(await AskAsync())).Last!.Error);
     }
 
     [Fact]

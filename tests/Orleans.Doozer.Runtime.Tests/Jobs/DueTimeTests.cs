@@ -13,9 +13,9 @@ public sealed class DueTimeTests
     {
         foreach (var zone in TimeZoneInfo.GetSystemTimeZones())
         {
-            // A job at these hours meets every clock change, and is still due on every day.
-            var (last, days) = (Start, new HashSet<DateTime>());
-            foreach (var due in JobSchedule.Parse("0 0-3,23 * * *", zone.Id).ListAfter(Start).TakeWhile(due => due.Year < 2028))
+            // Clocks change at these hours, including those of the zones with negative daylight saving time.
+            var (last, days) = (Start.AddDays(-1), new HashSet<DateTime>());
+            foreach (var due in JobSchedule.Parse("0 0-2 * * *", zone.Id).ListAfter(last).TakeWhile(due => due.Year < 2028))
             {
                 if (due <= last)
                 {
@@ -25,7 +25,7 @@ public sealed class DueTimeTests
                 days.Add((last = due).Date);
             }
 
-            Assert.InRange(days.Count, 365, 366);
+            Assert.Equal(365, days.Count(day => day.Year == 2027));
         }
     }
 

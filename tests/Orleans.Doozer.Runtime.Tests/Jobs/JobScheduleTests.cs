@@ -19,7 +19,7 @@ public sealed class JobScheduleTests
     {
         var error = Assert.Throws<ArgumentException>(() => new ServiceCollection().AddScheduledJob("report", cron, (_, _) => Task.CompletedTask));
 
-        Assert.StartsWith($"The job 'report' is wrong: {message}", error.Message, StringComparison.Ordinal);
+        Assert.StartsWith($"The job 'report' is invalid: {message}", error.Message, StringComparison.Ordinal);
     }
 
     [Theory]
