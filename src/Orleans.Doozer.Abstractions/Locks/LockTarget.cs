@@ -1,6 +1,8 @@
 namespace Orleans.Doozer;
 
-/// <summary>What is to be locked, and how. A text alone stands for the lock of that name, held by one at a time.</summary>
+/// <summary>
+/// Identifies a lock and the mode in which to acquire it. A string converts to the exclusive lock of that name.
+/// </summary>
 public sealed class LockTarget
 {
     private const int NumberLength = 17;
@@ -8,10 +10,10 @@ public sealed class LockTarget
     private LockTarget(string name, string path, string directory, string[] inTheWay, int places) =>
         (Name, Path, Directory, InTheWay, Places) = (name, path, directory, inTheWay, places);
 
-    /// <summary>Its name.</summary>
+    /// <summary>Gets the lock's name.</summary>
     public string Name { get; }
 
-    /// <summary>The directory that holds all who want it.</summary>
+    /// <summary>Gets the directory that contains the lock's holders and waiters.</summary>
     public string Path { get; }
 
     /// <summary>The directory to which the file is appended.</summary>
@@ -23,7 +25,7 @@ public sealed class LockTarget
     /// <summary>How many may hold it at once.</summary>
     internal int Places { get; }
 
-    /// <summary>A lock that one holds at a time. Its name is any text.</summary>
+    /// <summary>Identifies an exclusive lock. The name can be any text.</summary>
     /// <exception cref="ArgumentException">The name is empty.</exception>
     public static LockTarget Exclusive(string name) => Exclusive(name, mayBeEmpty: false);
 
@@ -50,9 +52,11 @@ public sealed class LockTarget
             : Exclusive(name, mayBeEmpty);
     }
 
-    /// <summary>A semaphore, held by some at a time. All must give the same number.</summary>
-    /// <param name="name">Its name: not that of a lock, though they may be the same.</param>
-    /// <param name="places">How many may hold it at once, at least 1.</param>
+    /// <summary>
+    /// Identifies a semaphore with at most <paramref name="places"/> concurrent holders. All callers must pass the same number.
+    /// </summary>
+    /// <param name="name">The semaphore's name. A lock with the same name is unrelated.</param>
+    /// <param name="places">The maximum number of concurrent holders, at least 1.</param>
     /// <exception cref="ArgumentException">The name is empty.</exception>
     public static LockTarget Semaphore(string name, int places) => Semaphore(name, places, mayBeEmpty: false);
 
@@ -63,10 +67,10 @@ public sealed class LockTarget
         return new(name, path, path, [path], places);
     }
 
-    /// <summary>The lock of a name, held by one at a time.</summary>
+    /// <summary>Converts a name to the exclusive lock of that name.</summary>
     public static implicit operator LockTarget(string name) => Exclusive(name);
 
-    /// <summary>The same as a method.</summary>
+    /// <summary>Identifies the exclusive lock with the given name.</summary>
     public static LockTarget FromString(string name) => Exclusive(name);
 
     private static string SharedBelow(string path) => DoozerPath.Combine(path, LockFile.Shared);
