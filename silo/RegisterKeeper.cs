@@ -4,7 +4,6 @@ using Orleans.Doozer.Clustering;
 using Orleans.Doozer.Consensus;
 using Orleans.Doozer.KeyStore;
 using Orleans.Doozer.Runtime;
-using Orleans.Doozer.Runtime.Stores;
 
 namespace Doozer.Silo;
 
@@ -13,7 +12,7 @@ namespace Doozer.Silo;
 /// one: so the membership survives whatever the store survives.
 /// </summary>
 internal sealed partial class RegisterKeeper(
-    IStoreNodes stores, RegisterNode register, NodeFault fault, IOptions<DoozerOptions> options, TimeProvider time, ILogger<RegisterKeeper> logger)
+    IStoreNodes stores, RegisterNode register, IOptions<DoozerOptions> options, TimeProvider time, ILogger<RegisterKeeper> logger)
     : BackgroundService
 {
     /// <summary>The file under a node's /ctl/node entry that holds its register's address.</summary>
@@ -23,36 +22,21 @@ internal sealed partial class RegisterKeeper(
     private static readonly TimeSpan Busy = TimeSpan.FromMilliseconds(50);
     private static readonly TimeSpan Idle = TimeSpan.FromMilliseconds(250);
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(500);
-    private const int TurnsPerLookAround = 2;
     private const int FirstTurns = 200;
 
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
-        var claim = Task.CompletedTask;
         using var timer = new PeriodicTimer(Busy, time);
         for (var turn = 0; await timer.WaitForNextTickAsync(stoppingToken); turn++)
         {
             try
             {
-                // Two that started at once on one data could not see each other then.
-                if (turn % TurnsPerLookAround == 0 && await register.FindDoubleAsync(stoppingToken) is { } address)
-                {
-                    fault.Report(new RegisterConfigurationException(RegisterNode.DescribeDouble(register.Self.Value, address)));
-                    return;
-                }
-
                 var node = stores.Get("default");
                 var voters = node.HasJoined && node.Leader == node.Self ? FindKeepers(node.Current) : null;
                 if (voters is { Count: > 0 } && !IsKept(voters))
                 {
                     await register.SetAcceptorsAsync(voters, stoppingToken);
                     LogKept(voters.Count);
-                }
-
-                // The leader in each turn: a stray node must hear of it before it serves. Not waited for: a machine that is gone takes its time.
-                if ((voters is not null || turn % TurnsPerLookAround == 0) && claim.IsCompleted)
-                {
-                    claim = register.ClaimPlacesAsync(stoppingToken);
                 }
 
                 // Whoever leads and finds a voter without an address waits for it; and in its first seconds a founder for those who will vote beside it.

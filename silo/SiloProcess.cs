@@ -1,12 +1,5 @@
-using System.Net;
-using Doozer.Cli;
-using Doozer.Silo.Boot;
-using Doozer.Silo.Waiting;
 using Doozer.Silo.Web;
-using Orleans.Configuration;
 using Orleans.Doozer;
-using Orleans.Doozer.Clustering;
-using Orleans.Doozer.Gateway;
 using Orleans.Doozer.Runtime;
 using Orleans.Doozer.Runtime.Access;
 using Orleans.Doozer.Runtime.Diagnostics;
@@ -16,7 +9,7 @@ using Orleans.Doozer.Viewer;
 
 namespace Doozer.Silo;
 
-/// <summary>One doozerd process: lives of a silo, one after the other, until it is asked to stop.</summary>
+/// <summary>Sets up a doozerd process and runs its <see cref="NodeLifecycle"/>.</summary>
 internal static class SiloProcess
 {
     private const int MinThreads = 4;
@@ -37,7 +30,7 @@ internal static class SiloProcess
         // Probes and heartbeats must find a thread while others wait for a lock. Not more: every thread that finds nothing to do takes the
         // processor from those that have something, on a small machine from the other nodes too.
         ThreadPool.SetMinThreads(Math.Max(MinThreads, Environment.ProcessorCount), MinThreads);
-        Refusal.RequireNone(settings.DataDirectory, settings.Restore is not null);
+        FenceMarkers.RequireNone(settings.DataDirectory, settings.Restore is not null);
         settings.RequireUnderstood();
         foreach (var port in new[] { settings.Listen.Port, settings.SiloPort, settings.GatewayPort, settings.RegisterPort })
         {
@@ -53,26 +46,13 @@ internal static class SiloProcess
         using var metrics = new DoozerMetrics { Expected = new DoozerOptions().Stores };
         using var shown = new ViewerNode();
         await using var web = await WebView.StartAsync(settings, shown, logging => AddLogging(logging, SiloConfiguration.AddLogging(new ConfigurationManager(), Environment.CurrentDirectory)));
+        var isRestored = settings.Restore is not null && !JournalFile.Exists(settings.DataDirectory!);
         if (await RefoundAsync(settings, stop) is { } done)
         {
             Console.Error.WriteLine($"doozerd: {done}");
         }
 
-        while (true)
-        {
-            var (again, reason) = await LiveOrJoinAnewAsync(settings, metrics, shown, web, stop);
-            if (reason is not null)
-            {
-                Console.Error.WriteLine($"doozerd: this node had to stop: {(reason.GetBaseException() is OutOfMemoryException ? ProcessLimits.OutOfMemory : reason.Message.ReplaceLineEndings(" "))}");
-            }
-
-            if (!again)
-            {
-                return reason is null;
-            }
-
-            shown.Pause(ViewerNode.Restarting, "the other nodes declared this node dead; it restarts");
-        }
+        return await new NodeLifecycle(settings, metrics, shown, web).RunAsync(isRestored, stop);
     }
 
     /// <summary>Makes a new cluster first, if that is asked for.</summary>
@@ -91,168 +71,6 @@ internal static class SiloProcess
         });
         return settings.Recover ? await Recovery.RunAsync(settings, Console.IsInputRedirected ? null : Console.In, loggers, stop)
             : await Restoration.RunAsync(settings.Restore!, settings, loggers, stop);
-    }
-
-    private static async Task<(bool Again, Exception? Reason)> LiveOrJoinAnewAsync(
-        SiloSettings settings, DoozerMetrics metrics, ViewerNode shown, WebView web, CancellationToken stop)
-    {
-        try
-        {
-            var (again, reason) = await LiveAsync(settings, metrics, shown, web, stop);
-            return reason is not RegisterConfigurationException { IsReplaced: true } ? (again, reason)
-                : throw new SettingsException(settings.DataDirectory is { } data ? await Refusal.NoteAsync(data, reason.Message) : reason.Message);
-        }
-        catch (RegisterConfigurationException exception) when (exception.IsReplaced && settings.DataDirectory is { } directory)
-        {
-            if (!JournalFile.DeleteIfEmpty(directory))
-            {
-                throw new SettingsException(await Refusal.NoteAsync(directory, exception.Message));
-            }
-
-            // Its disk was replaced, and before it got anything the cluster was recovered from another node.
-            settings.RequireUnderstood();
-            return (true, null);
-        }
-        catch (NameIsFreeException)
-        {
-            return (true, null);
-        }
-    }
-
-    private static async Task<(bool Again, Exception? Reason)> LiveAsync(
-        SiloSettings settings, DoozerMetrics metrics, ViewerNode shown, WebView web, CancellationToken stop)
-    {
-        var builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions { ApplicationName = "doozerd" });
-        SiloConfiguration.AddLogging(builder.Configuration, Environment.CurrentDirectory);
-        AddLogging(builder.Logging, builder.Configuration, stop);
-        var doozer = new DoozerOptions();
-        settings.Apply(doozer);
-
-        using var loggers = LoggerFactory.Create(logging => AddLogging(logging, builder.Configuration));
-        var fault = new NodeFault(StopSignals.Stop);
-        using var identity = NodeIdentity.Open(doozer);
-        await using var journal = new NodeJournal(identity, fault, metrics, loggers);
-        using var names = settings.Boot is { } boot
-            ? new NameService(boot with { Identity = settings.ClusterIdentity }, settings.ClusterName, TimeProvider.System, loggers.CreateLogger<NameService>()) : null;
-        await using var door = new WaitingDoor(settings, identity, () => journal.Journal.IsFull, shown, settings.Attach.Count > 0
-            ? $"it looks for its cluster at {string.Join(", ", settings.Attach.Select(register => register.Minus(SiloSettings.RegisterOffset)))}"
-            : settings.Boot is not null ? "it looks for its cluster in the boot cluster" : "the node is starting", TimeProvider.System, text => Console.Error.WriteLine($"doozerd: {text}"));
-        var beginning = new NewCluster(identity.ClusterId is null, fault, TimeProvider.System);
-        var join = await MustJoinAsync(settings, identity, names, stop);
-        await journal.FoundClusterAsync(join, stop);
-        DeathWatch? death = null;
-        var options = CreateRegisterOptions(settings, identity, journal, names);
-        options.Replaced = () => death?.OnReplaced();
-        options.Displaces = beginning.GiveWay;
-        await using var register = new RegisterNode(options, loggers.CreateLogger<RegisterNode>());
-        door.Register = register;
-
-        // It asks the register, and so ends before it.
-        await using var first = door;
-        await register.StartAsync(stop);
-        await identity.AdoptClusterAsync(register.ClusterId, CancellationToken.None);
-        var called = beginning.AwaitCallAsync(settings, stop);
-
-        builder.Services.AddSingleton(fault).AddSingleton(identity).AddSingleton(journal).AddSingleton(metrics);
-        builder.Services.AddSingleton<DeathWatch>().AddSingleton<IFatalErrorHandler>(services => services.GetRequiredService<DeathWatch>());
-        builder.Services.Configure<HostOptions>(host => host.ShutdownTimeout = TimeSpan.FromSeconds(10));
-        builder.Host.UseOrleans(silo => silo
-            .UseDoozerClustering(register)
-            .AddIncomingGrainCallFilter<Farewell>()
-            .AddDoozer(options =>
-            {
-                settings.Apply(options);
-                options.Join = join;
-
-                // All that a recovered cluster has is on one disk already, and the other nodes may never come.
-                options.FirstVoters = ClusterLineage.IsSuccessor(register.ClusterId) ? 1 : null;
-            })
-            .Configure<EndpointOptions>(endpoints =>
-            {
-                endpoints.AdvertisedIPAddress = settings.Address;
-                endpoints.SiloPort = settings.SiloPort;
-                endpoints.GatewayPort = settings.GatewayPort;
-                endpoints.SiloListeningEndpoint = new IPEndPoint(settings.Listen.Address, settings.SiloPort);
-                endpoints.GatewayListeningEndpoint = new IPEndPoint(settings.Listen.Address, settings.GatewayPort);
-            }));
-        builder.Services.AddSingleton<IHostedService>(door).AddHostedService<RegisterKeeper>()
-            .AddHostedService(services => ActivatorUtilities.CreateInstance<SecurityWatch>(services, settings));
-        if (names is not null)
-        {
-            builder.Services.AddSingleton(names).AddHostedService<NameKeeper>();
-        }
-
-        AddGateway(builder, settings, register);
-
-        await using var app = builder.Build();
-        death = app.Services.GetRequiredService<DeathWatch>();
-        try
-        {
-            await called;
-            await app.StartAsync(stop);
-        }
-        catch (Exception cut) when (cut is OperationCanceledException or OrleansLifecycleCanceledException
-            && death.HasDied && !stop.IsCancellationRequested)
-        {
-            // Declared dead before it had started, by a clock that is behind or for a start in the same second as the last one, which Orleans
-            // cannot tell apart: the next life begins in another second, with a generation of its own.
-            await Task.Delay(TimeSpan.FromSeconds(1), stop);
-            return (true, fault.Reason);
-        }
-        catch (Exception) when (stop.IsCancellationRequested)
-        {
-            // Each part of a silo that is told to stop while it starts complains in its own way.
-            return (false, fault.Reason);
-        }
-
-        var store = app.Services.GetRequiredService<IStoreNodes>().Get("default");
-        beginning.Store = () => store.HasJoined ? store.Current : null;
-        Announce(settings, identity, register, web);
-        shown.Serve(app.Services);
-        var lifetime = app.Services.GetRequiredService<IHostApplicationLifetime>();
-        using (lifetime.ApplicationStopping.Register(() => shown.Pause(
-            death.HasDied ? ViewerNode.Restarting : ViewerNode.Stopped, fault.Reason?.Message ?? "the node is stopping")))
-        using (stop.Register(lifetime.StopApplication))
-        {
-            await app.WaitForShutdownAsync(CancellationToken.None);
-        }
-
-        // The host ends when one of these fails, and says so only in a log that is silenced here. While it is stopped, what they wait for is gone.
-        var failure = stop.IsCancellationRequested ? null : app.Services.GetServices<IHostedService>().OfType<BackgroundService>().Select(service => service.ExecuteTask?.Exception).FirstOrDefault(found => found is not null);
-        return (death.HasDied && !stop.IsCancellationRequested, fault.Reason ?? (failure is null ? null : new InvalidOperationException($"a part of it failed: {failure}")));
-    }
-
-    /// <summary>Whether the node first looks for a cluster: it was told where, or another node was first to take the cluster's name.</summary>
-    private static async Task<bool> MustJoinAsync(
-        SiloSettings settings, NodeIdentity identity, NameService? names, CancellationToken cancellationToken) =>
-        settings.Attach.Count > 0
-        || (names is not null && identity.ClusterId is null && !await names.TakeAsync(identity.Self, settings.Name.ToString(), cancellationToken));
-
-    private static void AddGateway(WebApplicationBuilder builder, SiloSettings settings, RegisterNode register)
-    {
-        // The other nodes' web views ask for them as well as 'doozer status'.
-        builder.Services.AddSingleton(services =>
-        {
-            // The stores need these words, and may be asked for them while the silo stops.
-            var stores = new Lazy<IStoreNodes>(services.GetRequiredService<IStoreNodes>);
-            return new NodeWords(
-                () => SecurityNotices.Of(settings, TimeProvider.System)
-                    .Concat(TokenNotices.Of(settings.Identity, stores.Value.Get("default")))
-                    .Concat(NewCluster.NoticesOf(settings, stores.Value.Get("default")))
-                    .Concat(DiskNotices.Of($"{settings.Name}", settings.DataDirectory)),
-                () => register.Acceptors.Select(acceptor => acceptor.Node.Value))
-            {
-                FindReplaced = async cancellationToken => (await register.CountAcceptorsAsync(cancellationToken)).Replaced,
-                MayGoOn = () => services.GetRequiredService<DeathWatch>().MayGoOnAsync(register),
-                IsSilent = register.IsSilent,
-                WhyRefused = register.WhyRefused,
-                OtherClusterAt = register.OtherClusterAt,
-            };
-        });
-        builder.Services.AddOptions<DoozerGatewayOptions>().Configure<NodeWords>((gateway, words) =>
-            (gateway.Notices, gateway.MembershipKeepers) = (words.Notices, words.RegisterKeepers));
-        builder.Services.AddHostedService<Rehearsal>();
-        Listen(builder, settings);
     }
 
     /// <summary>Serves Doozer's protocol at the node's port, from the <see cref="IStoreNodes"/> of the host.</summary>
@@ -278,35 +96,6 @@ internal static class SiloProcess
         }));
     }
 
-    private static RegisterNodeOptions CreateRegisterOptions(
-        SiloSettings settings, NodeIdentity identity, NodeJournal journal, NameService? names)
-    {
-        var options = new RegisterNodeOptions
-        {
-            Self = identity.Self,
-            ClusterId = identity.ClusterId,
-            ClusterName = settings.ClusterName,
-            ListenEndpoint = new IPEndPoint(settings.Listen.Address, settings.RegisterPort),
-            AdvertisedAddress = settings.RegisterAddress,
-            NameOf = address => HostAddress.Parse("-a", address, 0).Minus(SiloSettings.RegisterOffset).ToString(),
-            CreateCluster = async cancellationToken =>
-            {
-                await journal.FoundClusterAsync(join: false, cancellationToken);
-                return identity.ClusterId!;
-            },
-            Identity = settings.ClusterIdentity,
-            Storage = new RecordedVotes(journal),
-            Discover = names is null ? null : cancellationToken => names.FindRegistersAsync(
-                settings.Attach.Count == 0 && identity.ClusterId is null ? identity.Self : default, cancellationToken),
-        };
-        foreach (var address in settings.Attach)
-        {
-            options.Attach.Add(address.ToString());
-        }
-
-        return options;
-    }
-
     /// <summary>What a node writes into its log, unless its settings say something else.</summary>
     internal static void AddLogging(ILoggingBuilder logging, ConfigurationManager configuration, CancellationToken stop = default)
     {
@@ -330,16 +119,5 @@ internal static class SiloProcess
         }
 
         logging.AddConfiguration(configuration.GetSection("Logging"));
-    }
-
-    private static void Announce(SiloSettings settings, NodeIdentity identity, RegisterNode register, WebView web)
-    {
-        Console.Error.WriteLine(
-            $"doozerd: node {identity.Self} of cluster '{register.ClusterName}' ({register.ClusterId}) serves on {settings.Name}; "
-            + (settings.DataDirectory is { } directory ? $"data in {Path.GetFullPath(directory)}" : "no data is kept on disk"));
-        if (web.Notice is { } about)
-        {
-            Console.Error.WriteLine($"doozerd: {about}");
-        }
     }
 }

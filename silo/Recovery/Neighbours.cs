@@ -9,12 +9,21 @@ internal sealed class Neighbours(SiloSettings settings) : IDisposable
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(2);
     private readonly RegisterClient _client = new(Patience, Patience, TimeProvider.System, settings.ClusterIdentity);
 
-    /// <summary>Who answers.</summary>
-    /// <param name="register">The address of the other node's register.</param>
-    /// <param name="cancellationToken">Gives up.</param>
-    /// <returns>Null when nobody does.</returns>
-    /// <exception cref="SettingsException">Somebody does, and wants nothing to do with this node. To take that for silence would make a second cluster.</exception>
-    public async Task<WelcomeReply?> GreetAsync(string register, CancellationToken cancellationToken)
+    /// <summary>Gathers the facts of the cluster members that answer on the node list or at further register addresses.</summary>
+    /// <exception cref="SettingsException">
+    /// A node rejects this one. Treating that as silence would create a second cluster.
+    /// </exception>
+    public async Task<List<PeerFacts>> SurveyAsync(IEnumerable<string> further, CancellationToken cancellationToken)
+    {
+        var addresses = settings.Attach.Select(address => address.ToString()).Concat(further)
+            .Where(address => address != settings.RegisterAddress).Distinct(StringComparer.Ordinal);
+        var peers = await Task.WhenAll(addresses.Select(async address =>
+            await GreetAsync(address, cancellationToken) is { ClusterId.Length: > 0 } welcome
+                ? await IdentityMonitor.InspectAsync(_client, address, welcome, cancellationToken) : null));
+        return [.. peers.OfType<PeerFacts>()];
+    }
+
+    private async Task<WelcomeReply?> GreetAsync(string register, CancellationToken cancellationToken)
     {
         try
         {

@@ -38,18 +38,18 @@ internal static class Recovery
         using var identity = NodeIdentity.Open(new DoozerOptions { DataDirectory = directory });
 
         // A service has its options at every start. Whoever wants to recover once more says so at a terminal, or names this node.
-        var isDone = ClusterLineage.IsSuccessor(identity.ClusterId ?? "");
-        if (isDone && settings.Yes != identity.Self.Value && (settings.Yes is not null || answers is null))
+        var cluster = ClusterIncarnation.Parse(identity.ClusterId ?? "");
+        if (IdentityRules.IsLeftoverRecover(cluster, identity.Self, settings.Yes, canAsk: answers is not null))
         {
             return DescribeDone(identity.Self);
         }
 
         var (store, decided) = (identity.ClusterId is null ? null : await ReadAsync(identity, loggers)) ?? throw new SettingsException(NothingHere);
-        var others = await AskAsync(store, identity.Self, settings, cancellationToken);
-        if (IsMajorityHere(store, identity, others))
+        var (decision, others) = await DecideAsync(store, cluster, identity.Self, settings, cancellationToken);
+        if (decision.Outcome != IdentityOutcome.Continue)
         {
-            return isDone ? DescribeDone(identity.Self)
-                : throw new SettingsException("--recover: nothing is lost, a majority is here; start this node without --recover");
+            return decision.Reason == IdentityReason.ClusterIsRunning && cluster.IsRecovered
+                ? DescribeDone(identity.Self) : throw new SettingsException(DescribeRefusal(decision));
         }
 
         var file = string.Create(CultureInfo.InvariantCulture, $"before-recovery-{DateTime.UtcNow:yyyyMMdd-HHmmss}.db");
@@ -76,45 +76,42 @@ internal static class Recovery
             : null;
     }
 
-    /// <summary>Who is at the addresses of the other nodes.</summary>
-    private static async Task<List<OtherNode>> AskAsync(StoreView store, NodeId self, SiloSettings settings, CancellationToken cancellationToken)
+    /// <summary>Asks the nodes on the list and those that the data names, and applies the recovery rule.</summary>
+    private static async Task<(IdentityDecision Decision, List<OtherNode> Others)> DecideAsync(
+        StoreView store, ClusterIncarnation cluster, NodeId self, SiloSettings settings, CancellationToken cancellationToken)
     {
         using var neighbours = new Neighbours(settings);
-        var nodes = ControlFiles.Nodes(store).Where(node => node != self).ToList();
-        return [.. await Task.WhenAll(nodes.Select(async node =>
-        {
-            var register = ControlFiles.Text(store, ControlFiles.NodeFile(node, RegisterKeeper.AddressFile));
-            return new OtherNode(
-                node, ControlFiles.Address(store, node) ?? "", register is null ? null : await neighbours.GreetAsync(register, cancellationToken));
-        }))];
-    }
-
-    /// <summary>Whether the cluster can go on by itself.</summary>
-    /// <exception cref="SettingsException">It cannot, and yet this node is not the one to recover.</exception>
-    private static bool IsMajorityHere(StoreView store, NodeIdentity identity, List<OtherNode> others)
-    {
-        if (others.Find(other => other.Answer is { ClusterId.Length: > 0 } answer && answer.ClusterId != identity.ClusterId) is { } stranger)
-        {
-            throw new SettingsException($"--recover: the node at {stranger.Address} belongs to another cluster. If that one is new and empty, stop all its nodes and move their data away; then --recover "
-                + "keeps what this node has. If that one took this one's place, let this node join it: start it with another, empty data directory and without --recover. Keep this directory: "
-                + "its files may be nowhere else, and 'doozerd --dump' prints them");
-        }
-
-        if (ControlFiles.Voters(store).Count == 0)
+        var members = ControlFiles.Nodes(store).Where(node => node != self)
+            .ToDictionary(node => node, node =>
+                ControlFiles.Text(store, ControlFiles.NodeFile(node, RegisterKeeper.AddressFile)));
+        var peers = await neighbours.SurveyAsync(members.Values.OfType<string>(), cancellationToken);
+        var decision = IdentityRules.Recover(new(cluster, self, members.Keys, [.. ControlFiles.Voters(store)]), peers);
+        if (decision.Reason != IdentityReason.OtherCluster && ControlFiles.Voters(store).Count == 0)
         {
             throw new SettingsException(NothingHere);
         }
 
-        var alive = others.FindAll(other => other.Answer?.Node == other.Node);
-        var voters = new VotingConfiguration(ControlFiles.Voters(store));
-        if (voters.IsQuorum(voter => voter == identity.Self || alive.Exists(other => other.Node == voter)))
-        {
-            return true;
-        }
+        return (decision, [.. members.Select(member => new OtherNode(
+            member.Key, ControlFiles.Address(store, member.Key) ?? "", peers.Exists(peer => peer.Address == member.Value)))]);
+    }
 
-        return alive.Count == 0 ? false
-            : throw new SettingsException($"--recover: more nodes are left, at {string.Join(", ", alive.Select(other => other.Address))}. 'doozer status' shows which of them has the highest "
-                + "revision: stop the others, and recover that one");
+    private static string DescribeRefusal(IdentityDecision decision)
+    {
+        var peer = decision.Peer is null ? null
+            : HostAddress.Parse("-a", decision.Peer.Address, 0).Minus(SiloSettings.RegisterOffset).ToString();
+        return decision.Reason switch
+        {
+            IdentityReason.OtherCluster =>
+                $"--recover: the node at {peer} belongs to another cluster. If that cluster is new and "
+                + "empty, stop its nodes, move their data away, and repeat --recover. If it replaced this node's cluster, start this "
+                + "node with a new, empty data directory and without --recover. Keep this directory: its files may exist nowhere "
+                + "else, and 'doozerd --dump' exports them",
+            IdentityReason.OtherSurvivors =>
+                $"--recover: the node at {peer} also has data of this cluster. 'doozer status' shows "
+                + "which node has the highest revision: stop the others, and recover that one",
+            _ => "--recover: nothing is lost, a majority is here" + (peer is null ? "" : $" (the node at {peer} has a quorum)")
+                + "; start this node without --recover. If its disk was replaced since this data was written, use an empty directory",
+        };
     }
 
     private static string Describe(StoreView store, Revision decided, List<OtherNode> others, string file)
@@ -132,7 +129,8 @@ internal static class Recovery
         text.AppendLine("Shut out, for ever:");
         foreach (var other in others)
         {
-            text.AppendLine(CultureInfo.InvariantCulture, $"          {other.Node}  {other.Address}  {(other.Answer is null ? "does not answer" : "its disk was replaced")}");
+            text.AppendLine(CultureInfo.InvariantCulture,
+                $"          {other.Node}  {other.Address}  {(other.IsReplaced ? "its disk was replaced" : "does not answer")}");
         }
 
         text.AppendLine("          If they are only down or out of reach, say no, and nothing is missing. After a yes, never start their old data again: they are told that their cluster is over only by a node of the new one that runs.");
@@ -166,6 +164,6 @@ internal static class Recovery
         }
     }
 
-    /// <summary>Another node of the cluster, and who answers at its address.</summary>
-    private sealed record OtherNode(NodeId Node, string Address, WelcomeReply? Answer);
+    /// <summary>Another node of the cluster, and whether a node with a new disk answers at its address.</summary>
+    private sealed record OtherNode(NodeId Node, string Address, bool IsReplaced);
 }

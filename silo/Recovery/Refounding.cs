@@ -56,8 +56,11 @@ internal static class Refounding
         ];
         var microseconds = (DateTimeOffset.UtcNow - DateTimeOffset.UnixEpoch).Ticks / TimeSpan.TicksPerMicrosecond;
         var state = Backup.Refound(files, microseconds, genesis, kept);
-        var clusterId = replaced is null ? RestoredId.Create(DataDirectory.NewClusterId(), state.Revision.Value, settings.Attach.Select(address => address.ToString()))
-            : ClusterLineage.Next(replaced, state.Revision.Value);
+        var epoch = state.Revision.Value;
+        var clusterId = (replaced is null
+            ? ClusterIncarnation.Restore(DataDirectory.NewClusterId(), epoch, settings.Attach.Select(address =>
+                address.ToString()))
+            : ClusterIncarnation.Parse(replaced).Recover(epoch)).Text;
 
         // A node that has these asks nobody whether there is a cluster.
         var votes = RegisterVotes.Founding(new(identity.Self, settings.RegisterAddress), clusterId, settings.ClusterName);

@@ -53,16 +53,14 @@ internal static class Restoration
     private static async Task RequireOldClusterStoppedAsync(SiloSettings settings, CancellationToken cancellationToken)
     {
         using var neighbours = new Neighbours(settings);
-        foreach (var address in settings.Attach.Select(address => address.ToString()).Where(address => address != settings.RegisterAddress))
+        if (IdentityRules.Restore(await neighbours.SurveyAsync([], cancellationToken)) is { Peer: { } peer } decision)
         {
-            if (await neighbours.GreetAsync(address, cancellationToken) is { ClusterId.Length: > 0 } member)
-            {
-                var reason = $"--restore founds a new cluster, and its cluster still runs (a node answers at {address}). Leave out --restore: then this node joins it, "
-                    + "and nothing is missing. Only to go back to the backup on all nodes, stop all nodes first, and move their data directories away";
-
-                // Each node was given the backup. A service would try again and again, and found a second cluster as soon as the first one is away.
-                throw new SettingsException(RestoredId.Is(member.ClusterId) ? await Refusal.NoteAsync(settings.DataDirectory!, reason) : reason);
-            }
+            var reason = $"--restore creates a new cluster, but a cluster is still running: a node answers at {peer.Address}. "
+                + "Leave out --restore: then this node joins it, and nothing is lost. "
+                + "To return to the backup, first stop all nodes and move their data directories away";
+            throw new SettingsException(
+                decision.Outcome == IdentityOutcome.Fence
+                    ? await FenceMarkers.WriteAsync(settings.DataDirectory!, reason) : reason);
         }
     }
 

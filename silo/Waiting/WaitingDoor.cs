@@ -24,7 +24,7 @@ internal sealed class WaitingDoor : IHostedService, IAsyncDisposable
     private readonly Action<string> _say;
     private readonly CancellationTokenSource _ending = new();
     private readonly Task _running;
-    private volatile RegisterNode? _register;
+    private readonly RegisterNode? _register;
     private volatile string _waits;
     private string? _said;
 
@@ -36,17 +36,15 @@ internal sealed class WaitingDoor : IHostedService, IAsyncDisposable
     /// <param name="waits">What the node begins with.</param>
     /// <param name="time">Says when.</param>
     /// <param name="say">The log, for whoever does not ask.</param>
-    public WaitingDoor(SiloSettings settings, NodeIdentity identity, Func<bool> isFull, ViewerNode shown, string waits, TimeProvider time, Action<string> say)
+    /// <param name="register">The source of which nodes are missing.</param>
+    public WaitingDoor(
+        SiloSettings settings, NodeIdentity identity, Func<bool> isFull, ViewerNode shown, string waits, TimeProvider time,
+        Action<string> say, RegisterNode? register = null)
     {
+        _register = register;
         (_settings, _identity, _isFull, _shown, _waits, _time, _say) = (settings, identity, isFull, shown, waits, time, say);
         shown.Explain(waits);
         _running = Task.Run(RunAsync);
-    }
-
-    /// <summary>Knows which nodes are missing; null until the node has come so far.</summary>
-    public RegisterNode? Register
-    {
-        set => _register = value;
     }
 
     /// <summary>The silo has started: the gateway is next.</summary>

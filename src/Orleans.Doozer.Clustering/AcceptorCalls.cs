@@ -62,6 +62,11 @@ internal sealed class AcceptorCalls(
                 return (peer.Node, null);
             }
 
+            if (reply is WelcomeReply successor)
+            {
+                reply = new RejectedReply($"{address}: the node there belongs to cluster {successor.ClusterId}");
+            }
+
             if (reply is RejectedReply rejected)
             {
                 problems[address] = rejected.Reason;

@@ -1,23 +1,20 @@
 using System.Collections.Concurrent;
-using System.Collections.Immutable;
 using Microsoft.Extensions.Logging;
 using Orleans.Doozer.Consensus;
 
 namespace Orleans.Doozer.Clustering;
 
-/// <summary>Finds the cluster to join, the acceptors when they moved, and another process that runs as this node.</summary>
+/// <summary>Finds the cluster to join, and its acceptors after they moved.</summary>
 internal sealed class ClusterFinder(
     RegisterNodeOptions options, KnownPeers peers, DurableAcceptor acceptor, RegisterClient client, TimeProvider time, ILogger logger)
 {
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(250);
     private static readonly TimeSpan FirstNotice = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan LastNotice = TimeSpan.FromSeconds(30);
-    private static readonly TimeSpan FarewellTime = TimeSpan.FromSeconds(10);
     private const int MostMembers = 64;
 
     // Members of a cluster that asked for this node's address: one that moved, and is on nobody's list.
     private readonly ConcurrentDictionary<string, bool> _members = new(StringComparer.Ordinal);
-    private string? _successor;
     private volatile string? _caller;
 
     /// <summary>Drawn anew by each process: tells it from another that runs on a copy of its data.</summary>
@@ -44,25 +41,12 @@ internal sealed class ClusterFinder(
     /// on the list. So this node founds none, and lets nobody else do it.</summary>
     public void HeardCall(string clusterId) => _caller = clusterId;
 
-    /// <summary>Whether a cluster was founded by one node and never had more voters. What it has can only be little, or of long ago.</summary>
-    public static bool IsAlone(string clusterId, long version, ImmutableArray<RegisterPeer> acceptors) =>
-        version <= 1 && acceptors.Length <= 1 && clusterId.Length > 0 && !ClusterLineage.IsSuccessor(clusterId) && !RestoredId.Is(clusterId);
-
     /// <summary>Another node asks whether it may found a cluster.</summary>
     public void HeardAsk(RegisterPeer founder)
     {
         if (_caller is null)
         {
             Pledge.Ask(founder);
-        }
-    }
-
-    /// <summary>A node of the cluster that took the place of this one asked who is here. Anybody can say that, so it is asked back, at an address that this node was given.</summary>
-    public void HeardOfSuccessor(string address)
-    {
-        if (options.Attach.Contains(address))
-        {
-            _successor = address;
         }
     }
 
@@ -84,15 +68,16 @@ internal sealed class ClusterFinder(
             var asksByName = isFounder && addresses.TrueForAll(answers.ContainsKey);
             answers = await AskAllAsync(addresses, asksByName ? answers : [], problems, cancellationToken);
             Pledge.Review(answers);
-            var (step, about) = FoundingRule.Decide(addresses, peers.Self.Node, answers);
+            var (step, about) = IdentityRules.Bootstrap(addresses, peers.Self.Node, answers);
             if (step == Founding.Join)
             {
-                await JoinAsync(about[0], answers[about[0]], cancellationToken);
+                var chosen = await ChooseAsync(about, answers, cancellationToken);
+                await JoinAsync(chosen, answers[chosen], cancellationToken);
                 return true;
             }
 
             (isFounder, var founds) = options.CreateCluster is null
-                ? default : FoundingRule.Announce(step, peers.Self.Node, answers, isFounder, asksByName);
+                ? default : IdentityRules.Announce(step, peers.Self.Node, answers, isFounder, asksByName);
             isFounder = isFounder && _caller is null && Pledge.Ask(peers.Self);
             if (isFounder && founds)
             {
@@ -146,71 +131,14 @@ internal sealed class ClusterFinder(
     }
 
     /// <summary>
-    /// Refuses what a node that restarts must not do: go on where the operator has mixed two clusters up, or vote beside a process on a
-    /// copy of its data. It needs nobody's answer.
+    /// Asks who is at an address, without naming this cluster. Returns null unless a member of some cluster answers.
     /// </summary>
-    /// <exception cref="RegisterConfigurationException">One of them is so.</exception>
-    public async Task CheckRestartAsync(CancellationToken cancellationToken)
-    {
-        foreach (var address in options.Attach)
-        {
-            for (var began = time.GetTimestamp(); await FindStrangerAsync(address, cancellationToken) is { } stranger;)
-            {
-                // The other may be about to end: it gives way to a claim, or starts now, too. Were both refused, none would be left.
-                var patience = await ClaimAsync(address, stranger, cancellationToken) ? FarewellTime : GivesWay(stranger) ? options.OperationTimeout : TimeSpan.Zero;
-                if (time.GetElapsedTime(began) >= patience)
-                {
-                    throw await RefuseAsync(address, stranger, cancellationToken);
-                }
+    public Task<WelcomeReply?> ProbeAsync(string address, CancellationToken cancellationToken) =>
+        GreetAsync(address, "", new Problems(), cancellationToken);
 
-                await Task.Delay(Pause, time, cancellationToken);
-            }
-        }
-
-        // Others may know more about the acceptors than the votes, which may be a copy from before the last move.
-        await FindAcceptorsAsync(new Problems(), cancellationToken);
-        if (client.Successor is { } successor)
-        {
-            throw IsOver($"it had lost most of its disks, and the node at {options.NameOf(successor)} belongs to the one that took its place");
-        }
-
-        if (await FindDoubleAsync(cancellationToken) is { } elsewhere)
-        {
-            throw new RegisterConfigurationException(RegisterNode.DescribeDouble(peers.Self.Node.Value, elsewhere));
-        }
-    }
-
-    /// <summary>Asks who is at the addresses at which no node of this cluster answered last. One that has founded a cluster of its own there is told to give way. This one gives way to
-    /// a cluster that was restored in its place and serves, or has been joined: nobody told it, if it stood still meanwhile or started while that one was away.</summary>
-    public async Task ClaimPlacesAsync(CancellationToken cancellationToken)
-    {
-        // Not from where others once greeted: a node that was retired leaves its address to anybody.
-        var addresses = options.Attach.Concat(peers.Acceptors.Select(peer => peer.Address));
-        await Task.WhenAll(addresses.Where(address => address != peers.Self.Address && !client.HasMemberAt(address, ClusterId)).Distinct(StringComparer.Ordinal).Select(async address =>
-        {
-            // Only an address on the list is asked again at the next start.
-            if (await FindStrangerAsync(address, cancellationToken) is { } stranger && !await ClaimAsync(address, stranger, cancellationToken)
-                && options.Attach.Contains(address) && IsShutOut(address, stranger) && (stranger.KnownAcceptors.Length > 1 || await DecidesAsync(address, cancellationToken)))
-            {
-                options.Replaced?.Invoke();
-            }
-        }));
-    }
-
-    /// <summary>Where another process answers as this node; null when there is none, as far as the acceptors' addresses tell.</summary>
-    public async Task<string?> FindDoubleAsync(CancellationToken cancellationToken)
-    {
-        if (Interlocked.Exchange(ref _successor, null) is { } successor)
-        {
-            await AskAsync(successor, ClusterId, new Problems(), cancellationToken);
-        }
-
-        // The node may have moved, or go by another name now; only an answer from there is another process.
-        var (self, address) = peers.Self;
-        var seat = peers.Acceptors.FirstOrDefault(peer => peer.Node == self).Address;
-        return seat is not null && seat != address && await GreetAsync(seat, "", new Problems(), cancellationToken) is { } welcome
-            && welcome.Node == self && welcome.Instance != Instance ? seat : null;
-    }
+    /// <summary>Tells a node of another cluster that this cluster expects a member at its address.</summary>
+    public Task ClaimAsync(PeerFacts peer, CancellationToken cancellationToken) =>
+        AskAsync(peer.Address, ClusterId, new Problems(), cancellationToken, peer.Node);
 
     /// <summary>Waits a moment until a node answers at its address as one of this cluster.</summary>
     /// <exception cref="RegisterUnavailableException">It does not.</exception>
@@ -240,78 +168,25 @@ internal sealed class ClusterFinder(
         }
     }
 
-    /// <summary>The node of another cluster; null when there is none. Where one took the place of the other, the node of the old one ends: this one later in its start, others when they
-    /// are greeted there.</summary>
-    private async Task<WelcomeReply?> FindStrangerAsync(string address, CancellationToken cancellationToken) =>
-        await GreetAsync(address, "", new Problems(), cancellationToken) is { } welcome && welcome.ClusterId != ClusterId
-            && !ClusterLineage.Replaces(ClusterId, welcome.ClusterId) && !ClusterLineage.Replaces(welcome.ClusterId, ClusterId) ? welcome : null;
-
-    /// <summary>Tells a node that it founded a cluster at an address of this one.</summary>
-    /// <returns>Whether it may give way; false when its cluster has had others, or this one has not.</returns>
-    private async Task<bool> ClaimAsync(string address, WelcomeReply stranger, CancellationToken cancellationToken)
-    {
-        if (options.Displaces is null || IsAlone(ClusterId, peers.Version, peers.Acceptors) || !IsAlone(stranger.ClusterId, stranger.KnownVersion, stranger.KnownAcceptors))
-        {
-            return false;
-        }
-
-        await AskAsync(address, ClusterId, new Problems(), cancellationToken, stranger.Node);
-        return true;
-    }
-
-    /// <summary>Whether a node that starts now, too, ends at the sight of this restored one. Of two restored clusters it is the one that nobody has joined, and of two such the one with the
-    /// higher id: each node may have been given the backup.</summary>
-    private bool GivesWay(WelcomeReply other) => RestoredId.Is(ClusterId)
-        && (!RestoredId.Is(other.ClusterId) || (other.KnownAcceptors.Length <= 1 && (peers.Acceptors.Length > 1 || string.CompareOrdinal(ClusterId, other.ClusterId) < 0)));
-
-    /// <summary>Why this node does not start beside another cluster. Where both are meant for the same addresses it is for good: else they would serve in turn, and each lose what the other was given.</summary>
-    private async Task<RegisterConfigurationException> RefuseAsync(string address, WelcomeReply stranger, CancellationToken cancellationToken)
-    {
-        var name = options.NameOf(address);
-        var isUnjoined = RestoredId.Is(ClusterId) && peers.Acceptors.Length <= 1;
-        return isUnjoined && RestoredId.Is(stranger.ClusterId) && stranger.KnownAcceptors.Length <= 1
-            ? IsOver($"it was restored from a backup, and so was the one of the node at {name}. One node restores, and the others start without --restore: only one such cluster can go on")
-            : IsShutOut(address, stranger)
-            ? IsOver($"the node at {name} belongs to one that was restored from a backup in its place")
-            : isUnjoined && (RestoredId.Is(stranger.ClusterId) || await DecidesAsync(address, cancellationToken))
-            ? IsOver($"it was restored from a backup and nobody has joined it, and the node at {name} belongs to another one that has gone on meanwhile")
-            : new RegisterConfigurationException(
-                $"This node belongs to cluster {ClusterId}, but the node at {name} belongs to cluster {stranger.ClusterId}. Both keep their data. Stop the one that should not be "
-                + "here, perhaps with a disk from before a restore, and start the others again. To let this node join that cluster, start it with another, empty data directory, "
-                + "and keep this one until you have seen that nothing is missing: 'doozerd --dump' prints its files.");
-    }
-
-    private bool IsShutOut(string address, WelcomeReply stranger) =>
-        RestoredId.ShutsOut(stranger.ClusterId, ClusterId, options.Attach.Append(peers.Self.Address).Where(other => other != address));
-
-    /// <summary>Whether the cluster of a node has its majority.</summary>
-    private async Task<bool> DecidesAsync(string address, CancellationToken cancellationToken)
-    {
-        try
-        {
-            return await client.CallAsync(address, "", new ReadRequest(), cancellationToken) is ReadReply;
-        }
-        catch (IOException)
-        {
-            // Without one, it does not answer.
-            return false;
-        }
-    }
-
-    private static RegisterConfigurationException IsOver(string why) => new(
-        $"This node's cluster is over: {why}. To let this node join that one, start it with another, empty data directory, and keep this one until you have seen "
-        + "that nothing is missing: what clients wrote to the old cluster since then is only here.")
-    { IsReplaced = true };
+    private async Task<string> ChooseAsync(
+        IReadOnlyList<string> members, Dictionary<string, WelcomeReply> answers, CancellationToken cancellationToken) =>
+        members.All(address => answers[address].ClusterId == answers[members[0]].ClusterId) ? members[0]
+        : IdentityRules.ChooseCluster(await Task.WhenAll(
+            members.Select(address =>
+                IdentityMonitor.InspectAsync(client, address, answers[address], cancellationToken)))).Address;
 
     private string Explain(Founding step, string about, bool isAnswered) => step switch
     {
-        _ when _caller is { } caller => $"cluster {caller} still runs and calls for a node at this address, whose disk was replaced. This node joins it when one of its nodes can be found: name one "
-            + "with -a. Only to give that cluster up, stop it for good, and start this node again",
-        Founding.AwaitAnswers => $"no cluster is known yet, and before one is founded there must be an answer from {about}",
-        Founding.AwaitFounder => $"there is no cluster yet; {about} founds one",
-        Founding.Found => "there is no cluster yet, and another node is about to found one",
+        _ when _caller is { } caller =>
+            $"cluster {caller} is still running and expects a member at this address, whose disk was replaced. To join it, name one "
+            + "of its nodes with -a. To abandon it, stop it permanently and restart this node",
+        Founding.AwaitAnswers => $"no cluster is known yet, and bootstrapping one requires an answer from {about}",
+        Founding.AwaitFounder => $"there is no cluster yet; {about} will bootstrap it",
+        Founding.Found => "there is no cluster yet, and another node is about to bootstrap it",
         _ when about.Length == 0 => "no address of the cluster is known",
-        _ when isAnswered => $"no cluster could be joined at {about}, and this node founds none, because its own address, {options.NameOf(peers.Self.Address)}, is not on its list of all nodes",
+        _ when isAnswered =>
+            $"no cluster could be joined at {about}, and this node does not bootstrap one because its own address, "
+            + $"{options.NameOf(peers.Self.Address)}, is not on its node list",
         _ => $"no cluster could be joined at {about}",
     };
 

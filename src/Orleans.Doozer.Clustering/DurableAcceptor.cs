@@ -73,8 +73,10 @@ internal sealed class DurableAcceptor(NodeId self, IRegisterStorage storage, ILo
 
     // An earlier version took whatever it was sent. With a row that Orleans cannot read in the table no silo could start any more. All acceptors leave
     // out the same rows, so they hold one value still.
-    private static RegisterVotes Mend(RegisterVotes votes) =>
-        votes.Accepted is { } state && state.Rows.Values.Where(row => !PeerRules.IsRow(row)).Select(row => row.Silo).ToList() is { Count: > 0 } unreadable
+    [return: NotNullIfNotNull(nameof(votes))]
+    public static RegisterVotes? Mend(RegisterVotes? votes) =>
+        votes?.Accepted is { } state && state.Rows.Values.Where(row => !PeerRules.IsRow(row)).Select(row =>
+            row.Silo).ToList() is { Count: > 0 } unreadable
             ? votes with { Accepted = state with { Rows = state.Rows.RemoveRange(unreadable) } }
             : votes;
 }

@@ -21,6 +21,9 @@ internal static partial class Log
     [LoggerMessage(4, LogLevel.Warning, "Waiting to join: {Reason}. {Problems}")]
     public static partial void WaitingToAttach(this ILogger logger, string reason, string problems);
 
+    [LoggerMessage(17, LogLevel.Warning, "Waiting to start: {Reason}.")]
+    public static partial void WaitingToStart(this ILogger logger, string reason);
+
     [LoggerMessage(5, LogLevel.Warning, "Waiting for the membership table. {Reason}")]
     public static partial void WaitingForTable(this ILogger logger, string reason);
 

@@ -6,6 +6,9 @@ public sealed class RegisterUnavailableException(string message, Exception? inne
 /// <summary>The node is set up in a way that cannot work; the message is a sentence for the operator.</summary>
 public sealed class RegisterConfigurationException(string message) : Exception(message)
 {
-    /// <summary>Whether the node's cluster is over, and another took its place (<see cref="ClusterLineage"/>).</summary>
-    public bool IsReplaced { get; init; }
+    /// <summary>Gets whether the node is fenced: another cluster has replaced its cluster.</summary>
+    public bool IsReplaced => Decision?.Outcome == IdentityOutcome.Fence;
+
+    /// <summary>Gets the identity decision that stopped the node, or null if the cause is something else.</summary>
+    internal IdentityDecision? Decision { get; init; }
 }

@@ -21,18 +21,19 @@ public sealed class RegisterNode : ISiloList, IAsyncDisposable
     private readonly Heartbeats _heartbeats;
     private readonly ClusterFinder _finder;
     private readonly ReplicatedValue _value;
+    private readonly IdentityMonitor _monitor;
     private readonly PeerDoor _door;
+    private readonly TimeProvider _time;
     private RegisterListener? _listener;
     private volatile bool _isLeaving;
-    private volatile bool _hasEntered;
 
     /// <summary>Makes a node that is not started yet.</summary>
     public RegisterNode(RegisterNodeOptions options, ILogger<RegisterNode>? logger = null, TimeProvider? time = null)
     {
         _options = options;
         _logger = logger ?? NullLogger<RegisterNode>.Instance;
-        time ??= TimeProvider.System;
-        _client = new RegisterClient(options.ConnectTimeout, options.CallTimeout, time, options.Identity) { Replaced = options.Replaced };
+        _time = time ??= TimeProvider.System;
+        _client = new RegisterClient(options.ConnectTimeout, options.CallTimeout, time, options.Identity);
         _peers = new KnownPeers(options.Self, time);
         _acceptor = new DurableAcceptor(options.Self, options.Storage, _logger);
         var calls = new AcceptorCalls(_peers, _acceptor, _client, options.CallTimeout, time, _stopping.Token);
@@ -40,6 +41,8 @@ public sealed class RegisterNode : ISiloList, IAsyncDisposable
         _finder = new ClusterFinder(options, _peers, _acceptor, _client, time, _logger);
         _door = new PeerDoor(_peers, _acceptor, _client, _logger, time, _stopping.Token);
         _value = new ReplicatedValue(_peers, _acceptor, calls, _finder, options.OperationTimeout, time, _stopping.Token);
+        _monitor = new IdentityMonitor(options, _peers, _acceptor, _client, _finder, _value, time, _logger);
+        _client.ForeignAnswer += _monitor.OnForeignAnswer;
     }
 
     /// <summary>The node.</summary>
@@ -61,6 +64,14 @@ public sealed class RegisterNode : ISiloList, IAsyncDisposable
 
     /// <summary>The register's acceptors as this node knows them.</summary>
     public IReadOnlyList<RegisterPeer> Acceptors => _peers.Acceptors;
+
+    /// <summary>Gets a task that completes with the reason when an identity rule stops this node.</summary>
+    internal Task<RegisterConfigurationException> Stopped => _monitor.Stopped;
+
+    /// <summary>
+    /// Gets the newest value of the register that this node has read or stored. It is available before the start.
+    /// </summary>
+    internal RegisterState? LastKnownState => _value.LastDecided ?? DurableAcceptor.Mend(_options.Storage.Load())?.Accepted;
 
     /// <summary>
     /// Loads the votes, opens the listener and, on a node that joins, waits until the node it attaches to names the cluster.
@@ -195,11 +206,50 @@ public sealed class RegisterNode : ISiloList, IAsyncDisposable
     /// <summary>Which nodes of this cluster answer now, by address: those that this node was given, the acceptors, and whoever greeted it.</summary>
     internal Task<IReadOnlyDictionary<string, NodeId>> LookAroundAsync(CancellationToken cancellationToken) => _finder.LookAroundAsync(cancellationToken);
 
-    /// <summary>Lets nodes give way that founded a cluster of their own at an address of this one: their disks were replaced, and they were started without the list of all nodes.</summary>
-    internal Task ClaimPlacesAsync(CancellationToken cancellationToken) => _finder.ClaimPlacesAsync(cancellationToken);
+    /// <summary>Applies the identity rules once, at the addresses where no member of this cluster is connected.</summary>
+    internal Task CheckIdentityAsync(CancellationToken cancellationToken) =>
+        _monitor.CheckAsync(probesMembers: false, cancellationToken);
 
-    /// <summary>What this node waits for while it has no cluster, in a sentence for the operator; null when it has one, or has not looked yet.</summary>
-    internal string? WaitsForCluster => ClusterId.Length == 0 ? _finder.Waits : null;
+    /// <summary>Applies the identity rules periodically, until one stops this node or the token is canceled.</summary>
+    internal async Task MonitorIdentityAsync(CancellationToken cancellationToken)
+    {
+        using var timer = new PeriodicTimer(IdentityMonitor.Interval, _time);
+        while (!Stopped.IsCompleted && await timer.WaitForNextTickAsync(cancellationToken))
+        {
+            await CheckIdentityAsync(cancellationToken);
+        }
+    }
+
+    /// <summary>Applies the identity rules after a long pause, during which the cluster may have been replaced.</summary>
+    /// <returns>Whether the node may continue. It may if no peer objects in time.</returns>
+    internal async Task<bool> CheckAfterPauseAsync()
+    {
+        using var timeout = new CancellationTokenSource(_options.CallTimeout * 3, _time);
+        await Task.WhenAll(LookAroundAsync(timeout.Token), _monitor.CheckAsync(probesMembers: true, timeout.Token))
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        return !Stopped.IsCompleted;
+    }
+
+    /// <summary>Reads the register, waiting for a quorum for as long as it takes.</summary>
+    internal async Task WaitForQuorumAsync(CancellationToken cancellationToken)
+    {
+        while (true)
+        {
+            try
+            {
+                await ReadAsync(cancellationToken);
+                return;
+            }
+            catch (RegisterUnavailableException exception)
+            {
+                // Each attempt takes the operation timeout, so this logs a line every few seconds.
+                _logger.WaitingForTable(exception.Message);
+            }
+        }
+    }
+
+    /// <summary>Gets what this node waits for before it has a cluster or may start in it, or null.</summary>
+    internal string? WaitsForCluster => ClusterId.Length == 0 ? _finder.Waits : _monitor.Waits;
 
     /// <summary>Whether an acceptor did not answer when it was called last. That is known without a majority too.</summary>
     internal bool IsSilent(NodeId node) => node != Self && Acceptors.Any(peer => peer.Node == node && !_client.HasMemberAt(_peers.AddressOf(peer), ClusterId));
@@ -250,12 +300,8 @@ public sealed class RegisterNode : ISiloList, IAsyncDisposable
     /// Where another process answers as this node, which then runs on a copy of its data: one vote would count twice. Null when there
     /// is none, as far as the acceptors' addresses tell.
     /// </summary>
-    public Task<string?> FindDoubleAsync(CancellationToken cancellationToken = default) => _finder.FindDoubleAsync(cancellationToken);
-
-    /// <summary>What to tell an operator whose node runs twice.</summary>
-    public static string DescribeDouble(string node, string address) =>
-        $"Node {node} runs already, at {address}, on the same data: a data directory must not be copied. "
-        + "Stop one of the two for good, or give this one an empty directory and -a: it then joins as a new node.";
+    public Task<string?> FindDoubleAsync(CancellationToken cancellationToken = default) =>
+        _monitor.FindDuplicateAsync(cancellationToken);
 
     /// <inheritdoc/>
     public async ValueTask DisposeAsync()
@@ -313,7 +359,7 @@ public sealed class RegisterNode : ISiloList, IAsyncDisposable
     {
         if (ClusterId.Length > 0)
         {
-            await _finder.CheckRestartAsync(cancellationToken);
+            await _monitor.CheckStartAsync(cancellationToken);
             _logger.Restarted(ClusterId, ClusterName, Address, string.Join(", ", Acceptors.Select(peer => peer.Address)));
         }
         else if (isFounding || !await _finder.AttachAsync(cancellationToken))
@@ -328,7 +374,7 @@ public sealed class RegisterNode : ISiloList, IAsyncDisposable
         }
 
         LearnFromVotes();
-        _hasEntered = true;
+        _monitor.MarkStarted();
     }
 
     private void LearnFromVotes() => _peers.Learn(_acceptor.Votes.KnownVersion, _acceptor.Votes.KnownAcceptors);
@@ -341,17 +387,18 @@ public sealed class RegisterNode : ISiloList, IAsyncDisposable
 
     private async Task<RegisterReply> HandleAsync(string clusterId, NodeId to, RegisterRequest request, CancellationToken cancellationToken)
     {
-        // An old member of the cluster that this one took the place of, whatever it asks.
-        if (ClusterLineage.Replaces(ClusterId, clusterId))
+        if (ClusterId.Length > 0 && clusterId.Length > 0 && clusterId != ClusterId)
         {
-            return Introduce();
-        }
+            // Whatever a member of a predecessor asks, the answer tells it of the recovery.
+            if (ClusterIncarnation.Succeeds(ClusterId, clusterId))
+            {
+                return Introduce();
+            }
 
-        // Another cluster calls for a node of its own at this address, or knows this one and claims its place.
-        if (!to.IsNone && clusterId.Length > 0 && clusterId != ClusterId && !ClusterLineage.Replaces(clusterId, ClusterId)
-            && ClusterFinder.IsAlone(ClusterId, _peers.Version, _peers.Acceptors))
-        {
-            _options.Displaces?.Invoke(clusterId);
+            if (!to.IsNone)
+            {
+                _monitor.OnClaimed(clusterId);
+            }
         }
 
         // Addresses change hands. A vote given for another node would be counted as that one's, beside one's own.
@@ -388,9 +435,9 @@ public sealed class RegisterNode : ISiloList, IAsyncDisposable
                 {
                     _finder.HeardAsk(new(hello.Node, hello.Address));
                 }
-                else if (ClusterLineage.Replaces(clusterId, ClusterId))
+                else if (ClusterId.Length > 0 && !hello.Node.IsNone)
                 {
-                    _finder.HeardOfSuccessor(hello.Address);
+                    _monitor.OnProbed(hello.Node);
                 }
 
                 return Introduce();
@@ -403,8 +450,7 @@ public sealed class RegisterNode : ISiloList, IAsyncDisposable
                 // Who names no cluster only looks.
                 return _heartbeats.Answer(clusterId.Length > 0 ? heartbeat.Alive : []);
 
-            // A cluster that runs would take the answer for that of one that serves, and give way to a node that is about to give way itself.
-            case ReadRequest when !_hasEntered && RestoredId.Is(ClusterId):
+            case ReadRequest when !_monitor.ReportsQuorum:
                 return new RejectedReply($"node {Self} is starting");
             case ReadRequest:
                 return new ReadReply(await ReadAsync(cancellationToken));

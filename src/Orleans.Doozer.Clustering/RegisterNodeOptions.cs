@@ -35,13 +35,21 @@ public class RegisterNodeOptions
     /// node may only join.</summary>
     public Func<CancellationToken, Task<string>>? CreateCluster { get; set; }
 
-    /// <summary>Called when a node says that it belongs to the cluster that took the place of this one (<see cref="ClusterLineage"/>), perhaps more than once. Whoever
-    /// then starts the node again hears it as an exception.</summary>
+    /// <summary>
+    /// Gets or sets a callback that runs, possibly more than once, when a recovered or restored cluster has replaced this node's
+    /// cluster. Restarting the node then fails with an exception for as long as that cluster is reachable.
+    /// </summary>
     public Action? Replaced { get; set; }
 
-    /// <summary>Called when this node's cluster never had another voter, and another cluster calls for a node at its address, perhaps more than once. Told the other's id. Whoever knows
-    /// how old this one is decides whether it gives way. Null: it never does, and no other has to.</summary>
+    /// <summary>
+    /// Gets or sets a callback that runs, possibly more than once, when no other node has joined this node's cluster and another
+    /// cluster expects a member at its address. It receives that cluster's id and decides whether to stop this node. If it is
+    /// null, this node never yields and never asks another node to yield.
+    /// </summary>
     public Action<string>? Displaces { get; set; }
+
+    /// <summary>Gets or sets the source of the cluster's age. With it, the node decides itself whether it is displaced.</summary>
+    internal Func<TimeSpan?>? ClusterAge { get; set; }
 
     /// <summary>How a listener is called in messages to the operator, who may know it by another address.</summary>
     public Func<string, string> NameOf { get; set; } = address => address;

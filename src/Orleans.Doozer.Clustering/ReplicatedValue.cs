@@ -12,6 +12,10 @@ internal sealed class ReplicatedValue(
     private static readonly TimeSpan BackoffStep = TimeSpan.FromMilliseconds(20);
     private readonly RegisterProposer _proposer = new(peers.Self);
     private readonly SemaphoreSlim _proposing = new(1);
+    private volatile RegisterState? _lastDecided;
+
+    /// <summary>Gets the value that the latest read or change returned, or null before the first.</summary>
+    public RegisterState? LastDecided => _lastDecided;
 
     public Task<DoneStep> ReadAsync(CancellationToken cancellationToken)
     {
@@ -90,6 +94,7 @@ internal sealed class ReplicatedValue(
     // Where the acceptors are outlives a restart also on a node that does not vote, which may know nobody else to ask.
     private async Task RememberAsync(RegisterState state, CancellationToken cancellationToken)
     {
+        _lastDecided = state;
         peers.Learn(state.AcceptorsVersion, state.Acceptors);
         if (state.AcceptorsVersion > acceptor.Votes.KnownVersion)
         {

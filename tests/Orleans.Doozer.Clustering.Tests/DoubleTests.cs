@@ -15,7 +15,8 @@ public sealed class DoubleTests
 
         var refusal = await Assert.ThrowsAsync<RegisterConfigurationException>(() => StartAsync(copy));
 
-        Assert.Contains($"Node {cluster.Nodes[1].Self} runs already, at {cluster.Nodes[1].Address}", refusal.Message, StringComparison.Ordinal);
+        Assert.Contains($"Node {cluster.Nodes[1].Self} is already running at {cluster.Nodes[1].Address}", refusal.Message,
+            StringComparison.Ordinal);
         Assert.True((await cluster.Nodes[1].UpdateAsync(Bump)).Changed);
     }
 
@@ -82,7 +83,7 @@ public sealed class DoubleTests
 
         await done.CancelAsync();
         await beating;
-        Assert.Contains("NODE0 runs already", refusal.Message, StringComparison.Ordinal);
+        Assert.Contains("NODE0 is already running", refusal.Message, StringComparison.Ordinal);
         Assert.Equal(SiloStatus.Active, Assert.Single((await table.ReadAllAsync(default)).Members).Item1.Status);
     }
 

@@ -123,9 +123,9 @@ public sealed class FoundingModelTests
             _asked = 0;
             _pledge.Review(_answers);
             var addresses = sabotage == Sabotage.SilentNodesAreNotAwaited ? [.. _known.Where(_answers.ContainsKey)] : _known;
-            var (step, about) = FoundingRule.Decide(addresses, self, _answers);
+            var (step, about) = IdentityRules.Bootstrap(addresses, self, _answers);
             var isBold = sabotage == Sabotage.FoundsWithoutSayingSoFirst;
-            (_isFounder, var founds) = FoundingRule.Announce(step, self, _answers, _isFounder || isBold, _asksByName || isBold);
+            (_isFounder, var founds) = IdentityRules.Announce(step, self, _answers, _isFounder || isBold, _asksByName || isBold);
             _isFounder = _isFounder && _pledge.Ask(new(self, address));
             if (!_isFounder)
             {

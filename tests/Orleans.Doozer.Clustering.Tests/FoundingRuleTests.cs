@@ -26,7 +26,7 @@ public sealed class FoundingRuleTests
     {
         var answers = All.Zip(heard).Where(node => node.Second != '.').ToDictionary(node => node.First, node => Answer(node.First, node.Second));
 
-        var (step, about) = FoundingRule.Decide(All, NodeId.Parse(self), answers);
+        var (step, about) = IdentityRules.Bootstrap(All, NodeId.Parse(self), answers);
 
         Assert.Equal(expected, $"{step} {string.Join(' ', about)}");
     }
@@ -34,6 +34,6 @@ public sealed class FoundingRuleTests
     private static WelcomeReply Answer(string node, char state)
     {
         var id = NodeId.Parse(node);
-        return new(state == 'X' ? "X" : state == 'Y' ? ClusterLineage.Next("X", 7) : "", "test", id, 0, state == '!' ? [new(id, node)] : [], 1);
+        return new(state == 'X' ? "X" : state == 'Y' ? "X~7" : "", "test", id, 0, state == '!' ? [new(id, node)] : [], 1);
     }
 }

@@ -17,9 +17,9 @@ public sealed class ReplacedClusterTests
     [InlineData("a~x", "a", false)]
     public void Replaces_TwoIds_TellWhichClusterIsOver(string later, string earlier, bool expected)
     {
-        Assert.Equal(expected, ClusterLineage.Replaces(later, earlier));
-        Assert.True(ClusterLineage.Replaces(ClusterLineage.Next(later, 9), later));
-        Assert.True(ClusterLineage.IsSuccessor(ClusterLineage.Next(later, 9)));
+        Assert.Equal(expected, ClusterIncarnation.Succeeds(later, earlier));
+        Assert.True(ClusterIncarnation.Succeeds(Recovered(later, 9), later));
+        Assert.True(ClusterIncarnation.Parse(Recovered(later, 9)).IsRecovered);
     }
 
     [Theory]
@@ -32,11 +32,13 @@ public sealed class ReplacedClusterTests
     [InlineData("old-restored-6-~9", "b", false)]
     public void ShutsOut_ClusterWasRestored_TellsItToEarlierOnesAtItsAddresses(string other, string address, bool expected)
     {
-        var restored = RestoredId.Create("new", 7, ["a", "b"]);
+        var restored = Restored("new", 7, ["a", "b"]);
 
-        Assert.All([restored, ClusterLineage.Next(restored, 8)], id => Assert.Equal(expected, RestoredId.ShutsOut(id, other, [address])));
-        Assert.False(ClusterLineage.IsSuccessor(restored));
-        Assert.Equal([true, true, false], new[] { restored, RestoredId.Create("new", 7, []), "new" }.Select(RestoredId.Is));
+        Assert.All([restored, Recovered(restored, 8)], id =>
+            Assert.Equal(expected, ClusterIncarnation.Parse(id).IsRestoredOver(ClusterIncarnation.Parse(other), [address])));
+        Assert.False(ClusterIncarnation.Parse(restored).IsRecovered);
+        Assert.Equal([true, true, false], new[] { restored, Restored("new", 7, []), "new" }.Select(id =>
+            ClusterIncarnation.Parse(id).IsRestored));
     }
 
     [Fact]
@@ -53,15 +55,15 @@ public sealed class ReplacedClusterTests
         }
 
         // It starts though the old ones have a majority, and is nobody that they know.
-        await using var survivor = await StartSurvivorAsync(ClusterLineage.Next(cluster.ClusterId, 7), address);
-        Assert.Equal(ClusterLineage.Next(cluster.ClusterId, 7), survivor.ClusterId);
+        await using var survivor = await StartSurvivorAsync(Recovered(cluster.ClusterId, 7), address);
+        Assert.Equal(Recovered(cluster.ClusterId, 7), survivor.ClusterId);
         await cluster.Nodes[0].NoteAliveAsync("127.0.0.1:1@1", 1);
         await told.Task.WaitAsync(TimeSpan.FromMinutes(2));
 
         await cluster.StopAsync(1);
         var refusal = await Assert.ThrowsAsync<RegisterConfigurationException>(() => cluster.StartNodeAsync(1));
         Assert.True(refusal.IsReplaced);
-        Assert.Contains($"the node at {address} belongs to the one that took its place", refusal.Message, StringComparison.Ordinal);
+        Assert.Contains($"the node at {address} belongs to the recovered cluster", refusal.Message, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -76,9 +78,9 @@ public sealed class ReplacedClusterTests
             options.Replaced = () => told++;
         });
 
-        await using var survivor = await StartSurvivorAsync(ClusterLineage.Next(cluster.ClusterId, 7), address, old.Address);
+        await using var survivor = await StartSurvivorAsync(Recovered(cluster.ClusterId, 7), address, old.Address);
 
-        await old.FindDoubleAsync();
+        await old.CheckIdentityAsync(default);
         Assert.Equal(1, told);
     }
 
@@ -91,7 +93,7 @@ public sealed class ReplacedClusterTests
         await using var cluster = await RegisterCluster.StartAsync(1);
         var (address, place) = (RegisterCluster.NewAddress(), expected ? cluster.Nodes[0].Address : "elsewhere:1");
         await cluster.StopAsync(0);
-        await using var restored = await StartSurvivorAsync(RestoredId.Create("new", 7, [$"{address}", place]), address);
+        await using var restored = await StartSurvivorAsync(Restored("new", 7, [$"{address}", place]), address);
 
         var refusal = await Assert.ThrowsAsync<RegisterConfigurationException>(() => cluster.StartNodeAsync(0, options => options.Attach.Add($"{address}")));
 
@@ -105,13 +107,14 @@ public sealed class ReplacedClusterTests
     public async Task RestoredNode_AnotherOneServes_IsOverForGood(string first, string second)
     {
         var address = RegisterCluster.NewAddress();
-        await using var serving = await StartSurvivorAsync(RestoredId.Create(first, 7, []), address);
+        await using var serving = await StartSurvivorAsync(Restored(first, 7, []), address);
 
         var refusal = await Assert.ThrowsAsync<RegisterConfigurationException>(
-            () => StartSurvivorAsync(RestoredId.Create(second, 7, []), RegisterCluster.NewAddress(), Impatient, $"{address}"));
+            () => StartSurvivorAsync(Restored(second, 7, []), RegisterCluster.NewAddress(), Impatient, $"{address}"));
 
         Assert.True(refusal.IsReplaced);
-        Assert.Contains($"so was the one of the node at {address}. One node restores, and the others start without --restore", refusal.Message, StringComparison.Ordinal);
+        Assert.Contains($"so did the node at {address}. Use --restore on one node only", refusal.Message,
+            StringComparison.Ordinal);
     }
 
     /// <summary>The old nodes kept their data, and started while the restored one was down.</summary>
@@ -127,7 +130,7 @@ public sealed class ReplacedClusterTests
         }
 
         var refusal = await Assert.ThrowsAsync<RegisterConfigurationException>(
-            () => StartSurvivorAsync(RestoredId.Create("new", 7, []), RegisterCluster.NewAddress(), Impatient, cluster.Nodes[0].Address));
+            () => StartSurvivorAsync(Restored("new", 7, []), RegisterCluster.NewAddress(), Impatient, cluster.Nodes[0].Address));
 
         Assert.Equal(expected, refusal.IsReplaced);
     }
@@ -141,7 +144,7 @@ public sealed class ReplacedClusterTests
         {
             try
             {
-                return await StartSurvivorAsync(RestoredId.Create($"{index}", 7, []), address, [.. addresses.Select(other => $"{other}")]);
+                return await StartSurvivorAsync(Restored($"{index}", 7, []), address, [.. addresses.Select(other => $"{other}")]);
             }
             catch (RegisterConfigurationException refusal) when (refusal.IsReplaced)
             {
@@ -174,7 +177,7 @@ public sealed class ReplacedClusterTests
     }
 
     [Fact]
-    public async Task ClaimPlaces_OneOfThemIsANewClusters_IsToldToThatOnly()
+    public async Task CheckIdentity_OneOfThemIsANewClusters_IsToldToThatOnly()
     {
         var (address, told) = (RegisterCluster.NewAddress(), new List<string>());
         await using var cluster = await RegisterCluster.StartAsync(2);
@@ -182,9 +185,9 @@ public sealed class ReplacedClusterTests
         await cluster.StartNodeAsync(1, options => Attach(options, address));
         await using var alone = await StartAloneAsync(address, told.Add);
 
-        await cluster.Nodes[0].ClaimPlacesAsync(default);
+        await cluster.Nodes[0].CheckIdentityAsync(default);
         Assert.Empty(told);
-        await cluster.Nodes[1].ClaimPlacesAsync(default);
+        await cluster.Nodes[1].CheckIdentityAsync(default);
 
         Assert.Equal([cluster.ClusterId], told);
     }
@@ -193,7 +196,7 @@ public sealed class ReplacedClusterTests
     [Theory]
     [InlineData(1, false)]
     [InlineData(3, true)]
-    public async Task ClaimPlaces_ARestoredClusterWaits_EndsTheOldOneOnlyIfOthersHadJoinedIt(int acceptors, bool expected)
+    public async Task CheckIdentity_ARestoredClusterWaits_EndsTheOldOneOnlyIfOthersHadJoinedIt(int acceptors, bool expected)
     {
         await using var cluster = await RegisterCluster.StartAsync(1);
         await cluster.StopAsync(0);
@@ -203,13 +206,13 @@ public sealed class ReplacedClusterTests
             options.Attach.Add($"{address}");
             options.Replaced = () => isTold = true;
         });
-        var id = RestoredId.Create("new", 7, [$"{address}", old.Address]);
+        var id = Restored("new", 7, [$"{address}", old.Address]);
         RegisterPeer[] keepers = [.. Enumerable.Range(1, acceptors).Select(node => new RegisterPeer(NodeId.Parse($"NEW{node}"), $"127.0.0.1:{node}"))];
         await using var restored = new RegisterListener(
             address, (_, _, _, _) => Task.FromResult<RegisterReply>(new WelcomeReply(id, "test", keepers[0].Node, acceptors, [.. keepers], 1)), NullLogger.Instance);
         restored.Start();
 
-        await old.ClaimPlacesAsync(default);
+        await old.CheckIdentityAsync(default);
 
         Assert.Equal(expected, isTold);
     }
@@ -218,7 +221,7 @@ public sealed class ReplacedClusterTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task ClaimPlaces_ARestoredNodeIsAlone_EndsTheOldClusterOnlyOnceItServes(bool serves)
+    public async Task CheckIdentity_ARestoredNodeIsAlone_EndsTheOldClusterOnlyOnceItServes(bool serves)
     {
         await using var cluster = await RegisterCluster.StartAsync(1);
         await cluster.StopAsync(0);
@@ -228,10 +231,10 @@ public sealed class ReplacedClusterTests
             options.Attach.Add($"{address}");
             options.Replaced = () => isTold = true;
         });
-        var starting = StartSurvivorAsync(RestoredId.Create("new", 7, [$"{address}", old.Address]), address, serves ? [] : [old.Address]);
+        var starting = StartSurvivorAsync(Restored("new", 7, [$"{address}", old.Address]), address, serves ? [] : [old.Address]);
         await using var restored = serves ? await starting : null;
 
-        await old.ClaimPlacesAsync(default);
+        await old.CheckIdentityAsync(default);
 
         Assert.Equal(serves, isTold);
         await cluster.StopAsync(0);
@@ -240,7 +243,7 @@ public sealed class ReplacedClusterTests
 
     /// <summary>Its connection was open when it ended, and nobody has called it since.</summary>
     [Fact]
-    public async Task ClaimPlaces_ANewClusterFollowsAMemberAtOnce_IsToldAtTheFirstTurn()
+    public async Task CheckIdentity_ANewClusterFollowsAMemberAtOnce_IsToldAtTheFirstTurn()
     {
         await using var cluster = await RegisterCluster.StartAsync(3);
         var (address, told) = (IPEndPoint.Parse(cluster.Nodes[2].Address), new List<string>());
@@ -249,10 +252,14 @@ public sealed class ReplacedClusterTests
         await cluster.StopAsync(2);
         await using var alone = await StartAloneAsync(address, told.Add);
 
-        await cluster.Nodes[0].ClaimPlacesAsync(default);
+        await cluster.Nodes[0].CheckIdentityAsync(default);
 
         Assert.Contains(cluster.ClusterId, told);
     }
+
+    private static string Recovered(string id, long epoch) => ClusterIncarnation.Parse(id).Recover(epoch).Text;
+
+    private static string Restored(string id, long epoch, string[] list) => ClusterIncarnation.Restore(id, epoch, list).Text;
 
     private static void Attach(RegisterNodeOptions options, IPEndPoint address)
     {

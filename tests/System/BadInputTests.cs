@@ -83,7 +83,7 @@ public sealed class BadInputTests(SharedNode shared) : IDisposable
         var result = await Programs.RunAsync(Programs.Doozerd, ["-l", $"127.0.0.1:{port}", "-d", copy, .. attach]);
 
         Assert.Equal(1, result.ExitCode);
-        RequireOneComplaint(result.Error, "runs already");
+        RequireOneComplaint(result.Error, "is already running");
         foreach (var node in cluster.Nodes)
         {
             await RequireWriteAsync(node, $"/unharmed/{node.Port}");

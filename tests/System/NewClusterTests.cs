@@ -2,9 +2,9 @@ extern alias doozerd;
 
 using doozerd::Doozer.Silo;
 using Microsoft.Extensions.Time.Testing;
+using Orleans.Doozer.Clustering;
 using Orleans.Doozer.Consensus;
 using Orleans.Doozer.KeyStore;
-using Orleans.Doozer.Runtime.Stores;
 
 namespace Orleans.Doozer.SystemTests;
 
@@ -16,19 +16,20 @@ public sealed class NewClusterTests
     [InlineData(false, null, false)]
     [InlineData(false, 23, true)]
     [InlineData(true, 25, false)]
-    public void GiveWay_AnotherClusterCallsForThisAddress_EndsOnlyANewOne(bool isNew, int? hours, bool expected)
+    public void WhenClaimed_ByAnotherCluster_FencesOnlyANewOne(bool isNew, int? hours, bool expected)
     {
         var time = new FakeTimeProvider();
-        var fault = new NodeFault(() => { });
         var founder = NodeId.Parse("FOUNDER");
         var store = StateMachine.CreateGenesis(
             [.. ControlFiles.Genesis("local", founder, "db1:8046", "host", ""), new(null, WriteKind.Set, ControlFiles.NodeFile(founder, "writable"), "true"u8.ToArray(), Revision.Clobber)], new(), timeMs: time.GetUtcNow().ToUnixTimeMilliseconds());
-        var cluster = new NewCluster(isNew, fault, time) { Store = () => hours is null ? null : store.Current };
         time.Advance(TimeSpan.FromHours(hours ?? 0));
+        var self = new NodeFacts(new(ClusterIncarnation.Parse("own"), 1, IsSoleFounder: true, HasQuorum: true), "db1:23046", [])
+        {
+            Age = NewCluster.AgeOf(hours is null ? null : store.Current, isNew, time),
+        };
 
-        cluster.GiveWay("other");
-
-        Assert.Equal(expected, fault.Reason?.Message.Contains("cluster other calls for a node at this address", StringComparison.Ordinal) == true);
+        Assert.Equal(expected, IdentityRules.WhenClaimed(self,
+            ClusterIncarnation.Parse("other")).Outcome == IdentityOutcome.Fence);
     }
 
     [Fact]
@@ -51,14 +52,14 @@ public sealed class NewClusterTests
 
         Assert.Equal("x", (await Programs.RunAsync(Programs.Doozer, ["get", "/old"], uri: cluster.Uri)).Output);
         Assert.Equal(1, await forgetful.EndAsync());
-        Assert.Contains("start it with another, empty data directory, and -a", forgetful.Log, StringComparison.Ordinal);
+        Assert.Contains("a new, empty data directory, with -a", forgetful.Log, StringComparison.Ordinal);
         Assert.Contains("/new", (await Programs.RunAsync(Programs.Doozerd, ["-d", cluster.DataOf(2), "--dump"])).Output, StringComparison.Ordinal);
 
         // Now that the others run, the same mistake serves nobody.
         cluster.Wipe(2);
         var again = await Programs.RunAsync(Programs.Doozerd, ["-l", $"127.0.0.1:{cluster.Nodes[2].Port}", "-w", "false", "-d", cluster.DataOf(2)]);
         Assert.Equal(1, again.ExitCode);
-        Assert.Contains("calls for a node at this address", again.Error, StringComparison.Ordinal);
+        Assert.Contains("expects a member at this address", again.Error, StringComparison.Ordinal);
         Assert.DoesNotContain("serves on", again.Error, StringComparison.Ordinal);
     }
 }

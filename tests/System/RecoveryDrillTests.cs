@@ -45,7 +45,8 @@ public sealed class RecoveryDrillTests
         foreach (var old in (int[])[0, 1])
         {
             Assert.Equal(1, await cluster.Nodes[old].EndAsync());
-            Assert.Contains("This node's cluster is over", cluster.Nodes[old].Log, StringComparison.Ordinal);
+            Assert.Contains("This node is fenced: its cluster was replaced by a recovery", cluster.Nodes[old].Log,
+                StringComparison.Ordinal);
         }
 
         // Once told, it needs nobody to tell it again.

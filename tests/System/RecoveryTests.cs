@@ -42,7 +42,7 @@ public sealed class RecoveryTests : IDisposable
         Assert.Contains("an empty data directory, and start it with its usual options: it joins. That goes for other, third", done, StringComparison.Ordinal);
         var after = Identity();
         Assert.NotEqual(before.Node, after.Node);
-        Assert.True(ClusterLineage.Replaces(after.ClusterId!, before.ClusterId!));
+        Assert.True(ClusterIncarnation.Succeeds(after.ClusterId!, before.ClusterId!));
         Assert.Single(Directory.GetFiles(_root, "before-recovery-*.db"));
 
         // A service has the options at every start: then it starts as always. Only who names this node, or is asked, recovers once more.
@@ -59,12 +59,12 @@ public sealed class RecoveryTests : IDisposable
     [Fact]
     public async Task Recover_DisksAreLostOnceMore_AsksAgainAndNamesTheWayWithoutATerminal()
     {
-        var before = await MakeSurvivorAsync(ClusterLineage.Next("old", 7));
+        var before = await MakeSurvivorAsync("old~7");
 
         Assert.EndsWith($"or without one with --recover --yes {before.Node}", await RecoverAsync(null), StringComparison.Ordinal);
         Assert.Equal(before, Identity());
         Assert.Contains("has the 1 files", await RecoverAsync(new StringReader("yes\n")), StringComparison.Ordinal);
-        Assert.True(ClusterLineage.Replaces(Identity().ClusterId!, before.ClusterId!));
+        Assert.True(ClusterIncarnation.Succeeds(Identity().ClusterId!, before.ClusterId!));
     }
 
     /// <summary>A node that cannot talk to the others because of its secret would found a second cluster beside them.</summary>

@@ -6,6 +6,7 @@ using Orleans.Doozer.Clustering;
 using Orleans.Doozer.Consensus;
 using Orleans.Doozer.KeyStore;
 using Orleans.Doozer.Runtime.Diagnostics;
+using Orleans.Doozer.Runtime.Journal;
 using Orleans.Doozer.Runtime.Stores;
 
 namespace Orleans.Doozer.SystemTests;
@@ -78,8 +79,10 @@ public sealed class RestorationTests : IDisposable
         using var identity = NodeIdentity.Open(new DoozerOptions { DataDirectory = data });
         await using var journal = new NodeJournal(identity, new NodeFault(() => { }), metrics, NullLoggerFactory.Instance);
         await journal.FoundClusterAsync(join: true, default);
-        Assert.True(RestoredId.ShutsOut(identity.ClusterId!, "old", ["127.0.0.1:23047"]));
-        Assert.False(RestoredId.ShutsOut(identity.ClusterId!, "old", ["127.0.0.1:23048"]));
+        Assert.True(ClusterIncarnation.Parse(
+            identity.ClusterId!).IsRestoredOver(ClusterIncarnation.Parse("old"), ["127.0.0.1:23047"]));
+        Assert.False(
+            ClusterIncarnation.Parse(identity.ClusterId!).IsRestoredOver(ClusterIncarnation.Parse("old"), ["127.0.0.1:23048"]));
     }
 
     /// <summary>Started while the new cluster is down, it would serve the old one, and what it is given would be lost.</summary>
@@ -87,14 +90,15 @@ public sealed class RestorationTests : IDisposable
     public async Task Refusal_NodeWasToldThatItsClusterIsOver_IsTheSameAtEachStartUntilItsFileIsDeleted()
     {
         await File.WriteAllTextAsync(Path.Combine(_root, "journal.db"), "");
-        var message = await Refusal.NoteAsync(_root, "it is over.");
+        var message = await FenceMarkers.WriteAsync(_root, "it is over.");
         var parsed = SiloCommandLine.Create().Parse(["-l", "127.0.0.1:8046", "-d", _root]);
 
-        Assert.Equal(message, (await Assert.ThrowsAsync<SettingsException>(() => SiloProcess.RunAsync(SiloCommandLine.Read(parsed, Outside.Of()), default))).Message);
+        Assert.Equal(message, (await Assert.ThrowsAsync<JournalException>(() =>
+            SiloProcess.RunAsync(SiloCommandLine.Read(parsed, Outside.Of()), default))).Message);
 
         Assert.StartsWith("it is over. ", message, StringComparison.Ordinal);
         File.Delete(Assert.Single(Directory.GetFiles(_root), file => message.Contains($"delete '{file}'", StringComparison.Ordinal)));
-        Refusal.RequireNone(_root, restores: false);
+        FenceMarkers.RequireNone(_root, restores: false);
     }
 
     /// <summary>A service starts it again and again: as soon as the first one is away, it would found a second cluster.</summary>
@@ -113,11 +117,11 @@ public sealed class RestorationTests : IDisposable
             Assert.Contains("Leave out --restore: then this node joins it", await RefusalAsync(file, arguments), StringComparison.Ordinal);
         }
 
-        Assert.Equal(expected, Record.Exception(() => Refusal.RequireNone(data, restores: true)) is SettingsException);
+        Assert.Equal(expected, Record.Exception(() => FenceMarkers.RequireNone(data, restores: true)) is JournalException);
 
         // Without the option it joins, and has data of its own from then on.
-        Refusal.RequireNone(data, restores: false);
-        Refusal.RequireNone(data, restores: true);
+        FenceMarkers.RequireNone(data, restores: false);
+        FenceMarkers.RequireNone(data, restores: true);
     }
 
     [Fact]
@@ -127,7 +131,8 @@ public sealed class RestorationTests : IDisposable
         var state = StateMachine.CreateGenesis([new(null, WriteKind.Set, "/kept", "a\nb"u8.ToArray(), Revision.Missing)], new());
         await File.WriteAllBytesAsync(file, [.. Backup.Encode(state.Current, Glob.Everything).SelectMany(chunk => chunk)]);
         await RestoreAsync(file, "-d", data);
-        Assert.Contains($"doozerd -d {data} --dump", await Refusal.NoteAsync(data, "it is over."), StringComparison.Ordinal);
+        Assert.Contains($"doozerd -d {data} --dump", await FenceMarkers.WriteAsync(data, "it is over."),
+            StringComparison.Ordinal);
         using var output = new MemoryStream();
 
         await Remains.PrintAsync(data, output, default);

@@ -142,7 +142,7 @@ internal sealed partial class GatewayFinder(
         var answers = await LookAroundAsync(TimeSpan.Zero).ConfigureAwait(false);
 
         // A node that was away while its cluster was recovered belongs to the old one until it hears of that.
-        var found = answers.Where(answer => answer.Table is { } old && !answers.Any(other => other.Table is { } late && ClusterLineage.Replaces(late.ClusterId, old.ClusterId)))
+        var found = answers.Where(answer => answer.Table is { } old && !answers.Any(other => other.Table is { } late && ClusterIncarnation.Succeeds(late.ClusterId, old.ClusterId)))
             .Select(answer => (answer.Node, Table: answer.Table!)).ToList();
         if (found.Count == 0)
         {
@@ -187,7 +187,7 @@ internal sealed partial class GatewayFinder(
         // A cluster that was restored from a backup is another one. It is where the old one was, and that is nowhere. Old disks that come back are no such cluster.
         foreach (var answer in answers)
         {
-            if (answer.Table is { } table && !ClusterLineage.Replaces(known.ClusterId, table.ClusterId) && table.ClusterName == known.ClusterName && nodes.Contains(answer.Node)
+            if (answer.Table is { } table && !ClusterIncarnation.Succeeds(known.ClusterId, table.ClusterId) && table.ClusterName == known.ClusterName && nodes.Contains(answer.Node)
                 && _places.GetValueOrDefault(answer.Node.Register) == known.ClusterId
                 && (GoesOn is null || await GoesOn(answer.Node, table).ConfigureAwait(false)))
             {
@@ -231,7 +231,7 @@ internal sealed partial class GatewayFinder(
 
     /// <summary>Whether a cluster is neither the known one nor what became of it.</summary>
     private static bool IsOther(ClusterTable table, ClusterTable known) =>
-        table.ClusterId != known.ClusterId && !ClusterLineage.Replaces(table.ClusterId, known.ClusterId);
+        table.ClusterId != known.ClusterId && !ClusterIncarnation.Succeeds(table.ClusterId, known.ClusterId);
 
     private static Exception Nowhere(List<Answer> answers)
     {
@@ -265,7 +265,7 @@ internal sealed partial class GatewayFinder(
 
     private void Tell(Answer answer, ClusterTable known)
     {
-        if (answer.Table is { } table && IsOther(table, known) && !ClusterLineage.Replaces(known.ClusterId, table.ClusterId)
+        if (answer.Table is { } table && IsOther(table, known) && !ClusterIncarnation.Succeeds(known.ClusterId, table.ClusterId)
             && _told.GetValueOrDefault(answer.Node.Register) != table.ClusterId)
         {
             _told[answer.Node.Register] = table.ClusterId;

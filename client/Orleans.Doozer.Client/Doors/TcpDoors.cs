@@ -215,12 +215,12 @@ internal sealed class TcpDoors : IStoreDoors, IAsyncDisposable
     }
 
     /// <summary>Whether the client's cluster took the place of another: old disks that come back may serve as that one, and lose what they are given.</summary>
-    private bool IsOver(string cluster) => _cluster is { } known && ClusterLineage.Replaces(known, cluster);
+    private bool IsOver(string cluster) => _cluster is { } known && ClusterIncarnation.Succeeds(known, cluster);
 
     /// <summary>Why a cluster is not the one of this client; null when it is, or goes on where that has ended.</summary>
     private string? DescribeOther(TcpPlace place, string cluster, Revision revision)
     {
-        if (_cluster is not { } known || cluster == known || ClusterLineage.Replaces(cluster, known))
+        if (_cluster is not { } known || cluster == known || ClusterIncarnation.Succeeds(cluster, known))
         {
             return null;
         }

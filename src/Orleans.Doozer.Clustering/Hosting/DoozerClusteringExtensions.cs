@@ -82,6 +82,7 @@ public static class DoozerClusteringExtensions
         });
 
         builder.Services.AddSingleton<ISiloList>(services => services.GetRequiredService<RegisterNode>());
+        SiloGeneration.Register(builder.Services);
         builder.Services.RemoveAll<IMembershipTable>();
         builder.Services.AddSingleton<IMembershipTable>(services =>
         {

@@ -80,7 +80,8 @@ internal sealed class DeadSilos(RegisterNode register, SiloIdentity starting, Do
                 await Task.Delay(WatchDelay, time, cancellationToken);
                 if (MembershipRows.LastSign(row, await register.ReadAliveAsync(cancellationToken)) > first)
                 {
-                    throw new RegisterConfigurationException(RegisterNode.DescribeDouble(starting.Name, silo.Endpoint.ToString()));
+                    throw new RegisterConfigurationException(IdentityMessages.DescribeDuplicate(starting.Name,
+                        silo.Endpoint.ToString()));
                 }
             }
         }

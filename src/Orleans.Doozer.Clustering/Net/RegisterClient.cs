@@ -19,11 +19,8 @@ public sealed class RegisterClient(TimeSpan connectTimeout, TimeSpan callTimeout
     private readonly ConcurrentDictionary<string, string> _clusters = new(StringComparer.Ordinal);
     private volatile bool _disposed;
 
-    /// <summary>Called when a node answers for the cluster that took the place of the caller's.</summary>
-    public Action? Replaced { get; init; }
-
-    /// <summary>Where that node is; null when there is none.</summary>
-    public string? Successor { get; private set; }
+    /// <summary>Occurs, with the address, when a node of another cluster than the caller's introduces itself.</summary>
+    internal event Action<string, WelcomeReply>? ForeignAnswer;
 
     /// <summary>By address, why the last call did not get in there: only one side has a secret, or both have different ones.</summary>
     internal ConcurrentDictionary<string, string> Refusals { get; } = new(StringComparer.Ordinal);
@@ -67,13 +64,6 @@ public sealed class RegisterClient(TimeSpan connectTimeout, TimeSpan callTimeout
             throw new IOException($"{address}: no answer within {callTimeout.TotalSeconds:0.#} s");
         }
 
-        if (reply is WelcomeReply welcome && ClusterLineage.Replaces(welcome.ClusterId, clusterId))
-        {
-            Successor = address;
-            Replaced?.Invoke();
-            throw new IOException($"{address}: the cluster there took the place of this one");
-        }
-
         if (reply is WelcomeReply own && own.ClusterId == clusterId)
         {
             Strangers.TryRemove(address, out _);
@@ -81,6 +71,7 @@ public sealed class RegisterClient(TimeSpan connectTimeout, TimeSpan callTimeout
         else if (reply is WelcomeReply { ClusterId.Length: > 0 } stranger && clusterId.Length > 0)
         {
             Strangers[address] = stranger.ClusterId;
+            ForeignAnswer?.Invoke(address, stranger);
         }
 
         return reply;

@@ -11,7 +11,6 @@ namespace Orleans.Doozer.Runtime.Stores;
 public sealed class NodeJournal : INodeRecords, IAsyncDisposable
 {
     private const string FounderRecord = "founder";
-    private const string BarredRecord = "barred";
     private readonly NodeIdentity _identity;
 
     /// <summary>Opens the journal in the node's data directory, or in memory.</summary>
@@ -41,11 +40,7 @@ public sealed class NodeJournal : INodeRecords, IAsyncDisposable
     /// <exception cref="JournalException">The node takes no part any more: see <see cref="BarAsync"/>.</exception>
     public async Task<bool> FoundClusterAsync(bool join, CancellationToken cancellationToken)
     {
-        if (Journal.GetRecord(BarredRecord) is { } reason)
-        {
-            throw new JournalException(Encoding.UTF8.GetString(reason));
-        }
-
+        FenceMarkers.RequireNone(Journal);
         var founder = Journal.GetRecord(FounderRecord);
         if (founder is null && !join && _identity.ClusterId is null)
         {
@@ -75,7 +70,7 @@ public sealed class NodeJournal : INodeRecords, IAsyncDisposable
 
     /// <summary>No node is started from this journal again, also when nobody is left who could say why. Its data can still be recovered.</summary>
     /// <param name="reason">What whoever starts it is told.</param>
-    public Task BarAsync(string reason) => Journal.PutRecordAsync(BarredRecord, Encoding.UTF8.GetBytes(reason), CancellationToken.None);
+    public Task BarAsync(string reason) => FenceMarkers.WriteAsync(Journal, reason);
 
     /// <summary>Founds a cluster that begins with a state that is not empty. The founder's record is the last: without it nobody goes on with a part.</summary>
     public async Task FoundClusterAsync(string clusterId, string store, CapturedState state, CancellationToken cancellationToken)

@@ -1,0 +1,38 @@
+using Orleans.Doozer.Clustering;
+using Orleans.Doozer.Runtime.Stores;
+
+namespace Doozer.Silo;
+
+/// <summary>Runs the identity monitor while the node waits or serves, and stops the node when the monitor says so.</summary>
+internal sealed class IdentityWatch : IAsyncDisposable
+{
+    private readonly CancellationTokenSource _ending = new();
+    private readonly Task _running;
+
+    public IdentityWatch(RegisterNode register, NodeFault fault) => _running = RunAsync(register, fault);
+
+    /// <inheritdoc/>
+    public async ValueTask DisposeAsync()
+    {
+        await _ending.CancelAsync();
+        await _running;
+        _ending.Dispose();
+    }
+
+    private async Task RunAsync(RegisterNode register, NodeFault fault)
+    {
+        // A claim or a successor's answer can stop the node in the middle of a periodic check.
+        var monitoring = register.MonitorIdentityAsync(_ending.Token);
+        await Task.WhenAny(monitoring, register.Stopped);
+        if (register.Stopped.IsCompleted)
+        {
+            fault.Report(await register.Stopped);
+        }
+        else if (monitoring.Exception is { } failure)
+        {
+            fault.Report(failure.GetBaseException());
+        }
+
+        await monitoring.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+    }
+}

@@ -1,0 +1,137 @@
+using Doozer.Silo.Boot;
+using Doozer.Silo.Web;
+using Orleans.Doozer;
+using Orleans.Doozer.Clustering;
+using Orleans.Doozer.Runtime.Diagnostics;
+using Orleans.Doozer.Runtime.Journal;
+using Orleans.Doozer.Runtime.Stores;
+using Orleans.Doozer.Viewer;
+
+namespace Doozer.Silo;
+
+/// <summary>The state of a doozerd process.</summary>
+internal enum NodeState
+{
+    /// <summary>The node looks for its cluster or waits for a quorum. It answers peers and status requests only.</summary>
+    Waiting,
+
+    /// <summary>The silo runs and serves clients.</summary>
+    Serving,
+
+    /// <summary>The silo has stopped, and a new one starts in the same process.</summary>
+    Restarting,
+
+    /// <summary>Another cluster has replaced this node's cluster. The process writes a marker and exits.</summary>
+    Fenced,
+
+    /// <summary>The process exits, on request or after a fault.</summary>
+    Stopped,
+}
+
+/// <summary>
+/// The state machine of the process: <c>Waiting</c>, then <c>Serving</c>, then <c>Restarting</c> (and <c>Waiting</c> again),
+/// <c>Fenced</c> or <c>Stopped</c>. The web UI and the metrics outlive each <see cref="SiloRun"/>.
+/// </summary>
+internal sealed class NodeLifecycle(SiloSettings settings, DoozerMetrics metrics, ViewerNode viewer, WebView web)
+{
+    /// <summary>Gets the current state.</summary>
+    public NodeState State { get; private set; }
+
+    /// <summary>Runs silos, one after another, until the node stops.</summary>
+    /// <param name="isRestored">Whether this process has just restored a backup.</param>
+    /// <param name="stop">Requests a shutdown.</param>
+    /// <returns>True if the node stopped on request, false after a fault.</returns>
+    /// <exception cref="SettingsException">The node is fenced, or must not start beside another cluster.</exception>
+    public async Task<bool> RunAsync(bool isRestored, CancellationToken stop)
+    {
+        while (true)
+        {
+            State = NodeState.Waiting;
+            var (restarts, fault) = await RunSiloAsync(isRestored, stop);
+            if (fault is RegisterConfigurationException { IsReplaced: true } fence)
+            {
+                await FenceUnlessEmptyAsync(fence);
+                (restarts, fault) = (true, null);
+            }
+
+            if (fault is not null)
+            {
+                Console.Error.WriteLine($"doozerd: this node had to stop: {Describe(fault)}");
+            }
+
+            if (!restarts)
+            {
+                State = NodeState.Stopped;
+                return fault is null;
+            }
+
+            Leave(NodeState.Restarting, "the node is restarting");
+        }
+    }
+
+    /// <summary>Enters <see cref="NodeState.Serving"/>.</summary>
+    public void Serve(IServiceProvider silo, RegisterNode register)
+    {
+        State = NodeState.Serving;
+        Console.Error.WriteLine(
+            $"doozerd: node {register.Self} of cluster '{register.ClusterName}' ({register.ClusterId}) serves on {settings.Name}; "
+            + (settings.DataDirectory is { } directory ? $"data in {Path.GetFullPath(directory)}" : "no data is kept on disk"));
+        if (web.Notice is { } notice)
+        {
+            Console.Error.WriteLine($"doozerd: {notice}");
+        }
+
+        viewer.Serve(silo);
+    }
+
+    /// <summary>Enters a state in which the node does not serve, and shows the reason in the web UI.</summary>
+    public void Leave(NodeState state, string reason)
+    {
+        State = state;
+        viewer.Pause(state == NodeState.Restarting ? ViewerNode.Restarting : ViewerNode.Stopped, reason);
+    }
+
+    private async Task<(bool Restarts, Exception? Fault)> RunSiloAsync(bool isRestored, CancellationToken stop)
+    {
+        try
+        {
+            return await new SiloRun(this, settings, metrics, viewer).RunAsync(isRestored, stop);
+        }
+        catch (RegisterConfigurationException exception) when (exception.IsReplaced)
+        {
+            return (false, exception);
+        }
+        catch (RegisterConfigurationException exception) when (exception.Decision is not null)
+        {
+            throw new SettingsException(Describe(exception));
+        }
+        catch (NameIsFreeException)
+        {
+            return (true, null);
+        }
+    }
+
+    private async Task FenceUnlessEmptyAsync(RegisterConfigurationException fence)
+    {
+        // A node that joined the old cluster but received nothing from it has nothing to keep, so it joins the new one.
+        // A displaced node would only bootstrap again.
+        var directory = settings.DataDirectory;
+        if (directory is not null && fence.Decision!.Reason != IdentityReason.Displaced && JournalFile.DeleteIfEmpty(directory))
+        {
+            settings.RequireUnderstood();
+            return;
+        }
+
+        Leave(NodeState.Fenced, fence.Message);
+        throw new SettingsException(directory is null ? fence.Message : await FenceMarkers.WriteAsync(directory, fence.Message));
+    }
+
+    private string Describe(Exception fault) => fault switch
+    {
+        _ when fault.GetBaseException() is OutOfMemoryException => ProcessLimits.OutOfMemory,
+        RegisterConfigurationException { Decision.Reason: IdentityReason.OtherCluster }
+            when settings.DataDirectory is { } directory =>
+            $"{fault.Message} {FenceMarkers.DescribeExport(directory)}",
+        _ => fault.Message.ReplaceLineEndings(" "),
+    };
+}

@@ -1,0 +1,235 @@
+using System.Net;
+using Doozer.Silo.Boot;
+using Doozer.Silo.Waiting;
+using Microsoft.Extensions.Options;
+using Orleans.Configuration;
+using Orleans.Doozer.Clustering;
+using Orleans.Doozer.Gateway;
+using Orleans.Doozer.Runtime;
+using Orleans.Doozer.Runtime.Diagnostics;
+using Orleans.Doozer.Runtime.Stores;
+using Orleans.Doozer.Viewer;
+
+namespace Doozer.Silo;
+
+/// <summary>
+/// One pass through the <see cref="NodeLifecycle"/>: opens the data, waits for the cluster, and serves until the silo stops.
+/// </summary>
+internal sealed class SiloRun(NodeLifecycle lifecycle, SiloSettings settings, DoozerMetrics metrics, ViewerNode viewer)
+{
+    private static readonly TimeSpan FencedShutdownTimeout = TimeSpan.FromSeconds(1);
+    private volatile IStoreNode? _store;
+
+    /// <summary>Runs the node until it is asked to stop, fails, or is declared dead.</summary>
+    /// <returns>Whether the silo should restart, and the fault that stopped it, if any.</returns>
+    public async Task<(bool Restarts, Exception? Fault)> RunAsync(bool isRestored, CancellationToken stop)
+    {
+        // The journal and the monitor may report a fault after this run has ended, so the source is not disposed.
+        var ending = new CancellationTokenSource();
+        using var stopping = stop.Register(ending.Cancel);
+        var fault = new NodeFault(ending.Cancel);
+        try
+        {
+            return await WaitAndServeAsync(isRestored, fault, ending.Token);
+        }
+        catch (OperationCanceledException) when (fault.Reason is not null)
+        {
+            return (false, fault.Reason);
+        }
+    }
+
+    private async Task<(bool Restarts, Exception? Fault)> WaitAndServeAsync(
+        bool isRestored, NodeFault fault, CancellationToken stop)
+    {
+        var builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions { ApplicationName = "doozerd" });
+        SiloConfiguration.AddLogging(builder.Configuration, Environment.CurrentDirectory);
+        SiloProcess.AddLogging(builder.Logging, builder.Configuration, stop);
+        var doozer = new DoozerOptions();
+        settings.Apply(doozer);
+
+        using var loggers = LoggerFactory.Create(logging => SiloProcess.AddLogging(logging, builder.Configuration));
+        using var identity = NodeIdentity.Open(doozer);
+        await using var journal = new NodeJournal(identity, fault, metrics, loggers);
+        using var names = settings.Boot is not { } boot ? null : new NameService(
+            boot with { Identity = settings.ClusterIdentity }, settings.ClusterName, TimeProvider.System,
+            loggers.CreateLogger<NameService>());
+        var isNew = isRestored || identity.ClusterId is null;
+        var options = CreateRegisterOptions(identity, journal, names, isNew);
+        await using var register = new RegisterNode(options, loggers.CreateLogger<RegisterNode>());
+        await using var waiting = new WaitingDoor(
+            settings, identity, () => journal.Journal.IsFull, viewer, DescribeSearch(), TimeProvider.System,
+            text => Console.Error.WriteLine($"doozerd: {text}"), register);
+
+        var join = await MustJoinAsync(identity, names, stop);
+        await journal.FoundClusterAsync(join, stop);
+        options.ClusterId = identity.ClusterId;
+        await register.StartAsync(stop);
+        await identity.AdoptClusterAsync(register.ClusterId, CancellationToken.None);
+        await using var monitor = new IdentityWatch(register, fault);
+        var claimed = NewCluster.AwaitClaimAsync(settings, isNew, TimeProvider.System, stop);
+
+        // The silo's generation must exceed those in the current table, and without a quorum the silo could not start anyway.
+        await register.WaitForQuorumAsync(stop);
+        await using var app = Build(builder, fault, identity, journal, register, waiting, names, join);
+        await claimed;
+        return await ServeAsync(app, register, fault, stop);
+    }
+
+    private async Task<(bool Restarts, Exception? Fault)> ServeAsync(
+        WebApplication app, RegisterNode register, NodeFault fault, CancellationToken stop)
+    {
+        var death = app.Services.GetRequiredService<DeathWatch>();
+        try
+        {
+            await app.StartAsync(stop);
+        }
+        catch (Exception cut) when (cut is OperationCanceledException or OrleansLifecycleCanceledException
+            && death.HasDied && !stop.IsCancellationRequested)
+        {
+            // The silo was declared dead before it had started. The delay keeps a persistent cause from making this a busy loop.
+            await Task.Delay(TimeSpan.FromSeconds(1), stop);
+            return (true, fault.Reason);
+        }
+        catch (Exception) when (stop.IsCancellationRequested)
+        {
+            // Each part of a silo that is stopped during its start fails with an exception of its own.
+            return (false, fault.Reason);
+        }
+
+        _store = app.Services.GetRequiredService<IStoreNodes>().Get("default");
+        lifecycle.Serve(app.Services, register);
+        var lifetime = app.Services.GetRequiredService<IHostApplicationLifetime>();
+        using (lifetime.ApplicationStopping.Register(() => OnStopping(app.Services, death, fault)))
+        using (stop.Register(lifetime.StopApplication))
+        {
+            await app.WaitForShutdownAsync(CancellationToken.None);
+        }
+
+        // The host stops when a background service fails, and reports that only in a log category that is silenced here.
+        var failure = stop.IsCancellationRequested ? null : app.Services.GetServices<IHostedService>().OfType<BackgroundService>()
+            .Select(service => service.ExecuteTask?.Exception).FirstOrDefault(found => found is not null);
+        return (death.HasDied && !stop.IsCancellationRequested,
+            fault.Reason ?? (failure is null ? null : new InvalidOperationException($"a background service failed: {failure}")));
+    }
+
+    private void OnStopping(IServiceProvider silo, DeathWatch death, NodeFault fault)
+    {
+        var isFenced = fault.Reason is RegisterConfigurationException { IsReplaced: true };
+        if (isFenced)
+        {
+            // A fenced node must not finish the requests in flight, so there is nothing to wait for.
+            silo.GetRequiredService<IOptions<HostOptions>>().Value.ShutdownTimeout = FencedShutdownTimeout;
+        }
+
+        lifecycle.Leave(
+            isFenced ? NodeState.Fenced : death.HasDied ? NodeState.Restarting : NodeState.Stopped,
+            fault.Reason?.Message ?? (death.HasDied
+                ? "the other nodes declared this node dead; it restarts" : "the node is stopping"));
+    }
+
+    private WebApplication Build(
+        WebApplicationBuilder builder, NodeFault fault, NodeIdentity identity, NodeJournal journal, RegisterNode register,
+        WaitingDoor waiting, NameService? names, bool join)
+    {
+        builder.Services.AddSingleton(fault).AddSingleton(identity).AddSingleton(journal).AddSingleton(metrics);
+        builder.Services.AddSingleton<DeathWatch>().AddSingleton<IFatalErrorHandler>(services =>
+            services.GetRequiredService<DeathWatch>());
+        builder.Services.Configure<HostOptions>(host => host.ShutdownTimeout = TimeSpan.FromSeconds(10));
+        builder.Host.UseOrleans(silo => silo
+            .UseDoozerClustering(register)
+            .AddIncomingGrainCallFilter<Farewell>()
+            .AddDoozer(options =>
+            {
+                settings.Apply(options);
+                options.Join = join;
+
+                // All that a recovered cluster has is on one disk already, and the other nodes may never come.
+                options.FirstVoters = ClusterIncarnation.Parse(register.ClusterId).IsRecovered ? 1 : null;
+            })
+            .Configure<EndpointOptions>(endpoints =>
+            {
+                endpoints.AdvertisedIPAddress = settings.Address;
+                endpoints.SiloPort = settings.SiloPort;
+                endpoints.GatewayPort = settings.GatewayPort;
+                endpoints.SiloListeningEndpoint = new IPEndPoint(settings.Listen.Address, settings.SiloPort);
+                endpoints.GatewayListeningEndpoint = new IPEndPoint(settings.Listen.Address, settings.GatewayPort);
+            }));
+        builder.Services.AddSingleton<IHostedService>(waiting).AddHostedService<RegisterKeeper>()
+            .AddHostedService(services => ActivatorUtilities.CreateInstance<SecurityWatch>(services, settings));
+        if (names is not null)
+        {
+            builder.Services.AddSingleton(names).AddHostedService<NameKeeper>();
+        }
+
+        AddGateway(builder, register);
+        return builder.Build();
+    }
+
+    private string DescribeSearch() => settings.Attach.Count > 0
+        ? $"it looks for its cluster at {string.Join(", ", settings.Attach.Select(address => address.Minus(SiloSettings.RegisterOffset)))}"
+        : settings.Boot is not null ? "it looks for its cluster in the boot cluster" : "the node is starting";
+
+    /// <summary>
+    /// Whether the node first looks for a cluster: it was told where, or another node was first to take the cluster's name.
+    /// </summary>
+    private async Task<bool> MustJoinAsync(NodeIdentity identity, NameService? names, CancellationToken cancellationToken) =>
+        settings.Attach.Count > 0
+        || (names is not null && identity.ClusterId is null
+            && !await names.TakeAsync(identity.Self, settings.Name.ToString(), cancellationToken));
+
+    private void AddGateway(WebApplicationBuilder builder, RegisterNode register)
+    {
+        // The other nodes' web views ask for them as well as 'doozer status'.
+        builder.Services.AddSingleton(services =>
+        {
+            // The stores need these words, and may be asked for them while the silo stops.
+            var stores = new Lazy<IStoreNodes>(services.GetRequiredService<IStoreNodes>);
+            return new NodeWords(
+                () => SecurityNotices.Of(settings, TimeProvider.System)
+                    .Concat(TokenNotices.Of(settings.Identity, stores.Value.Get("default")))
+                    .Concat(NewCluster.NoticesOf(settings, stores.Value.Get("default")))
+                    .Concat(DiskNotices.Of($"{settings.Name}", settings.DataDirectory)),
+                () => register.Acceptors.Select(acceptor => acceptor.Node.Value))
+            {
+                FindReplaced = async cancellationToken => (await register.CountAcceptorsAsync(cancellationToken)).Replaced,
+                MayGoOn = register.CheckAfterPauseAsync,
+                IsSilent = register.IsSilent,
+                WhyRefused = register.WhyRefused,
+                OtherClusterAt = register.OtherClusterAt,
+            };
+        });
+        builder.Services.AddOptions<DoozerGatewayOptions>().Configure<NodeWords>((gateway, words) =>
+            (gateway.Notices, gateway.MembershipKeepers) = (words.Notices, words.RegisterKeepers));
+        builder.Services.AddHostedService<Rehearsal>();
+        SiloProcess.Listen(builder, settings);
+    }
+
+    private RegisterNodeOptions CreateRegisterOptions(NodeIdentity identity, NodeJournal journal, NameService? names, bool isNew)
+    {
+        var options = new RegisterNodeOptions
+        {
+            Self = identity.Self,
+            ClusterName = settings.ClusterName,
+            ListenEndpoint = new IPEndPoint(settings.Listen.Address, settings.RegisterPort),
+            AdvertisedAddress = settings.RegisterAddress,
+            NameOf = address => HostAddress.Parse("-a", address, 0).Minus(SiloSettings.RegisterOffset).ToString(),
+            CreateCluster = async cancellationToken =>
+            {
+                await journal.FoundClusterAsync(join: false, cancellationToken);
+                return identity.ClusterId!;
+            },
+            ClusterAge = () =>
+                NewCluster.AgeOf(_store is { HasJoined: true } store ? store.Current : null, isNew, TimeProvider.System),
+            Identity = settings.ClusterIdentity,
+            Storage = new RecordedVotes(journal),
+            Discover = names is null ? null : cancellationToken => names.FindRegistersAsync(
+                settings.Attach.Count == 0 && identity.ClusterId is null ? identity.Self : default, cancellationToken),
+        };
+        foreach (var address in settings.Attach)
+        {
+            options.Attach.Add(address.ToString());
+        }
+
+        return options;
+    }
+}

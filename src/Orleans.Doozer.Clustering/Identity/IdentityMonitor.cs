@@ -1,0 +1,245 @@
+using System.Collections.Concurrent;
+using Microsoft.Extensions.Logging;
+using Orleans.Doozer.Consensus;
+
+namespace Orleans.Doozer.Clustering;
+
+/// <summary>
+/// Gathers the facts that <see cref="IdentityRules"/> needs and reports its decisions: at startup, periodically, after a pause,
+/// and when a message reveals another cluster. It decides nothing itself.
+/// </summary>
+internal sealed class IdentityMonitor(
+    RegisterNodeOptions options, KnownPeers peers, DurableAcceptor acceptor, RegisterClient client, ClusterFinder finder,
+    ReplicatedValue register, TimeProvider time, ILogger logger)
+{
+    /// <summary>The time between two checks. A node that bootstraps without a node list waits for twice as long.</summary>
+    public static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(250);
+
+    private const int MaxProbers = 64;
+    private static readonly TimeSpan NoticeInterval = TimeSpan.FromSeconds(30);
+
+    private readonly TaskCompletionSource<RegisterConfigurationException> _stopped =
+        new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly ConcurrentDictionary<NodeId, long> _probedAt = new();
+    private readonly ConcurrentDictionary<string, long> _visibleSince = new(StringComparer.Ordinal);
+    private volatile bool _isStarting = true;
+    private volatile string? _waits;
+
+    /// <summary>Gets a task that completes with the reason when this node must stop.</summary>
+    public Task<RegisterConfigurationException> Stopped => _stopped.Task;
+
+    /// <summary>Gets what the startup check waits for, or null.</summary>
+    public string? Waits => _waits;
+
+    /// <summary>Gets whether this node answers reads of the register.</summary>
+    public bool ReportsQuorum => !_isStarting || IdentityRules.ReportsQuorum(OwnFacts(null));
+
+    private string ClusterId => acceptor.Votes.ClusterId;
+
+    /// <summary>The time that another cluster gets to notice a conflict and stop.</summary>
+    private TimeSpan GracePeriod => options.OperationTimeout * 2;
+
+    /// <summary>Asks a node that has answered a hello whether its cluster has a quorum, and who has joined it.</summary>
+    public static async Task<PeerFacts> InspectAsync(
+        RegisterClient client, string address, WelcomeReply welcome, CancellationToken cancellationToken)
+    {
+        try
+        {
+            var reply = await client.CallAsync(address, "", new ReadRequest(), cancellationToken);
+            return PeerFacts.From(address, welcome, PeerRules.Refuse(reply) is null ? (reply as ReadReply)?.State : null);
+        }
+        catch (IOException)
+        {
+            // A node without a quorum does not answer in time.
+            return PeerFacts.From(address, welcome, null);
+        }
+    }
+
+    /// <summary>Checks a node that restarts with data, until it may continue. Unreachable peers do not delay it.</summary>
+    /// <exception cref="RegisterConfigurationException">The node must not start.</exception>
+    public async Task CheckStartAsync(CancellationToken cancellationToken)
+    {
+        // The stored acceptors may predate a move, and a successor cluster introduces itself in its answer.
+        await finder.FindAcceptorsAsync(new Problems(), cancellationToken);
+        for (long? noticed = null; ; await Task.Delay(Interval, time, cancellationToken))
+        {
+            var (self, decision) = await DecideAsync(probesMembers: true, cancellationToken);
+            if (Stopped.IsCompleted || decision.Outcome > IdentityOutcome.Wait)
+            {
+                throw Stopped.IsCompleted ? await Stopped : ToException(decision, self);
+            }
+
+            _waits = decision.Outcome == IdentityOutcome.Wait ? Describe(decision) : null;
+            if (_waits is not { } waits)
+            {
+                return;
+            }
+
+            if (noticed is not { } last || time.GetElapsedTime(last) >= NoticeInterval)
+            {
+                noticed = time.GetTimestamp();
+                logger.WaitingToStart(waits);
+            }
+        }
+    }
+
+    /// <summary>Records that the node has joined, bootstrapped, or passed its startup check.</summary>
+    public void MarkStarted() => _isStarting = false;
+
+    /// <summary>Checks a running node once.</summary>
+    /// <param name="probesMembers">Whether to also probe addresses where a member of this cluster is connected.</param>
+    /// <param name="cancellationToken">Cancels the check.</param>
+    public async Task CheckAsync(bool probesMembers, CancellationToken cancellationToken)
+    {
+        var (self, decision) = await DecideAsync(probesMembers, cancellationToken);
+        Report(decision, self);
+    }
+
+    /// <summary>Finds the address at which the register lists this node, if another process answers there as this node.</summary>
+    public async Task<string?> FindDuplicateAsync(CancellationToken cancellationToken)
+    {
+        var (self, address) = peers.Self;
+        var listed = peers.Acceptors.FirstOrDefault(peer => peer.Node == self).Address;
+        return listed is not null && listed != address && await finder.ProbeAsync(listed, cancellationToken) is { } welcome
+            && welcome.Node == self && welcome.Instance != finder.Instance ? listed : null;
+    }
+
+    /// <summary>Records that a node sent a hello that did not name this cluster.</summary>
+    public void OnProbed(NodeId node)
+    {
+        if (_probedAt.Count >= MaxProbers)
+        {
+            // Probes repeat, so the current ones are recorded again within one interval.
+            _probedAt.Clear();
+        }
+
+        _probedAt[node] = time.GetTimestamp();
+    }
+
+    /// <summary>Handles a request from another cluster that is addressed to a particular node.</summary>
+    public void OnClaimed(string claimant)
+    {
+        var decision = IdentityRules.WhenClaimed(OwnFacts(null), ClusterIncarnation.Parse(claimant));
+        if (decision.Outcome == IdentityOutcome.Fence)
+        {
+            options.Displaces?.Invoke(claimant);
+
+            // With the public callback alone, the host knows the cluster's age and makes the final decision.
+            if (options.ClusterAge is not null)
+            {
+                _stopped.TrySetResult(new(IdentityMessages.Describe(decision, ClusterId, claimant, "")) { Decision = decision });
+            }
+        }
+    }
+
+    /// <summary>
+    /// Handles an answer from another cluster. The id alone proves a recovery, so that needs no further round trip.
+    /// </summary>
+    public void OnForeignAnswer(string address, WelcomeReply welcome)
+    {
+        var self = OwnFacts(null);
+        if (IdentityRules.Decide(self, [PeerFacts.From(address, welcome, null)]) is { Reason: IdentityReason.Recovered } decision)
+        {
+            Report(decision, self);
+        }
+    }
+
+    private async Task<(NodeFacts Self, IdentityDecision Decision)> DecideAsync(
+        bool probesMembers, CancellationToken cancellationToken)
+    {
+        // Addresses from which nodes merely greeted once are left out: anyone may reuse the address of a retired node.
+        var addresses = options.Attach.Concat(peers.Acceptors.Select(peer => peer.Address))
+            .Where(address => address != peers.Self.Address).Distinct(StringComparer.Ordinal).ToList();
+        var duplicate = FindDuplicateAsync(cancellationToken);
+        var answers = await ProbeAsync(
+            addresses.Where(address => probesMembers || !client.HasMemberAt(address, ClusterId)), cancellationToken);
+        var foreign = answers.Select(answer => answer.Welcome.ClusterId).Where(id => id != ClusterId).ToList();
+        if (foreign.Count > 0 && !probesMembers)
+        {
+            // A conflict is decided by all running nodes of both clusters.
+            await duplicate;
+            return await DecideAsync(probesMembers: true, cancellationToken);
+        }
+
+        foreach (var gone in _visibleSince.Keys.Except(foreign))
+        {
+            _visibleSince.TryRemove(gone, out _);
+        }
+
+        var read = foreign.Count > 0 ? ReadOwnAsync(cancellationToken) : Task.FromResult<RegisterState?>(null);
+        var facts = await Task.WhenAll(answers.Select(answer => GatherAsync(answer.Address, answer.Welcome, cancellationToken)));
+        var self = OwnFacts(await read) with { DuplicateAt = await duplicate };
+        if (options.Displaces is not null || options.ClusterAge is not null)
+        {
+            await Task.WhenAll(IdentityRules.Claims(self, facts).Select(peer => finder.ClaimAsync(peer, cancellationToken)));
+        }
+
+        return (self, IdentityRules.Decide(self, facts));
+    }
+
+    private async Task<List<(string Address, WelcomeReply Welcome)>> ProbeAsync(
+        IEnumerable<string> addresses, CancellationToken cancellationToken)
+    {
+        var answers = await Task.WhenAll(
+            addresses.Select(async address => (address, Welcome: await finder.ProbeAsync(address, cancellationToken))));
+        return [.. answers.Where(answer => answer.Welcome is { } welcome && welcome.Instance != finder.Instance)
+            .Select(answer => (answer.address, answer.Welcome!))];
+    }
+
+    private async Task<PeerFacts> GatherAsync(string address, WelcomeReply welcome, CancellationToken cancellationToken) =>
+        welcome.ClusterId == ClusterId ? PeerFacts.From(address, welcome, null)
+        : await InspectAsync(client, address, welcome, cancellationToken) with
+        {
+            ProbesThisNode = _probedAt.TryGetValue(welcome.Node, out var probed) && time.GetElapsedTime(probed) < GracePeriod,
+            IsOverdue = time.GetElapsedTime(_visibleSince.GetOrAdd(welcome.ClusterId, time.GetTimestamp())) >= GracePeriod,
+        };
+
+    private async Task<RegisterState?> ReadOwnAsync(CancellationToken cancellationToken)
+    {
+        using var timeout = new CancellationTokenSource(options.CallTimeout, time);
+        using var linked = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, cancellationToken);
+        try
+        {
+            return (await register.ReadAsync(linked.Token)).State;
+        }
+        catch (Exception exception) when (exception is RegisterUnavailableException or OperationCanceledException
+            && !cancellationToken.IsCancellationRequested)
+        {
+            // The missing quorum is the fact that was asked for.
+            return null;
+        }
+    }
+
+    private NodeFacts OwnFacts(RegisterState? read)
+    {
+        var votes = acceptor.Votes;
+        var welcome = new WelcomeReply(votes.ClusterId, "", peers.Self.Node, votes.KnownVersion, votes.KnownAcceptors, 0);
+        return new(ClusterFacts.From(welcome, read ?? votes.Accepted, read is not null), peers.Self.Address, [.. options.Attach])
+        {
+            IsStarting = _isStarting,
+            UsesDiscovery = options.Discover is not null,
+            Age = options.ClusterAge is { } age ? age() : TimeSpan.Zero,
+        };
+    }
+
+    private void Report(IdentityDecision decision, NodeFacts self)
+    {
+        if (decision.Outcome > IdentityOutcome.Wait)
+        {
+            _stopped.TrySetResult(ToException(decision, self));
+        }
+
+        if (decision.Outcome == IdentityOutcome.Fence)
+        {
+            options.Replaced?.Invoke();
+        }
+    }
+
+    private RegisterConfigurationException ToException(IdentityDecision decision, NodeFacts self) =>
+        new(decision.Reason == IdentityReason.Duplicate
+            ? IdentityMessages.DescribeDuplicate(peers.Self.Node.Value, self.DuplicateAt!) : Describe(decision))
+        { Decision = decision };
+
+    private string Describe(IdentityDecision decision) =>
+        IdentityMessages.Describe(decision, ClusterId, decision.Peer!.Cluster.Id.Text, options.NameOf(decision.Peer.Address));
+}

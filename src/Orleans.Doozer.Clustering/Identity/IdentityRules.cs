@@ -1,0 +1,233 @@
+using Orleans.Doozer.Consensus;
+using static Orleans.Doozer.Clustering.IdentityOutcome;
+using static Orleans.Doozer.Clustering.IdentityReason;
+
+namespace Orleans.Doozer.Clustering;
+
+/// <summary>
+/// Every decision about cluster identity, as pure functions. A data directory belongs to one cluster for life. A node bootstraps
+/// a cluster only when every source it was given reports none. When two clusters meet, <see cref="Decide"/> says what each node
+/// does.
+/// </summary>
+internal static class IdentityRules
+{
+    /// <summary>
+    /// After this long, a cluster of one node is assumed to be intended: it has been used, and addresses get reused.
+    /// </summary>
+    public static readonly TimeSpan Probation = TimeSpan.FromDays(1);
+
+    /// <summary>
+    /// How much evidence there is that an operator wants a cluster. A single mistake can create the first two kinds.
+    /// </summary>
+    private enum Standing
+    {
+        /// <summary>Bootstrapped, and never joined by a second node.</summary>
+        Lone,
+
+        /// <summary>Restored from a backup, and not yet joined by a majority of its node list.</summary>
+        Provisional,
+
+        /// <summary>Joined by other nodes, or recovered with an operator's confirmation.</summary>
+        Established,
+    }
+
+    /// <summary>Decides whether a node without a cluster joins, bootstraps or waits.</summary>
+    /// <param name="addresses">The node list, in order.</param>
+    /// <param name="self">The deciding node. Its own address is the one at which it answers itself.</param>
+    /// <param name="answers">The answers by address. Unreachable addresses are missing.</param>
+    /// <returns>The step, and the addresses that it concerns.</returns>
+    public static (Founding Step, IReadOnlyList<string> About) Bootstrap(
+        IReadOnlyList<string> addresses, NodeId self, IReadOnlyDictionary<string, WelcomeReply> answers)
+    {
+        bool IsOwn(string address) => answers.TryGetValue(address, out var answer) && answer.Node == self;
+
+        var members = addresses.Where(address => answers.TryGetValue(address, out var answer) && answer.ClusterId.Length > 0
+            && !answers.Values.Any(other => ClusterIncarnation.Succeeds(other.ClusterId, answer.ClusterId))).ToList();
+        var silent = addresses.Where(address => !answers.ContainsKey(address)).ToList();
+        var rivals = RivalFounders(self, answers).Select(rival => rival.Address).Distinct().ToList();
+        return members.Count > 0 ? (Founding.Join, members)
+            : !addresses.Any(IsOwn) ? (Founding.AwaitCluster, addresses)
+            : silent.Count > 0 ? (Founding.AwaitAnswers, silent)
+            : !IsOwn(addresses[0]) ? (Founding.AwaitFounder, [addresses[0]])
+            : rivals.Count > 0 ? (Founding.AwaitFounder, rivals)
+            : (Founding.Found, addresses);
+    }
+
+    /// <summary>
+    /// Decides when a candidate bootstraps. Nodes with different lists may both be first, so a candidate announces itself and
+    /// then asks every node for its <see cref="FoundingPledge"/>. Of two candidates that wait for each other, the lower id
+    /// continues.
+    /// </summary>
+    /// <returns>Whether the node is a candidate from now on, and whether it bootstraps now.</returns>
+    public static (bool IsFounder, bool Founds) Announce(
+        Founding step, NodeId self, IReadOnlyDictionary<string, WelcomeReply> answers, bool isFounder, bool hasAsked) =>
+        step == Founding.Found ? (true, isFounder && hasAsked)
+        : (isFounder && step == Founding.AwaitFounder
+            && RivalFounders(self, answers).All(rival => rival.Node.CompareTo(self) > 0), false);
+
+    /// <summary>Chooses the node to join when nodes of several clusters answer.</summary>
+    public static PeerFacts ChooseCluster(IReadOnlyList<PeerFacts> peers) => Group(peers)
+        .OrderByDescending(side => side.Standing != Standing.Lone).ThenByDescending(side => side.HasQuorum)
+        .ThenByDescending(side => side.Rank).ThenBy(side => side.Id.Text, StringComparer.Ordinal).First().Peer;
+
+    /// <summary>Decides what a node that has a cluster does: at startup, periodically, and after a pause.</summary>
+    /// <param name="self">The node's own facts.</param>
+    /// <param name="peers">The other nodes that answer on its node list or at its acceptors' addresses, of any cluster.</param>
+    public static IdentityDecision Decide(NodeFacts self, IReadOnlyList<PeerFacts> peers)
+    {
+        var own = OwnSide(self, peers);
+        return Group(peers).Where(other => other.Id.Text != own.Id.Text).Select(other => Resolve(self, own, other))
+            .Append(self.DuplicateAt is null ? IdentityDecision.Continue : new(Refuse, Duplicate))
+            .MaxBy(decision => decision.Outcome)!;
+    }
+
+    /// <summary>Selects the peers that are told that this cluster expects a member at their address.</summary>
+    /// <remarks>A peer that does not probe this node has no node list, and only a claim makes it aware of the conflict.</remarks>
+    public static IEnumerable<PeerFacts> Claims(NodeFacts self, IReadOnlyList<PeerFacts> peers) =>
+        Group(peers).Where(other => other.Id.Text != self.Cluster.Id.Text && other.Standing != Standing.Established
+            && (StandingOf(self.Cluster) > other.Standing || (!self.IsStarting && !other.Peer.ProbesThisNode)))
+            .Select(other => other.Peer);
+
+    /// <summary>
+    /// Decides what a node does when another cluster sends a request that is meant for a member at its address.
+    /// </summary>
+    public static IdentityDecision WhenClaimed(NodeFacts self, ClusterIncarnation claimant)
+    {
+        // A restore that was given its peers is meant to replace them, so a request from one stale node must not stop it.
+        var standing = StandingOf(self.Cluster);
+        var isStray = standing == Standing.Lone || (standing == Standing.Provisional && self.Cluster.IsSoleFounder
+            && self.NodeList.Count == 0 && !self.UsesDiscovery);
+        return isStray && self.Age < Probation && !claimant.Succeeds(self.Cluster.Id)
+            ? new(Fence, Displaced) : IdentityDecision.Continue;
+    }
+
+    /// <summary>
+    /// Determines whether a node answers reads of the register. Its peers take an answer as proof that it can serve.
+    /// </summary>
+    public static bool ReportsQuorum(NodeFacts self) => !self.IsStarting || StandingOf(self.Cluster) != Standing.Provisional;
+
+    /// <summary>Decides whether <c>--restore</c> may fill an empty data directory.</summary>
+    /// <remarks>
+    /// If the running cluster was restored too, every node was probably given the option. A service manager would retry until the
+    /// first node is down and then create a second cluster, so that refusal is permanent.
+    /// </remarks>
+    public static IdentityDecision Restore(IReadOnlyList<PeerFacts> peers) =>
+        peers.FirstOrDefault(peer => peer.Cluster.Id.IsRestored) is { } restored ? new(Fence, RestoredTwice, restored)
+        : peers.Count > 0 ? new(Refuse, ClusterIsRunning, peers[0])
+        : IdentityDecision.Continue;
+
+    /// <summary>Determines whether <c>--recover</c> was merely left in the start command after a recovery.</summary>
+    /// <param name="cluster">The node's cluster.</param>
+    /// <param name="self">The node. A recovery gives it a new id, which invalidates the confirmation.</param>
+    /// <param name="confirmedNode">The argument of <c>--yes</c>, if any.</param>
+    /// <param name="canAsk">Whether an operator is at a terminal.</param>
+    public static bool IsLeftoverRecover(ClusterIncarnation cluster, NodeId self, string? confirmedNode, bool canAsk) =>
+        cluster.IsRecovered && confirmedNode != self.Value && (confirmedNode is not null || !canAsk);
+
+    /// <summary>Decides whether <c>--recover</c> may ask for the operator's confirmation.</summary>
+    public static IdentityDecision Recover(SurvivorFacts self, IReadOnlyList<PeerFacts> peers)
+    {
+        if (peers.FirstOrDefault(peer => peer.Cluster.Id.Text != self.Cluster.Text) is { } foreign)
+        {
+            return new(Refuse, OtherCluster, foreign);
+        }
+
+        // The data may predate every running node, so the peers' own view counts as much as the voters that the data lists.
+        var votes = self.Voters.Count(voter => voter == self.Self || peers.Any(peer => peer.Node == voter));
+        var running = peers.FirstOrDefault(peer => peer.Cluster.HasQuorum);
+        var survivor = peers.FirstOrDefault(peer => peer.IsVoter || self.Members.Contains(peer.Node));
+        return running is not null || votes > self.Voters.Count / 2 ? new(Refuse, ClusterIsRunning, running)
+            : survivor is not null ? new(Refuse, OtherSurvivors, survivor)
+            : IdentityDecision.Continue;
+    }
+
+    private static IdentityDecision Resolve(NodeFacts self, Side own, Side other)
+    {
+        if (own.Id.Succeeds(other.Id))
+        {
+            return IdentityDecision.Continue;
+        }
+
+        // The address at which they met does not count: a backup that is merely tested there replaces nothing.
+        var addresses = self.NodeList.Append(self.Address).Where(address => address != other.Peer.Address);
+        var (outcome, reason) = FindFence(self, own, other, other.Id.IsRestoredOver(own.Id, addresses)) is not None and var cause
+            ? (Fence, cause)
+            : self.IsStarting && self.NodeList.Contains(other.Peer.Address) ? ResolveAtStartup(self, own, other)
+            : other.HasQuorum && other.Peer is { ProbesThisNode: true, IsOverdue: true } && other.Outranks(own)
+            ? (Refuse, OtherCluster)
+            : (Continue, None);
+        return outcome == Continue ? IdentityDecision.Continue : new(outcome, reason, other.Peer);
+    }
+
+    /// <summary>Finds the proof, if any, that this node's cluster is obsolete.</summary>
+    private static IdentityReason FindFence(NodeFacts self, Side own, Side other, bool isRestoredOver) =>
+        (own.Standing, other.Standing) switch
+        {
+            _ when other.Id.Succeeds(own.Id) => Recovered,
+            (Standing.Lone, Standing.Provisional) when isRestoredOver && other.HasQuorum => Restored,
+            (Standing.Lone, Standing.Established) when isRestoredOver => Restored,
+            (Standing.Established, Standing.Established) when isRestoredOver && other.HasQuorum && other.Outranks(own) =>
+                Restored,
+
+            // Without a quorum, a node cannot know whether its cluster is still provisional.
+            (Standing.Provisional, _) when !own.HasQuorum => None,
+            (Standing.Provisional, Standing.Established) when other.HasQuorum => RestoreAbandoned,
+
+            // A serving node beats a starting one, which has acknowledged nothing in this run and reports no quorum.
+            (Standing.Provisional, Standing.Provisional) when other.HasQuorum =>
+                self.IsStarting || other.Outranks(own) ? RestoredTwice : None,
+            (Standing.Provisional, Standing.Provisional) when self.IsStarting && other.Peer.Cluster.IsSoleFounder =>
+                other.IsNewerThan(own) ? RestoredTwice : None,
+            _ => None,
+        };
+
+    /// <summary>
+    /// Decides whether a node starts beside another cluster on its list. It waits where that cluster may yield.
+    /// </summary>
+    private static (IdentityOutcome, IdentityReason) ResolveAtStartup(NodeFacts self, Side own, Side other)
+    {
+        var waitBriefly = (other.Peer.IsOverdue ? Refuse : Wait, OtherCluster);
+        return (own.Standing, other.Standing) switch
+        {
+            // This needs no timeout. Either this cluster regains its quorum or a majority joins the restored one.
+            (Standing.Established, Standing.Provisional) => other.HasQuorum ? (Wait, RestorePending) : (Continue, None),
+            (Standing.Established, Standing.Lone) or (Standing.Provisional, _) => waitBriefly,
+            (Standing.Established, _) when own.Id.IsRestoredOver(other.Id, [self.Address, other.Peer.Address]) =>
+                other.HasQuorum ? waitBriefly : (Continue, None),
+            _ => (Refuse, OtherCluster),
+        };
+    }
+
+    private static Standing StandingOf(ClusterFacts cluster) =>
+        cluster.Id.IsRecovered ? Standing.Established
+        : !cluster.Id.IsRestored ? cluster is { Members: 1, IsSoleFounder: true } ? Standing.Lone : Standing.Established
+        : cluster.Members > Math.Max(1, cluster.Id.RestoredListLength / 2) ? Standing.Established
+        : Standing.Provisional;
+
+    private static IEnumerable<RegisterPeer> RivalFounders(NodeId self, IReadOnlyDictionary<string, WelcomeReply> answers) =>
+        answers.Values.Where(answer => answer.ClusterId.Length == 0).SelectMany(answer => answer.KnownAcceptors)
+            .Where(founder => founder.Node != self);
+
+    private static Side OwnSide(NodeFacts self, IReadOnlyList<PeerFacts> peers) => new(
+        new(self.Address, NodeId.None, self.Cluster), StandingOf(self.Cluster), self.Cluster.HasQuorum,
+        1 + peers.Where(peer => peer.Cluster.Id.Text == self.Cluster.Id.Text).DistinctBy(peer => peer.Node).Count());
+
+    private static IEnumerable<Side> Group(IReadOnlyList<PeerFacts> peers) => peers.GroupBy(peer => peer.Cluster.Id.Text).Select(
+        nodes => new Side(
+            nodes.MaxBy(peer => (peer.ProbesThisNode, peer.Cluster.IsSoleFounder))!, nodes.Max(peer => StandingOf(peer.Cluster)),
+            nodes.Any(peer => peer.Cluster.HasQuorum), nodes.DistinctBy(peer => peer.Node).Count()));
+
+    /// <summary>One cluster in a conflict, summarized over those of its nodes that answer.</summary>
+    private sealed record Side(PeerFacts Peer, Standing Standing, bool HasQuorum, int Running)
+    {
+        public ClusterIncarnation Id => Peer.Cluster.Id;
+
+        public (Standing, bool, int, long) Rank => (Standing, HasQuorum, Running, Id.Epoch);
+
+        /// <summary>Compares by a total order, so that of two clusters with the same facts exactly one yields.</summary>
+        public bool Outranks(Side other) => Rank == other.Rank ? IsNewerThan(other) : Rank.CompareTo(other.Rank) > 0;
+
+        public bool IsNewerThan(Side other) =>
+            Id.Epoch == other.Id.Epoch ? string.CompareOrdinal(Id.Text, other.Id.Text) < 0 : Id.Epoch > other.Id.Epoch;
+    }
+}
