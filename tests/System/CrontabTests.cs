@@ -7,7 +7,7 @@ namespace Orleans.Doozer.SystemTests;
 public sealed class CrontabTests(PrivateNode shared)
 {
     /// <summary>cron ends a command at a % without a backslash, and knows no variables but those of its table.</summary>
-    [Fact]
+    [UnixFact("sh")]
     public async Task Backup_ByTheCrontabOfTheManual_SavesTheStoreAndDeletesOldFiles()
     {
         var root = Directory.CreateTempSubdirectory("doozer-backup-").FullName;

@@ -14,6 +14,8 @@ namespace Orleans.Doozer.SystemTests.Documentation;
 /// <summary>The reference tables name exactly the options, commands and metrics that the programs have.</summary>
 public sealed partial class ReferenceTests
 {
+    private const string JobNameTag = "doozer.job.name";
+
     [Fact]
     public void ServerOptions_InTheReference_MatchTheProgram()
     {
@@ -55,8 +57,7 @@ public sealed partial class ReferenceTests
 
     [Fact]
     public void ClientMetrics_InTheReference_MatchTheInstruments() => AssertSame(
-        InstrumentsIn(typeof(DoozerClientOptions).Assembly).Where(name => name.EndsWith(".duration", StringComparison.Ordinal)
-            || name.StartsWith("doozer.job.d", StringComparison.Ordinal)),
+        InstrumentsIn(typeof(DoozerClientOptions).Assembly).Except([JobNameTag]),
         Manual.Names(Manual.Section("docs/reference/metrics.md", "Client"), column: 0));
 
     private static void AssertSame(IEnumerable<string> actual, IEnumerable<string> documented) => Assert.Equal(

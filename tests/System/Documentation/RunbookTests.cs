@@ -43,13 +43,13 @@ public sealed class RunbookTests
                 "# On db3" => [2],
                 var other => throw new InvalidOperationException($"{page}: a block must start with its hosts, not with '{other}'"),
             };
-            foreach (var host in hosts)
+            await Task.WhenAll(hosts.Select(async host =>
             {
                 foreach (var line in lines[1..])
                 {
                     await RunAsync(cluster, host, line);
                 }
-            }
+            }));
         }
     }
 
