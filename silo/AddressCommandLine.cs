@@ -10,13 +10,13 @@ internal static class AddressCommandLine
 {
     public static readonly Option<string> Listen = new("-l", "--listen")
     {
-        Description = "Address for Doozer clients. The other nodes know this node by it. [DOOZER_LISTEN, default 127.0.0.1:8046]",
+        Description = "Listen address for Doozer clients. Peers identify this node by it. [DOOZER_LISTEN, default 127.0.0.1:8046]",
         HelpName = "host:port",
     };
 
     public static readonly Option<string> Advertise = new("--advertise")
     {
-        Description = "The address at which others reach this node, where -l is another one: behind address translation, or with -l 0.0.0.0. The ports are those of -l. "
+        Description = "Address at which peers and clients reach this node, if it differs from -l (NAT, or -l 0.0.0.0). The port must match -l. "
             + "[DOOZER_ADVERTISE]",
         HelpName = "host",
     };
@@ -24,15 +24,15 @@ internal static class AddressCommandLine
     public static readonly Option<string[]> Attach = new("-a", "--attach")
     {
         Description = "Addresses (-l) of the nodes of the cluster, separated by commas. Give all nodes the same list, their own address included: the first one "
-            + "founds the cluster when none of them has one, and a node that lost its disk joins again. A node that is not on its list only joins. "
-            + "Without -a, a node with an empty data directory founds a new cluster. [DOOZER_ATTACH]",
+            + "bootstraps the cluster when none of them has one, and a node that lost its disk joins again. A node that is not on its list only joins. "
+            + "Without -a, a node with an empty data directory bootstraps a new cluster. [DOOZER_ATTACH]",
         HelpName = "host:port",
     };
 
     public static readonly Option<string> Boot = new("-b", "--boot")
     {
         Description = "Another Doozer cluster, in which the nodes of this one find each other by the cluster's name (-c). The first node "
-            + "with a new name founds the cluster, the others join it. If -a is given too, the node joins at -a. [DOOZER_BOOT_URI]",
+            + "with a new name bootstraps the cluster, the others join it. If -a is given too, the node joins at -a. [DOOZER_BOOT_URI]",
         HelpName = "uri",
     };
 
@@ -44,7 +44,7 @@ internal static class AddressCommandLine
         var (option, name) = given.Text(Advertise, Setting.Advertise) is { Length: > 0 } text ? (Advertise.Name, HostAddress.Parse(Advertise.Name, text, own.Port)) : ("-l", own);
         if (name.Port != own.Port)
         {
-            throw new SettingsException($"--advertise: the port must be that of -l, which is {own.Port}: others derive the node's further ports from it");
+            throw new SettingsException($"--advertise: the port must be that of -l, which is {own.Port}: peers derive the node's other ports from it");
         }
 
         var address = Resolve(option, name);
@@ -92,7 +92,7 @@ internal static class AddressCommandLine
         if (texts is [] && !hasBoot)
         {
             // So it comes out of a variable that is not set where it is used.
-            given.Doubt("the list of nodes (-a, DOOZER_ATTACH) is set but empty; write the addresses of all nodes, or leave it out to found a cluster");
+            given.Doubt("the list of nodes (-a, DOOZER_ATTACH) is set but empty; write the addresses of all nodes, or leave it out to bootstrap a cluster");
         }
 
         var attach = (texts ?? []).Select(text => HostAddress.Parse("-a", text, 8046)).Distinct().ToList();
@@ -103,7 +103,7 @@ internal static class AddressCommandLine
             // Alone on its list it would found another cluster each time that its disk is replaced.
             throw new SettingsException($"-a: '{attach[own]}' is this node's own address (-l); " + (hasBoot
                 ? "with -b give only other nodes, or leave out -a"
-                : "give the addresses of all nodes, the same on each, or leave out -a to found a cluster"));
+                : "give the addresses of all nodes, the same on each, or leave out -a to bootstrap a cluster"));
         }
 
         return attach.ConvertAll(address => address.Plus("-a", SiloSettings.RegisterOffset));
@@ -118,7 +118,7 @@ internal static class AddressCommandLine
         {
             if (text is not null && given.Words(Attach, Setting.Attach) is null)
             {
-                given.Doubt("the boot cluster (-b, DOOZER_BOOT_URI) is set but empty; write its URI, or leave it out to found a cluster without one");
+                given.Doubt("the boot cluster (-b, DOOZER_BOOT_URI) is set but empty; write its URI, or leave it out to bootstrap a cluster without one");
             }
 
             return null;

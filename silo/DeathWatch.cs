@@ -17,7 +17,7 @@ internal sealed partial class DeathWatch(IHostApplicationLifetime lifetime, IOpt
 
     public void OnFatalException(object? sender, string? context, Exception? exception)
     {
-        LogDied(context ?? exception?.Message ?? "no reason is known");
+        LogDied(context ?? exception?.Message ?? "unknown reason");
         HasDied = true;
 
         // What clients still wait for here cannot be decided by a silo that nobody talks to; its next life can.
@@ -25,6 +25,6 @@ internal sealed partial class DeathWatch(IHostApplicationLifetime lifetime, IOpt
         lifetime.StopApplication();
     }
 
-    [LoggerMessage(1, LogLevel.Warning, "The other nodes declared this node dead; it restarts: {Reason}")]
+    [LoggerMessage(1, LogLevel.Warning, "The other nodes declared this node dead; restarting: {Reason}")]
     private partial void LogDied(string reason);
 }

@@ -25,7 +25,7 @@ internal static partial class DiskNotices
     /// <summary>Null while there is room.</summary>
     internal static string? Describe(string name, long free, long total) =>
         free >= Math.Min(MostBytes, total / Share) || free < Math.Min(HeldBytes, total / HeldShare) ? null : string.Create(
-            CultureInfo.InvariantCulture, $"the disk of {name} has only {free >> 20} MiB left; free some space before it is full");
+            CultureInfo.InvariantCulture, $"the disk of {name} has only {free >> 20} MiB left; free some space before it fills up");
 
     /// <summary>A sentence if a directory belongs on a disk that is not mounted: what is there now is not the node's data.</summary>
     public static IEnumerable<string> OfMissing(string? directory)
@@ -35,7 +35,7 @@ internal static partial class DiskNotices
             return directory is not null
                 && FindMissing(Resolve(Path.GetFullPath(directory)), File.ReadAllText("/etc/fstab"), File.ReadAllText("/proc/self/mountinfo"), path => Resolve(path)) is var (disk, place)
                 ? [$"the disk {disk} is not mounted at {place}, where the data directory '{directory}' belongs; mount it ('mount {place}'), "
-                    + "or add the option 'noauto' to its line in /etc/fstab to do without it"]
+                    + "or add the option 'noauto' to its line in /etc/fstab to run without it"]
                 : [];
         }
         catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)

@@ -29,7 +29,7 @@ internal static class EmbeddedSqlite
         var descriptor = CreateMemoryFile(Library, CloseOnExec);
         if (descriptor < 0)
         {
-            throw new IOException($"SQLite's library cannot be held in memory: {Marshal.GetLastPInvokeErrorMessage()}");
+            throw new IOException($"cannot load the SQLite library from memory: {Marshal.GetLastPInvokeErrorMessage()}");
         }
 
         using var file = new FileStream(new SafeFileHandle(descriptor, ownsHandle: true), FileAccess.Write);

@@ -24,7 +24,7 @@ internal sealed class Farewell : IIncomingGrainCallFilter
         }
         catch (OperationCanceledException) when (_over.IsCancellationRequested)
         {
-            throw new SiloUnavailableException("this node stops; use another one");
+            throw new SiloUnavailableException("this node is shutting down; use another one");
         }
     }
 }

@@ -9,7 +9,7 @@ internal static class SecurityCommandLine
 {
     private static readonly Option<string> TlsCertificate = new("--tlscert", "-tlscert")
     {
-        Description = "This node's certificate, a PEM file; needs --tlskey. Without --tlsca only Doozer clients and the web view use it. [DOOZER_TLSCERT]",
+        Description = "This node's certificate, a PEM file; needs --tlskey. Without --tlsca only Doozer clients and the web UI use it. [DOOZER_TLSCERT]",
         HelpName = "file",
     };
 
@@ -21,26 +21,26 @@ internal static class SecurityCommandLine
 
     private static readonly Option<string> TlsAuthority = new("--tlsca")
     {
-        Description = "PEM certificate of an authority. Only nodes and clients with a certificate from it may connect, to any port. An alternative to "
+        Description = "PEM certificate of a CA, for mTLS. Only nodes and clients with a certificate from it may connect, to any port. An alternative to "
             + "DOOZER_SECRET. [DOOZER_TLSCA]",
         HelpName = "file",
     };
 
     private static readonly Option<string> TlsName = new("--tlsname")
     {
-        Description = "A name that those certificates must carry, for an authority that also certifies others. [DOOZER_TLSNAME]",
+        Description = "A name that peer and client certificates must carry, if the CA also issues other certificates. [DOOZER_TLSNAME]",
         HelpName = "name",
     };
 
     private static readonly Option<string> SecretFile = new("--secret-file")
     {
-        Description = "A file with the cluster's secret, in place of DOOZER_SECRET. When it changes, it is read again. [DOOZER_SECRET_FILE]",
+        Description = "A file with the cluster's secret, instead of DOOZER_SECRET. It is reloaded when it changes. [DOOZER_SECRET_FILE]",
         HelpName = "file",
     };
 
     private static readonly Option<bool> Insecure = new("--insecure")
     {
-        Description = "Let other machines connect though there is no secret: whoever reaches the ports can then read and change everything. [DOOZER_INSECURE]",
+        Description = "Accept remote connections without authentication. Anyone who can reach the ports has full access. [DOOZER_INSECURE]",
     };
 
     public static IReadOnlyList<Option> All { get; } = [SecretFile, Insecure, TlsCertificate, TlsKey, TlsAuthority, TlsName];
@@ -60,7 +60,7 @@ internal static class SecurityCommandLine
         };
         if (settings is { Authority: not null, Certificate: null })
         {
-            throw new SettingsException("--tlsca needs --tlscert and --tlskey: a node must show a certificate too");
+            throw new SettingsException("--tlsca needs --tlscert and --tlskey: a node must also present a certificate");
         }
 
         try
@@ -96,7 +96,7 @@ internal static class SecurityCommandLine
         }
 
         return given.Flag(Insecure, Setting.Insecure) ? true : throw new SettingsException(
-            $"-l {name} lets other machines connect, and nothing keeps strangers out: set DOOZER_SECRET on all nodes and clients ('doozer secret' makes one), "
-            + "or say --insecure on a network that only trusted machines reach");
+            $"-l {name} lets other machines connect, without authentication: set DOOZER_SECRET on all nodes and clients ('doozer secret' generates one), "
+            + "or pass --insecure on a trusted network");
     }
 }

@@ -9,7 +9,7 @@ internal static class SecurityNotices
     {
         if (settings.IsInsecure)
         {
-            yield return "INSECURE: whoever reaches the nodes' ports can read and change everything; set DOOZER_SECRET on all nodes and clients";
+            yield return "INSECURE: anyone who can reach the nodes' ports can read and change everything; set DOOZER_SECRET on all nodes and clients";
         }
 
         if (settings.Identity is not { } identity)
@@ -24,14 +24,14 @@ internal static class SecurityNotices
 
         if (identity.OwnProblem is { } refusal && identity.Expires > time.GetUtcNow())
         {
-            yield return $"others refuse the certificate of {settings.Name}: {refusal}";
+            yield return $"peers reject the certificate of {settings.Name}: {refusal}";
         }
 
         if (identity.Expires is { } end && end - time.GetUtcNow() is var left && left < TimeSpan.FromDays(DaysBefore))
         {
             yield return left > TimeSpan.Zero
-                ? $"the certificate of {settings.Name} ends {(left.Days > 1 ? $"in {left.Days} days, on {end:yyyy-MM-dd}" : $"on {end:yyyy-MM-dd} at {end:HH:mm} UTC")}; put a new one in its place, it is read by itself"
-                : $"the certificate of {settings.Name} ended on {end:yyyy-MM-dd}: nobody can connect; put a new one in its place, it is read by itself";
+                ? $"the certificate of {settings.Name} expires {(left.Days > 1 ? $"in {left.Days} days, on {end:yyyy-MM-dd}" : $"on {end:yyyy-MM-dd} at {end:HH:mm} UTC")}; replace the file, which reloads automatically"
+                : $"the certificate of {settings.Name} expired on {end:yyyy-MM-dd}; connections fail. Replace the file; it reloads automatically";
         }
     }
 }

@@ -25,7 +25,7 @@ internal sealed partial class SecurityWatch(SiloSettings settings, TimeProvider 
         if (settings.Identity?.Expires is not null)
         {
             _meter.CreateObservableGauge(
-                "doozer.certificate.remaining", () => (settings.Identity.Expires - time.GetUtcNow())?.TotalSeconds ?? 0, "s", "Until this node's certificate ends.");
+                "doozer.certificate.remaining", () => (settings.Identity.Expires - time.GetUtcNow())?.TotalSeconds ?? 0, "s", "Time until this node's certificate expires.");
         }
 
         // Those of the start were printed.

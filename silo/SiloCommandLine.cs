@@ -40,21 +40,21 @@ internal static class SiloCommandLine
 
     private static readonly Option<string> Timeout = new("--timeout", "-timeout")
     {
-        Description = "How long a voter may be silent before another node gets its vote; 0 is for ever. Use the same value on all nodes. "
+        Description = "How long a voter may be unresponsive before another node replaces it; 0 means never. Use the same value on all nodes. "
             + "[DOOZER_TIMEOUT, default 60]",
         HelpName = "seconds",
     };
 
     private static readonly Option<string> Voters = new("--voters")
     {
-        Description = "How many nodes vote at most: an odd number. The others follow without a vote. With 0, only 'doozer members' changes the "
+        Description = "Maximum number of voters, an odd number. Other nodes are non-voting replicas. With 0, only 'doozer members' changes the "
             + "voters. Use the same value on all nodes. [DOOZER_VOTERS, default 3]",
         HelpName = "count",
     };
 
     private static readonly Option<string> Zone = new("--zone")
     {
-        Description = "The rack or data centre of this node. The cluster spreads its votes over different zones. [DOOZER_ZONE]",
+        Description = "The rack or data center of this node. The cluster spreads its votes over different zones. [DOOZER_ZONE]",
         HelpName = "name",
     };
 
@@ -84,9 +84,9 @@ internal static class SiloCommandLine
     public static RootCommand Create()
     {
         var command = new RootCommand(
-            "A consistent, highly-available store for small amounts of extremely important data.\n\n"
-            + "DOOZER_SECRET makes the cluster private: only nodes and clients that have the same secret get in. Make one with 'doozer secret'.\n"
-            + "DOOZER_RWSECRET and DOOZER_ROSECRET ask Doozer clients and the web view for one more, to read and write or only to read.\n"
+            "Runs a node of a Doozer cluster: a replicated key-value store for locks, configuration and leader election.\n\n"
+            + "DOOZER_SECRET enables authentication and TLS: nodes and clients need the same secret. Generate one with 'doozer secret'.\n"
+            + "DOOZER_RWSECRET and DOOZER_ROSECRET add a read-write and a read-only password for Doozer clients and the web UI.\n"
             + "Exit codes: 0 after a clean stop; 1 for wrong options or settings; 2 when the disk failed or an internal safety check failed.");
         foreach (var builtIn in command.Options.Where(option => option is VersionOption).ToList())
         {
@@ -211,7 +211,7 @@ internal static class SiloCommandLine
     private static TimeSpan ReadTimeout(string text) =>
         ReadSeconds("--timeout", text) is var timeout && (timeout == TimeSpan.Zero || timeout >= TimeSpan.FromSeconds(1))
             ? timeout
-            : throw new SettingsException($"--timeout: '{text}' is too short; give at least 1 second, or 0 to switch it off");
+            : throw new SettingsException($"--timeout: '{text}' is too short; give at least 1 second, or 0 to disable it");
 
     private static int ReadPort(GivenSettings given, Option<string> option, Setting setting, int derived)
     {

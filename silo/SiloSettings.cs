@@ -108,7 +108,7 @@ internal sealed record SiloSettings(
     {
         if (Doubts.Count > 0 && !HasCluster(DataDirectory))
         {
-            throw new SettingsException($"not started, because this node has no cluster yet and could found or join a wrong one: {string.Join("; ", Doubts)}");
+            throw new SettingsException($"not started, because this node has no cluster yet and could bootstrap or join the wrong one: {string.Join("; ", Doubts)}");
         }
     }
 

@@ -71,7 +71,7 @@ internal sealed partial class NameService(DoozerUri uri, string name, TimeProvid
             throw !candidate.IsNone && (!first.Exists || first.Text == candidate.Value) ? new NameIsFreeException()
                 : new BootUnavailableException(first.Exists
                     ? $"node {first.Text} took the name '{name}' first, but has not published its address yet; "
-                        + $"if that node is lost for good, delete {BootPath} (revision {first.Revision}) in the boot cluster"
+                        + $"if that node is permanently lost, delete {BootPath} (revision {first.Revision}) in the boot cluster"
                     : $"the boot cluster has no cluster named '{name}'");
         }
         finally

@@ -124,7 +124,7 @@ internal sealed class SiloRun(NodeLifecycle lifecycle, SiloSettings settings, Do
         lifecycle.Leave(
             isFenced ? NodeState.Fenced : death.HasDied ? NodeState.Restarting : NodeState.Stopped,
             fault.Reason?.Message ?? (death.HasDied
-                ? "the other nodes declared this node dead; it restarts" : "the node is stopping"));
+                ? "the other nodes declared this node dead; restarting" : "the node is stopping"));
     }
 
     private WebApplication Build(
@@ -166,8 +166,8 @@ internal sealed class SiloRun(NodeLifecycle lifecycle, SiloSettings settings, Do
     }
 
     private string DescribeSearch() => settings.Attach.Count > 0
-        ? $"it looks for its cluster at {string.Join(", ", settings.Attach.Select(address => address.Minus(SiloSettings.RegisterOffset)))}"
-        : settings.Boot is not null ? "it looks for its cluster in the boot cluster" : "the node is starting";
+        ? $"looking for its cluster at {string.Join(", ", settings.Attach.Select(address => address.Minus(SiloSettings.RegisterOffset)))}"
+        : settings.Boot is not null ? "looking for its cluster in the boot cluster" : "the node is starting";
 
     /// <summary>
     /// Whether the node first looks for a cluster: it was told where, or another node was first to take the cluster's name.

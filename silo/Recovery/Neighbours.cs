@@ -43,5 +43,6 @@ internal sealed class Neighbours(SiloSettings settings) : IDisposable
     public void Dispose() => _client.Dispose();
 
     private static SettingsException Refused(string register, string reason) => new(
-        $"nothing has changed: a node runs and answers at {register}, and this one cannot talk to it: {reason}. Give all nodes the same secret or certificates, and start this one as usual");
+        $"nothing has changed: a node is running at {register}, but the connection to it failed: {reason}. "
+                    + "Give all nodes the same secret or certificates, and start this one as usual");
 }

@@ -57,14 +57,14 @@ internal static class Recovery
         await RequireYesAsync(identity.Self, settings.Yes, answers, cancellationToken);
         var (files, revision) = await Refounding.RunAsync(store, (identity.ClusterId!, file), AccessEntry.Directory, settings, loggers, cancellationToken);
         var names = string.Join(", ", others.Select(other => other.Address));
-        return string.Create(CultureInfo.InvariantCulture, $"a new cluster has the {files} files and goes on at revision {revision}. ")
-            + $"Now give each other node an empty data directory, and start it with its usual options: it joins. That goes for {names}, and for any that only followed. "
-            + "With its old data a node ends at its start, and only its own log says why. Leave out --recover from now on";
+        return string.Create(CultureInfo.InvariantCulture, $"a new cluster has the {files} files and continues at revision {revision}. ")
+            + $"Now start every other node with an empty data directory and its usual options: {names}, and any non-voters. "
+            + "A node with its old data is fenced and exits at startup. Remove --recover from this node's command";
     }
 
     private static string DescribeDone(NodeId self) =>
         "--recover has no effect, because this node's cluster has been recovered already; take --recover and --yes out of its start command. "
-        + $"Only if most disks are lost for good again, start it at a terminal with --recover, or without one with --recover --yes {self}";
+        + $"If a majority of the disks is lost again, use --recover at a terminal, or --recover --yes {self} in a script";
 
     /// <summary>What a node has that does not run, and up to which revision it knows that to be confirmed; null when it has nothing.</summary>
     public static async Task<(StoreView Store, Revision Decided)?> ReadAsync(NodeIdentity identity, ILoggerFactory loggers)
@@ -117,23 +117,24 @@ internal static class Recovery
     private static string Describe(StoreView store, Revision decided, List<OtherNode> others, string file)
     {
         var text = new StringBuilder();
-        text.AppendLine(CultureInfo.InvariantCulture, $"This node makes a new cluster of what it has.");
+        text.AppendLine(CultureInfo.InvariantCulture, $"Recovery creates a new cluster from this node's data.");
         var files = store.Walk(Glob.Everything).Count(file => !ControlFiles.Contains(file.Path) && store.LeaseOf(file.Path).IsNone);
-        text.AppendLine(CultureInfo.InvariantCulture, $"Kept:     {files} files as of revision {store.Revision}, and who may do what ('doozer access').");
+        text.AppendLine(CultureInfo.InvariantCulture, $"Kept:     {files} files as of revision {store.Revision}, and the access tokens ('doozer access').");
         if (store.Revision > decided)
         {
-            text.AppendLine(CultureInfo.InvariantCulture, $"          Whether the changes after revision {decided} were confirmed is not known here. They are kept.");
+            text.AppendLine(CultureInfo.InvariantCulture, $"          The changes after revision {decided} may not have been acknowledged. They are kept.");
         }
 
-        text.AppendLine("Missing:  the last changes, if the lost nodes confirmed them without this one. All locks and leases: their holders take them anew.");
-        text.AppendLine("Shut out, for ever:");
+        text.AppendLine("Missing:  writes that only the lost nodes acknowledged. All locks and leases; their holders must acquire them again.");
+        text.AppendLine("Fenced permanently:");
         foreach (var other in others)
         {
             text.AppendLine(CultureInfo.InvariantCulture,
                 $"          {other.Node}  {other.Address}  {(other.IsReplaced ? "its disk was replaced" : "does not answer")}");
         }
 
-        text.AppendLine("          If they are only down or out of reach, say no, and nothing is missing. After a yes, never start their old data again: they are told that their cluster is over only by a node of the new one that runs.");
+        text.AppendLine("          If they are only down or unreachable, answer no, and nothing is lost. After a yes, never start them on");
+        text.AppendLine("          their old data: they learn that they are fenced only from a running node of the new cluster.");
         text.AppendLine(CultureInfo.InvariantCulture, $"Old data: stays in {file}, until you delete it.");
         return text.ToString();
     }
@@ -156,7 +157,7 @@ internal static class Recovery
             throw new SettingsException($"--recover: nothing has changed; if this is what you want, add --yes {self}");
         }
 
-        await Console.Error.WriteAsync("Are the disks of these nodes lost for good? Write yes or no: ");
+        await Console.Error.WriteAsync("Are the disks of these nodes permanently lost? Type yes or no: ");
         var answer = await Task.Run(answers.ReadLine, cancellationToken).WaitAsync(cancellationToken);
         if (answer?.Trim() != "yes")
         {

@@ -31,7 +31,7 @@ internal static class Remains
 
         using var identity = NodeIdentity.Open(new DoozerOptions { DataDirectory = directory });
         var (store, _) = await Recovery.ReadAsync(identity, NullLoggerFactory.Instance)
-            ?? throw new SettingsException($"--dump: the node in '{Path.GetFullPath(directory)}' has got nothing of its cluster yet");
+            ?? throw new SettingsException($"--dump: the node in '{Path.GetFullPath(directory)}' has not received any data from its cluster yet");
         var text = new OutputWriter(output);
         foreach (var file in store.Walk(Glob.Everything).Where(file => !ControlFiles.Contains(file.Path) && store.LeaseOf(file.Path).IsNone))
         {

@@ -26,18 +26,18 @@ internal static class Restoration
             // A service has its options at every start.
             if (JournalFile.Exists(directory) && await FindBackupAsync(directory, loggers) == Path.GetFullPath(file))
             {
-                return "--restore has no effect, because this node has restored that backup already and goes on with its data; take the option out of its start command";
+                return "--restore has no effect, because this node has restored that backup already and continues with its data; remove the option from its start command";
             }
 
             throw new SettingsException($"--restore needs an empty data directory, and there is something in '{directory}'; "
-                + "to go on with what is there, leave out --restore; to restore the backup, give another directory with -d");
+                + "to use the existing data, leave out --restore; to restore the backup, give another directory with -d");
         }
 
         var backup = Read(file);
         await RequireOldClusterStoppedAsync(settings, cancellationToken);
         var (files, revision) = await Refounding.RunAsync(backup.View, null, null, settings, loggers, cancellationToken);
         return string.Create(CultureInfo.InvariantCulture,
-            $"restored {files} files as they were at revision {backup.Revision} (those below /ctl are new: access tokens must be made again); the new cluster goes on at revision {revision}");
+            $"restored {files} files as they were at revision {backup.Revision} (/ctl is not restored: create the access tokens again); the new cluster continues at revision {revision}");
     }
 
     /// <summary>The backup from which the cluster of a data directory was founded; null for none.</summary>
@@ -73,8 +73,8 @@ internal static class Restoration
         }
         catch (InvariantViolationException exception)
         {
-            throw new SettingsException($"--restore: '{file}' is not a whole backup, and nothing was restored; use another one: {exception.Message}. "
-                + "A backup is what 'doozer backup' writes; the text of 'doozer dump' goes into a cluster that runs, with 'doozer load'");
+            throw new SettingsException($"--restore: '{file}' is not a complete backup, and nothing was restored; use another one: {exception.Message}. "
+                + "A backup is what 'doozer backup' writes; to load the output of 'doozer dump' into a running cluster, use 'doozer load'");
         }
         catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
         {

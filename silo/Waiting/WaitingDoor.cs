@@ -78,7 +78,7 @@ internal sealed class WaitingDoor : IHostedService, IAsyncDisposable
                 // The node starts all the same: what is wrong with this door concerns only those who ask here.
                 if (!_ending.IsCancellationRequested)
                 {
-                    Say($"nobody is told at {_settings.Name} what this node waits for; it tries again: {exception.Message}");
+                    Say($"cannot serve startup status on {_settings.Name}; retrying: {exception.Message}");
                 }
             }
 
@@ -127,13 +127,13 @@ internal sealed class WaitingDoor : IHostedService, IAsyncDisposable
             var lost = LostDisks.Explain(here, replaced, silent);
             if (lost is not null && silent.FirstOrDefault(node => register.WhyRefused(node) is not null) is { } other)
             {
-                lost = $"{other} runs and does not let this node in: {register.WhyRefused(other)}; give all nodes the same secret, or certificates of one authority";
+                lost = $"{other} is running and rejects this node: {register.WhyRefused(other)}; give all nodes the same secret, or certificates from one CA";
             }
 
             _waits = lost ?? "the node is starting";
             if (lost is not null)
             {
-                Say($"this node waits: {lost}");
+                Say($"this node is waiting: {lost}");
             }
         }
 

@@ -14,19 +14,19 @@ internal static class WebCommandLine
 
     public static readonly Option<string> Web = new("-w", "--web")
     {
-        Description = "Address of the web view; false switches it off. [DOOZER_WEB, default 127.0.0.1:8000]",
+        Description = "Address of the web UI and HTTP API; false disables them. [DOOZER_WEB, default 127.0.0.1:8000]",
         HelpName = "host:port|false",
     };
 
     public static readonly Option<bool> Remote = new("--web-remote")
     {
-        Description = "Let other machines read the web view without signing in. By default only this machine may. When DOOZER_ROSECRET is "
-            + "set, everybody must sign in. [DOOZER_WEB_REMOTE]",
+        Description = "Let other machines read the web UI without signing in. By default only this machine may. When DOOZER_ROSECRET is "
+            + "set, all users must sign in. [DOOZER_WEB_REMOTE]",
     };
 
     public static readonly Option<string[]> Host = new("--web-host")
     {
-        Description = "Another host name under which browsers may open the web view; may be repeated. IP addresses, localhost and the "
+        Description = "Another host name under which browsers may open the web UI; may be repeated. IP addresses, localhost and the "
             + "machine's name always work. [DOOZER_WEB_HOST, separated by commas]",
         HelpName = "name",
     };
@@ -51,7 +51,7 @@ internal static class WebCommandLine
         }
         catch (SocketException) when (given is not null && Spelling.FindNearest(given, Words) is not null)
         {
-            throw new SettingsException($"-w: write host:port for the web view or false for none, not '{given}'");
+            throw new SettingsException($"-w: write host:port for the web UI or false for none, not '{given}'");
         }
         catch (SocketException exception)
         {

@@ -55,16 +55,16 @@ internal sealed class WebView : IAsyncDisposable
             starting = false;
             var hint = settings.Identity?.Secret is not null ? " (sign in with the cluster's secret)"
                 : string.IsNullOrEmpty(settings.ReadWriteSecret) ? " (read only; set DOOZER_RWSECRET to allow editing)" : "";
-            return new(host, $"the web view is at {(options.Identity is null ? "http" : "https")}://{web.Name}/{hint}");
+            return new(host, $"the web UI is at {(options.Identity is null ? "http" : "https")}://{web.Name}/{hint}");
         }
         catch (IOException exception) when (web.IsDefault)
         {
             // A page is not worth a node: several that were started on one machine without -w all serve.
-            return new(null, $"no web view: {Reason(exception, web)}; choose another address with -w, or switch it off with -w false");
+            return new(null, $"no web UI: {Reason(exception, web)}; choose another address with -w, or disable it with -w false");
         }
         catch (IOException exception)
         {
-            throw new SettingsException($"-w: {Reason(exception, web)}; choose another address, or switch the web view off with -w false");
+            throw new SettingsException($"-w: {Reason(exception, web)}; choose another address, or disable the web UI with -w false");
         }
     }
 

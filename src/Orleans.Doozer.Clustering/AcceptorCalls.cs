@@ -58,7 +58,7 @@ internal sealed class AcceptorCalls(
                 : await client.CallAsync(address, clusterId, request, stopping, peer.Node);
             if (PeerRules.Refuse(reply) is { } flaw)
             {
-                problems[address] = $"{address}: the answer of node {peer.Node} cannot be true: {flaw}";
+                problems[address] = $"{address}: invalid reply from node {peer.Node}: {flaw}";
                 return (peer.Node, null);
             }
 

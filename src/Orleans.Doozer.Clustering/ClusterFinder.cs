@@ -52,7 +52,7 @@ internal sealed class ClusterFinder(
 
     /// <summary>Joins, however long it takes: the cluster's id is taken from whoever answers, once, and is kept for ever.</summary>
     /// <returns>Whether it joined; false when there is no cluster and this node is to found it.</returns>
-    /// <exception cref="RegisterConfigurationException">It is another cluster than this node was told to join.</exception>
+    /// <exception cref="RegisterConfigurationException">It is another cluster than this node is configured to join.</exception>
     public async Task<bool> AttachAsync(CancellationToken cancellationToken)
     {
         var began = time.GetTimestamp();
@@ -155,7 +155,7 @@ internal sealed class ClusterFinder(
                 }
 
                 throw new RegisterUnavailableException(
-                    $"Node {peer.Node} cannot become an acceptor: at {peer.Address} is node {welcome.Node} of cluster {welcome.ClusterId}.");
+                    $"Node {peer.Node} cannot become an acceptor: {peer.Address} belongs to node {welcome.Node} of cluster {welcome.ClusterId}.");
             }
 
             // A listener that has just come up may be slow to answer the first time; one that stays silent is refused.
@@ -220,13 +220,13 @@ internal sealed class ClusterFinder(
         if (!string.IsNullOrEmpty(options.ClusterId) && welcome.ClusterId != options.ClusterId)
         {
             throw new RegisterConfigurationException(
-                $"The node at {address} belongs to cluster {welcome.ClusterId}; this node was told to join {options.ClusterId}.");
+                $"The node at {address} belongs to cluster {welcome.ClusterId}; this node is configured to join {options.ClusterId}.");
         }
 
         if (welcome.ClusterName != options.ClusterName)
         {
             throw new RegisterConfigurationException(
-                $"The node at {address} belongs to the cluster named '{welcome.ClusterName}'; this node was told to join '{options.ClusterName}'.");
+                $"The node at {address} belongs to the cluster named '{welcome.ClusterName}'; this node is configured to join '{options.ClusterName}'.");
         }
     }
 
@@ -256,7 +256,7 @@ internal sealed class ClusterFinder(
             var reply = await client.CallAsync(address, clusterId, new HelloRequest(peers.Self.Node, peers.Self.Address), cancellationToken, name);
             if (PeerRules.Refuse(reply) is { } flaw)
             {
-                throw new IOException($"{address}: what answers there cannot be true: {flaw}");
+                throw new IOException($"{address}: invalid reply: {flaw}");
             }
 
             if (reply is not WelcomeReply { ClusterId.Length: > 0 } welcome)

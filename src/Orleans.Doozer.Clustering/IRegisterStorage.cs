@@ -1,9 +1,9 @@
 namespace Orleans.Doozer.Clustering;
 
-/// <summary>Keeps a register node's votes. What was saved must be there after a crash, whole: half a vote is a broken promise.</summary>
+/// <summary>Stores a register node's votes. Each save must be atomic and survive a crash.</summary>
 public interface IRegisterStorage
 {
-    /// <summary>The votes saved last; null when nothing was ever saved.</summary>
+    /// <summary>Loads the most recently saved votes, or null if there are none.</summary>
     /// <exception cref="InvalidDataException">The bytes are damaged: the node must stop, never guess.</exception>
     RegisterVotes? Load();
 
@@ -11,7 +11,7 @@ public interface IRegisterStorage
     Task SaveAsync(RegisterVotes votes, CancellationToken cancellationToken);
 }
 
-/// <summary>Votes in memory, for nodes that keep no data: such a node draws a new identity each time it starts.</summary>
+/// <summary>Stores votes in memory. The node needs a new identity at each start.</summary>
 public sealed class MemoryRegisterStorage : IRegisterStorage
 {
     private volatile RegisterVotes? _votes;

@@ -5,10 +5,10 @@ namespace Orleans.Doozer.Clustering;
 /// <summary>Every log line of the project.</summary>
 internal static partial class Log
 {
-    [LoggerMessage(1, LogLevel.Information, "Founded cluster {ClusterId} ('{ClusterName}'); the membership register listens at {Address}.")]
+    [LoggerMessage(1, LogLevel.Information, "Bootstrapped cluster {ClusterId} ('{ClusterName}'); the membership register listens at {Address}.")]
     public static partial void Founded(this ILogger logger, string clusterId, string clusterName, string address);
 
-    [LoggerMessage(16, LogLevel.Information, "The new cluster has only this node yet. If the node belongs to another cluster, stop it now, and start it with an empty data directory and the list of all nodes.")]
+    [LoggerMessage(16, LogLevel.Information, "This node is the only member of the new cluster. If the node belongs to another cluster, stop it now, and start it with an empty data directory and the list of all nodes.")]
     public static partial void FoundedAlone(this ILogger logger);
 
     [LoggerMessage(2, LogLevel.Information, "Joined the membership register of cluster {ClusterId} ('{ClusterName}') through {Address}.")]
@@ -28,7 +28,7 @@ internal static partial class Log
     public static partial void WaitingForTable(this ILogger logger, string reason);
 
     [LoggerMessage(6, LogLevel.Warning,
-        "The membership register refused a message that cannot be true, and does not tell of others like it for a minute. {Reason}")]
+        "The membership register rejected an invalid message; similar entries are suppressed for a minute. {Reason}")]
     public static partial void Refused(this ILogger logger, string reason);
 
     [LoggerMessage(7, LogLevel.Error, "This node could not vote in the membership register.")]
@@ -37,7 +37,7 @@ internal static partial class Log
     [LoggerMessage(8, LogLevel.Warning, "A connection to the membership register failed.")]
     public static partial void ConnectionFailed(this ILogger logger, Exception exception);
 
-    [LoggerMessage(9, LogLevel.Debug, "A connection to the membership register ended: {Reason}")]
+    [LoggerMessage(9, LogLevel.Debug, "A connection to the membership register closed: {Reason}")]
     public static partial void ConnectionClosed(this ILogger logger, string reason);
 
     [LoggerMessage(10, LogLevel.Warning, "The membership register could not accept a connection.")]

@@ -19,7 +19,7 @@ internal sealed class PeerDoor(
         var votes = acceptor.Votes;
         if (clusterId.Length > PeerRules.NameLength)
         {
-            return Tell("no cluster has such a long id");
+            return Tell("the cluster id is too long");
         }
 
         // Of another cluster's requests nothing is kept; their senders are told which one this is.
@@ -64,7 +64,7 @@ internal sealed class PeerDoor(
 
     private string Tell(string flaw)
     {
-        var reason = $"node {peers.Self.Node} refuses a message that cannot be true: {flaw}";
+        var reason = $"node {peers.Self.Node} rejects an invalid message: {flaw}";
         lock (_gate)
         {
             if (_told is { } told && time.GetElapsedTime(told) < Quiet)

@@ -1,9 +1,9 @@
 namespace Orleans.Doozer.Clustering;
 
-/// <summary>No majority of the register's acceptors answered in time. The change may have happened or may still; ask again.</summary>
+/// <summary>Reports that no majority of the acceptors answered in time. The change may still take effect; retry.</summary>
 public sealed class RegisterUnavailableException(string message, Exception? inner = null) : Exception(message, inner);
 
-/// <summary>The node is set up in a way that cannot work; the message is a sentence for the operator.</summary>
+/// <summary>Reports an invalid node configuration. The message is written for the operator.</summary>
 public sealed class RegisterConfigurationException(string message) : Exception(message)
 {
     /// <summary>Gets whether the node is fenced: another cluster has replaced its cluster.</summary>

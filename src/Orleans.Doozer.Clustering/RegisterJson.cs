@@ -42,7 +42,7 @@ internal sealed class RowsConverter : JsonConverter<ImmutableSortedDictionary<st
         var rows = ImmutableSortedDictionary.CreateBuilder<string, MembershipRow>(StringComparer.Ordinal);
         if (reader.TokenType != JsonTokenType.StartArray)
         {
-            throw new JsonException("the rows are no list");
+            throw new JsonException("the rows are not a list");
         }
 
         while (reader.Read() && reader.TokenType != JsonTokenType.EndArray)

@@ -7,8 +7,8 @@ using Orleans.Doozer.Security;
 namespace Orleans.Doozer.Clustering;
 
 /// <summary>
-/// One node of the membership register: its listener, its acceptor and votes, and its proposer. Needs no Orleans, and outlives the
-/// silo: a silo may restart beside it.
+/// Runs one node of the membership register: its listener, acceptor and proposer. It does not depend on Orleans, and outlives
+/// restarts of the silo.
 /// </summary>
 public sealed class RegisterNode : ISiloList, IAsyncDisposable
 {
@@ -27,7 +27,7 @@ public sealed class RegisterNode : ISiloList, IAsyncDisposable
     private RegisterListener? _listener;
     private volatile bool _isLeaving;
 
-    /// <summary>Makes a node that is not started yet.</summary>
+    /// <summary>Creates a node without starting it.</summary>
     public RegisterNode(RegisterNodeOptions options, ILogger<RegisterNode>? logger = null, TimeProvider? time = null)
     {
         _options = options;
@@ -48,7 +48,7 @@ public sealed class RegisterNode : ISiloList, IAsyncDisposable
     /// <summary>The node.</summary>
     public NodeId Self => _options.Self;
 
-    /// <summary>How the members prove to each other that they are; null when nobody asks for that.</summary>
+    /// <summary>Gets the credentials that authenticate members, or null without authentication.</summary>
     public ClusterIdentity? Identity => _options.Identity;
 
     /// <summary>Where others reach this node's listener; empty before the start.</summary>
@@ -93,7 +93,7 @@ public sealed class RegisterNode : ISiloList, IAsyncDisposable
         if (isFounding && string.IsNullOrEmpty(_options.ClusterId))
         {
             throw new RegisterConfigurationException(
-                "This node has no data and nobody to attach to, so it would found a cluster: give it a new ClusterId, or an address to attach to.");
+                "This node has no data and no Attach address, so it would bootstrap a cluster: give it a new ClusterId, or an address to attach to.");
         }
 
         try
@@ -153,8 +153,8 @@ public sealed class RegisterNode : ISiloList, IAsyncDisposable
     }
 
     /// <summary>
-    /// Walks to an acceptor set one change at a time, additions first; from one acceptor to three in one step. Stops where it fails; call again to go on.
-    /// Nothing happens when the set is in force already.
+    /// Changes the acceptor set one member at a time, additions first, or from one acceptor to three in one step. After a
+    /// failure, call it again to continue. Does nothing if the set is already in force.
     /// </summary>
     /// <exception cref="RegisterUnavailableException">A new acceptor, or a majority, did not answer.</exception>
     public async Task SetAcceptorsAsync(
@@ -184,18 +184,18 @@ public sealed class RegisterNode : ISiloList, IAsyncDisposable
         }
     }
 
-    /// <summary>Notes that a silo is alive.</summary>
+    /// <summary>Records a silo's heartbeat.</summary>
     /// <exception cref="RegisterUnavailableException">No majority answered in time.</exception>
     public async Task NoteAliveAsync(string silo, long ticks, CancellationToken cancellationToken = default)
     {
         if (!await _heartbeats.ExchangeAsync([new SiloTime(silo, ticks)], [], cancellationToken))
         {
             throw new RegisterUnavailableException(
-                $"No majority of the register's {Acceptors.Count} acceptors took the sign of life of silo {silo}.");
+                $"No majority of the register's {Acceptors.Count} acceptors accepted the heartbeat of silo {silo}.");
         }
     }
 
-    /// <summary>The newest sign of life of each silo; what could be had when no majority answers, since it is best effort.</summary>
+    /// <summary>Reads each silo's latest heartbeat. Without a majority, returns those of the acceptors that answered.</summary>
     public async Task<IReadOnlyDictionary<string, long>> ReadAliveAsync(CancellationToken cancellationToken = default)
     {
         var alive = new Dictionary<string, long>(StringComparer.Ordinal);
@@ -297,8 +297,8 @@ public sealed class RegisterNode : ISiloList, IAsyncDisposable
     }
 
     /// <summary>
-    /// Where another process answers as this node, which then runs on a copy of its data: one vote would count twice. Null when there
-    /// is none, as far as the acceptors' addresses tell.
+    /// Finds an acceptor address at which another process runs on a copy of this node's data, which would count its vote twice.
+    /// Returns null if there is none.
     /// </summary>
     public Task<string?> FindDoubleAsync(CancellationToken cancellationToken = default) =>
         _monitor.FindDuplicateAsync(cancellationToken);

@@ -4,35 +4,38 @@ using Orleans.Doozer.Security;
 
 namespace Orleans.Doozer.Clustering;
 
-/// <summary>What a <see cref="RegisterNode"/> needs to know.</summary>
+/// <summary>Configures a <see cref="RegisterNode"/>.</summary>
 public class RegisterNodeOptions
 {
     /// <summary>The node's identity.</summary>
     public NodeId Self { get; set; }
 
     /// <summary>
-    /// The cluster. A node that founds one must be given a new id; any other learns it from its votes or from the node it attaches
-    /// to, and refuses to go on when that is another than this one.
+    /// Gets or sets the cluster id. A bootstrap node needs a new id. Other nodes learn it from their storage or from a peer,
+    /// and refuse to start if it differs from this value.
     /// </summary>
     public string? ClusterId { get; set; }
 
     /// <summary>The cluster's name, which must be the same on all its nodes.</summary>
     public string ClusterName { get; set; } = "local";
 
-    /// <summary>Where the register listens; port 0 takes a free one.</summary>
+    /// <summary>Gets or sets the listen endpoint. Port 0 selects a free port.</summary>
     public IPEndPoint? ListenEndpoint { get; set; }
 
-    /// <summary>The <c>host:port</c> at which others reach it; the listening endpoint when null.</summary>
+    /// <summary>Gets or sets the <c>host:port</c> at which peers reach the node. The default is the listen endpoint.</summary>
     public string? AdvertisedAddress { get; set; }
 
     /// <summary>
-    /// Register listeners (<c>host:port</c>) of the cluster to join. All nodes may have the same list: when each node on it has said that it
-    /// belongs to no cluster, the first founds one (<see cref="CreateCluster"/>). A node that is not on its own list never founds a cluster.
+    /// Gets the register addresses (<c>host:port</c>) of the cluster to join. All nodes can use the same list: once every
+    /// listed node reports no cluster, the first one bootstraps it (<see cref="CreateCluster"/>). A node that is not on its own
+    /// list never bootstraps.
     /// </summary>
     public IList<string> Attach { get; } = [];
 
-    /// <summary>Makes the id of the cluster that this node, the first of <see cref="Attach"/>, founds; the same id if it is asked again. With null the
-    /// node may only join.</summary>
+    /// <summary>
+    /// Gets or sets the function that creates the cluster id when this node bootstraps. Repeated calls must return the same id.
+    /// If it is null, the node can only join.
+    /// </summary>
     public Func<CancellationToken, Task<string>>? CreateCluster { get; set; }
 
     /// <summary>
@@ -51,32 +54,34 @@ public class RegisterNodeOptions
     /// <summary>Gets or sets the source of the cluster's age. With it, the node decides itself whether it is displaced.</summary>
     internal Func<TimeSpan?>? ClusterAge { get; set; }
 
-    /// <summary>How a listener is called in messages to the operator, who may know it by another address.</summary>
+    /// <summary>Gets or sets the function that formats a register address for messages to the operator.</summary>
     public Func<string, string> NameOf { get; set; } = address => address;
 
     /// <summary>
-    /// Finds more of them, anew at each try; an <see cref="IOException"/> is a reason to wait. A node that has joined asks it too, when
-    /// the acceptors are no longer where it knew them.
+    /// Gets or sets the function that discovers more addresses at each attempt; after an <see cref="IOException"/> the node
+    /// waits and retries. A member also calls it when its acceptors have moved.
     /// </summary>
     public Func<CancellationToken, Task<IReadOnlyList<string>>>? Discover { get; set; }
 
-    /// <summary>How the nodes and clients of the cluster prove to each other that they belong to it; all need the same. Null: nobody asks for that, and
-    /// whoever reaches the ports has full access.</summary>
+    /// <summary>
+    /// Gets or sets the credentials that authenticate nodes and clients. If it is null, anyone who can reach the ports has full
+    /// access.
+    /// </summary>
     public ClusterIdentity? Identity { get; set; }
 
-    /// <summary>Keeps the votes.</summary>
+    /// <summary>Gets or sets the storage of the node's votes.</summary>
     public IRegisterStorage Storage { get; set; } = new MemoryRegisterStorage();
 
-    /// <summary>How long opening a connection may take.</summary>
+    /// <summary>Gets or sets the connection timeout.</summary>
     public TimeSpan ConnectTimeout { get; set; } = TimeSpan.FromMilliseconds(500);
 
-    /// <summary>How long a peer may take to answer.</summary>
+    /// <summary>Gets or sets the timeout of one call to a peer.</summary>
     public TimeSpan CallTimeout { get; set; } = TimeSpan.FromSeconds(1);
 
-    /// <summary>How long a read or change is tried before it fails.</summary>
+    /// <summary>Gets or sets the timeout of a read or change, including retries.</summary>
     public TimeSpan OperationTimeout { get; set; } = TimeSpan.FromSeconds(5);
 
-    /// <summary>Every mistake as a sentence.</summary>
+    /// <summary>Returns one message for each invalid setting.</summary>
     public IEnumerable<string> Mistakes()
     {
         if (Self.IsNone)
@@ -90,17 +95,17 @@ public class RegisterNodeOptions
         }
         else if (AdvertisedAddress is null && (ListenEndpoint.Address.Equals(IPAddress.Any) || ListenEndpoint.Address.Equals(IPAddress.IPv6Any)))
         {
-            yield return $"ListenEndpoint {ListenEndpoint} is every address: set AdvertisedAddress to the one that others can reach.";
+            yield return $"ListenEndpoint {ListenEndpoint} is a wildcard address: set AdvertisedAddress to the one that others can reach.";
         }
 
         if (AdvertisedAddress is not null && !RegisterAddress.TryParse(AdvertisedAddress, out _, out _))
         {
-            yield return $"AdvertisedAddress '{AdvertisedAddress}' is no address: write host:port.";
+            yield return $"AdvertisedAddress '{AdvertisedAddress}' is not an address: write host:port.";
         }
 
         foreach (var address in Attach.Where(address => !RegisterAddress.TryParse(address, out _, out _)))
         {
-            yield return $"Attach '{address}' is no address: write host:port.";
+            yield return $"Attach '{address}' is not an address: write host:port.";
         }
 
         if (string.IsNullOrWhiteSpace(ClusterName))

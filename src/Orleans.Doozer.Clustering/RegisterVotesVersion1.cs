@@ -66,7 +66,7 @@ internal sealed class RegisterVotesVersion1(BinaryReader reader)
     private ImmutableArray<T> ReadList<T>(Func<T> read) => [.. Enumerable.Range(0, reader.ReadInt32()).Select(_ => read())];
 
     private string ReadText() => ReadOptionalText()
-        ?? throw new InvalidDataException("The register's votes lack a required text.");
+        ?? throw new InvalidDataException("The register's votes lack a required string.");
 
     private string? ReadOptionalText() =>
         reader.ReadInt32() is >= 0 and var length ? Encoding.UTF8.GetString(reader.ReadBytes(length)) : null;

@@ -6,8 +6,8 @@ using Orleans.Doozer.Consensus;
 namespace Orleans.Doozer.Clustering;
 
 /// <summary>
-/// Votes in a directory of their own, for an application whose silos have no other journal: the node's identity and its votes in one
-/// SQLite database, which no second process may open. One node, one directory: never copy it, never share it.
+/// Stores a node's identity and votes in a SQLite database, for silos without a Doozer journal. A directory belongs to one
+/// node: never copy or share it.
 /// </summary>
 public sealed class SqliteRegisterStorage : IRegisterStorage, IDisposable
 {
@@ -22,10 +22,10 @@ public sealed class SqliteRegisterStorage : IRegisterStorage, IDisposable
         Node = node;
     }
 
-    /// <summary>The identity that was drawn when the directory was made.</summary>
+    /// <summary>Gets the node id that was generated when the directory was created.</summary>
     public NodeId Node { get; }
 
-    /// <summary>Opens a directory, or makes it with a new identity.</summary>
+    /// <summary>Opens a directory, or creates it with a new node id.</summary>
     /// <exception cref="RegisterConfigurationException">It cannot be used; the message says why, and the remedy.</exception>
     public static SqliteRegisterStorage Open(string directory)
     {

@@ -51,7 +51,7 @@ public sealed class AttachTests
         await Poll.UntilAsync(() => Task.FromResult(!lines.Said.IsEmpty), TimeSpan.FromMinutes(2), "it says what it waits for");
 
         var (text, _) = lines.Said.First();
-        Assert.Contains($"{noisy.LocalEndpoint}: what answers there is no membership register", text, StringComparison.Ordinal);
+        Assert.Contains($"{noisy.LocalEndpoint}: the endpoint is not a membership register", text, StringComparison.Ordinal);
         Assert.Contains($"{mute.LocalEndpoint}: no answer within", text, StringComparison.Ordinal);
         Assert.Contains("no-such-host.invalid:23046: ", text, StringComparison.Ordinal);
         await stop.CancelAsync();

@@ -49,15 +49,15 @@ public sealed class ConfigurationTests : IDisposable
 
     [Theory]
     [InlineData("Listen", null, "Listen is not set")]
-    [InlineData("Listen", "nonsense", "Listen 'nonsense' is no address")]
+    [InlineData("Listen", "nonsense", "Listen 'nonsense' is not an address")]
     [InlineData("Listen", "localhost:1", "must be an IP address")]
     [InlineData("Listen", "0.0.0.0:1", "set AdvertisedAddress")]
-    [InlineData("Attach", "nonsense", "Attach 'nonsense' is no address")]
-    [InlineData("ConnectionString", "nonsense", "ConnectionString 'nonsense' is no cluster address")]
+    [InlineData("Attach", "nonsense", "Attach 'nonsense' is not an address")]
+    [InlineData("ConnectionString", "nonsense", "ConnectionString 'nonsense' is not a cluster address")]
     [InlineData("InMemory", "perhaps", "InMemory 'perhaps' is neither")]
     [InlineData("InMemory", null, "Data is not set")]
-    [InlineData("Data", "somewhere", "exclude each other")]
-    [InlineData("Acceptors", "two", "Acceptors 'two' is no number")]
+    [InlineData("Data", "somewhere", "are mutually exclusive")]
+    [InlineData("Acceptors", "two", "Acceptors 'two' is not a number")]
     [InlineData("ServiceKey", "coordination", "there is no connection string 'coordination'")]
     [InlineData("Acceptors", "2", "must be 1, 3 or 5")]
     public async Task Configuration_OfASiloWithAMistake_IsRefusedInOneLine(string key, string? value, string expected)
@@ -75,7 +75,7 @@ public sealed class ConfigurationTests : IDisposable
 
     [Theory]
     [InlineData("Attach", null, "no address is set")]
-    [InlineData("Attach", "nonsense", "Attach 'nonsense' is no address")]
+    [InlineData("Attach", "nonsense", "Attach 'nonsense' is not an address")]
     [InlineData("ConnectionString", "doozer:?", "names no address")]
     public async Task Configuration_OfAClientWithAMistake_IsRefusedInOneLine(string key, string? value, string expected) =>
         await RequireRefusalAsync(() => Client((key, value)), expected);

@@ -51,7 +51,7 @@ public sealed class BackupTests(SharedNode shared) : IDisposable
         Assert.Equal(0, (await DoozerAsync(restored, "add", "/since", "x")).ExitCode);
         Assert.Equal(0, await restored.StopAsync());
         await restored.StartAsync();
-        Assert.Contains("take the option out of its start command", restored.Log, StringComparison.Ordinal);
+        Assert.Contains("remove the option from its start command", restored.Log, StringComparison.Ordinal);
         Assert.Equal("x", (await DoozerAsync(restored, "get", "/since")).Output);
     }
 

@@ -66,7 +66,7 @@ public sealed class ClockTests : IAsyncLifetime
         node.Start();
         await node.WaitAsync();
 
-        Assert.Contains("it restarts", node.Log, StringComparison.Ordinal);
+        Assert.Contains("; restarting", node.Log, StringComparison.Ordinal);
         await RequireReadEverywhereAsync("/second", 0);
     }
 

@@ -108,7 +108,7 @@ public sealed class CommandLineTests
 
         authority.Write("late", days: -1);
         var late = Read(Options(authority.FilesOf("late")));
-        Assert.Contains("the certificate of 127.0.0.1:8046 ended on ", Assert.Single(SecurityNotices.Of(late, TimeProvider.System)), StringComparison.Ordinal);
+        Assert.Contains("the certificate of 127.0.0.1:8046 expired on ", Assert.Single(SecurityNotices.Of(late, TimeProvider.System)), StringComparison.Ordinal);
 
         static string Refuse(IdentitySettings files) => Assert.Throws<SettingsException>(() => Read(Options(files))).Message;
 
@@ -192,7 +192,7 @@ public sealed class CommandLineTests
         using var taken = new TcpListener(IPAddress.Loopback, 0);
         taken.Start();
 
-        Assert.Equal($"-w: the address {taken.LocalEndpoint} is in use; choose another address, or switch the web view off with -w false", await RefusalAsync($"{taken.LocalEndpoint}"));
+        Assert.Equal($"-w: the address {taken.LocalEndpoint} is in use; choose another address, or disable the web UI with -w false", await RefusalAsync($"{taken.LocalEndpoint}"));
         Assert.Contains("cannot listen on", await RefusalAsync("192.0.2.1:8000"), StringComparison.Ordinal);
 
         static async Task<string> RefusalAsync(string address) =>
@@ -208,7 +208,7 @@ public sealed class CommandLineTests
 
         await using var web = await StartAsync(settings with { Web = settings.Web! with { IsDefault = true } });
 
-        Assert.StartsWith($"no web view: the address {taken.LocalEndpoint} is in use", web.Notice, StringComparison.Ordinal);
+        Assert.StartsWith($"no web UI: the address {taken.LocalEndpoint} is in use", web.Notice, StringComparison.Ordinal);
     }
 
     private static SiloSettings Read(params string[] arguments) => Read(Outside.Of(), arguments);

@@ -152,7 +152,7 @@ public sealed class NameServiceTests(SharedNode boot) : IClassFixture<SharedNode
     private static async Task RequireReadAsync(DoozerdProcess node, string path) => await Wait.UntilAsync(
         async () => (await Programs.RunAsync(Programs.Doozer, ["get", path], uri: node.Uri)).Output == "x", $"{path} is read at {node.Uri}");
 
-    private static bool HasFounded(DoozerdProcess node) => node.Log.Contains("Founded cluster", StringComparison.Ordinal);
+    private static bool HasFounded(DoozerdProcess node) => node.Log.Contains("Bootstrapped cluster", StringComparison.Ordinal);
 
     /// <summary>From the line "node ID of cluster 'NAME' (CLUSTER) serves on".</summary>
     private string ClusterOf(DoozerdProcess node) => Between(node.Log, $"of cluster '{_name}' (", ")");

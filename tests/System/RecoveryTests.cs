@@ -39,7 +39,7 @@ public sealed class RecoveryTests : IDisposable
         Directory.CreateDirectory(Path.Combine(_root, "new-cluster"));
         var done = await RecoverAsync(new StringReader("yes\n"));
         Assert.Contains("has the 1 files", done, StringComparison.Ordinal);
-        Assert.Contains("an empty data directory, and start it with its usual options: it joins. That goes for other, third", done, StringComparison.Ordinal);
+        Assert.Contains("an empty data directory and its usual options: other, third", done, StringComparison.Ordinal);
         var after = Identity();
         Assert.NotEqual(before.Node, after.Node);
         Assert.True(ClusterIncarnation.Succeeds(after.ClusterId!, before.ClusterId!));
@@ -61,7 +61,7 @@ public sealed class RecoveryTests : IDisposable
     {
         var before = await MakeSurvivorAsync("old~7");
 
-        Assert.EndsWith($"or without one with --recover --yes {before.Node}", await RecoverAsync(null), StringComparison.Ordinal);
+        Assert.EndsWith($"or --recover --yes {before.Node} in a script", await RecoverAsync(null), StringComparison.Ordinal);
         Assert.Equal(before, Identity());
         Assert.Contains("has the 1 files", await RecoverAsync(new StringReader("yes\n")), StringComparison.Ordinal);
         Assert.True(ClusterIncarnation.Succeeds(Identity().ClusterId!, before.ClusterId!));
@@ -70,8 +70,8 @@ public sealed class RecoveryTests : IDisposable
     /// <summary>A node that cannot talk to the others because of its secret would found a second cluster beside them.</summary>
     [Theory]
     [InlineData(null, null, "nothing is lost, a majority is here")]
-    [InlineData(Secret, null, "a node runs and answers")]
-    [InlineData(Secret, "8d3c07f5b2e94a16a0cb51f79e2d6384", "a node runs and answers")]
+    [InlineData(Secret, null, "a node is running at")]
+    [InlineData(Secret, "8d3c07f5b2e94a16a0cb51f79e2d6384", "a node is running at")]
     public async Task Recover_AnotherNodeAnswers_IsNotTheWay(string? secret, string? own, string problem)
     {
         _secret = own ?? "";

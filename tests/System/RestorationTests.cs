@@ -19,10 +19,10 @@ public sealed class RestorationTests : IDisposable
     public void Dispose() => Directory.Delete(_root, recursive: true);
 
     [Theory]
-    [InlineData("cut", "is not a whole backup")]
-    [InlineData("changed", "is not a whole backup")]
-    [InlineData("longer", "is not a whole backup")]
-    [InlineData("empty", "is not a whole backup")]
+    [InlineData("cut", "is not a complete backup")]
+    [InlineData("changed", "is not a complete backup")]
+    [InlineData("longer", "is not a complete backup")]
+    [InlineData("empty", "is not a complete backup")]
     [InlineData("missing", "the backup cannot be read")]
     public async Task Restore_FileIsNoWholeBackup_SaysSoAndLeavesNoDirectory(string damage, string expected)
     {
@@ -52,7 +52,7 @@ public sealed class RestorationTests : IDisposable
         File.Copy(file, file + "2");
         File.Delete(file);
 
-        Assert.Contains("take the option out of its start command", await RestoreAsync(file, "-d", data), StringComparison.Ordinal);
+        Assert.Contains("remove the option from its start command", await RestoreAsync(file, "-d", data), StringComparison.Ordinal);
         Assert.Contains("needs an empty data directory", await RefusalAsync(file + "2", "-d", data), StringComparison.Ordinal);
     }
 

@@ -53,7 +53,7 @@ public sealed partial class SettingsTests : IDisposable
     public void Refusal_BesideADoubt_SaysBoth()
     {
         Assert.EndsWith("DOOZER_INSECURE: write true or false, not 'treu'", Refuse("-l", "10.0.0.1"), StringComparison.Ordinal);
-        Assert.StartsWith("-w: write host:port for the web view or false for none, not 'flase'", Refuse("-w", "flase"), StringComparison.Ordinal);
+        Assert.StartsWith("-w: write host:port for the web UI or false for none, not 'flase'", Refuse("-w", "flase"), StringComparison.Ordinal);
 
         static string Refuse(params string[] arguments) =>
             Assert.Throws<SettingsException>(() => Read(Outside.Of(("DOOZER_INSECURE", "treu")), arguments)).Message;
@@ -258,7 +258,7 @@ public sealed partial class SettingsTests : IDisposable
         var settings = Read(Outside.Of(("DOOZER_ATACH", "db1,db2")), "-d", Path.Combine(_root, "data"));
 
         var refusal = Assert.Throws<SettingsException>(settings.RequireUnderstood).Message;
-        Assert.Contains("this node has no cluster yet and could found or join a wrong one: DOOZER_ATACH is not known", refusal, StringComparison.Ordinal);
+        Assert.Contains("this node has no cluster yet and could bootstrap or join the wrong one: DOOZER_ATACH is not known", refusal, StringComparison.Ordinal);
         Assert.False(Directory.Exists(settings.DataDirectory));
         Assert.Throws<SettingsException>((settings with { DataDirectory = null }).RequireUnderstood);
 

@@ -27,7 +27,7 @@ public sealed class WaitingDoorTests
         // Whatever goes wrong at this door, the node starts.
         var thief = new TcpListener(IPAddress.Loopback, port);
         thief.Start();
-        await using var door = new WaitingDoor(settings, identity, () => false, shown, "it looks for its cluster at db2:8046", time, log.Enqueue);
+        await using var door = new WaitingDoor(settings, identity, () => false, shown, "looking for its cluster at db2:8046", time, log.Enqueue);
         await Wait.UntilAsync(
             () =>
             {
@@ -40,11 +40,11 @@ public sealed class WaitingDoorTests
 
         var uri = $"doozer:?ca=127.0.0.1:{port}";
         Assert.Contains(
-            ": it looks for its cluster at db2:8046\nNO QUORUM: no node serves", (await Programs.RunAsync(Programs.Doozer, ["status"], uri: uri)).Output, StringComparison.Ordinal);
-        Assert.Contains("(it waits: it looks for", (await Programs.RunAsync(Programs.Doozer, ["get", "/x"], uri: uri)).Error, StringComparison.Ordinal);
+            ": looking for its cluster at db2:8046\nNO QUORUM: no node serves", (await Programs.RunAsync(Programs.Doozer, ["status"], uri: uri)).Output, StringComparison.Ordinal);
+        Assert.Contains("(it waits: looking for", (await Programs.RunAsync(Programs.Doozer, ["get", "/x"], uri: uri)).Error, StringComparison.Ordinal);
         await door.StartAsync(default);
         Assert.Contains("connection refused", (await Programs.RunAsync(Programs.Doozer, ["status"], uri: uri)).Error, StringComparison.Ordinal);
-        Assert.Contains("nobody is told at 127.0.0.1:", Assert.Single(log), StringComparison.Ordinal);
+        Assert.Contains("cannot serve startup status on 127.0.0.1:", Assert.Single(log), StringComparison.Ordinal);
     }
 
     /// <summary>Comes with the bytes of another protocol, and is sent away.</summary>

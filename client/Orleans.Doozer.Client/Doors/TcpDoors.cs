@@ -244,7 +244,7 @@ internal sealed class TcpDoors : IStoreDoors, IAsyncDisposable
         }
 
         _begunAnew = cluster;
-        return $"the cluster at {place.Address} is another one than before ({cluster}), and begins anew: it is at revision {revision}, and this program has seen revision "
+        return $"the cluster at {place.Address} was replaced by a new one ({cluster}): it is at revision {revision}, and this program has seen revision "
             + $"{Connection.Reached()}. What was written then is not there. If that is meant, start this program again; if not, correct the address or restore a backup";
     }
 

@@ -11,7 +11,7 @@ internal sealed class ClusteringSection(IConfigurationSection section)
 {
     /// <summary>The directory of identity and votes; null when nothing is kept.</summary>
     public string? Data => section["Data"] is { Length: > 0 } data
-        ? IsInMemory ? throw Wrong("Data and InMemory exclude each other: keep the votes in a directory or nowhere.") : data
+        ? IsInMemory ? throw Wrong("Data and InMemory are mutually exclusive: set only one.") : data
         : IsInMemory ? null : throw Wrong("Data is not set: name the directory in which the silo keeps its identity and its votes, or set InMemory to true.");
 
     public string? ClusterName => section["ClusterName"];
@@ -19,7 +19,7 @@ internal sealed class ClusteringSection(IConfigurationSection section)
     public string? Advertise => section["Advertise"];
 
     public int? Acceptors => section["Acceptors"] is not { } text ? null
-        : int.TryParse(text, out var number) ? number : throw Wrong($"Acceptors '{text}' is no number.");
+        : int.TryParse(text, out var number) ? number : throw Wrong($"Acceptors '{text}' is not a number.");
 
     /// <summary>How the members of the cluster prove that they are: <c>Secret</c>, or <c>SecretFile</c>; null for not at all.</summary>
     public ClusterIdentity? ReadIdentity()
@@ -43,7 +43,7 @@ internal sealed class ClusteringSection(IConfigurationSection section)
         var text = section["Listen"] ?? throw Wrong("Listen is not set: the membership register needs an address of its own, for example 10.0.0.1:23046.");
         if (!RegisterAddress.TryParse(text, out var host, out var port))
         {
-            throw Wrong($"Listen '{text}' is no address: write host:port.");
+            throw Wrong($"Listen '{text}' is not an address: write host:port.");
         }
 
         return IPAddress.TryParse(host, out var address)
@@ -59,7 +59,7 @@ internal sealed class ClusteringSection(IConfigurationSection section)
             : [.. (section["Attach"] ?? "").Split(',', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries)];
         foreach (var address in addresses.Where(address => !RegisterAddress.TryParse(address, out _, out _)))
         {
-            throw Wrong($"Attach '{address}' is no address: write host:port.");
+            throw Wrong($"Attach '{address}' is not an address: write host:port.");
         }
 
         if (section["ConnectionString"] is { } uri)

@@ -13,16 +13,18 @@ using Orleans.Doozer.Security;
 
 namespace Orleans.Hosting;
 
-/// <summary>Orleans clustering with nothing beside it: the membership table lives in a register that the silos replicate themselves.</summary>
+/// <summary>
+/// Adds Orleans clustering without an external database: the silos replicate the membership table in a register.
+/// </summary>
 public static class DoozerClusteringExtensions
 {
-    /// <summary>Clusters this silo with others, without anything beside them. The same call with the same <paramref name="silos"/> serves on each.</summary>
+    /// <summary>Adds clustering through the membership register. Use the same <paramref name="silos"/> on every silo.</summary>
     /// <param name="builder">The silo.</param>
-    /// <param name="listen">Where its membership register listens, as <c>10.0.0.2:23046</c>. It needs a port of its own.</param>
-    /// <param name="silos">Where those of all silos listen; the own address may be among them.</param>
-    /// <param name="directory">Where the silo keeps its identity and its votes. Null keeps them with the data of <c>AddDoozer()</c> or, without that, in memory:
-    /// then it comes back as a new silo, and when all are stopped the table is gone.</param>
-    /// <param name="secret">Keeps strangers out and encrypts what the silos say: the same on all of them and their clients; null for none.</param>
+    /// <param name="listen">The register's listen address, such as <c>10.0.0.2:23046</c>. It needs a port of its own.</param>
+    /// <param name="silos">The register addresses of all silos, optionally including this one.</param>
+    /// <param name="directory">The directory for the silo's identity and votes. Null uses the data of <c>AddDoozer()</c> or,
+    /// without that, memory: the silo then restarts as a new member, and the table is lost when all silos stop.</param>
+    /// <param name="secret">The shared secret that authenticates and encrypts all connections, or null for none.</param>
     public static ISiloBuilder UseDoozerClustering(
         this ISiloBuilder builder, string listen, IEnumerable<string> silos, string? directory = "doozer-register", string? secret = null)
     {
@@ -37,7 +39,7 @@ public static class DoozerClusteringExtensions
         return builder;
     }
 
-    /// <summary>Takes part in the membership register with a node that the silo starts and ends.</summary>
+    /// <summary>Adds clustering through a register node that starts and stops with the silo.</summary>
     public static ISiloBuilder UseDoozerClustering(this ISiloBuilder builder, Action<DoozerClusteringOptions> configure)
     {
         builder.Services.Configure(configure);
@@ -55,8 +57,8 @@ public static class DoozerClusteringExtensions
     }
 
     /// <summary>
-    /// Uses the membership register of a node that the caller started and ends: it outlives the silo, which may restart beside it. So a silo that falls
-    /// silent is declared dead soon.
+    /// Adds clustering through a register node that the caller starts and stops. The node outlives restarts of the silo, so an
+    /// unresponsive silo is declared dead quickly.
     /// </summary>
     public static ISiloBuilder UseDoozerClustering(this ISiloBuilder builder, RegisterNode register, DoozerTableOptions? table = null)
     {

@@ -2,17 +2,20 @@ using Orleans.Doozer.Clustering;
 
 namespace Orleans.Hosting;
 
-/// <summary>How a silo takes part in the membership register.</summary>
+/// <summary>Configures a silo's role in the membership register.</summary>
 public sealed class DoozerClusteringOptions : RegisterNodeOptions
 {
     /// <summary>
-    /// How many silos keep the register at most: 1, 3 or 5. One does until there are three, for of two both would be needed. A silo that starts adds itself
-    /// while there are fewer than wanted, and takes the place of one whose disk was lost, or that has been silent for <see cref="ReplaceAfter"/>.
+    /// Gets or sets the maximum number of acceptors: 1, 3 or 5. The register has one acceptor until three silos exist, because
+    /// two tolerate no failure. A starting silo becomes an acceptor if there are too few, or replaces one that lost its disk or
+    /// has been unresponsive for <see cref="ReplaceAfter"/>.
     /// </summary>
     public int Acceptors { get; set; } = 3;
 
-    /// <summary>How long a silo that keeps the register must have been silent before another takes its place. Default 1 min. A silo that starts at the address
-    /// of another one waits for nothing.</summary>
+    /// <summary>
+    /// Gets or sets how long an acceptor must be unresponsive before it is replaced. The default is one minute. A silo that
+    /// starts at an acceptor's address replaces it immediately.
+    /// </summary>
     public TimeSpan ReplaceAfter { get; set; } = TimeSpan.FromMinutes(1);
 
     /// <summary>How the table treats silos that were killed.</summary>

@@ -23,7 +23,7 @@ internal sealed class DoozerClusteringProviderBuilder : IProviderBuilder<ISiloBu
         if (section.ReadService(builder.Configuration) is not null)
         {
             // Both packages have a provider of this name, and Orleans takes either.
-            var type = Type.GetType(Membership) ?? throw section.Wrong("the membership can be in a cluster of doozerd with the package Orleans.Doozer.Providers: add it.");
+            var type = Type.GetType(Membership) ?? throw section.Wrong("storing membership in a doozerd cluster requires the package Orleans.Doozer.Providers: add it.");
             ((IProviderBuilder<ISiloBuilder>)Activator.CreateInstance(type)!).Configure(builder, name, configurationSection);
             return;
         }

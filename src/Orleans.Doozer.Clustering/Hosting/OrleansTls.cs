@@ -12,7 +12,7 @@ internal static class OrleansTls
     public static void EndWith(ClusterIdentity identity, IConnectionBuilder connections) => connections.Use(next => async connection =>
     {
         using var guest = identity.WhileAccepted(
-            connection.Features.Get<ITlsConnectionFeature>()?.RemoteCertificate, () => connection.Abort(new("the secret or certificate of the other side was changed")));
+            connection.Features.Get<ITlsConnectionFeature>()?.RemoteCertificate, () => connection.Abort(new("the peer's secret or certificate is no longer trusted")));
         await next(connection);
     });
 

@@ -95,7 +95,7 @@ internal sealed class DeadSilos(RegisterNode register, SiloIdentity starting, Do
             state => MembershipRows.BuryPredecessors(state, starting.Name, starting.Address), cancellationToken);
         if (buried)
         {
-            logger.Buried(starting.Name, "this node starts again");
+            logger.Buried(starting.Name, "this node restarted");
         }
     }
 
@@ -121,7 +121,7 @@ internal sealed class DeadSilos(RegisterNode register, SiloIdentity starting, Do
         }));
         if (unreachable.Count > 0 && (await register.UpdateAsync(now => MembershipRows.Bury(now, unreachable), cancellationToken)).Changed)
         {
-            logger.Buried(string.Join(", ", unreachable.Select(row => row.Silo)), "silent, and nobody listens there");
+            logger.Buried(string.Join(", ", unreachable.Select(row => row.Silo)), "no heartbeat, and its port is closed");
         }
     }
 

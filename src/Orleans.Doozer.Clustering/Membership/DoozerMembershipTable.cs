@@ -31,8 +31,8 @@ public sealed class DoozerMembershipTable(
     private volatile bool _isAlone;
 
     /// <summary>
-    /// Waits until the register answers: an exception here would end the silo, and a cluster that starts in any order has no
-    /// majority for its first moments. Then makes room for this silo.
+    /// Waits until the register has a majority, because an exception here would stop the silo. Then marks this silo's
+    /// predecessors as dead.
     /// </summary>
     public async Task InitializeMembershipTableAsync(bool tryInitTableVersion, CancellationToken cancellationToken)
     {
@@ -196,13 +196,14 @@ public sealed record SiloIdentity(string Name, SiloAddress Address);
 public sealed class DoozerTableOptions
 {
     /// <summary>
-    /// How long a silo must have given no sign of life before a starting silo that cannot connect to it marks it as dead.
+    /// Gets or sets how long a silo must have sent no heartbeat before a starting silo that cannot connect to it marks it as
+    /// dead.
     /// </summary>
     public TimeSpan SilentAfter { get; set; } = TimeSpan.FromSeconds(5);
 
     /// <summary>How long a connection attempt to such a silo may take.</summary>
     public TimeSpan ConnectTimeout { get; set; } = TimeSpan.FromMilliseconds(500);
 
-    /// <summary>How long a starting silo looks after such silos at most.</summary>
+    /// <summary>Gets or sets the maximum time that a starting silo spends checking such silos.</summary>
     public TimeSpan WatchFor { get; set; } = TimeSpan.FromMinutes(1);
 }

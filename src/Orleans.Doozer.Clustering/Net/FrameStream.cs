@@ -98,6 +98,6 @@ internal static class FrameStream
             [Mark, Version, .. var json] => JsonText.Read(json, type),
             [Mark, var other, ..] => throw new InvalidDataException(
                 $"it speaks version {other} and this program version {Version}: run one version of Doozer on all nodes"),
-            _ => throw new InvalidDataException("this is no frame of a register"),
+            _ => throw new InvalidDataException("not a membership register frame"),
         };
 }

@@ -14,7 +14,7 @@ internal static class JsonText
     {
         try
         {
-            return JsonSerializer.Deserialize(json, type) ?? throw new InvalidDataException("there is nothing in it");
+            return JsonSerializer.Deserialize(json, type) ?? throw new InvalidDataException("the message is empty");
         }
         catch (Exception exception) when (exception is JsonException or NotSupportedException)
         {

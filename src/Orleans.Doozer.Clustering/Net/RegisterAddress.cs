@@ -35,7 +35,7 @@ internal static class RegisterAddress
         const string Scheme = "doozer:?";
         if (!uri.StartsWith(Scheme, StringComparison.Ordinal))
         {
-            throw new FormatException($"'{uri}' is no cluster address: write doozer:?ca=host:port&ca=host:port.");
+            throw new FormatException($"'{uri}' is not a cluster address: write doozer:?ca=host:port&ca=host:port.");
         }
 
         var addresses = new List<string>();
@@ -51,7 +51,7 @@ internal static class RegisterAddress
 
                 addresses.Add(TryParse(address, out _, out _)
                     ? address
-                    : throw new FormatException($"'{address}' in '{uri}' is no address: write host:port."));
+                    : throw new FormatException($"'{address}' in '{uri}' is not an address: write host:port."));
             }
         }
 

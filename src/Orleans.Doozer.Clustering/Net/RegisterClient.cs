@@ -50,7 +50,7 @@ public sealed class RegisterClient(TimeSpan connectTimeout, TimeSpan callTimeout
         }
         catch (InvalidDataException exception)
         {
-            throw new IOException($"{address}: what answers there is no membership register of this version: {exception.Message}", exception);
+            throw new IOException($"{address}: the endpoint is not a membership register of this version: {exception.Message}", exception);
         }
         catch (Exception exception) when (exception is IOException or SocketException or ObjectDisposedException)
         {
@@ -171,7 +171,7 @@ public sealed class RegisterClient(TimeSpan connectTimeout, TimeSpan callTimeout
         {
             if (!RegisterAddress.TryParse(address, out var host, out var port))
             {
-                throw new IOException("this is no address");
+                throw new IOException("invalid address");
             }
 
             var client = new TcpClient();

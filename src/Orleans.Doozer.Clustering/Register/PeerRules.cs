@@ -35,8 +35,8 @@ internal static class PeerRules
     {
         PrepareRequest prepare => Refuse(prepare.Ballot, promised),
         AcceptRequest accept => Refuse(accept.Ballot, promised) ?? Refuse(accept.State, accept.Ballot),
-        HelloRequest { Address.Length: > 0 } hello when !IsAddress(hello.Address) => "it names an address that is none",
-        HeartbeatRequest heartbeat when !heartbeat.Alive.All(IsSign) => "it holds a sign of life that is none",
+        HelloRequest { Address.Length: > 0 } hello when !IsAddress(hello.Address) => "it has an invalid address",
+        HeartbeatRequest heartbeat when !heartbeat.Alive.All(IsSign) => "it has an invalid heartbeat",
         _ => null,
     };
 
@@ -48,9 +48,9 @@ internal static class PeerRules
         PromiseReply { Accepted: { } state } promise => Refuse(state, promise.AcceptedBallot),
         HoldingReply { Accepted: { } state } holding => Refuse(state, holding.AcceptedBallot),
         ReadReply read => Refuse(read.State),
-        AliveReply alive when !alive.Alive.All(IsSign) => "it holds a sign of life that is none",
-        WelcomeReply welcome when welcome.ClusterId.Length > NameLength || welcome.ClusterName.Length > NameLength => "its cluster has no such name",
-        WelcomeReply welcome when !AreAcceptors(welcome.KnownAcceptors) || welcome.KnownVersion < 0 => "it names acceptors that are none",
+        AliveReply alive when !alive.Alive.All(IsSign) => "it has an invalid heartbeat",
+        WelcomeReply welcome when welcome.ClusterId.Length > NameLength || welcome.ClusterName.Length > NameLength => "its cluster id or name is too long",
+        WelcomeReply welcome when !AreAcceptors(welcome.KnownAcceptors) || welcome.KnownVersion < 0 => "it has invalid acceptors",
         _ => null,
     };
 
@@ -61,12 +61,12 @@ internal static class PeerRules
         && (row.Suspects is not { } votes || votes.All(vote => IsSilo(vote.Silo) && IsTime(vote.Ticks)));
 
     private static string? Refuse(Ballot ballot, Ballot promised) =>
-        ballot.Node.IsNone ? "its ballot is nobody's"
-        : !ballot.CanFollow(promised) ? $"no node can have come to ballot {ballot}: {promised} is the highest that was promised here"
+        ballot.Node.IsNone ? "its ballot has no node"
+        : !ballot.CanFollow(promised) ? $"no node can have reached ballot {ballot}: {promised} is the highest that was promised here"
         : null;
 
     private static string? Refuse(RegisterState state, Ballot ballot) =>
-        (ulong)state.Number / ChangesOfARound > (ulong)ballot.Round ? $"there were not so many changes before ballot {ballot}" : Refuse(state);
+        (ulong)state.Number / ChangesOfARound > (ulong)ballot.Round ? $"the change number is too high for ballot {ballot}" : Refuse(state);
 
     private static string? Refuse(RegisterState state)
     {
@@ -78,7 +78,7 @@ internal static class PeerRules
                 CultureInfo.InvariantCulture, $"change {state.Number} cannot have led to versions {state.TableVersion} and {state.AcceptorsVersion}");
         }
 
-        return !AreAcceptors(state.Acceptors) ? "it names acceptors that are none"
+        return !AreAcceptors(state.Acceptors) ? "it has invalid acceptors"
             : state.Recent.Length > RegisterState.RecentLimit ? "it holds more marks than are kept"
             : state.Rows.Values.FirstOrDefault(row => !IsRow(row)) is not null ? "it holds a row that Orleans cannot read"
             : JsonSerializer.SerializeToUtf8Bytes(state, RegisterJson.Default.RegisterState).Length > BytesOfState ? "the table is too long"

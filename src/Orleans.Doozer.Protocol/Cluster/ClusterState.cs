@@ -94,7 +94,7 @@ internal sealed class ClusterState
         : $"""
             {(HasLostDisks ? $"Start the old disks of {LostDisks.Join(Replaced)} again if they still exist: then nothing is lost."
                 : $"{(Strangers.Count > 0 ? $"{WayHome}. " : "")}Start the voters that are down. With {Quorum - VotersReachable} more of them, writes resume and no data is lost, so wait while that is possible. A node needs a few seconds after it starts.")}
-            Only if too many of their disks are lost for good: {StopOthers}stop the node at {AddressOf(Newest)}, which has the newest data, and start it once at a terminal with --recover and its usual options, such as -d:
+            Only if too many of their disks are permanently lost: {StopOthers}stop the node at {AddressOf(Newest)}, which has the newest data, and start it once at a terminal with --recover and its usual options, such as -d:
                 doozerd -l {AddressOf(Newest)} -a {string.Join(',', Addresses)} --recover
             """;
 

@@ -21,7 +21,7 @@ internal static class LostDisks
         return all == 0 || lacking <= 0 ? null
             : lacking > silent.Count ? $"{Describe(replaced)}{(silent.Count > 0 ? $", {silence}" : "")}, and the data of most of the {all} nodes is needed. {Mend(replaced, here)}"
             : string.Create(CultureInfo.InvariantCulture, $"{lacking + here.Count} of the {all} nodes that keep the list of members must run{(replaced.Count > 0 ? $", {Describe(replaced)}" : "")}, and {silence}; ")
-                + $"start {(lacking < silent.Count ? $"{lacking} of them" : silent.Count == 1 ? "it" : "them")}. Only if too many of their disks are lost for good, {Recover(here)}";
+                + $"start {(lacking < silent.Count ? $"{lacking} of them" : silent.Count == 1 ? "it" : "them")}. Only if too many of their disks are permanently lost, {Recover(here)}";
     }
 
     /// <summary>That others run where nodes with data were.</summary>
@@ -30,7 +30,7 @@ internal static class LostDisks
 
     /// <summary>The two ways on when too many disks were replaced.</summary>
     internal static string Mend(IReadOnlyCollection<string> replaced, IReadOnlyCollection<string> here) =>
-        $"Start {Join(replaced)} with the old {(replaced.Count == 1 ? "disk if it still exists; only if it is" : "disks if they still exist; only if they are")} lost for good, {Recover(here)}";
+        $"Start {Join(replaced)} with the old {(replaced.Count == 1 ? "disk if it still exists; only if it is" : "disks if they still exist; only if they are")} permanently lost, {Recover(here)}";
 
     /// <summary>Some names in a sentence.</summary>
     internal static string Join(IEnumerable<string> names)

@@ -8,7 +8,7 @@ using Orleans.Doozer.Benchmarks.Sessions;
 
 namespace Orleans.Doozer.Benchmarks.CommandLine;
 
-/// <summary>What open pages of the web view cost the writes: the same load without and with them, in turn, on the same nodes.</summary>
+/// <summary>What open pages of the web UI cost the writes: the same load without and with them, in turn, on the same nodes.</summary>
 internal static class PageCommand
 {
     private const string ClusterName = "local";
@@ -16,7 +16,7 @@ internal static class PageCommand
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(20);
     private static readonly Option<string> Pages = new("--pages")
     {
-        Description = "Paths of the web view, each open in a browser of its own",
+        Description = "Paths of the web UI, each open in a browser of its own",
         DefaultValueFactory = _ => "/tree/bench",
         HelpName = "path,...",
     };
@@ -30,7 +30,7 @@ internal static class PageCommand
 
     public static Command Create()
     {
-        var command = new Command("page", "Writes without and with the web view open in a browser") { Pages, Browser, Rate, Clients, Rounds, Seconds, Doozerd };
+        var command = new Command("page", "Writes without and with the web UI open in a browser") { Pages, Browser, Rate, Clients, Rounds, Seconds, Doozerd };
         command.SetAction(RunAsync);
         return command;
     }

@@ -138,9 +138,9 @@ public sealed class VerdictTests
     /// <summary>Nodes 1 and 2 came back with empty disks, or only 2; the web view knows it of the membership register, 'doozer status' by asking there.</summary>
     [Theory]
     [InlineData(true, "stopped", "Writes are unavailable: the disks of 10.0.0.1:8046 and 10.0.0.2:8046 were replaced by empty ones.",
-        "Start 10.0.0.1:8046 and 10.0.0.2:8046 with the old disks if they still exist; only if they are lost for good, stop 10.0.0.3:8046, which has the data, and start it once more at a terminal with --recover.", 1, 2)]
+        "Start 10.0.0.1:8046 and 10.0.0.2:8046 with the old disks if they still exist; only if they are permanently lost, stop 10.0.0.3:8046, which has the data, and start it once more at a terminal with --recover.", 1, 2)]
     [InlineData(false, "stopped", "Writes are unavailable: the disks of 10.0.0.1:8046 and 10.0.0.2:8046 were replaced by empty ones.",
-        "Start 10.0.0.1:8046 and 10.0.0.2:8046 with the old disks if they still exist; only if they are lost for good, stop 10.0.0.3:8046, which has the data, and start it once more at a terminal with --recover.", 1, 2)]
+        "Start 10.0.0.1:8046 and 10.0.0.2:8046 with the old disks if they still exist; only if they are permanently lost, stop 10.0.0.3:8046, which has the data, and start it once more at a terminal with --recover.", 1, 2)]
     [InlineData(true, "warning", "The cluster can write, but no other node may fail now: the disk of 10.0.0.2:8046 was replaced by an empty one.",
         "Wait: 10.0.0.2:8046 copies the data, and gets a vote after a minute (--timeout).", 2)]
     public void Verdict_DisksWereReplaced_SaysSoAndTheWayOut(bool isAsked, string standing, string sentence, string next, params int[] replaced)
@@ -166,13 +166,13 @@ public sealed class VerdictTests
     [InlineData("", "", "", null)]
     [InlineData("a b", "", "c", null)]
     [InlineData("c", "", "a b", "2 of the 3 nodes that keep the list of members must run, and there is no answer from a and b; start 1 of them. "
-        + "Only if too many of their disks are lost for good, stop c, which has the data, and start it once more at a terminal with --recover")]
+        + "Only if too many of their disks are permanently lost, stop c, which has the data, and start it once more at a terminal with --recover")]
     [InlineData("c", "a b", "", "the disks of a and b were replaced by empty ones, and the data of most of the 3 nodes is needed. "
-        + "Start a and b with the old disks if they still exist; only if they are lost for good, stop c, which has the data, and start it once more at a terminal with --recover")]
+        + "Start a and b with the old disks if they still exist; only if they are permanently lost, stop c, which has the data, and start it once more at a terminal with --recover")]
     [InlineData("c", "a", "b", "2 of the 3 nodes that keep the list of members must run, the disk of a was replaced by an empty one, and there is no answer from b; start it. "
-        + "Only if too many of their disks are lost for good, stop c, which has the data, and start it once more at a terminal with --recover")]
+        + "Only if too many of their disks are permanently lost, stop c, which has the data, and start it once more at a terminal with --recover")]
     [InlineData("", "a b", "c", "the disks of a and b were replaced by empty ones, there is no answer from c, and the data of most of the 3 nodes is needed. "
-        + "Start a and b with the old disks if they still exist; only if they are lost for good, stop a node that has its data, and start it once more at a terminal with --recover")]
+        + "Start a and b with the old disks if they still exist; only if they are permanently lost, stop a node that has its data, and start it once more at a terminal with --recover")]
     public void Wait_ForAMajority_SaysWhoIsMissingAndBothWaysOn(string here, string replaced, string silent, string? expected) =>
         Assert.Equal(expected, LostDisks.Explain(Names(here), Names(replaced), Names(silent)));
 

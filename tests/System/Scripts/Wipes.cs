@@ -104,6 +104,5 @@ internal sealed class Wipes(ScriptRun run, DoozerdCluster cluster)
     }
 
     private bool FoundedAgain(int index) =>
-        cluster.Nodes[index].Log.Contains("founded cluster", StringComparison.OrdinalIgnoreCase)
-        || cluster.Nodes[index].Log.Contains("bootstrapped cluster", StringComparison.OrdinalIgnoreCase);
+        cluster.Nodes[index].Log.Contains("bootstrapped cluster", StringComparison.OrdinalIgnoreCase);
 }

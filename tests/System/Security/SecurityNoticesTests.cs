@@ -8,8 +8,8 @@ namespace Orleans.Doozer.SystemTests;
 public sealed class SecurityNoticesTests
 {
     [Theory]
-    [InlineData(3, "the certificate of 127.0.0.1:8047 ends in ")]
-    [InlineData(-1, "the certificate of 127.0.0.1:8047 ended on ")]
+    [InlineData(3, "the certificate of 127.0.0.1:8047 expires in ")]
+    [InlineData(-1, "the certificate of 127.0.0.1:8047 expired on ")]
     public void Notice_CertificateEnds_NamesTheNode(int days, string expected)
     {
         using var authority = new Authority();
