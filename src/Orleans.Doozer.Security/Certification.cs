@@ -47,7 +47,7 @@ internal sealed class Certification
         if (late is not null)
         {
             return late.NotAfter < chain.ChainPolicy.VerificationTime
-                ? $"'{NameOf(late)}' ended on {late.NotAfter:yyyy-MM-dd}"
+                ? $"'{NameOf(late)}' expired on {late.NotAfter:yyyy-MM-dd}"
                 : $"'{NameOf(late)}' is not valid before {late.NotBefore:yyyy-MM-dd HH:mm}; check the clocks";
         }
 

@@ -41,7 +41,7 @@ public static class KnownKeys
 
         if (ending.Count > 0)
         {
-            yield return $"these access tokens end with the old secret: {string.Join(", ", ending)}; 'doozer access renew NAME' issues one that trusts both secrets, if it runs with both (DOOZER_SECRET_FILE)";
+            yield return $"these access tokens expire with the old secret: {string.Join(", ", ending)}; 'doozer access renew NAME' issues one that trusts both secrets, if it runs with both (DOOZER_SECRET_FILE)";
         }
     }
 }

@@ -53,7 +53,7 @@ public sealed class StatusCommandTests
         CommandResult status = await RunAsync("status");
         CommandResult get = await RunAsync("get", "/x");
 
-        Assert.Contains("'old' ended on ", status.Error, StringComparison.Ordinal);
+        Assert.Contains("'old' expired on ", status.Error, StringComparison.Ordinal);
         Assert.Equal((get.ExitCode, get.Error), (status.ExitCode, status.Error));
 
         Task<CommandResult> RunAsync(params string[] command) => new CommandRun

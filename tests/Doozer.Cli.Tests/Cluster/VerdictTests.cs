@@ -108,7 +108,7 @@ public sealed class VerdictTests
     {
         int[] all = [1, 2, 3];
         var control = new MemberFiles(States.Now, [.. all.Select(node => States.Slot(node, node))], [.. all.Select(States.Entry)]);
-        NodeAnswer ended = States.Silent(1, "its certificate is not accepted here: 'db1' ended on 2026-12-25") with { IsRefusal = true };
+        NodeAnswer ended = States.Silent(1, "its certificate is not accepted here: 'db1' expired on 2026-12-25") with { IsRefusal = true };
 
         Verdict verdict = Verdict.Of(ClusterState.From(control, [ended, .. all[1..].Select(node => States.Answers(States.Report(node, 1, all)))], States.Now, decides: true));
 

@@ -163,11 +163,11 @@ public sealed class ClusterIdentityTests : IDisposable
         Assert.Contains("'somebody' does not contain the name 'client'", stranger.Server, StringComparison.Ordinal);
 
         var late = await Meeting.OfAsync(_authority.Certify(), _authority.Certify(days: -1, host: "late"));
-        Assert.Contains("its certificate is not accepted here: 'late' ended on ", late.Client, StringComparison.Ordinal);
+        Assert.Contains("its certificate is not accepted here: 'late' expired on ", late.Client, StringComparison.Ordinal);
 
         var ended = _authority.Certify(days: -1, host: "ended");
-        Assert.Contains("'ended' ended on ", (await Meeting.OfAsync(ended, _authority.Certify())).Server, StringComparison.Ordinal);
-        Assert.Contains("'ended' ended on ", ended.OwnProblem, StringComparison.Ordinal);
+        Assert.Contains("'ended' expired on ", (await Meeting.OfAsync(ended, _authority.Certify())).Server, StringComparison.Ordinal);
+        Assert.Contains("'ended' expired on ", ended.OwnProblem, StringComparison.Ordinal);
     }
 
     /// <summary>Whoever makes an authority a second time gives it the same name.</summary>
@@ -241,7 +241,7 @@ public sealed class ClusterIdentityTests : IDisposable
         (string, string?)[] tokens = [("old", KnownKeys.Format(old)), ("both", KnownKeys.Format(both)), ("earlier", null)];
 
         Assert.Empty(Describe(Old));
-        Assert.StartsWith("these access tokens end with the old secret: old, earlier;", Assert.Single(Describe($"{Old} {New}")), StringComparison.Ordinal);
+        Assert.StartsWith("these access tokens expire with the old secret: old, earlier;", Assert.Single(Describe($"{Old} {New}")), StringComparison.Ordinal);
         Assert.StartsWith("the secret was changed, so these access tokens no longer work: old;", Assert.Single(Describe(New)), StringComparison.Ordinal);
 
         IEnumerable<string> Describe(string secrets) => KnownKeys.Describe(ClusterIdentity.FromSecret(secrets).Keys, tokens);
