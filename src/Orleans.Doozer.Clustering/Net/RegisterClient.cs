@@ -179,7 +179,7 @@ public sealed class RegisterClient(TimeSpan connectTimeout, TimeSpan callTimeout
             {
                 using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
                 deadline.CancelAfter(connectTimeout);
-                await client.ConnectAsync(host, port, deadline.Token);
+                await client.Client.ConnectToNodeAsync(host, port, deadline.Token);
                 FrameStream.Tune(_socket = client.Client);
                 return identity is null ? client.GetStream() : await Handshake.AsClientAsync(client.GetStream(), identity, host, deadline.Token);
             }
