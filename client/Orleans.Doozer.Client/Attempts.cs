@@ -25,6 +25,10 @@ internal sealed class Attempts(DoozerClientOptions options, ClusterConnection co
     /// <summary>How long nobody may answer. Twice as long with each attempt: a store that is slow for all is not asked ever more.</summary>
     public TimeSpan SilenceAllowed(int attempt) => options.SilenceTimeout * (1 << Math.Min(attempt, 10));
 
+    /// <summary>The same for a probe that has no deadline of its own. One lost probe must not stall a watch for minutes.</summary>
+    public TimeSpan ProbeTimeout(int attempt) =>
+        new(Math.Min(SilenceAllowed(attempt).Ticks, Math.Max(options.SilenceTimeout.Ticks, options.AttemptTimeout.Ticks)));
+
     /// <summary>The answer to a call, if it comes in time.</summary>
     public async Task<T> WaitAsync<T>(Task<T> call, TimeSpan patience, CancellationToken cancellationToken)
     {

@@ -15,7 +15,7 @@ internal sealed class NodePicker(IStoreDoors ways, StoreCaller caller, Attempts 
     /// <exception cref="DoozerTooLateException">Another cluster is there than the one of the watch.</exception>
     public async Task<WatchNode?> PickAsync(string? failed, int failures, HashSet<string> refused, string? cluster, CancellationToken cancellationToken)
     {
-        var silence = attempts.SilenceAllowed(failures);
+        var silence = attempts.ProbeTimeout(failures);
         if (failed is not null && await FindAliveAsync(Others(_known, cluster), silence, cancellationToken).ConfigureAwait(false) is { } alive)
         {
             return alive;

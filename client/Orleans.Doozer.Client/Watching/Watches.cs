@@ -20,7 +20,7 @@ internal sealed class Watches(DoozerClientOptions options, Attempts attempts, No
         var refused = new HashSet<string>(StringComparer.Ordinal);
         while (true)
         {
-            var stream = StreamOf(cluster);
+            var (stream, isCompacted) = (StreamOf(cluster), false);
             if (stream.TryAttach(glob, next) is { } subscription)
             {
                 try
@@ -42,10 +42,11 @@ internal sealed class Watches(DoozerClientOptions options, Attempts attempts, No
                 if (subscription.Refusal is { } refusal)
                 {
                     RequireWorthTrying(refusal.Error, refusal.Detail, refusal.Node, refused);
+                    isCompacted = refusal.Error == DoozerErrorCode.TooLate;
                 }
             }
 
-            await foreach (var reply in PollAsync(glob, next, refused, cluster, cancellationToken).ConfigureAwait(false))
+            await foreach (var reply in PollAsync(glob, next, isCompacted, refused, cluster, cancellationToken).ConfigureAwait(false))
             {
                 foreach (var change in reply.Events)
                 {
@@ -74,7 +75,8 @@ internal sealed class Watches(DoozerClientOptions options, Attempts attempts, No
 
     /// <summary>Reads the history from a revision on to its end; waits there once when a node has refused.</summary>
     private async IAsyncEnumerable<WatchReply> PollAsync(
-        Glob glob, Revision from, HashSet<string> refused, string? cluster, [EnumeratorCancellation] CancellationToken cancellationToken)
+        Glob glob, Revision from, bool isCompacted, HashSet<string> refused, string? cluster,
+        [EnumeratorCancellation] CancellationToken cancellationToken)
     {
         var request = new WatchRequest(glob.Pattern, from, refused.Count > 0 ? options.WatchWait : TimeSpan.Zero, options.PageSize);
         WatchNode? node = null;
@@ -83,6 +85,13 @@ internal sealed class Watches(DoozerClientOptions options, Attempts attempts, No
         {
             node ??= await nodes.PickAsync(failed, failures, refused, cluster, cancellationToken).ConfigureAwait(false);
             var reply = node is null ? null : await AskAsync(node, request, cancellationToken).ConfigureAwait(false);
+            isCompacted |= reply?.Status.Error == DoozerErrorCode.TooLate;
+            if (isCompacted && reply is { Status.Error: DoozerErrorCode.None, Events: [] } && reply.Status.Revision < request.From)
+            {
+                // This node lacks a revision that another has already discarded. It may be partitioned, so it counts as failed.
+                reply = null;
+            }
+
             if (reply?.Status.Error == DoozerErrorCode.None)
             {
                 refused.Clear();

@@ -140,6 +140,16 @@ public sealed class ClientWatchTests
     }
 
     [Fact]
+    public async Task Watch_TooOldExceptAtANodeThatIsBehind_Throws()
+    {
+        _store.OnChange = RefuseAll;
+        _store.OnWait = _ => _store.Polls.Last().Key == "default/B"
+            ? Events(10)
+            : Task.FromResult(new WatchReply(new ReadStatus(DoozerErrorCode.TooLate, "said so", default, 0), [], default));
+        await Assert.ThrowsAsync<DoozerTooLateException>(() => _client.WaitAsync("/d/*", new Revision(10)).WaitAsync(Patience));
+    }
+
+    [Fact]
     public async Task Watch_Ended_IsTakenFromTheStream()
     {
         var release = new TaskCompletionSource<WatchStreamReply>();
