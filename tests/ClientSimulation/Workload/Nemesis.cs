@@ -1,0 +1,82 @@
+namespace Orleans.Doozer.ClientSimulation;
+
+/// <summary>Injects random faults. When it stops, one node may stay partitioned: the other two are a majority.</summary>
+internal sealed class Nemesis(World world)
+{
+    private TimeSpan _faultsEnd;
+
+    public void Start(TimeSpan duration, Action healed)
+    {
+        var (interval, trouble) = (world.Pick(2, 5, 12), world.Pick(0, 0.01, 0.05));
+        world.Network.Trouble = trouble;
+        for (var at = world.Seconds(1, interval); at < duration; at += world.Seconds(0, interval))
+        {
+            world.Scheduler.After(at, () => Inject(trouble));
+        }
+
+        world.Scheduler.After(duration, () => world.Scheduler.After(_faultsEnd > world.Now ? _faultsEnd - world.Now : default, () =>
+        {
+            world.Network.Trouble = 0;
+            world.Note($"faults end; partitioned: {world.Network.Partitioned?.Id}");
+            healed();
+        }));
+    }
+
+    private void Inject(double usualTrouble)
+    {
+        var (node, client) = (world.Pick<Node>(world.Nodes), world.Deployment.PickProcess());
+        var time = world.Seconds(0.1, world.Pick(1, 4, 4, 20));
+        world.Count("faults");
+        switch (world.Random.Next(12))
+        {
+            case 0:
+                For(time, $"pause {node.Id}");
+                node.Process.Machine.Pause(time);
+                break;
+            case 1:
+                For(time, "pause all nodes");
+                Array.ForEach(world.Nodes, each => each.Process.Machine.Pause(time));
+                break;
+            case 2:
+                For(time, $"pause {client.Machine.Name}");
+                client.Machine.Pause(time);
+                break;
+            case 3 or 4:
+                world.Network.Partitioned = world.Chance(0.75) ? node : null;
+                world.Note($"partitioned: {world.Network.Partitioned?.Id}");
+                break;
+            case 5 when !node.Process.Machine.IsDead:
+                For(time, $"kill {node.Id}");
+                node.Process.Machine.Kill();
+                world.Scheduler.After(time, node.Start);
+                break;
+            case 6:
+                world.Network.Trouble = world.Pick(0.2, 0.5);
+                For(time, $"lose {world.Network.Trouble} of the clients' messages");
+                world.Scheduler.After(time, () => world.Network.Trouble = usualTrouble);
+                break;
+            case 7:
+                world.Deployment.Restart(client);
+                break;
+            case 8 or 9:
+                world.Deployment.Upgrade();
+                break;
+            case 10 when world.Log.State.Walk(Glob.Parse("/lock/**")).ToArray() is [_, ..] entries && node.Process.Machine.IsAwake:
+                var (store, entry) = (node.Process.Store, world.Pick<DoozerEntry>(entries).Path);
+                world.Note($"an operator deletes {entry}");
+                world.Locks.Breaks(entry);
+                _ = store.WriteAsync(new(store.NewRequestId(), WriteKind.Delete, entry, default, Revision.Clobber), default);
+                break;
+            default:
+                (node.Process.Machine.WallClockOffset, client.Machine.WallClockOffset) = (world.Seconds(-5, 5), world.Seconds(-1e5, 1e5));
+                world.Note($"set the clocks of {node.Id} and {client.Machine.Name}");
+                break;
+        }
+    }
+
+    private void For(TimeSpan time, string fault)
+    {
+        _faultsEnd = world.Now + time > _faultsEnd ? world.Now + time : _faultsEnd;
+        world.Note($"{fault} for {time.TotalSeconds:0.000} s");
+    }
+}

@@ -1,0 +1,60 @@
+namespace Orleans.Doozer.ClientSimulation;
+
+/// <summary>Writes a few files and watches them with overlapping patterns, from current, old and compacted revisions.</summary>
+internal sealed class WatchUser(World world, AppProcess process)
+{
+    public async Task WriteAsync()
+    {
+        var transaction = process.Client.Transaction();
+        for (var writes = world.Random.Next(1, 4); writes > 0; writes--)
+        {
+            var path = world.Pick("/data/x", "/data/y");
+            transaction = world.Chance(0.8) ? transaction.Set(path, new byte[1]) : transaction.Delete(path);
+        }
+
+        await transaction.CommitAsync(process.Stopping);
+    }
+
+    /// <summary>Watches for the life of the process.</summary>
+    public Task FollowAsync() => WatchAsync(back: 0, Timeout.InfiniteTimeSpan);
+
+    /// <summary>Starts a few short watches in quick succession.</summary>
+    public Task GlanceAsync() => Task.WhenAll(Enumerable.Range(0, world.Random.Next(1, 4)).Select(async _ =>
+    {
+        await process.SleepAsync(world.Seconds(0, world.Pick(0.005, 0.1)), process.Stopping);
+        await WatchAsync(world.Random.Next(world.Pick(1, 8, 50)), world.Seconds(0.01, 3));
+    }));
+
+    private async Task WatchAsync(int back, TimeSpan time)
+    {
+        var from = new Revision(Math.Max(1, world.Log.State.Revision.Next.Value - back));
+        var watch = world.Watches.Open(process.Machine, world.Pick("/data/*", "/data/*", "/data/x"), from);
+        using var timeout = new CancellationTokenSource(time, process.Machine);
+        using var end = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, process.Stopping);
+        try
+        {
+            await foreach (var change in process.Client.WatchAsync(watch.Glob.Pattern, from, end.Token))
+            {
+                world.Watches.Received(watch, change);
+                if (world.Chance(0.05))
+                {
+                    await process.SleepAsync(world.Seconds(0, 3), end.Token);
+                }
+            }
+        }
+        catch (DoozerTooLateException)
+        {
+            world.Watches.Refused(watch);
+        }
+        catch (OperationCanceledException) when (end.IsCancellationRequested)
+        {
+            // This is how a watch ends.
+        }
+        catch (DoozerException exception)
+        {
+            world.Fail($"{watch} ended with {exception}");
+        }
+
+        world.Watches.Close(watch);
+    }
+}

@@ -1,0 +1,56 @@
+namespace Orleans.Doozer.ClientSimulation;
+
+/// <summary>Carries calls between processes. It delays, reorders and loses requests and replies.</summary>
+internal sealed class Network(World world)
+{
+    /// <summary>The probability that a client's request or reply is lost, and that it is delayed by seconds.</summary>
+    public double Trouble { get; set; }
+
+    /// <summary>The node that reaches no other node. Clients still reach it.</summary>
+    public Node? Partitioned { get; set; }
+
+    /// <summary>Calls a node from a client. The task never completes if the request or the reply is lost.</summary>
+    public Task<T> CallAsync<T>(Machine client, Node node, Func<NodeProcess, Task<T>> call)
+    {
+        if (node.Process.Machine.IsDead && world.Chance(0.5))
+        {
+            return Task.FromException<T>(new NotSentException("connection refused"));
+        }
+
+        return SendAsync(client, node.Process, call, Trouble);
+    }
+
+    public bool Connects(Node one, Node other) => one != Partitioned && other != Partitioned && !other.Process.Machine.IsDead;
+
+    public Task<T> SendAsync<T>(Machine from, NodeProcess to, Func<NodeProcess, Task<T>> call, double trouble = 0)
+    {
+        var reply = new TaskCompletionSource<T>();
+        Deliver(to.Machine, trouble, () => _ = AnswerAsync());
+        return reply.Task;
+
+        async Task AnswerAsync()
+        {
+            try
+            {
+                var answer = await call(to);
+                Deliver(from, trouble, () => reply.SetResult(answer));
+            }
+            catch (DoozerException exception)
+            {
+                Deliver(from, trouble, () => reply.SetException(exception));
+            }
+            catch (Exception exception)
+            {
+                world.Fail($"{to.Machine.Name} threw {exception}");
+            }
+        }
+    }
+
+    private void Deliver(Machine to, double trouble, Action action)
+    {
+        if (!world.Chance(trouble))
+        {
+            to.Post(world.Chance(trouble) ? world.Seconds(0.01, world.Chance(0.2) ? 20 : 1) : world.Seconds(0.0002, 0.004), action);
+        }
+    }
+}

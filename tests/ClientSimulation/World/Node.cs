@@ -1,0 +1,76 @@
+using System.Runtime.CompilerServices;
+using Microsoft.Extensions.Logging.Abstractions;
+using Orleans.Doozer.Consensus;
+using Orleans.Doozer.Grains;
+using Orleans.Doozer.KeyStore;
+using Orleans.Doozer.Runtime.Access;
+using Orleans.Doozer.Runtime.Diagnostics;
+using Orleans.Doozer.Runtime.Front;
+using Orleans.Doozer.Runtime.Grains;
+using Orleans.Doozer.Runtime.Journal;
+using Orleans.Doozer.Runtime.Stores;
+
+namespace Orleans.Doozer.ClientSimulation;
+
+/// <summary>One run of a node's process.</summary>
+internal sealed record NodeProcess(Machine Machine, StoreHost Host, StoreNode Store, ReadRequests Reads);
+
+/// <summary>A node: the real store host, replica and request handlers, on a simulated disk and network.</summary>
+internal sealed class Node(World world, NodeId id) : IPeers
+{
+    public const string StoreName = "default";
+    private static readonly DoozerMetrics Metrics = DoozerMetrics.Unheard();
+
+    // Heartbeats are four times rarer than the default, because they would take most of a run's time.
+    private static readonly ConsensusTimes Times = new() { HeartbeatMs = 300, ElectionMinMs = 700, ElectionMaxMs = 1200 };
+    private readonly Disk _disk = new(world);
+
+    public NodeId Id => id;
+
+    public NodeProcess Process { get; private set; } = null!;
+
+    public void Start()
+    {
+        var machine = _disk.Machine = new Machine(world, $"node {id}");
+        var identity = NewIdentity(id, null);
+        identity.AdoptClusterAsync("simulation", default).GetAwaiter().GetResult();
+        var services = new StoreHostServices(
+            identity, grains: null!, locator: null!, _disk, new DoozerOptions { InMemory = true }, machine, NullLogger.Instance, Metrics,
+            (ulong)world.Random.NextInt64(), exception => world.Fail($"{machine.Name} stopped: {exception}"))
+        {
+            Peers = this,
+        };
+        var options = new ReplicaOptions { Alpha = 4, Times = Times, Voters = new() { Count = 0 }, State = new() { History = world.History } };
+        var host = new StoreHost(StoreName, services, options, _disk.Load(StoreName), SnapshotCodec.Decode(world.Log.Genesis));
+        var store = new StoreNode(host, services, new AuditTrail(NullLoggerFactory.Instance));
+        Process = new(machine, host, store, new(store, machine));
+        host.Start();
+        host.StartClock();
+    }
+
+    IPeer? IPeers.Find(string store, NodeId node) =>
+        Array.Find(world.Nodes, other => other.Id == node) is { } peer ? new Peer(world.Network, this, peer) : null;
+
+    // The public factory draws a random node id, and the order of ids decides elections.
+    [UnsafeAccessor(UnsafeAccessorKind.Constructor)]
+    private static extern NodeIdentity NewIdentity(NodeId self, DataDirectory? directory);
+
+    /// <summary>An empty reply stands for a lost consensus message. The callers of the other methods have timeouts.</summary>
+    private sealed class Peer(Network network, Node from, Node to) : IPeer
+    {
+        public Task<Message[]> AcceptAsync(Envelope envelope, Accept[] accepts) =>
+            Send(host => Task.WhenAll(accepts.Select(accept => host.ReceiveAsync(from.Id, accept)))) ?? Task.FromResult<Message[]>([]);
+
+        public Task<Message> AskAsync(Envelope envelope, Message request) =>
+            Send(host => host.ReceiveAsync(from.Id, (PeerRequest)request)) ?? Task.FromResult<Message>(null!);
+
+        public Task<ProposeReply> ProposeAsync(Envelope envelope, ProposeRequest request) =>
+            Send(host => host.ProposeAsync(request)) ?? new TaskCompletionSource<ProposeReply>().Task;
+
+        public Task<int[]?> AskLeasesAsync(Envelope envelope, LeaseRequest request) =>
+            Send(host => host.AskLeasesAsync(request)) ?? new TaskCompletionSource<int[]?>().Task;
+
+        private Task<T>? Send<T>(Func<StoreHost, Task<T>> call) =>
+            network.Connects(from, to) ? network.SendAsync(from.Process.Machine, to.Process, process => call(process.Host)) : null;
+    }
+}

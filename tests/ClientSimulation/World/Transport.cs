@@ -1,0 +1,66 @@
+using Orleans.Doozer.Grains;
+using Orleans.Doozer.Runtime.Front;
+
+namespace Orleans.Doozer.ClientSimulation;
+
+/// <summary>Connects a client to the nodes' real request handlers, as the store and watch grains do.</summary>
+internal sealed class Transport(World world, Machine client) : IStoreDoors
+{
+    private readonly Channel[] _channels = [.. world.Nodes.Select(node => new Channel(world, client, node))];
+
+    public IStoreDoor this[int index] => _channels[index % _channels.Length];
+
+    public IWatchDoor WatchAt(string node) => _channels[Array.FindIndex(world.Nodes, each => each.Id.Value == node)];
+
+    public bool HasMovedSince(int index, long timestamp) => false;
+
+    public bool IsLoaded(int index) => false;
+
+    private sealed class Channel(World world, Machine client, Node node) : IStoreDoor, IWatchDoor
+    {
+        public Task<WriteReply> Write(WriteRequest request, CancellationToken cancellationToken) =>
+            Call(to => to.Store.WriteAsync(request, default));
+
+        public Task<WriteReply[]> WriteAll(WriteRequest[] requests) => Call(to => BatchRequests.WriteAsync(to.Store, requests));
+
+        public Task<LeaseReply> Leases(LeaseRequest request) => Call(to => to.Store.AskLeasesAsync(request));
+
+        public Task<GetReply> Get(PathRequest request, CancellationToken cancellationToken) =>
+            Call(to => to.Reads.GetAsync(request, default));
+
+        public Task<GetReply?[]> GetAll(PathRequest[] requests) => Call(to => BatchRequests.ReadAsync(to.Reads, requests));
+
+        public Task<StatReply> Stat(PathRequest request, CancellationToken cancellationToken) =>
+            Call(to => to.Reads.StatAsync(request, default));
+
+        public Task<ListReply> List(PathRequest request, CancellationToken cancellationToken) =>
+            Call(to => to.Reads.ListAsync(request, default));
+
+        public Task<WalkReply> Walk(WalkRequest request, CancellationToken cancellationToken) =>
+            Call(to => to.Reads.WalkAsync(request, default));
+
+        public Task<ReadStatus> Position(DoozerRead read, CancellationToken cancellationToken) =>
+            Call(to => to.Reads.PositionAsync(read, default));
+
+        public Task<RouteReply> Route() => Call(async to => new RouteReply(
+            node.Id.Value, [.. world.Nodes.Select(each => each.Id.Value)], await to.Reads.PositionAsync(DoozerRead.Local, default)));
+
+        public Task<WatchReply> Wait(WatchRequest request, CancellationToken cancellationToken) =>
+            Call(to => to.Store.WatchAsync(request, default));
+
+        public Task<WatchStreamChanged> Change(WatchStreamChange change) => Call(to =>
+        {
+            if (change.Number == 1)
+            {
+                world.Note($"{client.Name} opens a watch stream at {node.Id}");
+            }
+
+            return Task.FromResult(to.Store.Streams.Change(change));
+        });
+
+        public Task<WatchStreamReply> Follow(WatchStreamRequest request, CancellationToken cancellationToken) =>
+            Call(to => to.Store.Streams.FollowAsync(request, default));
+
+        private Task<T> Call<T>(Func<NodeProcess, Task<T>> call) => world.Network.CallAsync(client, node, call);
+    }
+}
