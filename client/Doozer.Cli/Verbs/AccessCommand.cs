@@ -31,11 +31,11 @@ internal sealed class AccessCommand : Verb
         help lock'). Such a lock is released when its lease expires, or when you delete its
         file ('doozer help locks').
 
-          --for NAME    allow what a service of this name needs: to read its settings below
-                        /config/NAME and where all services are; to have jobs, locks,
-                        elections and semaphores that are called NAME or NAME/..., and to
-                        announce its address and store Data Protection keys in /keys/NAME
-          --read GLOB   allow to read these files; may be given several times
+          --for NAME    allow what a service of this name needs: reading /config/NAME and
+                        all service endpoints; using the jobs, locks, elections and
+                        semaphores named NAME or NAME/...; announcing its endpoint; and
+                        storing Data Protection keys in /keys/NAME
+          --read GLOB   allow reading these files; may be repeated
           --write GLOB  allow writing and reading these files; may be repeated
           --operate     also allow changing the cluster: voters, tokens, and all of /ctl
 

@@ -227,7 +227,7 @@ internal sealed class TcpDoors : IStoreDoors, IAsyncDisposable
 
         if (IsOver(cluster))
         {
-            return $"the cluster there ({cluster}) is over, {known} took its place: start that node with an empty data directory";
+            return $"the cluster there ({cluster}) was replaced by {known}: start that node with an empty data directory";
         }
 
         // A cluster that was restored from a backup is another one. It is where the old one was, and that is nowhere.
@@ -245,7 +245,7 @@ internal sealed class TcpDoors : IStoreDoors, IAsyncDisposable
 
         _begunAnew = cluster;
         return $"the cluster at {place.Address} was replaced by a new one ({cluster}): it is at revision {revision}, and this program has seen revision "
-            + $"{Connection.Reached()}. What was written then is not there. If that is meant, start this program again; if not, correct the address or restore a backup";
+            + $"{Connection.Reached()}. Earlier writes are missing. If that is intended, restart this program; if not, correct the address or restore a backup";
     }
 
     /// <summary>Other nodes of the cluster, by their own word. One of them may be out of reach from here: then it is forgotten again.</summary>
@@ -315,7 +315,7 @@ internal sealed class TcpDoors : IStoreDoors, IAsyncDisposable
         Connection.Problem = $"there is no connection to the cluster at {_names}: {reasons}";
         if (_opened.Task.IsCompleted)
         {
-            Connection.Away = $"the cluster at {_names} is out of reach";
+            Connection.Away = $"the cluster at {_names} is unreachable";
             Say("lost", _ => _news.Lost(_names));
         }
         else if (_saidAt == 0 || _time.GetElapsedTime(_saidAt) > SayEvery)

@@ -68,7 +68,7 @@ internal sealed class Rights(DoozerViewerOptions options, TokenDoor tokens, Gues
         var address = context.Connection.RemoteIpAddress;
         if (!await guesses.TryAsync(new IPEndPoint(address ?? IPAddress.None, 0), isRight, context.RequestAborted))
         {
-            audit.Refused($"{address} in the web view", "a wrong secret");
+            audit.Refused($"{address} in the web UI", "a wrong secret");
         }
     }
 

@@ -49,7 +49,7 @@ internal static class StoreWriter
         var transaction = new DoozerTransaction(
             compares, [.. writes.Select(static write => new DoozerWrite((WriteKind)write.Kind, write.Path, write.Value.Memory, new(write.Lease)))], []);
         var address = $"{context.Connection.RemoteIpAddress}";
-        var request = new WriteRequest(serving.Store.NewRequestId(), transaction, By: caller.Token is { Token: var name } ? $"{address} with the access token '{name}'" : $"{address} in the web view")
+        var request = new WriteRequest(serving.Store.NewRequestId(), transaction, By: caller.Token is { Token: var name } ? $"{address} with the access token '{name}'" : $"{address} in the web UI")
         {
             Author = caller.Token is { Token: { } holder } ? AuthorName.OfToken(holder) : AuthorName.OfWebView(address),
         };
