@@ -62,7 +62,10 @@ public sealed class EverydayCommandTests : GatewayTest
     public async Task Completion_PartialLine_OffersWhatFits(string line, string expected)
     {
         Fill();
-        var run = new CommandRun { Environment = { [Completer.LineVariable] = line.Replace("URI", Uri, StringComparison.Ordinal) } };
+        var run = new CommandRun
+        {
+            Environment = { [Completer.LineVariable] = line.Replace("URI", Uri, StringComparison.Ordinal) },
+        };
 
         CommandResult result = await run.RunAsync([Completer.Word], []);
 

@@ -71,9 +71,11 @@ internal static class Completer
         }
 
         bool isPath = pending is null
-            ? place == 0 && verb is not null && (verb.Arguments.Contains("path", StringComparison.Ordinal) || verb.Arguments == "<glob>")
+            ? place == 0 && verb is not null
+                && (verb.Arguments.Contains("path", StringComparison.Ordinal) || verb.Arguments == "<glob>")
             : pending == options.Prefix || pending == options.Reads || pending == options.Writes;
-        return pending is null && current.StartsWith('-') ? known.SelectMany(option => option.Aliases.Prepend(option.Name)).Where(IsDocumented)
+        return pending is null && current.StartsWith('-')
+            ? known.SelectMany(option => option.Aliases.Prepend(option.Name)).Where(IsDocumented)
             : isPath ? await ListAsync(cluster, current[..(current.LastIndexOf('/') + 1)], console, cancellationToken)
             : pending is not null ? pending == options.Format ? ImportFile.Formats.Keys : []
             : verb is null ? Verb.All.Select(verb => verb.Name)
@@ -89,14 +91,17 @@ internal static class Completer
     {
         directory = directory.Length == 0 ? DoozerPath.Root : directory;
         using var names = new MemoryStream();
-        await Program.RunAsync([.. cluster, "-t", "1s", "ls", directory], console with { Output = names, Error = Stream.Null }, cancellationToken);
+        await Program.RunAsync(
+            [.. cluster, "-t", "1s", "ls", directory], console with { Output = names, Error = Stream.Null }, cancellationToken);
 
         // The shell inserts a candidate unquoted, so only what is a valid path is offered.
         return Encoding.UTF8.GetString(names.ToArray()).Split('\n', StringSplitOptions.RemoveEmptyEntries)
             .Select(name => directory + name).Where(path => DoozerPath.IsValid(path.TrimEnd('/')));
     }
 
-    /// <summary>Splits at unquoted white space and removes quotes. The last word is the one at the cursor, and may be empty.</summary>
+    /// <summary>
+    /// Splits at unquoted white space and removes quotes. The last word is the one at the cursor, and may be empty.
+    /// </summary>
     private static string[] Split(string line)
     {
         List<string> words = [];

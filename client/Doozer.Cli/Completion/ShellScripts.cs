@@ -1,8 +1,8 @@
 namespace Doozer.Cli.Completion;
 
 /// <summary>
-/// The completion scripts. Each passes the command line up to the cursor to <see cref="Completer"/> in an environment variable, where
-/// no shell evaluates or requotes it. Without candidates, the shell completes local files.
+/// The completion scripts. Each passes the command line up to the cursor to <see cref="Completer"/> in an environment variable,
+/// where no shell evaluates or requotes it. Without candidates, the shell completes local files.
 /// </summary>
 internal static class ShellScripts
 {

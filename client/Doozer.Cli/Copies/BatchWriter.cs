@@ -5,7 +5,9 @@ using Orleans.Doozer.Protocol.Wire;
 
 namespace Doozer.Cli.Copies;
 
-/// <summary>Writes many files in as few transactions as the cluster's limits allow, and reports progress while that takes long.</summary>
+/// <summary>
+/// Writes many files in as few transactions as the cluster's limits allow, and reports progress while that takes long.
+/// </summary>
 internal sealed class BatchWriter(Session session, int bytesMax, CliConsole console)
 {
     /// <summary>The files in one transaction when each needs a condition as well as a change.</summary>
@@ -28,13 +30,20 @@ internal sealed class BatchWriter(Session session, int bytesMax, CliConsole cons
             TransactionCall call = NextBatch(files, written, overwrite);
             try
             {
-                written += (await session.CommitAsync(call, null, cancellationToken)).Succeeded ? call.Then.Count : throw new CommandException(
-                    "one of the files was created concurrently; run the command again, which skips files that already have their value",
-                    ExitCode.RevisionMismatch);
+                if (!(await session.CommitAsync(call, null, cancellationToken)).Succeeded)
+                {
+                    throw new CommandException(
+                        "one of the files was created concurrently; run the command again, "
+                        + "which skips files that already have their value",
+                        ExitCode.RevisionMismatch);
+                }
+
+                written += call.Then.Count;
             }
             catch (CommandException exception) when (exception is not OutcomeUnknownException)
             {
-                throw new CommandException($"{exception.Message}; {written} of {files.Count} files were already written", exception.ExitCode);
+                throw new CommandException(
+                    $"{exception.Message}; {written} of {files.Count} files were already written", exception.ExitCode);
             }
         }
     }
@@ -54,7 +63,8 @@ internal sealed class BatchWriter(Session session, int bytesMax, CliConsole cons
             call.Then.Add(new TransactionWrite { Kind = (int)WriteKind.Set, Path = file.Path, Value = file.Value });
             if (!overwrite)
             {
-                call.Compares.Add(new TransactionCompare { Path = file.Path, Kind = (int)CompareKind.At, Revision = DoozerRevision.Missing });
+                call.Compares.Add(
+                    new TransactionCompare { Path = file.Path, Kind = (int)CompareKind.At, Revision = DoozerRevision.Missing });
             }
         }
 

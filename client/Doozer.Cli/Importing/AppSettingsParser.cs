@@ -5,8 +5,8 @@ using Orleans.Doozer;
 namespace Doozer.Cli.Importing;
 
 /// <summary>
-/// Flattens <c>appsettings.json</c> into the keys and values that <c>AddJsonFile</c> gives it. That provider reports no line for a
-/// key, so it is the tests' reference rather than a dependency.
+/// Flattens <c>appsettings.json</c> into the keys and values that <c>AddJsonFile</c> gives it. That provider reports no line for
+/// a key, so it is the tests' reference rather than a dependency.
 /// </summary>
 internal static class AppSettingsParser
 {
@@ -75,5 +75,6 @@ internal static class AppSettingsParser
         }
     }
 
-    private static string Combine(string? section, string name) => section is null ? name : $"{section}{SettingFormat.KeyDelimiter}{name}";
+    private static string Combine(string? section, string name) =>
+        section is null ? name : $"{section}{SettingFormat.KeyDelimiter}{name}";
 }

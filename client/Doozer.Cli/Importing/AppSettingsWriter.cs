@@ -40,7 +40,13 @@ internal static class AppSettingsWriter
 
         // The default encoder escapes for HTML, which makes connection strings and non-English text unreadable.
         var buffer = new ArrayBufferWriter<byte>();
-        using (var json = new Utf8JsonWriter(buffer, new() { Indented = true, NewLine = "\n", Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping }))
+        var options = new JsonWriterOptions
+        {
+            Indented = true,
+            NewLine = "\n",
+            Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping,
+        };
+        using (var json = new Utf8JsonWriter(buffer, options))
         {
             WriteObject(json, root);
         }
@@ -50,10 +56,17 @@ internal static class AppSettingsWriter
     }
 
     // Decoding replaces invalid bytes with U+FFFD, and the export would lose them.
-    private static string TextOf(TreeFile file) =>
-        SettingFormat.TextOf(file.Value.Memory) is var text && (!text.Contains('\uFFFD', StringComparison.Ordinal) || Utf8.IsValid(file.Value.Span))
-            ? text
-            : throw new CommandException($"cannot export {file.Path}: its value is binary, and JSON holds only text; use 'doozer dump'");
+    private static string TextOf(TreeFile file)
+    {
+        string text = SettingFormat.TextOf(file.Value.Memory);
+        if (text.Contains('\uFFFD', StringComparison.Ordinal) && !Utf8.IsValid(file.Value.Span))
+        {
+            throw new CommandException(
+                $"cannot export {file.Path}: its value is binary, and JSON holds only text; use 'doozer dump'");
+        }
+
+        return text;
+    }
 
     private static void WriteObject(Utf8JsonWriter json, Section section)
     {
@@ -69,7 +82,8 @@ internal static class AppSettingsWriter
 
     private static void WriteValue(Utf8JsonWriter json, Section section)
     {
-        IEnumerable<string> indexes = Enumerable.Range(0, section.Children.Count).Select(index => index.ToString(CultureInfo.InvariantCulture));
+        IEnumerable<string> indexes = Enumerable.Range(0, section.Children.Count)
+            .Select(index => index.ToString(CultureInfo.InvariantCulture));
         if (section.Text is { } text)
         {
             WriteText(json, text);
@@ -90,14 +104,17 @@ internal static class AppSettingsWriter
         }
     }
 
-    // A value loses its quotes only if .NET reads the literal back as the same text: JSON's true is "True", so "true" stays a string.
+    // A value loses its quotes only if .NET reads the literal back as the same text: JSON's true is "True", so "true" stays a
+    // string.
     private static void WriteText(Utf8JsonWriter json, string text)
     {
         if (text == bool.TrueString || text == bool.FalseString)
         {
             json.WriteBooleanValue(text == bool.TrueString);
         }
-        else if (decimal.TryParse(text, NumberStyles.AllowLeadingSign | NumberStyles.AllowDecimalPoint, CultureInfo.InvariantCulture, out decimal number)
+        else if (decimal.TryParse(
+                text, NumberStyles.AllowLeadingSign | NumberStyles.AllowDecimalPoint, CultureInfo.InvariantCulture,
+                out decimal number)
             && number.ToString(CultureInfo.InvariantCulture) == text)
         {
             json.WriteNumberValue(number);

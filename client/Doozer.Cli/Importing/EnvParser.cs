@@ -4,8 +4,8 @@ using Orleans.Doozer;
 namespace Doozer.Cli.Importing;
 
 /// <summary>
-/// Reads a <c>.env</c> file in the syntax of Docker Compose, and maps its variables to keys as <c>AddEnvironmentVariables</c> does.
-/// Variables are never expanded, so the result does not depend on the environment of this process.
+/// Reads a <c>.env</c> file in the syntax of Docker Compose, and maps its variables to keys as <c>AddEnvironmentVariables</c>
+/// does. Variables are never expanded, so the result does not depend on the environment of this process.
 /// </summary>
 internal sealed class EnvParser(TextReader reader, ImportFile file)
 {
@@ -14,7 +14,8 @@ internal sealed class EnvParser(TextReader reader, ImportFile file)
     /// <summary>The prefixes that .NET maps to <c>ConnectionStrings</c>, with the provider name that it adds.</summary>
     private static readonly (string Prefix, string? Provider)[] ConnectionStrings =
     [
-        ("MYSQLCONNSTR_", "MySql.Data.MySqlClient"), ("SQLAZURECONNSTR_", "System.Data.SqlClient"), ("SQLCONNSTR_", "System.Data.SqlClient"),
+        ("MYSQLCONNSTR_", "MySql.Data.MySqlClient"), ("SQLAZURECONNSTR_", "System.Data.SqlClient"),
+        ("SQLCONNSTR_", "System.Data.SqlClient"),
         ("POSTGRESQLCONNSTR_", "Npgsql"), ("CUSTOMCONNSTR_", null), ("APIHUBCONNSTR_", null), ("DOCDBCONNSTR_", null),
         ("EVENTHUBCONNSTR_", null), ("NOTIFICATIONHUBCONNSTR_", null), ("REDISCACHECONNSTR_", null), ("SERVICEBUSCONNSTR_", null),
     ];
@@ -76,7 +77,9 @@ internal sealed class EnvParser(TextReader reader, ImportFile file)
     {
         int equals = rest.IndexOf('=');
         ReadOnlySpan<char> start = rest[..Math.Max(equals, 0)].TrimEnd(Blanks);
-        string name = (start is ['e', 'x', 'p', 'o', 'r', 't', ' ' or '\t', .. var exported] ? exported.TrimStart(Blanks) : start).ToString();
+        string name = (start is ['e', 'x', 'p', 'o', 'r', 't', ' ' or '\t', .. var exported]
+            ? exported.TrimStart(Blanks)
+            : start).ToString();
         rest = rest[(equals + 1)..];
         return name.Length > 0 && name.All(character => char.IsLetterOrDigit(character) || character is '_' or '.' or '-' or ':')
             ? name
@@ -117,7 +120,10 @@ internal sealed class EnvParser(TextReader reader, ImportFile file)
             {
                 if (value is [_, ':'] && char.IsAsciiLetter(value[0]) && char.IsAsciiLetter(rest[1]))
                 {
-                    file.Reject(line, name, $@"looks like a Windows path, but \{rest[1]} is an escape in double quotes; use single quotes");
+                    file.Reject(
+                        line,
+                        name,
+                        $@"looks like a Windows path, but \{rest[1]} is an escape in double quotes; use single quotes");
                 }
 
                 value.Append(rest[1] switch { 'n' => '\n', 'r' => '\r', 't' => '\t', var literal => literal });
@@ -137,15 +143,18 @@ internal sealed class EnvParser(TextReader reader, ImportFile file)
 
         return rest[1..].TrimStart(Blanks) is [] or ['#', ..]
             ? value.ToString()
-            : throw new ImportSyntaxException(first, $"text follows the closing {quote} of {name} on line {line}; check the quotes");
+            : throw new ImportSyntaxException(
+                first, $"text follows the closing {quote} of {name} on line {line}; check the quotes");
     }
 
-    // Some readers of .env files expand variables and others do not. '${' is surely meant to be expanded; '$x' may be in a password.
+    // Some readers of .env files expand variables and others do not. '${' is surely meant to be expanded; '$x' may be in a
+    // password.
     private void CheckExpansion(string name, ReadOnlySpan<char> rest)
     {
         if (rest is ['$', '{', ..])
         {
-            file.Reject(line, name, "contains ${...}, which is not expanded; write the value out, or single-quote it to keep the text");
+            file.Reject(
+                line, name, "contains ${...}, which is not expanded; write the value out, or single-quote it to keep the text");
         }
         else if (rest is ['$', var next, ..] && (char.IsAsciiLetter(next) || next is '_' or '$' or '('))
         {

@@ -30,7 +30,9 @@ internal static class ExportParser
                 inner.Next();
             }
 
-            for (bool isObject = inner.Token == JsonTokenType.StartObject; isObject && inner.NextProperty() is { } field; inner.Skip())
+            for (bool isObject = inner.Token == JsonTokenType.StartObject;
+                isObject && inner.NextProperty() is { } field;
+                inner.Skip())
             {
                 if (field is "raft_term" or "mod_revision")
                 {
@@ -103,7 +105,9 @@ internal static class ExportParser
             {
                 case "KEY" when json.Token == JsonTokenType.String:
                     line = json.Line;
-                    name = isEtcd ? json.GetBase64() ?? throw json.Error("a key is not valid Base64") : Encoding.UTF8.GetBytes(json.GetText());
+                    name = isEtcd
+                        ? json.GetBase64() ?? throw json.Error("a key is not valid Base64")
+                        : Encoding.UTF8.GetBytes(json.GetText());
                     break;
                 case "VALUE":
                     (value, hasValue) = (json.GetBase64(), true);
@@ -126,7 +130,10 @@ internal static class ExportParser
         }
         else if (value is null || !Utf8.IsValid(name))
         {
-            file.Reject(line, key, value is null ? "has a value that is not valid Base64; export it again" : "is not valid UTF-8; rename it");
+            file.Reject(
+                line,
+                key,
+                value is null ? "has a value that is not valid Base64; export it again" : "is not valid UTF-8; rename it");
         }
         else if (value.Length > 0 || !key.EndsWith('/'))
         {

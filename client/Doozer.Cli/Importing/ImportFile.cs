@@ -22,7 +22,8 @@ internal enum ImportFormat
 internal sealed record ImportEntry(int Line, string Key, ByteString Value);
 
 /// <summary>The file cannot be read past this point.</summary>
-internal sealed class ImportSyntaxException(int line, string cause) : CommandException($"line {line}: {cause}; nothing was written");
+internal sealed class ImportSyntaxException(int line, string cause)
+    : CommandException($"line {line}: {cause}; nothing was written");
 
 /// <summary>A parsed input file. It enforces the limits that bound the memory of an import.</summary>
 internal sealed class ImportFile(ImportFormat format)
@@ -113,9 +114,13 @@ internal sealed class ImportFile(ImportFormat format)
     }
 
     internal void Warn(int line, string key, string warning) =>
-        warnings[warning] = warnings.TryGetValue(warning, out var first) ? first with { Count = first.Count + 1 } : (line, key, 1);
+        warnings[warning] = warnings.TryGetValue(warning, out var first)
+            ? first with { Count = first.Count + 1 }
+            : (line, key, 1);
 
-    /// <summary>Counts a key against the limits. Nested JSON repeats a section's name in every key, so the file size is no bound.</summary>
+    /// <summary>
+    /// Counts a key against the limits. Nested JSON repeats a section's name in every key, so the file size is no bound.
+    /// </summary>
     internal void Count(int line, string key)
     {
         keyCharacters += key.Length;
@@ -127,7 +132,8 @@ internal sealed class ImportFile(ImportFormat format)
 
     private static ImportFormat Detect(ReadOnlySpan<byte> text) => text.TrimStart(" \t\r\n"u8) switch
     {
-        [(byte)'{' or (byte)'[', ..] or [(byte)'/', (byte)'/' or (byte)'*', ..] => ExportParser.Detect(text) ?? ImportFormat.AppSettings,
+        [(byte)'{' or (byte)'[', ..] or [(byte)'/', (byte)'/' or (byte)'*', ..] =>
+            ExportParser.Detect(text) ?? ImportFormat.AppSettings,
         _ => ImportFormat.Env,
     };
 }

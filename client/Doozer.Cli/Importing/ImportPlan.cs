@@ -45,7 +45,8 @@ internal sealed class ImportPlan
     }
 
     /// <summary>Every reason why the file cannot be imported, in the order of its lines.</summary>
-    internal IReadOnlyList<string> Problems => [.. problems.OrderBy(problem => problem.Line).Select(problem => problem.Text).Distinct()];
+    internal IReadOnlyList<string> Problems =>
+        [.. problems.OrderBy(problem => problem.Line).Select(problem => problem.Text).Distinct()];
 
     internal List<ImportChange> Changes { get; } = [];
 
@@ -55,11 +56,16 @@ internal sealed class ImportPlan
     /// <summary>Stored files that the input does not mention, such as the tail of a list that became shorter.</summary>
     internal IEnumerable<string> Leftovers => stored.Keys.Where(path => !targets.ContainsKey(path) && !TreeFile.IsControl(path));
 
-    /// <summary>Returns the deepest directory that holds everything the plan depends on, so that an access token needs no more.</summary>
+    /// <summary>
+    /// Returns the deepest directory that holds everything the plan depends on, so that an access token needs no more.
+    /// </summary>
     internal static string ScopeOf(ImportFile file, string prefix)
     {
         string? scope = null;
-        foreach (string path in file.HoldsSettings ? [] : file.Entries.Select(entry => ExportedPathOf(prefix, entry.Key)).OfType<string>())
+        IEnumerable<string> exportedPaths = file.HoldsSettings
+            ? []
+            : file.Entries.Select(entry => ExportedPathOf(prefix, entry.Key)).OfType<string>();
+        foreach (string path in exportedPaths)
         {
             scope ??= DoozerPath.Parent(path);
             while (!IsBelow(scope, path))
@@ -81,7 +87,8 @@ internal sealed class ImportPlan
     }
 
     private static bool IsBelow(string directory, string path) =>
-        directory == DoozerPath.Root || (path.StartsWith(directory, StringComparison.Ordinal) && path.AsSpan(directory.Length) is ['/', ..]);
+        directory == DoozerPath.Root
+        || (path.StartsWith(directory, StringComparison.Ordinal) && path.AsSpan(directory.Length) is ['/', ..]);
 
     /// <summary>Returns the path for a key of etcd or Consul, or null if a part of the key is empty.</summary>
     private static string? ExportedPathOf(string prefix, string key) =>
@@ -91,9 +98,13 @@ internal sealed class ImportPlan
 
     private void PlaceEntries(int valueBytesMax)
     {
-        // A setting may already be stored under another spelling. Writing a second file for it could leave the old value in effect.
+        // A setting may already be stored under another spelling. Writing a second file for it could leave the old value in
+        // effect.
         var paths = new Dictionary<string, string>(StringComparer.OrdinalIgnoreCase);
-        foreach (string path in file.HoldsSettings ? stored.Keys.Where(path => IsBelow(prefix, path)).Order(StringComparer.Ordinal).ToList() : [])
+        List<string> storedSettings = file.HoldsSettings
+            ? [.. stored.Keys.Where(path => IsBelow(prefix, path)).Order(StringComparer.Ordinal)]
+            : [];
+        foreach (string path in storedSettings)
         {
             paths[SettingFormat.KeyOf(prefix, path)] = path;
         }
@@ -114,7 +125,8 @@ internal sealed class ImportPlan
                 : DoozerPath.Describe(path) is { } invalid ? $"is not a valid path: {invalid}"
                 : TreeFile.IsControl(path) ? "would be written to /ctl, which is reserved for the cluster; use --prefix"
                 : !targets.TryAdd(path, entry) ? $"is the same key as {Name(targets[path])}; remove one"
-                : entry.Value.Length > valueBytesMax ? $"has a value of {entry.Value.Length} bytes; the cluster's limit is {valueBytesMax}"
+                : entry.Value.Length > valueBytesMax
+                    ? $"has a value of {entry.Value.Length} bytes; the cluster's limit is {valueBytesMax}"
                 : null;
             if (problem is not null)
             {
@@ -133,11 +145,17 @@ internal sealed class ImportPlan
             {
                 if (targets.TryGetValue(directory, out ImportEntry? parent) && reported.Add(directory))
                 {
-                    Reject(parent, $"has a value and also keys below it, such as {Name(entry)}; {directory} cannot be both a file and a directory");
+                    Reject(
+                        parent,
+                        $"has a value and also keys below it, such as {Name(entry)}; "
+                        + $"{directory} cannot be both a file and a directory");
                 }
                 else if (parent is null && stored.ContainsKey(directory) && reported.Add(directory))
                 {
-                    Reject(entry, $"needs the directory {directory}, which is a file in the cluster; delete that file or use another --prefix");
+                    Reject(
+                        entry,
+                        $"needs the directory {directory}, which is a file in the cluster; "
+                        + "delete that file or use another --prefix");
                 }
             }
         }
@@ -146,7 +164,9 @@ internal sealed class ImportPlan
         {
             if (targets.TryGetValue(directory, out ImportEntry? entry) && reported.Add(directory))
             {
-                Reject(entry, $"would be the file {directory}, which is a directory in the cluster; delete it or use another --prefix");
+                Reject(
+                    entry,
+                    $"would be the file {directory}, which is a directory in the cluster; delete it or use another --prefix");
             }
         }
     }
@@ -154,7 +174,8 @@ internal sealed class ImportPlan
     private bool IsSame(ByteString old, ByteString value) =>
         old == value || (file.HoldsSettings && SettingFormat.TextOf(old.Memory) == SettingFormat.TextOf(value.Memory));
 
-    private void Reject(ImportEntry entry, string problem) => problems.Add((entry.Line, ImportFile.Describe(entry.Line, entry.Key, problem)));
+    private void Reject(ImportEntry entry, string problem) =>
+        problems.Add((entry.Line, ImportFile.Describe(entry.Line, entry.Key, problem)));
 
     private static string Name(ImportEntry entry) => $"'{ServerError.Printable(entry.Key)}' on line {entry.Line}";
 }

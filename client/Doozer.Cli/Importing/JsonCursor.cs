@@ -4,7 +4,9 @@ using Orleans.Doozer.Protocol.Wire;
 
 namespace Doozer.Cli.Importing;
 
-/// <summary>Reads JSON with comments and trailing commas, as .NET configuration does, and tracks the line for error messages.</summary>
+/// <summary>
+/// Reads JSON with comments and trailing commas, as .NET configuration does, and tracks the line for error messages.
+/// </summary>
 internal ref struct JsonCursor(ReadOnlySpan<byte> text)
 {
     private readonly ReadOnlySpan<byte> text = text;
@@ -12,7 +14,8 @@ internal ref struct JsonCursor(ReadOnlySpan<byte> text)
 
     // The reader allows one level more than the limit, so that Next reports the limit in its own words.
     private Utf8JsonReader reader = new(
-        text, new() { CommentHandling = JsonCommentHandling.Skip, AllowTrailingCommas = true, MaxDepth = ImportFile.DepthMax + 1 });
+        text,
+        new() { CommentHandling = JsonCommentHandling.Skip, AllowTrailingCommas = true, MaxDepth = ImportFile.DepthMax + 1 });
 
     /// <summary>The line of the current token.</summary>
     internal int Line { get; private set; } = 1;
@@ -42,7 +45,9 @@ internal ref struct JsonCursor(ReadOnlySpan<byte> text)
             : Token;
     }
 
-    /// <summary>Moves to the value of the current object's next property; returns its name, or null at the end of the object.</summary>
+    /// <summary>
+    /// Moves to the value of the current object's next property; returns its name, or null at the end of the object.
+    /// </summary>
     internal string? NextProperty()
     {
         if (Next() != JsonTokenType.PropertyName)
@@ -80,7 +85,9 @@ internal ref struct JsonCursor(ReadOnlySpan<byte> text)
 
     /// <summary>Decodes the current value as Base64; returns null if it is anything else.</summary>
     internal byte[]? GetBase64() =>
-        Token == JsonTokenType.Null ? [] : Token == JsonTokenType.String && reader.TryGetBytesFromBase64(out byte[]? bytes) ? bytes : null;
+        Token == JsonTokenType.Null ? []
+        : Token == JsonTokenType.String && reader.TryGetBytesFromBase64(out byte[]? bytes) ? bytes
+        : null;
 
     internal readonly ImportSyntaxException Error(string cause) => new(Line, cause);
 

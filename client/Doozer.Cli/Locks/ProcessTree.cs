@@ -3,10 +3,14 @@ using System.Globalization;
 
 namespace Doozer.Cli.Locks;
 
-/// <summary>Finds the descendants of a process. This must happen before it is signaled, because orphans get a new parent.</summary>
+/// <summary>
+/// Finds the descendants of a process. This must happen before it is signaled, because orphans get a new parent.
+/// </summary>
 internal static class ProcessTree
 {
-    /// <summary>Lists a process, followed by its descendants. On Windows the runtime finds them when it kills the process.</summary>
+    /// <summary>
+    /// Lists a process, followed by its descendants. On Windows the runtime finds them when it kills the process.
+    /// </summary>
     internal static int[] Of(int root) =>
         OperatingSystem.IsWindows() ? [root] : OperatingSystem.IsLinux() ? [.. Walk(root, ReadChildren)] : FromPs(root);
 
@@ -50,5 +54,6 @@ internal static class ProcessTree
     }
 
     private static IEnumerable<int> Parse(string numbers) =>
-        numbers.Split([' ', '\n'], StringSplitOptions.RemoveEmptyEntries).Select(number => int.Parse(number, CultureInfo.InvariantCulture));
+        numbers.Split([' ', '\n'], StringSplitOptions.RemoveEmptyEntries)
+            .Select(number => int.Parse(number, CultureInfo.InvariantCulture));
 }

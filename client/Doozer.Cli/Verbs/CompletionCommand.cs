@@ -30,7 +30,8 @@ internal sealed class CompletionCommand : Verb
     internal override Task<int> RunAsync(VerbContext context, CancellationToken cancellationToken)
     {
         string script = ShellScripts.ByShell.GetValueOrDefault(context.Path)
-            ?? throw new UsageException($"{Name}: unknown shell \"{context.Path}\": use one of {string.Join(", ", Choices)}", Name);
+            ?? throw new UsageException(
+                $"{Name}: unknown shell \"{context.Path}\": use one of {string.Join(", ", Choices)}", Name);
 
         // A checkout on Windows may have CRLF in its string literals, which bash and zsh reject.
         context.Output.Write(script.ReplaceLineEndings("\n"));

@@ -49,7 +49,8 @@ internal sealed class ExportCommand : Verb
             return ExitCode.NoFile;
         }
 
-        context.Output.Write(AppSettingsWriter.Write(directory, files, warning => context.Console.WriteError($"doozer: {warning}")).Span);
+        context.Output.Write(
+            AppSettingsWriter.Write(directory, files, warning => context.Console.WriteError($"doozer: {warning}")).Span);
         return ExitCode.Success;
     }
 }

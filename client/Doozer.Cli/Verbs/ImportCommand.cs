@@ -57,19 +57,22 @@ internal sealed class ImportCommand : Verb
 
         """;
 
-    internal override IEnumerable<Option> OptionsOf(Options options) => [options.Prefix, options.Format, options.DryRun, options.Overwrite];
+    internal override IEnumerable<Option> OptionsOf(Options options) =>
+        [options.Prefix, options.Format, options.DryRun, options.Overwrite];
 
     internal override async Task<int> RunAsync(VerbContext context, CancellationToken cancellationToken)
     {
         string prefix = VerbContext.DirectoryOf(context.Options.Prefix ?? DoozerPath.Root, Name);
         ImportFormat? format = context.Options.Format is not { } name ? null
             : ImportFile.Formats.TryGetValue(name, out ImportFormat known) ? known
-            : throw new UsageException($"{Name}: unknown format \"{name}\": use one of {string.Join(", ", ImportFile.Formats.Keys)}", Name);
+            : throw new UsageException(
+                $"{Name}: unknown format \"{name}\": use one of {string.Join(", ", ImportFile.Formats.Keys)}", Name);
         var file = ImportFile.Parse((await ReadInputAsync(context, cancellationToken)).Memory, format);
 
         using Session session = await context.OpenSessionAsync(cancellationToken);
         int bytesMax = await session.GetBytesMaxAsync(cancellationToken);
-        var plan = new ImportPlan(file, prefix, await ReadStoreAsync(session, ImportPlan.ScopeOf(file, prefix), cancellationToken), bytesMax);
+        List<TreeFile> stored = await ReadStoreAsync(session, ImportPlan.ScopeOf(file, prefix), cancellationToken);
+        var plan = new ImportPlan(file, prefix, stored, bytesMax);
         Check(context, file, plan);
 
         int replaced = plan.Changes.Count(change => change.Old is not null);
@@ -77,18 +80,22 @@ internal sealed class ImportCommand : Verb
         if (context.Options.DryRun)
         {
             await PrintDifferencesAsync(context.Output, plan, cancellationToken);
-            context.Output.Write($"dry run for {prefix}: {counts}{(replaced > 0 && !context.Options.Overwrite ? "; needs --overwrite" : "")}\n");
+            string hint = replaced > 0 && !context.Options.Overwrite ? "; needs --overwrite" : "";
+            context.Output.Write($"dry run for {prefix}: {counts}{hint}\n");
         }
         else
         {
             await new BatchWriter(session, bytesMax, context.Console).WriteAsync(
-                plan.Changes.ConvertAll(change => new TreeFile(change.Path, change.Value)), context.Options.Overwrite, cancellationToken);
+                plan.Changes.ConvertAll(change => new TreeFile(change.Path, change.Value)),
+                context.Options.Overwrite,
+                cancellationToken);
             context.Output.Write($"imported into {prefix}: {counts}\n");
         }
 
         if (file.HoldsSettings && plan.Leftovers.ToList() is [var first, ..] kept)
         {
-            context.Console.WriteError($"doozer: {first} is not in the input and is kept{(kept.Count > 1 ? $" (and {kept.Count - 1} more)" : "")}");
+            string more = kept.Count > 1 ? $" (and {kept.Count - 1} more)" : "";
+            context.Console.WriteError($"doozer: {first} is not in the input and is kept{more}");
         }
 
         return ExitCode.Success;
@@ -98,7 +105,8 @@ internal sealed class ImportCommand : Verb
     {
         string name = context.Path == StandardInput ? "standard input" : context.Path;
         return await VerbContext.ReadAllAsync(Open, name, ImportFile.BytesMax, cancellationToken)
-            ?? throw new CommandException($"{name} is larger than the limit of {ImportFile.BytesMax >> 20} MiB; import it in parts");
+            ?? throw new CommandException(
+                $"{name} is larger than the limit of {ImportFile.BytesMax >> 20} MiB; import it in parts");
 
         Stream Open() => context.Path == StandardInput ? context.Console.Input
             : context.Path.Length == 0 ? throw new UsageException("import: the file name is empty", "import")
@@ -106,8 +114,11 @@ internal sealed class ImportCommand : Verb
             : new FileStream(context.Path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite);
     }
 
-    /// <summary>Reads the files below a directory, or else the file that stands where the directory or an ancestor would be.</summary>
-    private static async Task<List<TreeFile>> ReadStoreAsync(Session session, string directory, CancellationToken cancellationToken)
+    /// <summary>
+    /// Reads the files below a directory, or else the file that stands where the directory or an ancestor would be.
+    /// </summary>
+    private static async Task<List<TreeFile>> ReadStoreAsync(
+        Session session, string directory, CancellationToken cancellationToken)
     {
         var files = new List<TreeFile>();
         var snapshot = new SnapshotReader(session, DoozerPath.Combine(directory, "**"), DoozerRevision.Current);
@@ -119,7 +130,8 @@ internal sealed class ImportCommand : Verb
         foreach (string path in files.Count > 0 ? [] : ImportPlan.AncestorsOf(directory).Prepend(directory))
         {
             // An access token may not cover an ancestor. If that one is a file, the first transaction fails instead.
-            if (await session.AskAsync(new Request { Verb = DoozerVerb.Stat, Path = path }, cancellationToken) is { HasErrCode: false, Rev: > 0 })
+            var stat = new Request { Verb = DoozerVerb.Stat, Path = path };
+            if (await session.AskAsync(stat, cancellationToken) is { HasErrCode: false, Rev: > 0 })
             {
                 files.Add(new(path, ByteString.Empty));
             }
@@ -139,13 +151,16 @@ internal sealed class ImportCommand : Verb
 
         if (problems.Count > 0)
         {
-            throw new CommandException($"the input has {problems.Count} problem{(problems.Count == 1 ? "" : "s")}; nothing was written");
+            throw new CommandException(
+                $"the input has {problems.Count} problem{(problems.Count == 1 ? "" : "s")}; nothing was written");
         }
 
-        if (context.Options is { Overwrite: false, DryRun: false } && plan.Changes.FindAll(change => change.Old is not null) is [var first, ..] all)
+        if (context.Options is { Overwrite: false, DryRun: false }
+            && plan.Changes.FindAll(change => change.Old is not null) is [var first, ..] all)
         {
+            string more = all.Count > 1 ? $" (and {all.Count - 1} more)" : "";
             throw new CommandException(
-                $"{first.Path} exists with a different value{(all.Count > 1 ? $" (and {all.Count - 1} more)" : "")}; nothing was written; "
+                $"{first.Path} exists with a different value{more}; nothing was written; "
                 + "--dry-run shows the differences, and --overwrite applies them",
                 ExitCode.RevisionMismatch);
         }

@@ -16,7 +16,9 @@ public sealed class ImportTests : GatewayTest
         Assert.Equal((0, "imported into /: 5 new, 0 changed, 0 unchanged\n"), (result.ExitCode, result.Output));
         Assert.Equal(name == "etcd.json", result.Error.Contains("'/app/leader' belongs to a lease", StringComparison.Ordinal));
         Assert.Equal(Enumerable.Range(0, 256).Select(number => (byte)number), Store.Current.Get("/app/binary").Value.ToArray());
-        Assert.Equal(("one\r\ntwo\n\n", @"\\files\reports", ""), (TextAt("/app/lines"), TextAt("/app/share"), TextAt("/app/empty")));
+        Assert.Equal(
+            ("one\r\ntwo\n\n", @"\\files\reports", ""),
+            (TextAt("/app/lines"), TextAt("/app/share"), TextAt("/app/empty")));
         Assert.Equal("Grüße 🙂", TextAt("/app/gr%C3%B6%C3%9Fe%20%E6%97%A5%E6%9C%AC"));
         Assert.StartsWith("Error: cannot export /app/binary", (await RunAsync("export", "/app")).Error, StringComparison.Ordinal);
     }
@@ -30,7 +32,8 @@ public sealed class ImportTests : GatewayTest
     {
         Encoding format = Encoding.GetEncoding(encoding);
 
-        CommandResult result = await new CommandRun().RunAsync(["-a", Uri, "import", "-"], [.. format.Preamble, .. format.GetBytes(text)]);
+        CommandResult result = await new CommandRun().RunAsync(
+            ["-a", Uri, "import", "-"], [.. format.Preamble, .. format.GetBytes(text)]);
 
         Assert.Equal((0, "", "ü"), (result.ExitCode, result.Error, TextAt("/Db/Host")));
     }
@@ -84,13 +87,15 @@ public sealed class ImportTests : GatewayTest
         Store.Set("/c/file", "x");
         long revision = Store.Set("/c/dir/x", "x");
 
-        CommandResult result = await ImportAsync($"ok=1\na=1\nA__b=1\na__c=1\nOK=2\nfile__x=1\ndir=1\nbig={new string('x', 2 << 20)}", "--prefix", "/c");
+        CommandResult result = await ImportAsync(
+            $"ok=1\na=1\nA__b=1\na__c=1\nOK=2\nfile__x=1\ndir=1\nbig={new string('x', 2 << 20)}", "--prefix", "/c");
 
         Assert.Equal(
             ["line 2: 'a'", "line 5: 'OK'", "line 6: 'file:x'", "line 7: 'dir'", "line 8: 'big'", "Error: the input"],
             result.Error.TrimEnd().Split('\n').Select(line => string.Join(' ', line.Split(' ')[..3])));
         Assert.Equal((2, revision), (result.ExitCode, Store.Current.Revision.Value));
-        Assert.Contains("/c/file, which is a file", (await ImportAsync("a=1", "--prefix", "/c/file/y")).Error, StringComparison.Ordinal);
+        Assert.Contains(
+            "/c/file, which is a file", (await ImportAsync("a=1", "--prefix", "/c/file/y")).Error, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -103,7 +108,8 @@ public sealed class ImportTests : GatewayTest
 
         Assert.Equal(1, (await ImportAsync(Text, "--prefix", "/c")).ExitCode);
         Assert.Equal(
-            "- /c/db:host old\n+ /c/db:host new\n+ /c/Port 80\ndry run for /c: 1 new, 1 changed, 1 unchanged; needs --overwrite\n",
+            "- /c/db:host old\n+ /c/db:host new\n+ /c/Port 80\n"
+            + "dry run for /c: 1 new, 1 changed, 1 unchanged; needs --overwrite\n",
             (await ImportAsync(Text, "--prefix", "/c", "--dry-run")).Output);
         Assert.Equal(revision, Store.Current.Revision.Value);
 
@@ -114,7 +120,9 @@ public sealed class ImportTests : GatewayTest
             return Task.FromResult<Orleans.Doozer.Grains.WriteReply?>(null);
         };
         CommandResult result = await ImportAsync(Text, "--prefix", "/c/", "--overwrite");
-        Assert.Equal((1, "new", "doozer: /c/Kept is not in the input and is kept\n"), (transactions, TextAt("/c/db:host"), result.Error));
+        Assert.Equal(
+            (1, "new", "doozer: /c/Kept is not in the input and is kept\n"),
+            (transactions, TextAt("/c/db:host"), result.Error));
     }
 
     [Fact]
@@ -136,7 +144,8 @@ public sealed class ImportTests : GatewayTest
 
         string json = (await RunAsync("export", "/c")).Output;
 
-        Assert.Equal("""{"Hosts":["a+b","007"],"On":true,"Rate":1.50}""", string.Concat(json.Where(character => character > ' ')));
+        Assert.Equal(
+            """{"Hosts":["a+b","007"],"On":true,"Rate":1.50}""", string.Concat(json.Where(character => character > ' ')));
         Assert.Equal("imported into /c: 0 new, 0 changed, 4 unchanged\n", (await ImportAsync(json, "--prefix", "/c")).Output);
         Assert.Equal(3, (await RunAsync("export", "/missing")).ExitCode);
     }

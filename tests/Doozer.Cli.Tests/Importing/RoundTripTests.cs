@@ -16,8 +16,10 @@ public sealed class RoundTripTests
 
     private static readonly string[] Names = ["a", "B", "0", "1", "My Key", "x/y", "%41", "ü", "a__b", "*", ".", "k:l", ":", "🙂"];
     private static readonly string[] StoredNames = ["a", "A", "%61", "a:b", "b", "0", "1", "01", "%", ":", "x%2Fy", "%FF"];
-    private static readonly string[] Texts = ["", "x", "\n", "\r", "\uFEFF", "\\", "\"", "🙂", "True", "true", "1", "-", "0", ".", " ", "\0"];
-    private static readonly string[] Literals = ["true", "false", "null", "1.50", "-0", "1e3", "123456789012345678901234567890123"];
+    private static readonly string[] Texts =
+        ["", "x", "\n", "\r", "\uFEFF", "\\", "\"", "🙂", "True", "true", "1", "-", "0", ".", " ", "\0"];
+    private static readonly string[] Literals =
+        ["true", "false", "null", "1.50", "-0", "1e3", "123456789012345678901234567890123"];
 
     [Fact]
     public void Import_RandomJson_GivesTheSettingsOfAddJsonFile()
@@ -42,7 +44,8 @@ public sealed class RoundTripTests
             var files = new List<TreeFile>();
             for (int count = 0; count < 12; count++)
             {
-                string path = $"{Prefix}/{string.Join('/', random.GetItems(StoredNames, random.Next(30) == 0 ? 70 : random.Next(1, 4)))}";
+                int segmentCount = random.Next(30) == 0 ? 70 : random.Next(1, 4);
+                string path = $"{Prefix}/{string.Join('/', random.GetItems(StoredNames, segmentCount))}";
                 if (!files.Exists(file => IsWithin(file.Path, path) || IsWithin(path, file.Path)))
                 {
                     files.Add(new(path, ByteString.CopyFromUtf8(RandomText(random))));
@@ -64,8 +67,13 @@ public sealed class RoundTripTests
     public void Import_EnvNames_GivesTheKeysOfAddEnvironmentVariables()
     {
         const string Marker = "RoundTripTests";
-        string[] services = ["MYSQL", "SQLAZURE", "SQL", "POSTGRESQL", "custom", "APIHUB", "DOCDB", "EVENTHUB", "NOTIFICATIONHUB", "REDISCACHE", "SERVICEBUS"];
-        string[] names = [$"{Marker}__A___B", $"{Marker}:C", .. services.Select(service => $"{service}CONNSTR_{Marker}__{service}")];
+        string[] services =
+        [
+            "MYSQL", "SQLAZURE", "SQL", "POSTGRESQL", "custom", "APIHUB", "DOCDB", "EVENTHUB", "NOTIFICATIONHUB", "REDISCACHE",
+            "SERVICEBUS",
+        ];
+        string[] names =
+            [$"{Marker}__A___B", $"{Marker}:C", .. services.Select(service => $"{service}CONNSTR_{Marker}__{service}")];
         Array.ForEach(names, name => Environment.SetEnvironmentVariable(name, "v"));
         IConfigurationRoot expected = new ConfigurationBuilder().AddEnvironmentVariables().Build();
         Array.ForEach(names, name => Environment.SetEnvironmentVariable(name, null));
@@ -77,9 +85,11 @@ public sealed class RoundTripTests
             Read(plan.Changes.Select(change => new TreeFile(change.Path, change.Value))));
     }
 
-    private static ImportPlan Plan(byte[] input, List<TreeFile> existing) => new(ImportFile.Parse(input), Prefix, existing, 1 << 20);
+    private static ImportPlan Plan(byte[] input, List<TreeFile> existing) =>
+        new(ImportFile.Parse(input), Prefix, existing, 1 << 20);
 
-    private static string[] ReadByDotNet(byte[] json) => Lines(new ConfigurationBuilder().AddJsonStream(new MemoryStream(json)).Build().AsEnumerable());
+    private static string[] ReadByDotNet(byte[] json) =>
+        Lines(new ConfigurationBuilder().AddJsonStream(new MemoryStream(json)).Build().AsEnumerable());
 
     private static string[] Read(IEnumerable<TreeFile> files)
     {
@@ -101,7 +111,9 @@ public sealed class RoundTripTests
     private static string RandomText(Random random) => string.Concat(random.GetItems(Texts, random.Next(4)));
 
     private static JsonObject RandomObject(Random random, int depth) =>
-        new(random.GetItems(Names, random.Next(5)).Distinct().Select(name => KeyValuePair.Create(name, RandomValue(random, depth - 1))));
+        new(random.GetItems(Names, random.Next(5))
+            .Distinct()
+            .Select(name => KeyValuePair.Create(name, RandomValue(random, depth - 1))));
 
     private static JsonNode? RandomValue(Random random, int depth) => random.Next(depth > 0 ? 4 : 2) switch
     {
