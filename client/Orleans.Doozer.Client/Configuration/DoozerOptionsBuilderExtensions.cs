@@ -11,8 +11,8 @@ namespace Microsoft.Extensions.DependencyInjection;
 public static class DoozerOptionsBuilderExtensions
 {
     /// <summary>
-    /// Keeps the last valid value of these options when a configuration change cannot be bound or fails validation. The failure is
-    /// logged, and the check added by <c>AddHealthChecks().AddDoozer()</c> is degraded until the configuration is valid again.
+    /// Keeps the last valid value of these options when a configuration change cannot be bound or fails validation. The failure
+    /// is logged, and the check added by <c>AddHealthChecks().AddDoozer()</c> is degraded until the configuration is valid again.
     /// </summary>
     /// <remarks>
     /// The options are also validated at startup. An invalid value then fails the start, because there is no earlier value.

@@ -57,7 +57,8 @@ internal sealed partial class LastValidOptions(ILogger<LastValidOptions> logger)
     }
 
     [LoggerMessage(1, LogLevel.Error,
-        "The configuration for {Options} is invalid, so the last valid value stays in use. Correct it before a restart: {Reason}")]
+        "The configuration for {Options} is invalid, so the last valid value stays in use. "
+        + "Correct it before a restart: {Reason}")]
     private partial void LogInvalid(Key options, string reason);
 
     [LoggerMessage(2, LogLevel.Information, "The configuration for {Options} is valid again.")]

@@ -11,7 +11,9 @@ internal static class SettingFormat
     /// <summary>Separates the sections of a configuration key.</summary>
     public const char KeyDelimiter = ':';
 
-    /// <summary>Returns the key of a file: <c>Prices:Discount</c> for <c>Prices/Discount</c>, <c>My Key</c> for <c>My%20Key</c>.</summary>
+    /// <summary>
+    /// Returns the key of a file: <c>Prices:Discount</c> for <c>Prices/Discount</c>, <c>My Key</c> for <c>My%20Key</c>.
+    /// </summary>
     public static string KeyOf(string directory, string path) => string.Join(
         KeyDelimiter, path[(directory == DoozerPath.Root ? 1 : directory.Length + 1)..].Split('/').Select(DoozerPath.Unescape));
 
@@ -31,7 +33,9 @@ internal static class SettingFormat
         return DoozerPath.Combine(directory, new string(names));
     }
 
-    /// <summary>Returns the setting that a file holds, without the newline that <c>echo</c> adds or an editor's byte order mark.</summary>
+    /// <summary>
+    /// Returns the setting that a file holds, without the newline that <c>echo</c> adds or an editor's byte order mark.
+    /// </summary>
     public static string TextOf(ReadOnlyMemory<byte> value)
     {
         // The UTF-8 and UTF-16 byte order marks begin with these bytes. Other text that does is decoded correctly too.
@@ -39,13 +43,16 @@ internal static class SettingFormat
         return text.EndsWith("\r\n", StringComparison.Ordinal) ? text[..^2] : text.EndsWith('\n') ? text[..^1] : text;
     }
 
-    /// <summary>Returns a value for which <see cref="TextOf"/> returns the text. What that method strips is written twice.</summary>
+    /// <summary>
+    /// Returns a value for which <see cref="TextOf"/> returns the text. What that method strips is written twice.
+    /// </summary>
     public static byte[] ValueOf(string text) =>
         Encoding.UTF8.GetBytes($"{(text.StartsWith('\uFEFF') ? "\uFEFF" : "")}{text}{(text.EndsWith('\n') ? "\n" : "")}");
 
     private static string Decode(ReadOnlyMemory<byte> value)
     {
-        using var reader = new StreamReader(new MemoryStream(value.ToArray()), Encoding.UTF8, detectEncodingFromByteOrderMarks: true);
+        using var reader = new StreamReader(
+            new MemoryStream(value.ToArray()), Encoding.UTF8, detectEncodingFromByteOrderMarks: true);
         return reader.ReadToEnd();
     }
 }

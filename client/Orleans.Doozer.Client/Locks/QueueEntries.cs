@@ -78,7 +78,9 @@ internal sealed class QueueEntries(IDoozer doozer, SharedLease leases, TimeProvi
         _remnants.TryRemove(remnant);
     }
 
-    /// <summary>Watches the queue while the lease lives, because an append with an unknown outcome can still be applied.</summary>
+    /// <summary>
+    /// Watches the queue while the lease lives, because an append with an unknown outcome can still be applied.
+    /// </summary>
     private async Task FindAndDeleteAsync(QueueEntry entry)
     {
         var (glob, lost) = (DoozerPath.Combine(entry.Target.Directory, "*"), entry.Lease.Lost);
@@ -97,7 +99,8 @@ internal sealed class QueueEntries(IDoozer doozer, SharedLease leases, TimeProvi
                     await DeleteIfAbandonedAsync(entry, change.Value, change.Revision).ConfigureAwait(false);
                 }
             }
-            catch (Exception exception) when (exception is DoozerException or OperationCanceledException or ObjectDisposedException)
+            catch (Exception exception)
+                when (exception is DoozerException or OperationCanceledException or ObjectDisposedException)
             {
                 await Task.Delay(entry.Lease.Interval, time, lost).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             }
@@ -107,7 +110,8 @@ internal sealed class QueueEntries(IDoozer doozer, SharedLease leases, TimeProvi
     private async Task DeleteIfAbandonedAsync(QueueEntry entry, ReadOnlyMemory<byte> content, Revision revision)
     {
         // Concurrent acquisitions of one lock can write the same content under the same lease.
-        var others = _wanted.Select(other => other.Key).Where(other => other.Lease == entry.Lease && other.Target.Path == entry.Target.Path);
+        var others = _wanted.Select(other => other.Key)
+            .Where(other => other.Lease == entry.Lease && other.Target.Path == entry.Target.Path);
         if (content.Span.SequenceEqual(entry.Content)
             && !(await Task.WhenAll(others.Select(other => other.Appended)).ConfigureAwait(false)).Contains(revision))
         {

@@ -11,7 +11,9 @@ internal sealed class QueueEntry(LockTarget target, Lease lease, byte[] content)
 
     public byte[] Content => content;
 
-    /// <summary>The file's revision: <see cref="Revision.Missing"/> if it was not created, null if the outcome is unknown.</summary>
+    /// <summary>
+    /// The file's revision: <see cref="Revision.Missing"/> if it was not created, null if the outcome is unknown.
+    /// </summary>
     public Task<Revision?> Appended => _appended.Task;
 
     public bool WasHolder { get; set; }

@@ -45,7 +45,8 @@ public sealed class DueTimeTests
         ];
         foreach (var cron in expressions)
         {
-            var expected = CronExpression.Parse(cron).GetOccurrences(Start, Start.AddYears(1), JobZone.Find(sameClock), false).ToList();
+            var expected = CronExpression.Parse(cron)
+                .GetOccurrences(Start, Start.AddYears(1), JobZone.Find(sameClock), false).ToList();
 
             Assert.Equal(expected, JobSchedule.Parse(cron, zone).ListAfter(Start).Take(expected.Count));
         }

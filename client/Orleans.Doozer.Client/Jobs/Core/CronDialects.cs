@@ -50,7 +50,8 @@ internal static class CronDialects
                 continue;
             }
 
-            if (Weekdays.ElementAtOrDefault(int.Parse(text.AsSpan(i, digits), CultureInfo.InvariantCulture) - sunday) is not { } name)
+            var weekday = int.Parse(text.AsSpan(i, digits), CultureInfo.InvariantCulture) - sunday;
+            if (Weekdays.ElementAtOrDefault(weekday) is not { } name)
             {
                 return null;
             }

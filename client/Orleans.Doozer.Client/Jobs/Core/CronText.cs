@@ -41,7 +41,7 @@ internal sealed class CronText(string expression)
 
     private string Malformed => $"'{expression}' is not a cron expression. {Form}";
 
-    /// <summary>Marks the first field that is invalid by itself. The first line is a complete message.</summary>
+    /// <summary>Marks the first field that is invalid in isolation. The first line is a complete message.</summary>
     private string Describe(Exception exception)
     {
         var start = 0;
@@ -51,9 +51,13 @@ internal sealed class CronText(string expression)
             start = expression.IndexOf(text, start, StringComparison.Ordinal);
             if (!IsValid(text, position))
             {
-                var reason = text.Split('/') is [var range, var step] && IsValid(range, position) && uint.TryParse(step, out var size)
-                    && size > 0
-                    ? $"a step cannot exceed the field's highest value, because it restarts in each cycle of the {Names[position]}"
+                var isStepTooLarge = text.Split('/') is [var range, var step]
+                    && IsValid(range, position)
+                    && uint.TryParse(step, out var size)
+                    && size > 0;
+                var reason = isStepTooLarge
+                    ? "a step cannot exceed the field's highest value, "
+                        + $"because it restarts in each cycle of the {Names[position]}"
                     : exception.Message.Split(": ", 2)[^1].TrimEnd('.');
                 return $"the {Names[position]} '{text}' is invalid: {reason}\n    {expression}\n"
                     + $"    {new string(' ', start)}{new string('^', text.Length)}\n";

@@ -5,7 +5,9 @@ namespace Orleans.Doozer;
 /// <summary>Accepts IANA and Windows time zone names on every system. .NET itself converts them only where it has ICU.</summary>
 internal static class JobZone
 {
-    /// <summary>The name to store, which is the IANA name, so that processes on different systems agree on a job's plan.</summary>
+    /// <summary>
+    /// The name to store, which is the IANA name, so that processes on different systems agree on a job's plan.
+    /// </summary>
     public static string Normalize(string name) => !IsUtc(name) && TZConvert.TryWindowsToIana(name, out var iana) ? iana : name;
 
     /// <exception cref="FormatException">The zone is unknown.</exception>
