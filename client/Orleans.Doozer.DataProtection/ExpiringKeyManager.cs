@@ -43,7 +43,8 @@ internal sealed class ExpiringKeyManager(IKeyManager inner) : IKeyManager, IDisp
 
     public void RevokeKey(Guid keyId, string? reason = null) => inner.RevokeKey(keyId, reason);
 
-    public void RevokeAllKeys(DateTimeOffset revocationDate, string? reason = null) => inner.RevokeAllKeys(revocationDate, reason);
+    public void RevokeAllKeys(DateTimeOffset revocationDate, string? reason = null) =>
+        inner.RevokeAllKeys(revocationDate, reason);
 
     public void Dispose() => Expire();
 }

@@ -50,7 +50,8 @@ internal sealed partial class KeyRingRefresher(
         while (true)
         {
             // The call blocks if no ring is loaded yet.
-            await Task.Factory.StartNew(ring.GetCurrentKeyRing, stoppingToken, TaskCreationOptions.LongRunning, TaskScheduler.Default)
+            await Task.Factory
+                .StartNew(ring.GetCurrentKeyRing, stoppingToken, TaskCreationOptions.LongRunning, TaskScheduler.Default)
                 .WaitAsync(stoppingToken).ConfigureAwait(false);
             if (!keys.IsExpired)
             {
