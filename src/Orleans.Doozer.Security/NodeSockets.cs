@@ -16,9 +16,12 @@ internal static class NodeSockets
         await socket.ConnectToNodeAsync(addresses, port, cancellationToken).ConfigureAwait(false);
     }
 
-    /// <summary>Tries the IPv4 addresses first, because a node listens on its name's IPv4 address if there is one. An unresponsive
-    /// IPv6 address would use up the caller's timeout: Windows takes two seconds to report a closed port, even on loopback.</summary>
-    public static async Task ConnectToNodeAsync(this Socket socket, IPAddress[] addresses, int port, CancellationToken cancellationToken)
+    /// <summary>
+    /// Tries the IPv4 addresses first, because a node listens on its name's IPv4 address if there is one. An unresponsive
+    /// IPv6 address would use up the caller's timeout: Windows takes two seconds to report a closed port, even on loopback.
+    /// </summary>
+    public static async Task ConnectToNodeAsync(
+        this Socket socket, IPAddress[] addresses, int port, CancellationToken cancellationToken)
     {
         SocketException? first = null;
         foreach (var address in addresses.Where(address => socket.DualMode || address.AddressFamily == socket.AddressFamily)

@@ -4,7 +4,9 @@ using System.Security.Cryptography.X509Certificates;
 
 namespace Orleans.Doozer.Security;
 
-/// <summary>Makes private keys usable for TLS. Windows and macOS accept only keys that were imported into a key store on disk.</summary>
+/// <summary>
+/// Makes private keys usable for TLS. Windows and macOS accept only keys that were imported into a key store on disk.
+/// </summary>
 internal static class TlsKeys
 {
     // Disposing or finalizing a certificate deletes its key file, but finalizers do not run at exit.
@@ -55,8 +57,9 @@ internal static class TlsKeys
         catch (CryptographicException exception)
         {
             throw new CryptographicException(
-                $"cannot import the TLS key into the user's or the machine's key store: {exception.Message} Enable 'Load User Profile' "
-                + "for the IIS application pool, or set WEBSITE_LOAD_USER_PROFILE=1 in Azure App Service.",
+                $"cannot import the TLS key into the user's or the machine's key store: {exception.Message} "
+                + "Enable 'Load User Profile' for the IIS application pool, "
+                + "or set WEBSITE_LOAD_USER_PROFILE=1 in Azure App Service.",
                 exception);
         }
     }
