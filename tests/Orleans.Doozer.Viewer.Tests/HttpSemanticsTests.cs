@@ -49,8 +49,8 @@ public sealed class HttpSemanticsTests(OneNode one)
         await using var site = await Site.StartAsync(one.Node);
         string[] routes =
         [
-            "file?path=/ctl/name", "raw?path=/ctl/name", "tree", "find?glob=/ctl/**", "history?path=/ctl/name", "events", "changes",
-            "compare?since=1", "locks", "cluster", "series", "session",
+            "file?path=/ctl/name", "raw?path=/ctl/name", "tree", "find?glob=/ctl/**", "history?path=/ctl/name", "events",
+            "changes", "compare?since=1", "locks", "cluster", "series", "session",
         ];
         foreach (var route in routes)
         {
@@ -94,10 +94,12 @@ public sealed class HttpSemanticsTests(OneNode one)
     public async Task Write_ToANodeWithoutASecret_ExplainsHowToSetOne(string authorization)
     {
         await using var site = await Site.StartAsync(one.Node);
-        using var response = await site.SendTextAsync(HttpMethod.Put, "/api/raw?path=/a&revision=0", "x", ("Authorization", authorization));
+        using var response = await site.SendTextAsync(
+            HttpMethod.Put, "/api/raw?path=/a&revision=0", "x", ("Authorization", authorization));
         var body = await RequireRefusalAsync(response, HttpStatusCode.Forbidden, "csrf");
         Assert.Matches("start doozerd with DOOZER_SECRET.*Authorization: Bearer", Message(body));
     }
 
-    private static string Message(System.Text.Json.JsonElement body) => body.GetProperty("error").GetProperty("message").GetString()!;
+    private static string Message(System.Text.Json.JsonElement body) =>
+        body.GetProperty("error").GetProperty("message").GetString()!;
 }

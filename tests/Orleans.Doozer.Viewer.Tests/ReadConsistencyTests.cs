@@ -10,7 +10,9 @@ using Orleans.Doozer.Viewer.Api;
 
 namespace Orleans.Doozer.Viewer.Tests;
 
-/// <summary>Reads at a node that lags behind the cluster or has no quorum. The store's read hook stands in for the other nodes.</summary>
+/// <summary>
+/// Reads at a node that lags behind the cluster or has no quorum. The store's read hook stands in for the other nodes.
+/// </summary>
 public sealed class ReadConsistencyTests : IAsyncLifetime, IDisposable
 {
     private const string Marker = "acknowledged";
@@ -23,7 +25,8 @@ public sealed class ReadConsistencyTests : IAsyncLifetime, IDisposable
 
     public static TheoryData<string> Routes =>
     [
-        "/api/file?path=/app/x", "/api/raw?path=/app/x", "/api/tree?path=/app", "/api/find?glob=/app/**", "/api/history?path=/app/x",
+        "/api/file?path=/app/x", "/api/raw?path=/app/x", "/api/tree?path=/app", "/api/find?glob=/app/**",
+        "/api/history?path=/app/x",
         "/api/events?glob=/app/**", "/api/changes?limit=9", "/api/changes?glob=/app/**", "/api/compare?path=/app&revision=6",
         "/api/locks?",
     ];
@@ -33,7 +36,9 @@ public sealed class ReadConsistencyTests : IAsyncLifetime, IDisposable
         _store.Set("/app/x", "old");
         _store.Status = _store.Status with { OldestRevision = new(1) };
         _node.Serve(new ServiceCollection().AddSingleton<IStoreNodes>(_store)
-            .AddSingleton<IStoreInspectors>(new SingleNodeInspector(_store)).AddSingleton(_metrics).AddOptions().BuildServiceProvider());
+            .AddSingleton<IStoreInspectors>(new SingleNodeInspector(_store))
+            .AddSingleton(_metrics)
+            .AddOptions().BuildServiceProvider());
         _host = await ViewerHost.StartAsync(_node, new() { Address = new(IPAddress.Loopback, 0) }, time: _time);
         _client.BaseAddress = _host.Address;
     }
@@ -169,6 +174,7 @@ public sealed class ReadConsistencyTests : IAsyncLifetime, IDisposable
     {
         using var response = await _client.GetAsync(new Uri(route, UriKind.Relative));
         var body = await response.Content.ReadAsStringAsync();
-        return (response.StatusCode, response.Headers.Contains(ReadBarrier.StaleHeader), body.Contains(Marker, StringComparison.Ordinal));
+        var isStale = response.Headers.Contains(ReadBarrier.StaleHeader);
+        return (response.StatusCode, isStale, body.Contains(Marker, StringComparison.Ordinal));
     }
 }

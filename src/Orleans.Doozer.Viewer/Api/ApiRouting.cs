@@ -10,7 +10,8 @@ internal static class ApiRouting
     /// <summary>The methods that change nothing. Every route that supports GET also supports HEAD (RFC 9110, 9.3.2).</summary>
     public static readonly string[] ReadMethods = [HttpMethods.Get, HttpMethods.Head];
 
-    public static bool IsRead(this HttpRequest request) => HttpMethods.IsGet(request.Method) || HttpMethods.IsHead(request.Method);
+    public static bool IsRead(this HttpRequest request) =>
+        HttpMethods.IsGet(request.Method) || HttpMethods.IsHead(request.Method);
 
     /// <summary>Rejects the requests that match no route. Otherwise the catch-all route of the web UI's files would decide
     /// between 404 and 405, and routing would send a 405 without a body.</summary>

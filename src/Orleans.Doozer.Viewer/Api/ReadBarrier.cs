@@ -5,15 +5,17 @@ using Orleans.Doozer.KeyStore;
 namespace Orleans.Doozer.Viewer.Api;
 
 /// <summary>
-/// Delays a read until this node's state is as current as the query parameters <c>fresh</c> and <c>revision</c> require. A read is
-/// linearizable by default, and falls back to local state if no quorum confirms it in time.
+/// Delays a read until this node's state is as current as the query parameters <c>fresh</c> and <c>revision</c> require. A read
+/// is linearizable by default, and falls back to local state if no quorum confirms it in time.
 /// </summary>
 internal sealed class ReadBarrier(TimeProvider time)
 {
     /// <summary>Marks a response that no quorum has confirmed.</summary>
     public const string StaleHeader = "Doozer-Stale";
 
-    /// <summary>Limits the wait for a quorum and for a revision together, so that the response is sent within one second.</summary>
+    /// <summary>
+    /// Limits the wait for a quorum and for a revision together, so that the response is sent within one second.
+    /// </summary>
     public static readonly TimeSpan Timeout = TimeSpan.FromMilliseconds(750);
 
     private static readonly object Passed = new();
@@ -21,7 +23,9 @@ internal sealed class ReadBarrier(TimeProvider time)
     /// <summary>Returns whether the request is answered from local state that may lack acknowledged writes.</summary>
     public static bool IsStale(HttpContext context) => context.Response.Headers.ContainsKey(StaleHeader);
 
-    /// <summary>Returns the latest state. A request waits only once, although its token check and its route both call this.</summary>
+    /// <summary>
+    /// Returns the latest state. A request waits only once, although its token check and its route both call this.
+    /// </summary>
     /// <exception cref="DoozerUnavailableException">The request has <c>fresh=true</c>, and no quorum responds.</exception>
     public async Task<StoreView> ReadLatestAsync(HttpContext context, ServingNode serving)
     {
@@ -33,7 +37,9 @@ internal sealed class ReadBarrier(TimeProvider time)
         return serving.Store.Current;
     }
 
-    /// <summary>Waits for a revision that this node has not applied yet. Applied revisions are immutable and need no quorum.</summary>
+    /// <summary>
+    /// Waits for a revision that this node has not applied yet. Applied revisions are immutable and need no quorum.
+    /// </summary>
     public Task WaitForRevisionAsync(HttpContext context, ServingNode serving, long revision) =>
         revision <= serving.Store.Current.Revision.Value ? Task.CompletedTask : ReadLatestAsync(context, serving);
 
