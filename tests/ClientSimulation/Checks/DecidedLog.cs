@@ -3,7 +3,9 @@ using Orleans.Doozer.KeyStore;
 
 namespace Orleans.Doozer.ClientSimulation;
 
-/// <summary>The reference state and the complete history. It applies each slot as soon as any node records it as decided.</summary>
+/// <summary>
+/// The reference state and the complete history. It applies each slot as soon as any node records it as decided.
+/// </summary>
 internal sealed class DecidedLog
 {
     private static readonly StateMachineOptions Options = new() { History = 2000, Requests = 2000 };

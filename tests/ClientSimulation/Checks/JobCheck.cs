@@ -1,6 +1,8 @@
 namespace Orleans.Doozer.ClientSimulation;
 
-/// <summary>Each due time belongs to a run, a run ends only when its work is complete, and the newest schedule takes effect.</summary>
+/// <summary>
+/// Each due time belongs to a run, a run finishes only when its work is complete, and the newest schedule takes effect.
+/// </summary>
 internal sealed class JobCheck(World world)
 {
     private static readonly string StatePath = JobFiles.StateOf("report");
@@ -24,7 +26,8 @@ internal sealed class JobCheck(World world)
             _hasRunSinceHealing |= world.IsHealed;
             if (!_completed.Contains((turn.Due, turn.Attempt)) || after.Last?.Turn != turn)
             {
-                world.Fail($"the run due at {turn.Due:mm:ss} was recorded as ended ({after.Last?.Error}), but its work is not complete");
+                world.Fail(
+                    $"the run due at {turn.Due:mm:ss} was recorded as ended ({after.Last?.Error}), but its work is not complete");
             }
         }
 

@@ -1,17 +1,20 @@
 namespace Orleans.Doozer.ClientSimulation;
 
 /// <summary>A lock handle that the application has not disposed of.</summary>
-internal sealed record Holder(Machine Machine, IDoozerLock Lock, string Path, int Places, bool IsShared, string? LeaderFile = null)
+internal sealed record Holder(
+    Machine Machine, IDoozerLock Lock, string Path, int Places, bool IsShared, string? LeaderFile = null)
 {
     public string Entry { get; } = DoozerWrite.AppendedPath(IsShared ? $"{Path}/{LockFile.Shared}" : Path, Lock.Token);
 
-    /// <summary>Whether it relies on the lock. A paused process cannot know that it lost it, as the documentation says.</summary>
+    /// <summary>Whether the holder relies on the lock. As documented, a paused process cannot detect that it lost it.</summary>
     public bool IsLive => Machine.IsAwake && !Lock.Lost.IsCancellationRequested;
 
     public override string ToString() => $"{Machine.Name} with {Entry}";
 }
 
-/// <summary>No lock has more holders than it allows, each holder has its entry, and in the end each entry has its holder.</summary>
+/// <summary>
+/// No lock has more holders than it allows, each holder has its entry, and in the end each entry has its holder.
+/// </summary>
 internal sealed class LockCheck(World world)
 {
     /// <summary>The file that holders write through their lock. Its value is the writer's entry.</summary>
@@ -23,7 +26,9 @@ internal sealed class LockCheck(World world)
     private readonly HashSet<string> _broken = [];
     private readonly Dictionary<string, TimeSpan> _deletedAt = [];
 
-    /// <summary>An operator deletes an entry. Its holder may then rely on the lock for as long as on an unrenewed lease.</summary>
+    /// <summary>
+    /// An operator deletes an entry. Its holder may then rely on the lock for as long as on an unrenewed lease.
+    /// </summary>
     public void Breaks(string entry) => _broken.Add(entry);
 
     public void Changed(DoozerEvent change)

@@ -36,7 +36,8 @@ internal sealed class AppProcess : IDisposable
             Options.Create(options), NullLogger<JobService>.Instance, clock: Machine);
         _ = _jobs.StartAsync(default);
         var (locks, watches) = (new LockUser(world, this), new WatchUser(world, this));
-        _finite = Task.WhenAll(Repeat(locks.UseAsync), Repeat(locks.UseAsync), Repeat(watches.WriteAsync), Repeat(watches.GlanceAsync));
+        _finite = Task.WhenAll(
+            Repeat(locks.UseAsync), Repeat(locks.UseAsync), Repeat(watches.WriteAsync), Repeat(watches.GlanceAsync));
         _endless = Task.WhenAll(
             world.GuardAsync(_jobs.ExecuteTask!),
             Repeat(watches.FollowAsync, isEndless: true),

@@ -39,9 +39,12 @@ internal sealed class Deployment(World world)
 
     public void KillAll() => Array.ForEach(_processes, process => process.Machine.Kill());
 
-    public string? FindPending() => _processes.Select(process => process.FindPending()).FirstOrDefault(pending => pending is not null);
+    public string? FindPending() =>
+        _processes.Select(process => process.FindPending()).FirstOrDefault(pending => pending is not null);
 
-    /// <summary>The process that announces its schedule last wins, so a new version starts only after the old one has exited.</summary>
+    /// <summary>
+    /// The process that announces its schedule last wins, so a new version starts only after the old one has exited.
+    /// </summary>
     private void Relaunch(int slot) => world.Scheduler.After(world.Seconds(0.1, 4), () =>
     {
         if (_processes[slot].Machine.IsDead && _processes.All(process => process.Machine.IsDead || process.Version == Version))

@@ -15,7 +15,8 @@ internal sealed class LockUser(World world, AppProcess process)
 
     public async Task UseAsync()
     {
-        using var timeout = new CancellationTokenSource(world.Chance(0.3) ? world.Seconds(0, world.Pick(0.02, 3)) : Timeout.InfiniteTimeSpan, process.Machine);
+        using var timeout = new CancellationTokenSource(
+            world.Chance(0.3) ? world.Seconds(0, world.Pick(0.02, 3)) : Timeout.InfiniteTimeSpan, process.Machine);
         using var cancel = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, process.Stopping);
         var holdFor = world.Seconds(0.001, world.Pick(0.05, 1, 2));
         try
@@ -44,9 +45,11 @@ internal sealed class LockUser(World world, AppProcess process)
 
     private async Task CampaignAsync(string election, TimeSpan holdFor, CancellationToken cancellationToken)
     {
-        var leadership = await process.Client.CampaignAsync(election, Encoding.UTF8.GetBytes(process.Machine.Name), cancellationToken);
+        var leadership = await process.Client.CampaignAsync(
+            election, Encoding.UTF8.GetBytes(process.Machine.Name), cancellationToken);
         var path = LockTarget.Exclusive($"leader/{election}").Path;
-        await HoldAsync(new(process.Machine, leadership.Lock, path, 1, IsShared: false, $"/leader/{election}"), leadership, holdFor);
+        await HoldAsync(
+            new(process.Machine, leadership.Lock, path, 1, IsShared: false, $"/leader/{election}"), leadership, holdFor);
     }
 
     private async Task HoldAsync(Holder holder, IAsyncDisposable handle, TimeSpan time)

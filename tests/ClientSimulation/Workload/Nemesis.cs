@@ -14,7 +14,8 @@ internal sealed class Nemesis(World world)
             world.Scheduler.After(at, () => Inject(trouble));
         }
 
-        world.Scheduler.After(duration, () => world.Scheduler.After(_faultsEnd > world.Now ? _faultsEnd - world.Now : default, () =>
+        TimeSpan UntilFaultsEnd() => _faultsEnd > world.Now ? _faultsEnd - world.Now : default;
+        world.Scheduler.After(duration, () => world.Scheduler.After(UntilFaultsEnd(), () =>
         {
             world.Network.Trouble = 0;
             world.Note($"faults end; partitioned: {world.Network.Partitioned?.Id}");
@@ -61,14 +62,16 @@ internal sealed class Nemesis(World world)
             case 8 or 9:
                 world.Deployment.Upgrade();
                 break;
-            case 10 when world.Log.State.Walk(Glob.Parse("/lock/**")).ToArray() is [_, ..] entries && node.Process.Machine.IsAwake:
+            case 10 when world.Log.State.Walk(Glob.Parse("/lock/**")).ToArray() is [_, ..] entries
+                && node.Process.Machine.IsAwake:
                 var (store, entry) = (node.Process.Store, world.Pick<DoozerEntry>(entries).Path);
                 world.Note($"an operator deletes {entry}");
                 world.Locks.Breaks(entry);
                 _ = store.WriteAsync(new(store.NewRequestId(), WriteKind.Delete, entry, default, Revision.Clobber), default);
                 break;
             default:
-                (node.Process.Machine.WallClockOffset, client.Machine.WallClockOffset) = (world.Seconds(-5, 5), world.Seconds(-1e5, 1e5));
+                node.Process.Machine.WallClockOffset = world.Seconds(-5, 5);
+                client.Machine.WallClockOffset = world.Seconds(-1e5, 1e5);
                 world.Note($"set the clocks of {node.Id} and {client.Machine.Name}");
                 break;
         }

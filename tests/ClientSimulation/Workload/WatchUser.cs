@@ -48,7 +48,7 @@ internal sealed class WatchUser(World world, AppProcess process)
         }
         catch (OperationCanceledException) when (end.IsCancellationRequested)
         {
-            // This is how a watch ends.
+            // This exception is the normal completion of a watch.
         }
         catch (DoozerException exception)
         {

@@ -3,7 +3,9 @@ using Orleans.Doozer.Runtime.Journal;
 
 namespace Orleans.Doozer.ClientSimulation;
 
-/// <summary>A journal without a thread that survives restarts. Disk faults and snapshots are the core simulator's subject.</summary>
+/// <summary>
+/// A journal without a thread that survives restarts. Disk faults and snapshots are the core simulator's subject.
+/// </summary>
 internal sealed class Disk(World world) : IJournal
 {
     private readonly MemoryStorage _storage = new();
@@ -35,7 +37,8 @@ internal sealed class Disk(World world) : IJournal
 
     public byte[]? GetRecord(string name) => throw new NotSupportedException();
 
-    public Task PutRecordAsync(string name, byte[] value, CancellationToken cancellationToken) => throw new NotSupportedException();
+    public Task PutRecordAsync(string name, byte[] value, CancellationToken cancellationToken) =>
+        throw new NotSupportedException();
 
     public ValueTask DisposeAsync()
     {

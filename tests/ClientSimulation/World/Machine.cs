@@ -34,7 +34,9 @@ internal sealed class Machine(World world, string name) : TimeProvider
 
     public void Pause(TimeSpan time) => _pausedUntil = world.Now + time > _pausedUntil ? world.Now + time : _pausedUntil;
 
-    /// <summary>Runs an action in this process. What falls due during a pause runs in random order when the pause ends.</summary>
+    /// <summary>
+    /// Runs an action in this process. Actions that fall due during a pause run in random order when the pause ends.
+    /// </summary>
     public void Post(TimeSpan delay, Action action)
     {
         if (IsDead)

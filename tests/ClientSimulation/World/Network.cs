@@ -50,7 +50,9 @@ internal sealed class Network(World world)
     {
         if (!world.Chance(trouble))
         {
-            to.Post(world.Chance(trouble) ? world.Seconds(0.01, world.Chance(0.2) ? 20 : 1) : world.Seconds(0.0002, 0.004), action);
+            to.Post(
+                world.Chance(trouble) ? world.Seconds(0.01, world.Chance(0.2) ? 20 : 1) : world.Seconds(0.0002, 0.004),
+                action);
         }
     }
 }

@@ -35,12 +35,19 @@ internal sealed class Node(World world, NodeId id) : IPeers
         var identity = NewIdentity(id, null);
         identity.AdoptClusterAsync("simulation", default).GetAwaiter().GetResult();
         var services = new StoreHostServices(
-            identity, grains: null!, locator: null!, _disk, new DoozerOptions { InMemory = true }, machine, NullLogger.Instance, Metrics,
+            identity, grains: null!, locator: null!, _disk, new DoozerOptions { InMemory = true },
+            machine, NullLogger.Instance, Metrics,
             (ulong)world.Random.NextInt64(), exception => world.Fail($"{machine.Name} stopped: {exception}"))
         {
             Peers = this,
         };
-        var options = new ReplicaOptions { Alpha = 4, Times = Times, Voters = new() { Count = 0 }, State = new() { History = world.History } };
+        var options = new ReplicaOptions
+        {
+            Alpha = 4,
+            Times = Times,
+            Voters = new() { Count = 0 },
+            State = new() { History = world.History },
+        };
         var host = new StoreHost(StoreName, services, options, _disk.Load(StoreName), SnapshotCodec.Decode(world.Log.Genesis));
         var store = new StoreNode(host, services, new AuditTrail(NullLoggerFactory.Instance));
         Process = new(machine, host, store, new(store, machine));
@@ -59,7 +66,8 @@ internal sealed class Node(World world, NodeId id) : IPeers
     private sealed class Peer(Network network, Node from, Node to) : IPeer
     {
         public Task<Message[]> AcceptAsync(Envelope envelope, Accept[] accepts) =>
-            Send(host => Task.WhenAll(accepts.Select(accept => host.ReceiveAsync(from.Id, accept)))) ?? Task.FromResult<Message[]>([]);
+            Send(host => Task.WhenAll(accepts.Select(accept => host.ReceiveAsync(from.Id, accept))))
+            ?? Task.FromResult<Message[]>([]);
 
         public Task<Message> AskAsync(Envelope envelope, Message request) =>
             Send(host => host.ReceiveAsync(from.Id, (PeerRequest)request)) ?? Task.FromResult<Message>(null!);
@@ -71,6 +79,8 @@ internal sealed class Node(World world, NodeId id) : IPeers
             Send(host => host.AskLeasesAsync(request)) ?? new TaskCompletionSource<int[]?>().Task;
 
         private Task<T>? Send<T>(Func<StoreHost, Task<T>> call) =>
-            network.Connects(from, to) ? network.SendAsync(from.Process.Machine, to.Process, process => call(process.Host)) : null;
+            network.Connects(from, to)
+                ? network.SendAsync(from.Process.Machine, to.Process, process => call(process.Host))
+                : null;
     }
 }

@@ -23,11 +23,14 @@ internal sealed class Scheduler : IThreadPoolWorkItem
     {
         if (!ThreadPool.SetMinThreads(1, 1) || !ThreadPool.SetMaxThreads(1, 1))
         {
-            throw new InvalidOperationException("The thread pool cannot be limited to one worker, so runs would not be repeatable.");
+            throw new InvalidOperationException(
+                "The thread pool cannot be limited to one worker, so runs would not be repeatable.");
         }
     }
 
-    /// <summary>Seeds <see cref="Random.Shared"/> for this thread. The client draws backoff times and lease ids from it.</summary>
+    /// <summary>
+    /// Seeds <see cref="Random.Shared"/> for this thread. The client draws backoff times and lease ids from it.
+    /// </summary>
     public static void SeedSharedRandom(Random source)
     {
         _ = Random.Shared.Next();

@@ -43,7 +43,9 @@ internal sealed class Transport(World world, Machine client) : IStoreDoors
             Call(to => to.Reads.PositionAsync(read, default));
 
         public Task<RouteReply> Route() => Call(async to => new RouteReply(
-            node.Id.Value, [.. world.Nodes.Select(each => each.Id.Value)], await to.Reads.PositionAsync(DoozerRead.Local, default)));
+            node.Id.Value,
+            [.. world.Nodes.Select(each => each.Id.Value)],
+            await to.Reads.PositionAsync(DoozerRead.Local, default)));
 
         public Task<WatchReply> Wait(WatchRequest request, CancellationToken cancellationToken) =>
             Call(to => to.Store.WatchAsync(request, default));

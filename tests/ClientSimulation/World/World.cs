@@ -71,7 +71,8 @@ internal sealed class World
 
     public TimeSpan Seconds(double least, double most) => TimeSpan.FromSeconds(least + ((most - least) * Random.NextDouble()));
 
-    public void Count(string what, long number = 1) => _totals[what] = (_totals.TryGetValue(what, out var sum) ? sum : 0) + number;
+    public void Count(string what, long number = 1) =>
+        _totals[what] = (_totals.TryGetValue(what, out var sum) ? sum : 0) + number;
 
     public void Note(string text)
     {
