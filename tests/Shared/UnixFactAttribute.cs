@@ -4,7 +4,8 @@ namespace Orleans.Doozer.Testing;
 internal sealed class UnixFactAttribute : FactAttribute
 {
     /// <param name="needs">What Windows lacks, for the skip reason.</param>
-    public UnixFactAttribute(string needs) => (Needs, Skip) = (needs, OperatingSystem.IsWindows() ? $"Windows has no {needs}" : null);
+    public UnixFactAttribute(string needs) =>
+        (Needs, Skip) = (needs, OperatingSystem.IsWindows() ? $"Windows has no {needs}" : null);
 
     public string Needs { get; }
 }

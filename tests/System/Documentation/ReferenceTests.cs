@@ -63,7 +63,9 @@ public sealed partial class ReferenceTests
     private static void AssertSame(IEnumerable<string> actual, IEnumerable<string> documented) => Assert.Equal(
         actual.Distinct().Order(StringComparer.Ordinal), documented.Distinct().Order(StringComparer.Ordinal));
 
-    /// <summary>Reads instrument names from string literals, because some instruments exist only in some configurations.</summary>
+    /// <summary>
+    /// Reads instrument names from string literals, because some instruments exist only in some configurations.
+    /// </summary>
     private static IEnumerable<string> InstrumentsIn(Assembly assembly)
     {
         using var file = new PEReader(File.OpenRead(assembly.Location));

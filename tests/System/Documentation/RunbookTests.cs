@@ -41,7 +41,8 @@ public sealed class RunbookTests
                 "# On every node" => [0, 1, 2],
                 "# On db1" => [0],
                 "# On db3" => [2],
-                var other => throw new InvalidOperationException($"{page}: a block must start with its hosts, not with '{other}'"),
+                var other => throw new InvalidOperationException(
+                    $"{page}: a block must start with its hosts, not with '{other}'"),
             };
             await Task.WhenAll(hosts.Select(async host =>
             {
