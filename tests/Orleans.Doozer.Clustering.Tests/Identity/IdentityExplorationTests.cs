@@ -9,7 +9,7 @@ namespace Orleans.Doozer.Clustering.Tests.Identity;
 /// <list type="number">
 /// <item>A minority never stops a running majority, except by a recovery confirmed while that majority was unreachable.</item>
 /// <item>Two clusters that reach each other do not both keep serving.</item>
-/// <item>A node that stops keeps its data and says that it may hold acknowledged writes.</item>
+/// <item>A node that stops keeps its data and reports that it may hold acknowledged writes.</item>
 /// <item>After the faults, a cluster is left, and the printed remedy leads every node into it.</item>
 /// <item>The documented procedures end in a serving cluster, in every order.</item>
 /// </list>

@@ -19,7 +19,7 @@ public enum InjectedBug
 
 /// <summary>
 /// What the nodes do on their own. Every decision comes from <see cref="IdentityRules"/>; this class only supplies the facts and
-/// carries out the result. A check is atomic, and replication is reduced to who is a member and who votes.
+/// carries out the result. A check is atomic, and replication is reduced to the sets of members and voters.
 /// </summary>
 internal sealed class NodeModel(InjectedBug bug)
 {
