@@ -50,7 +50,10 @@ public sealed class IdentityFactsTests
     private static RegisterState TableWith(string name, string silo)
     {
         var state = RegisterState.Genesis(Founder);
-        return state with { Rows =
-            state.Rows.Add(silo, new(silo, "1", (int)SiloStatus.Dead, name, "", "", 0, 0, 0, 0, 0, null)) };
+        return state with
+        {
+            Rows =
+            state.Rows.Add(silo, new(silo, "1", (int)SiloStatus.Dead, name, "", "", 0, 0, 0, 0, 0, null))
+        };
     }
 }
