@@ -1,3 +1,4 @@
+using Orleans.Doozer.Clustering;
 using Orleans.Doozer.Consensus;
 using Orleans.Doozer.Protocol.Wire;
 
@@ -5,7 +6,7 @@ namespace Doozer.Silo.Boot;
 
 /// <summary>
 /// A cluster's name in another Doozer (Doozer, boot.go): <c>/ctl/boot/NAME</c> holds the node that was first to take the name, and alone
-/// may found the cluster (<see cref="NamingRule"/>); <c>/ctl/ns/NAME/ID</c> holds the Doozer addresses of its voters. The first node's id is in its data directory
+/// may found the cluster (<see cref="IdentityRules.ClaimName"/>); <c>/ctl/ns/NAME/ID</c> holds the Doozer addresses of its voters. The first node's id is in its data directory
 /// before it takes the name, so one that crashes before it has founded the cluster goes on when it starts again.
 /// </summary>
 internal sealed partial class NameService(DoozerUri uri, string name, TimeProvider time, ILogger<NameService> logger) : IDisposable
@@ -126,7 +127,7 @@ internal sealed partial class NameService(DoozerUri uri, string name, TimeProvid
         var entries = await _store.ListAsync(Directory, cancellationToken);
         var first = await _store.ReadAsync(BootPath, cancellationToken);
         var own = entries.GetValueOrDefault(self);
-        var step = NamingRule.Decide(self, [.. entries.Keys], first.Exists ? first.Text : null);
+        var step = IdentityRules.ClaimName(self, [.. entries.Keys], first.Exists ? first.Text : null);
         switch (step)
         {
             case Naming.TakeName:

@@ -173,9 +173,12 @@ internal sealed class SiloRun(NodeLifecycle lifecycle, SiloSettings settings, Do
     /// Whether the node first looks for a cluster: it was told where, or another node was first to take the cluster's name.
     /// </summary>
     private async Task<bool> MustJoinAsync(NodeIdentity identity, NameService? names, CancellationToken cancellationToken) =>
-        settings.Attach.Count > 0
-        || (names is not null && identity.ClusterId is null
-            && !await names.TakeAsync(identity.Self, settings.Name.ToString(), cancellationToken));
+        IdentityRules.ChooseSource(identity.ClusterId is not null, settings.Attach.Count > 0, names is not null) switch
+        {
+            ClusterSource.NodeList => true,
+            ClusterSource.BootCluster => !await names!.TakeAsync(identity.Self, settings.Name.ToString(), cancellationToken),
+            _ => false,
+        };
 
     private void AddGateway(WebApplicationBuilder builder, RegisterNode register)
     {

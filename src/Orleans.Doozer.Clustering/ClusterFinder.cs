@@ -37,14 +37,13 @@ internal sealed class ClusterFinder(
         }
     }
 
-    /// <summary>A cluster called for another node at this address: its disk was replaced. To found another cluster would leave that one behind with all its files, even if none of its nodes is
-    /// on the list. So this node founds none, and lets nobody else do it.</summary>
+    /// <summary>Records that a cluster expects a member at this address; see <see cref="IdentityRules.MayPledge"/>.</summary>
     public void HeardCall(string clusterId) => _caller = clusterId;
 
     /// <summary>Another node asks whether it may found a cluster.</summary>
     public void HeardAsk(RegisterPeer founder)
     {
-        if (_caller is null)
+        if (IdentityRules.MayPledge(_caller))
         {
             Pledge.Ask(founder);
         }
@@ -78,7 +77,7 @@ internal sealed class ClusterFinder(
 
             (isFounder, var founds) = options.CreateCluster is null
                 ? default : IdentityRules.Announce(step, peers.Self.Node, answers, isFounder, asksByName);
-            isFounder = isFounder && _caller is null && Pledge.Ask(peers.Self);
+            isFounder = isFounder && IdentityRules.MayPledge(_caller) && Pledge.Ask(peers.Self);
             if (isFounder && founds)
             {
                 return false;

@@ -1,6 +1,4 @@
-extern alias doozerd;
-
-using doozerd::Doozer.Silo.Boot;
+using Orleans.Doozer.Clustering;
 
 namespace Orleans.Doozer.SystemTests;
 
@@ -63,7 +61,7 @@ public sealed class NamingRuleTests
         Assert.Empty(before.Keys.Except(well));
     }
 
-    /// <summary>What <see cref="NameService"/> does, one request to the boot cluster at a time.</summary>
+    /// <summary>What <c>NameService</c> does, one request to the boot cluster at a time.</summary>
     private static World Step(World world, int self)
     {
         var node = world[self];
@@ -73,7 +71,7 @@ public sealed class NamingRuleTests
                 return world.With(self, new(At.ReadsFirst, world.Published, default));
             case At.ReadsFirst:
                 var seen = Enumerable.Range(0, Nodes).Where(other => (node.Seen & (1 << other)) != 0).Select(other => $"{other}").ToList();
-                return world.With(self, new(At.Acts, 0, NamingRule.Decide($"{self}", seen, world.First < 0 ? null : $"{world.First}")));
+                return world.With(self, new(At.Acts, 0, IdentityRules.ClaimName($"{self}", seen, world.First < 0 ? null : $"{world.First}")));
             case At.Acts:
                 var next = world.With(self, new(node.Step switch { Naming.Found => At.HasFounded, Naming.Join => At.WaitsForAddress, _ => At.ListsAddresses }, 0, default));
                 return node.Step switch

@@ -9,6 +9,11 @@ namespace Orleans.Doozer.Clustering;
 /// a cluster only when every source it was given reports none. When two clusters meet, <see cref="Decide"/> says what each node
 /// does.
 /// </summary>
+/// <remarks>
+/// The Runtime project does not reference this one, because a store also runs on other membership providers. Its
+/// <c>NodeJournal</c> stores the id of a cluster that these rules bootstrap and never replaces one. Its <c>StoreFounding</c>
+/// decides a separate question: which silo of an existing Orleans cluster creates each store.
+/// </remarks>
 internal static class IdentityRules
 {
     /// <summary>
@@ -30,6 +35,37 @@ internal static class IdentityRules
         /// <summary>Joined by other nodes, or recovered with an operator's confirmation.</summary>
         Established,
     }
+
+    /// <summary>Decides how a doozerd node finds its cluster. An empty node with neither source bootstraps at once.</summary>
+    /// <param name="hasCluster">Whether the node's data already belongs to a cluster.</param>
+    /// <param name="hasNodeList">Whether the node was given <c>-a</c>.</param>
+    /// <param name="hasBootCluster">Whether the node was given <c>-b</c>.</param>
+    public static ClusterSource ChooseSource(bool hasCluster, bool hasNodeList, bool hasBootCluster) =>
+        hasNodeList ? ClusterSource.NodeList
+        : hasBootCluster && !hasCluster ? ClusterSource.BootCluster
+        : ClusterSource.Self;
+
+    /// <summary>Decides the next step of an empty node that looks up its cluster's name in a boot cluster.</summary>
+    /// <remarks>
+    /// A node publishes its address first, and bootstraps only if it then sees no other address. Of two nodes that publish, at
+    /// least one sees the other, so a name never gets two clusters, even if nodes crash or the name's file is deleted.
+    /// </remarks>
+    /// <param name="self">The deciding node.</param>
+    /// <param name="published">The nodes whose addresses are published, read before <paramref name="first"/>.</param>
+    /// <param name="first">The node that took the name, if any.</param>
+    public static Naming ClaimName(string self, IReadOnlyCollection<string> published, string? first) =>
+        published.Any(node => node != self) || (first is not null && first != self)
+            ? published.Contains(self) ? Naming.Withdraw : Naming.Join
+        : first is null ? Naming.TakeName
+        : published.Contains(self) ? Naming.Found : Naming.Publish;
+
+    /// <summary>Determines whether an empty node may give its <see cref="FoundingPledge"/> to a candidate, or be one.</summary>
+    /// <remarks>
+    /// A cluster that expects a member at this address shows that the disk was replaced. A new cluster would abandon that
+    /// cluster's data, even if none of its nodes is on the node list.
+    /// </remarks>
+    /// <param name="claimant">The cluster that has sent a request for another node to this address, if any.</param>
+    public static bool MayPledge(string? claimant) => claimant is null;
 
     /// <summary>Decides whether a node without a cluster joins, bootstraps or waits.</summary>
     /// <param name="addresses">The node list, in order.</param>
@@ -80,6 +116,12 @@ internal static class IdentityRules
             .Append(self.DuplicateAt is null ? IdentityDecision.Continue : new(Refuse, Duplicate))
             .MaxBy(decision => decision.Outcome)!;
     }
+
+    /// <summary>
+    /// Determines whether a silo with this node's id at another endpoint runs on a copy of its data, in which case this node
+    /// refuses to start. If the heartbeat does not advance, that silo was an earlier run of this node.
+    /// </summary>
+    public static bool IsDuplicate(long firstHeartbeat, long laterHeartbeat) => laterHeartbeat > firstHeartbeat;
 
     /// <summary>Selects the peers that are told that this cluster expects a member at their address.</summary>
     /// <remarks>A peer that does not probe this node has no node list, and only a claim makes it aware of the conflict.</remarks>

@@ -78,7 +78,8 @@ internal sealed class DeadSilos(RegisterNode register, SiloIdentity starting, Do
             for (var began = time.GetTimestamp(); time.GetElapsedTime(began) < DoubleLimit;)
             {
                 await Task.Delay(WatchDelay, time, cancellationToken);
-                if (MembershipRows.LastSign(row, await register.ReadAliveAsync(cancellationToken)) > first)
+                var later = MembershipRows.LastSign(row, await register.ReadAliveAsync(cancellationToken));
+                if (IdentityRules.IsDuplicate(first, later))
                 {
                     throw new RegisterConfigurationException(IdentityMessages.DescribeDuplicate(starting.Name,
                         silo.Endpoint.ToString()));
