@@ -113,10 +113,11 @@ internal sealed class NodeLifecycle(SiloSettings settings, DoozerMetrics metrics
 
     private async Task FenceUnlessEmptyAsync(RegisterConfigurationException fence)
     {
-        // A node that joined the old cluster but received nothing from it has nothing to keep, so it joins the new one.
-        // A displaced node would only bootstrap again.
+        // A node that runs in memory, or received nothing from the old cluster, has nothing to keep and joins the new one.
         var directory = settings.DataDirectory;
-        if (directory is not null && fence.Decision!.Reason != IdentityReason.Displaced && JournalFile.DeleteIfEmpty(directory))
+        var hasSource = settings.Attach.Count > 0 || settings.Boot is not null;
+        if (IdentityRules.MayRejoin(fence.Decision!.Reason, isInMemory: directory is null, hasSource)
+            && (directory is null || JournalFile.DeleteIfEmpty(directory)))
         {
             settings.RequireUnderstood();
             return;

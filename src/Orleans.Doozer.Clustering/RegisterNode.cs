@@ -397,7 +397,7 @@ public sealed class RegisterNode : ISiloList, IAsyncDisposable
 
             if (!to.IsNone)
             {
-                _monitor.OnClaimed(clusterId);
+                _monitor.OnClaimed(clusterId, isExplicit: request is HelloRequest);
             }
         }
 

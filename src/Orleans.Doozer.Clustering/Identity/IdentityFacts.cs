@@ -18,11 +18,16 @@ internal sealed record ClusterFacts(ClusterIncarnation Id, int Members, bool IsS
     /// <param name="hasQuorum">Whether that value was just read from a quorum.</param>
     public static ClusterFacts From(WelcomeReply welcome, RegisterState? register, bool hasQuorum)
     {
-        var silos = (register?.Rows.Values ?? []).Select(row => row.SiloName).OfType<string>()
-            .Where(name => !name.StartsWith(StoreRowPrefix, StringComparison.Ordinal));
+        var id = ClusterIncarnation.Parse(welcome.ClusterId);
+        var rows = (register?.Rows.Values ?? [])
+            .Where(row => row.SiloName is { } name && !name.StartsWith(StoreRowPrefix, StringComparison.Ordinal));
+
+        // A restore needs a majority of addresses, so a node whose disk was replaced must not count twice.
+        var newest = rows.OrderByDescending(row => row.StartTicks).DistinctBy(row => row.Silo.Split('@')[0]);
+        var silos = (id.IsRestored ? newest : rows).Select(row => row.SiloName!);
         var members = silos.Union(welcome.KnownAcceptors.Select(peer => peer.Node.Value), StringComparer.Ordinal).Count();
         var isSoleFounder = welcome.KnownVersion <= 1 && welcome.KnownAcceptors.All(peer => peer.Node == welcome.Node);
-        return new(ClusterIncarnation.Parse(welcome.ClusterId), Math.Max(members, 1), isSoleFounder, hasQuorum);
+        return new(id, Math.Max(members, 1), isSoleFounder, hasQuorum);
     }
 }
 
@@ -59,6 +64,11 @@ internal sealed record PeerFacts(string Address, NodeId Node, ClusterFacts Clust
 
     /// <summary>Gets whether its cluster has been visible for long enough to have noticed the conflict and stopped.</summary>
     public bool IsOverdue { get; init; }
+
+    /// <summary>
+    /// Gets whether both clusters have had a quorum and probed each other for so long that each must believe it ranks higher.
+    /// </summary>
+    public bool IsStalemate { get; init; }
 
     /// <summary>Derives the facts from its answers to a hello and to a read; the latter is null if it failed.</summary>
     public static PeerFacts From(string address, WelcomeReply welcome, RegisterState? read) =>

@@ -22,6 +22,7 @@ internal sealed class IdentityMonitor(
         new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly ConcurrentDictionary<NodeId, long> _probedAt = new();
     private readonly ConcurrentDictionary<string, long> _visibleSince = new(StringComparer.Ordinal);
+    private readonly ConcurrentDictionary<string, long> _contestedSince = new(StringComparer.Ordinal);
     private volatile bool _isStarting = true;
     private volatile string? _waits;
 
@@ -117,9 +118,9 @@ internal sealed class IdentityMonitor(
     }
 
     /// <summary>Handles a request from another cluster that is addressed to a particular node.</summary>
-    public void OnClaimed(string claimant)
+    public void OnClaimed(string claimant, bool isExplicit)
     {
-        var decision = IdentityRules.WhenClaimed(OwnFacts(null), ClusterIncarnation.Parse(claimant));
+        var decision = IdentityRules.WhenClaimed(OwnFacts(null), ClusterIncarnation.Parse(claimant), isExplicit);
         if (decision.Outcome == IdentityOutcome.Fence)
         {
             options.Displaces?.Invoke(claimant);
@@ -174,7 +175,22 @@ internal sealed class IdentityMonitor(
             await Task.WhenAll(IdentityRules.Claims(self, facts).Select(peer => finder.ClaimAsync(peer, cancellationToken)));
         }
 
-        return (self, IdentityRules.Decide(self, facts));
+        return (self, IdentityRules.Decide(self, MarkStalemates(self, facts)));
+    }
+
+    private List<PeerFacts> MarkStalemates(NodeFacts self, PeerFacts[] facts)
+    {
+        var contested = facts.Where(peer => self.Cluster.HasQuorum && peer is { ProbesThisNode: true, Cluster.HasQuorum: true })
+            .Select(peer => peer.Cluster.Id.Text).ToHashSet(StringComparer.Ordinal);
+        foreach (var settled in _contestedSince.Keys.Except(contested))
+        {
+            _contestedSince.TryRemove(settled, out _);
+        }
+
+        // A cluster that believes it ranks lower stops after one grace period, well before this.
+        bool IsStalemate(string id) =>
+            contested.Contains(id) && time.GetElapsedTime(_contestedSince.GetOrAdd(id, time.GetTimestamp())) >= GracePeriod * 3;
+        return [.. facts.Select(peer => peer with { IsStalemate = IsStalemate(peer.Cluster.Id.Text) })];
     }
 
     private async Task<List<(string Address, WelcomeReply Welcome)>> ProbeAsync(

@@ -124,24 +124,36 @@ internal static class IdentityRules
     public static bool IsDuplicate(long firstHeartbeat, long laterHeartbeat) => laterHeartbeat > firstHeartbeat;
 
     /// <summary>Selects the peers that are told that this cluster expects a member at their address.</summary>
-    /// <remarks>A peer that does not probe this node has no node list, and only a claim makes it aware of the conflict.</remarks>
+    /// <remarks>
+    /// A peer that does not probe this node has no node list, and only a claim makes it aware of the conflict. A restore is meant
+    /// to replace stale nodes, so only a cluster with a quorum claims its address.
+    /// </remarks>
     public static IEnumerable<PeerFacts> Claims(NodeFacts self, IReadOnlyList<PeerFacts> peers) =>
         Group(peers).Where(other => other.Id.Text != self.Cluster.Id.Text && other.Standing != Standing.Established
+            && (other.Standing == Standing.Lone || self.Cluster.HasQuorum)
             && (StandingOf(self.Cluster) > other.Standing || (!self.IsStarting && !other.Peer.ProbesThisNode)))
             .Select(other => other.Peer);
 
     /// <summary>
     /// Decides what a node does when another cluster sends a request that is meant for a member at its address.
     /// </summary>
-    public static IdentityDecision WhenClaimed(NodeFacts self, ClusterIncarnation claimant)
+    /// <param name="self">The node's own facts.</param>
+    /// <param name="claimant">The other cluster.</param>
+    /// <param name="isExplicit">Whether <see cref="Claims"/> caused the request. Any stale node can request a vote.</param>
+    public static IdentityDecision WhenClaimed(NodeFacts self, ClusterIncarnation claimant, bool isExplicit = false)
     {
-        // A restore that was given its peers is meant to replace them, so a request from one stale node must not stop it.
+        // A restore that was given its peers probes them, and decides in Decide.
         var standing = StandingOf(self.Cluster);
         var isStray = standing == Standing.Lone || (standing == Standing.Provisional && self.Cluster.IsSoleFounder
-            && self.NodeList.Count == 0 && !self.UsesDiscovery);
+            && isExplicit && self.NodeList.Count == 0 && !self.UsesDiscovery);
         return isStray && self.Age < Probation && !claimant.Succeeds(self.Cluster.Id)
             ? new(Fence, Displaced) : IdentityDecision.Continue;
     }
+
+    /// <summary>Determines whether a fenced node with nothing on disk restarts and joins the other cluster.</summary>
+    /// <remarks>A displaced node would only bootstrap again, as would an in-memory node without <c>-a</c> or <c>-b</c>.</remarks>
+    public static bool MayRejoin(IdentityReason reason, bool isInMemory, bool hasSource) =>
+        reason != Displaced && (!isInMemory || hasSource);
 
     /// <summary>
     /// Determines whether a node answers reads of the register. Its peers take an answer as proof that it can serve.
@@ -195,7 +207,8 @@ internal static class IdentityRules
         var (outcome, reason) = FindFence(self, own, other, other.Id.IsRestoredOver(own.Id, addresses)) is not None and var cause
             ? (Fence, cause)
             : self.IsStarting && self.NodeList.Contains(other.Peer.Address) ? ResolveAtStartup(self, own, other)
-            : other.HasQuorum && other.Peer is { ProbesThisNode: true, IsOverdue: true } && other.Outranks(own)
+            : other.HasQuorum && other.Peer is { ProbesThisNode: true, IsOverdue: true }
+                && (other.Outranks(own) || other.WinsStalemate(own))
             ? (Refuse, OtherCluster)
             : (Continue, None);
         return outcome == Continue ? IdentityDecision.Continue : new(outcome, reason, other.Peer);
@@ -213,7 +226,10 @@ internal static class IdentityRules
 
             // Without a quorum, a node cannot know whether its cluster is still provisional.
             (Standing.Provisional, _) when !own.HasQuorum => None,
-            (Standing.Provisional, Standing.Established) when other.HasQuorum => RestoreAbandoned,
+
+            // A restored cluster that has shrunk counts as provisional again, and an unrelated one may reuse its old addresses.
+            (Standing.Provisional, Standing.Established) when other.HasQuorum && (self.IsStarting || other.Peer.ProbesThisNode) =>
+                RestoreAbandoned,
 
             // A serving node beats a starting one, which has acknowledged nothing in this run and reports no quorum.
             (Standing.Provisional, Standing.Provisional) when other.HasQuorum =>
@@ -268,6 +284,9 @@ internal static class IdentityRules
 
         /// <summary>Compares by a total order, so that of two clusters with the same facts exactly one yields.</summary>
         public bool Outranks(Side other) => Rank == other.Rank ? IsNewerThan(other) : Rank.CompareTo(other.Rank) > 0;
+
+        /// <summary>Compares without <see cref="Running"/>, which sides with different node lists count differently.</summary>
+        public bool WinsStalemate(Side other) => Peer.IsStalemate && Standing == other.Standing && IsNewerThan(other);
 
         public bool IsNewerThan(Side other) =>
             Id.Epoch == other.Id.Epoch ? string.CompareOrdinal(Id.Text, other.Id.Text) < 0 : Id.Epoch > other.Id.Epoch;

@@ -38,6 +38,19 @@ public sealed class IdentityFactsTests
     }
 
     [Theory]
+    [InlineData("127.0.0.1:9@6", 2)]
+    [InlineData("127.0.0.1:8@6", 3)]
+    public void From_RestoredClusterWithAReplacedDisk_CountsTheAddressOnce(string silo, int expected)
+    {
+        var welcome = new WelcomeReply("id-restored-7-", "test", Founder.Node, 1, [Founder], 0);
+        var table = TableWith("OLD", "127.0.0.1:9@5");
+
+        table = table with { Rows = table.Rows.AddRange(TableWith("NEW", silo).Rows) };
+
+        Assert.Equal(expected, ClusterFacts.From(welcome, table, hasQuorum: true).Members);
+    }
+
+    [Theory]
     [InlineData("OTHER", "127.0.0.1:9@500", 501)]
     [InlineData("FOUNDER", "127.0.0.1:8@500", 501)]
     [InlineData("FOUNDER", "127.0.0.1:9@100", 101)]

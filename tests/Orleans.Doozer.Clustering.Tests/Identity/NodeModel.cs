@@ -136,11 +136,14 @@ internal sealed class NodeModel(InjectedBug bug)
 
         // Requests for a voter reach whichever node has the voter's address now, and count as claims too.
         var isSilent = bug == InjectedBug.VotersCountAsMembers && self.Cluster is { Members: 1, IsSoleFounder: true };
-        var claimed = (isSilent ? [] : IdentityRules.Claims(self, peers)).Concat(peers.Where(other =>
+        var claims = isSilent ? [] : IdentityRules.Claims(self, peers).ToList();
+        var claimed = claims.Concat(peers.Where(other =>
             other.Cluster.Id.Text != self.Cluster.Id.Text && HasVoterAt(world[index].Disk, IndexOf(other))));
         foreach (var other in claimed.Select(IndexOf).Distinct())
         {
-            if (IdentityRules.WhenClaimed(Self(world, other), self.Cluster.Id) is { Outcome: IdentityOutcome.Fence } yields)
+            var isExplicit = claims.Exists(claim => IndexOf(claim) == other);
+            var yields = IdentityRules.WhenClaimed(Self(world, other), self.Cluster.Id, isExplicit);
+            if (yields.Outcome == IdentityOutcome.Fence)
             {
                 next.Add(Apply(world, other, yields, index));
             }
