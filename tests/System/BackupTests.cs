@@ -36,7 +36,7 @@ public sealed class BackupTests(SharedNode shared) : IDisposable
         string[] arguments = ["-l", $"127.0.0.1:{ports[0]}", "-w", "false", "-d", Path.Combine(_root, "n0")];
         var early = await Programs.RunAsync(Programs.Doozerd, [.. arguments, "-a", $"127.0.0.1:{ports[0]},{old.Address}", "--restore", file]);
         Assert.Equal(1, early.ExitCode);
-        BadInputTests.RequireOneComplaint(early.Error, "stop all nodes first");
+        BadInputTests.RequireOneComplaint(early.Error, "first stop all nodes");
         await using var restored = new DoozerdProcess("127.0.0.1", ports[0], [.. arguments, "--restore", file]);
         await restored.StartAsync();
 

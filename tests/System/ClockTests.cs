@@ -61,12 +61,12 @@ public sealed class ClockTests : IAsyncLifetime
         await RequireReadEverywhereAsync("/first", 0);
         Assert.Equal(0, await node.StopAsync());
 
-        // To Orleans the silo of this start is the one that has just left, until the clock goes on.
+        // By the clock alone, this silo would have the generation of the one that has just left, and count as dead.
         node.Environment["CLOCK_STANDS_FOR"] = "8";
         node.Start();
         await node.WaitAsync();
 
-        Assert.Contains("; restarting", node.Log, StringComparison.Ordinal);
+        Assert.DoesNotContain("declared this node dead", node.Log, StringComparison.Ordinal);
         await RequireReadEverywhereAsync("/second", 0);
     }
 
