@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using System.IO.Pipelines;
 using Google.Protobuf;
 using Microsoft.AspNetCore.Connections;
 using Orleans.Doozer.Gateway.Protocol;
@@ -17,7 +18,17 @@ internal static class PlainCallers
 
         // The transport says "closed" when the client has ended its side, and it may still read.
         using var patience = new CancellationTokenSource(Patience);
-        var read = await input.ReadAsync(patience.Token);
+        ReadResult read;
+        try
+        {
+            read = await input.ReadAsync(patience.Token);
+        }
+        catch (Exception exception) when (exception is OperationCanceledException or IOException)
+        {
+            // The connection was idle, reset or aborted before its first byte. Kestrel would log that as a server error.
+            return;
+        }
+
         var isEncrypted = read.Buffer.IsEmpty || Handshake.IsEncrypted(read.Buffer.FirstSpan);
         input.AdvanceTo(read.Buffer.Start);
         if (isEncrypted)
