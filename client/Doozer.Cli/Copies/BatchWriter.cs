@@ -1,3 +1,4 @@
+using System.Text;
 using Doozer.Cli.Sessions;
 using Orleans.Doozer;
 using Orleans.Doozer.Protocol;
@@ -54,7 +55,8 @@ internal sealed class BatchWriter(Session session, int bytesMax, CliConsole cons
         long bytes = 0;
         foreach (TreeFile file in files.Skip(first).Take(overwrite ? DoozerTransaction.MaxParts : FilesMax))
         {
-            bytes += file.Value.Length;
+            // Long paths exceed the room that a frame has beyond the value limit. A compare repeats the path.
+            bytes += file.Value.Length + (Encoding.UTF8.GetByteCount(file.Path) * (overwrite ? 1 : 2));
             if (bytes > bytesMax && call.Then.Count > 0)
             {
                 break;

@@ -109,6 +109,9 @@ internal sealed class EnvParser(TextReader reader, ImportFile file)
         (int first, char quote) = (line, rest[0]);
         var value = new StringBuilder();
         rest = rest[1..];
+        bool hasDrive = rest is [var drive, ':', '\\', ..] && char.IsAsciiLetter(drive);
+        bool hasLiteralBackslash = false;
+        (int Line, char Letter, bool IsInPath)? control = null;
         while (!rest.StartsWith(quote))
         {
             if (rest.IsEmpty)
@@ -118,12 +121,9 @@ internal sealed class EnvParser(TextReader reader, ImportFile file)
             }
             else if (quote == '"' && rest is ['\\', 'n' or 'r' or 't' or '"' or '\\' or '$', ..])
             {
-                if (value is [_, ':'] && char.IsAsciiLetter(value[0]) && char.IsAsciiLetter(rest[1]))
+                if (control is null && char.IsAsciiLetter(rest[1]))
                 {
-                    file.Reject(
-                        line,
-                        name,
-                        $@"looks like a Windows path, but \{rest[1]} is an escape in double quotes; use single quotes");
+                    control = (line, rest[1], LooksLikePath(value.ToString(), rest));
                 }
 
                 value.Append(rest[1] switch { 'n' => '\n', 'r' => '\r', 't' => '\t', var literal => literal });
@@ -136,9 +136,20 @@ internal sealed class EnvParser(TextReader reader, ImportFile file)
                     CheckExpansion(name, rest);
                 }
 
+                hasLiteralBackslash |= rest[0] == '\\';
                 value.Append(rest[0]);
                 rest = rest[1..];
             }
+        }
+
+        if (control is { } escape && (hasDrive || hasLiteralBackslash))
+        {
+            string cause = hasDrive ? "looks like a Windows path" : "has a backslash that is not an escape";
+            file.Reject(escape.Line, name, $@"{cause}, but \{escape.Letter} is an escape in double quotes; use single quotes");
+        }
+        else if (control is { IsInPath: true } suspect)
+        {
+            file.Warn(suspect.Line, name, $@"looks like a path, but \{suspect.Letter} is read as an escape; use single quotes");
         }
 
         return rest[1..].TrimStart(Blanks) is [] or ['#', ..]
@@ -146,6 +157,12 @@ internal sealed class EnvParser(TextReader reader, ImportFile file)
             : throw new ImportSyntaxException(
                 first, $"text follows the closing {quote} of {name} on line {line}; check the quotes");
     }
+
+    /// <summary>Guesses whether the backslash that starts <paramref name="rest"/> is meant as a directory separator.</summary>
+    private static bool LooksLikePath(string before, ReadOnlySpan<char> rest) =>
+        rest is [_, var letter, var next, ..] && char.IsLetterOrDigit(next)
+        && (letter != 'n' || before is "" or "." or ".." or "~" or ['%', .., '%'] or [.., '=' or ' ', _, ':']
+            || before.Contains('\\', StringComparison.Ordinal));
 
     // Some readers of .env files expand variables and others do not. '${' is surely meant to be expanded; '$x' may be in a
     // password.

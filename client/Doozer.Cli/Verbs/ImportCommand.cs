@@ -47,8 +47,8 @@ internal sealed class ImportCommand : Verb
 
         The whole file is checked first, and every problem is listed. An import never
         deletes. Up to {{BatchWriter.FilesMax}} changes ({{DoozerTransaction.MaxParts}} with --overwrite) that total at most the cluster's
-        value limit (1 MiB by default) are one transaction. A larger import takes several;
-        if it is interrupted, run it again.
+        value limit (1 MiB by default), paths included, are one transaction. A larger import
+        takes several; if it is interrupted, run it again.
 
         Limits: {{ImportFile.BytesMax >> 20}} MiB, {{ImportFile.KeysMax}} keys, {{ImportFile.DepthMax}} levels of nesting.
 

@@ -41,7 +41,10 @@ public sealed class ImportTests : GatewayTest
     [Theory]
     [InlineData(@"A=CORP\tom#1 # comment", @"CORP\tom#1")]
     [InlineData(@"A='${B} \n'", @"${B} \n")]
-    [InlineData("A=\"one\\n\\\"two\\\"\r\ndb\\SQL\"", "one\n\"two\"\ndb\\SQL")]
+    [InlineData("A=\"one\\n\\\"two\\\"\r\ndb\\\\SQL\"", "one\n\"two\"\ndb\\SQL")]
+    [InlineData(@"A=""db\SQL""", @"db\SQL")]
+    [InlineData(@"A=""C:\\temp\\new""", @"C:\temp\new")]
+    [InlineData(@"A='C:\Users\tom\new'", @"C:\Users\tom\new")]
     [InlineData("A= # nothing", "")]
     [InlineData("A=1\nA=x=y", "x=y")]
     public async Task Import_EnvValue_FollowsItsQuotes(string text, string expected)
@@ -65,6 +68,8 @@ public sealed class ImportTests : GatewayTest
     [InlineData("A=1\nB=\"hunter2\nC=3", "line 2: the value of B has no closing \"")]
     [InlineData("A=${B}", "line 1: 'A' contains ${...}")]
     [InlineData("A=\"C:\\temp\"", "line 1: 'A' looks like a Windows path")]
+    [InlineData("B=1\nA=\"C:\\Users\\tom\\new\"", @"line 2: 'A' looks like a Windows path, but \t is an escape")]
+    [InlineData(@"A=""logs\new\hunter2""", @"not an escape, but \n is an escape in double quotes; use single quotes")]
     [InlineData("ctl__name=x", "reserved for the cluster")]
     public async Task Import_BadInput_NamesLineAndCauseButNoValue(string text, string expected)
     {
@@ -73,6 +78,34 @@ public sealed class ImportTests : GatewayTest
         Assert.Equal((2, 0), (result.ExitCode, Store.Current.Revision.Value - 6));
         Assert.Contains(expected, result.Error, StringComparison.Ordinal);
         Assert.DoesNotContain("hunter2", result.Error, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData(@".\reporting", true)]
+    [InlineData(@"..\new", true)]
+    [InlineData(@"\\files\new", true)]
+    [InlineData(@"CORP\tom", true)]
+    [InlineData(@"Data Source=C:\new.db", true)]
+    [InlineData(@"one\ntwo", false)]
+    [InlineData(@"one\r\ntwo", false)]
+    public async Task Import_EscapeInDoubleQuotes_WarnsIfItLooksLikeAPath(string value, bool warns)
+    {
+        CommandResult result = await ImportAsync($"A=\"{value}\"");
+
+        Assert.Equal((0, warns), (result.ExitCode, result.Error.Contains("looks like a path", StringComparison.Ordinal)));
+    }
+
+    [Theory]
+    [InlineData(64)]
+    [InlineData(128, "--overwrite")]
+    public async Task Import_LongPathsAndValuesAtTheLimit_FitsEachTransactionInAFrame(int count, params string[] options)
+    {
+        (string name, string value) = (new('k', 900), new('v', (1 << 20) / count));
+
+        CommandResult result = await ImportAsync(
+            string.Concat(Enumerable.Range(0, count).Select(index => $"{name}{index}={value}\n")), options);
+
+        Assert.Equal((0, $"imported into /: {count} new, 0 changed, 0 unchanged\n"), (result.ExitCode, result.Output));
     }
 
     [Theory]
