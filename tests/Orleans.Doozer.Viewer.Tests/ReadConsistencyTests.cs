@@ -134,6 +134,32 @@ public sealed class ReadConsistencyTests : IAsyncLifetime, IDisposable
         Assert.Equal((HttpStatusCode.Unauthorized, false), (read.Status, read.SeesWrite));
     }
 
+    [Theory]
+    [InlineData("/api/file?path=/app/x")]
+    [InlineData("/api/raw?path=/app/x")]
+    [InlineData("/api/tree?path=/app")]
+    [InlineData("/api/find?glob=/app/**")]
+    [InlineData("/api/history?path=/app/x")]
+    [InlineData("/api/changes?limit=9")]
+    [InlineData("/api/changes?glob=/app/**")]
+    [InlineData("/api/compare?path=/app&revision=6")]
+    [InlineData("/api/events?glob=/app/**", HttpStatusCode.Forbidden)]
+    public async Task AccessToken_RevokedRightAfterItsCheck_SeesNoLaterWrite(
+        string route, HttpStatusCode expected = HttpStatusCode.OK)
+    {
+        var path = UseToken(reads: ["/**"], writes: []);
+        _store.AfterCurrent = () =>
+        {
+            _store.AfterCurrent = null;
+            _store.Delete(path);
+            _store.Set("/app/x", Marker);
+            _store.Set($"/app/{Marker}", "");
+        };
+
+        Assert.Equal((expected, true, false), await GetAsync($"{route}&fresh=false"));
+        Assert.Null(_store.AfterCurrent);
+    }
+
     /// <summary>Makes the node apply three writes only when a read waits for them.</summary>
     private void ApplyWritesAt(ReadConsistency consistency, Action? first = null) => _store.OnRead = (read, _) =>
     {

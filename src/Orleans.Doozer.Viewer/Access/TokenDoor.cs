@@ -36,7 +36,8 @@ internal sealed class TokenDoor(ViewerNode node, ReadBarrier barrier)
             }
         }
 
-        return Find(token, await serving.Store.ReadAsync(DoozerRead.Linearizable, context.RequestAborted));
+        var confirmed = await serving.Store.ReadAsync(DoozerRead.Linearizable, context.RequestAborted);
+        return Find(token, ReadBarrier.Pin(context, confirmed));
     }
 
     /// <summary>Returns the rights that a token has in the given state, or null if that state does not know the token.</summary>

@@ -2,6 +2,7 @@ using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;
 using Orleans.Doozer.Grains;
+using Orleans.Doozer.KeyStore;
 using Orleans.Doozer.Runtime.Front;
 using Orleans.Doozer.Security;
 using Orleans.Doozer.Viewer.Access;
@@ -32,15 +33,14 @@ internal sealed class HistoryRoutes(
         var file = StoreReader.RequirePath(serving, path);
         context.RequireRead(file);
         var count = StoreReader.RequireLimit(limit, VersionsPage, VersionsMax);
-        await barrier.ReadLatestAsync(context, serving);
-        var found = await ScanAsync(serving, file, before ?? long.MaxValue, count, context.RequestAborted);
+        var view = await barrier.ReadLatestAsync(context, serving);
+        var found = await ScanAsync(serving, view, file, before ?? long.MaxValue, count, context.RequestAborted);
         return TypedResults.Json(found, ViewerJson.Shapes.HistoryReply);
     }
 
     private static async Task<HistoryReply> ScanAsync(
-        ServingNode serving, string path, long before, int limit, CancellationToken cancellationToken)
+        ServingNode serving, StoreView view, string path, long before, int limit, CancellationToken cancellationToken)
     {
-        var view = serving.Store.Current;
         var oldest = serving.Store.Status.OldestRevision;
         var (changes, more) = await ChangeLog.ReadAsync(serving.Store, path, new(Math.Min(before, view.Revision.Next.Value)), limit, cancellationToken);
         var first = more ? null : changes.Count > 0 ? changes[^1].Previous : view.GetEntry(path);
@@ -81,7 +81,7 @@ internal sealed class HistoryRoutes(
         context.RequireRead(files ?? Glob.Everything);
         var view = await barrier.ReadLatestAsync(context, serving);
         var atLeast = ReadBarrier.IsStale(context) ? default : view.Revision;
-        var reply = await changes.ReadAsync(serving, files, count, atLeast, context.RequestAborted);
+        var reply = await changes.ReadAsync(serving, files, count, atLeast, view.Revision, context.RequestAborted);
         return TypedResults.Json(reply, ViewerJson.Shapes.ChangesReply);
     }
 

@@ -18,30 +18,50 @@ internal sealed class ReadBarrier(TimeProvider time)
     /// </summary>
     public static readonly TimeSpan Timeout = TimeSpan.FromMilliseconds(750);
 
-    private static readonly object Passed = new();
+    private static readonly object ViewKey = new();
 
     /// <summary>Returns whether the request is answered from local state that may lack acknowledged writes.</summary>
     public static bool IsStale(HttpContext context) => context.Response.Headers.ContainsKey(StaleHeader);
 
+    /// <summary>Sets the state that the rest of the request reads.</summary>
+    public static StoreView Pin(HttpContext context, StoreView view)
+    {
+        context.Items[ViewKey] = view;
+        return view;
+    }
+
     /// <summary>
-    /// Returns the latest state. A request waits only once, although its token check and its route both call this.
+    /// Returns the latest state as of the request's first call, so that a route reads the state in which its token was valid.
     /// </summary>
     /// <exception cref="DoozerUnavailableException">The request has <c>fresh=true</c>, and no quorum responds.</exception>
     public async Task<StoreView> ReadLatestAsync(HttpContext context, ServingNode serving)
     {
-        if (context.Items.TryAdd(Passed, null))
+        if (context.Items.TryGetValue(ViewKey, out var item) && item is StoreView pinned)
         {
-            await WaitAsync(context, serving);
+            return pinned;
         }
 
-        return serving.Store.Current;
+        await WaitAsync(context, serving);
+        return Pin(context, serving.Store.Current);
     }
 
     /// <summary>
     /// Waits for a revision that this node has not applied yet. Applied revisions are immutable and need no quorum.
     /// </summary>
-    public Task WaitForRevisionAsync(HttpContext context, ServingNode serving, long revision) =>
-        revision <= serving.Store.Current.Revision.Value ? Task.CompletedTask : ReadLatestAsync(context, serving);
+    /// <exception cref="ViewerException">The revision is newer than the state that the request reads.</exception>
+    public async Task WaitForRevisionAsync(HttpContext context, ServingNode serving, long revision)
+    {
+        if (!context.Items.ContainsKey(ViewKey) && revision <= serving.Store.Current.Revision.Value)
+        {
+            return;
+        }
+
+        var latest = (await ReadLatestAsync(context, serving)).Revision;
+        if (revision > latest.Value)
+        {
+            throw ViewerException.BadRequest($"the revision must be between 1 and {latest}");
+        }
+    }
 
     private async Task WaitAsync(HttpContext context, ServingNode serving)
     {

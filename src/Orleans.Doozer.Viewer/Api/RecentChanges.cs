@@ -21,27 +21,31 @@ internal sealed class RecentChanges(TimeProvider time)
     /// <param name="files">Which files; null for those of applications.</param>
     /// <param name="limit">How many.</param>
     /// <param name="atLeast">The applied revision that the result must include; an older shared result is not used.</param>
+    /// <param name="head">The revision that the request reads; later changes are omitted.</param>
     /// <param name="cancellationToken">Gives up.</param>
     public async Task<ChangesReply> ReadAsync(
-        ServingNode serving, Glob? files, int limit, Revision atLeast, CancellationToken cancellationToken)
+        ServingNode serving, Glob? files, int limit, Revision atLeast, Revision head, CancellationToken cancellationToken)
     {
         if (files is not null)
         {
-            return await LookBackAsync(serving, files.Pattern, static _ => true, limit, cancellationToken);
+            return await LookBackAsync(serving, head, files.Pattern, static _ => true, limit, cancellationToken);
         }
 
-        var all = await _shared.GetAsync(serving, () => LookBackAsync(serving, Glob.Everything.Pattern, IsOfApplication, Most, serving.Stopped)).WaitAsync(cancellationToken);
-        return all.At >= atLeast.Value
+        var all = await _shared
+            .GetAsync(serving, () => LookBackAsync(serving, head, Glob.Everything.Pattern, IsOfApplication, Most, serving.Stopped))
+            .WaitAsync(cancellationToken);
+        return all.At >= atLeast.Value && all.At <= head.Value
             ? all with { Changes = [.. all.Changes.Take(limit)] }
-            : await LookBackAsync(serving, Glob.Everything.Pattern, IsOfApplication, limit, cancellationToken);
+            : await LookBackAsync(serving, head, Glob.Everything.Pattern, IsOfApplication, limit, cancellationToken);
     }
 
     private static bool IsOfApplication(string path) => !Array.Exists(Others, other => path.StartsWith(other, StringComparison.Ordinal));
 
-    private static async Task<ChangesReply> LookBackAsync(ServingNode serving, string glob, Func<string, bool> isWanted, int limit, CancellationToken cancellationToken)
+    private static async Task<ChangesReply> LookBackAsync(
+        ServingNode serving, Revision head, string glob, Func<string, bool> isWanted, int limit, CancellationToken cancellationToken)
     {
         var newest = new Dictionary<string, (DoozerEvent Change, int Count)>(StringComparer.Ordinal);
-        var (head, oldest) = (serving.Store.Current.Revision, serving.Store.Status.OldestRevision);
+        var oldest = serving.Store.Status.OldestRevision;
         var end = head.Next;
         for (long window = PageEvents; end > oldest && newest.Count < limit; window *= Wider)
         {

@@ -30,7 +30,18 @@ internal sealed class SingleNodeStore : IStoreNode, IStoreNodes
 
     public bool HasJoined { get; set; } = true;
 
-    public StoreView Current => _machine.Current;
+    public StoreView Current
+    {
+        get
+        {
+            var view = _machine.Current;
+            AfterCurrent?.Invoke();
+            return view;
+        }
+    }
+
+    /// <summary>Runs after <see cref="Current"/> has taken its view, to apply writes that race with the caller.</summary>
+    public Action? AfterCurrent { get; set; }
 
     /// <summary>What STATUS is to answer with.</summary>
     public NodeStatus Status { get; set; } = new()
