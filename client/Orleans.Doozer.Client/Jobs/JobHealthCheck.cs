@@ -19,6 +19,7 @@ internal sealed class JobHealthCheck(IServiceProvider services) : IHealthCheck
         var (late, failed) = jobs.FindTroubles();
         var troubles = new[] { cluster }.Where(result => result.Status != HealthStatus.Healthy).Select(result => $"no job can "
             + $"start: {result.Description}")
+            .Concat(jobs.IsStartOverdue ? ["no job can start: the application has not finished starting"] : [])
             .Concat(late.Where(job => job.Delay > Tolerance).Select(job => $"{job.Job} is late by {(job.Delay.Days > 0 ? $"{job.Delay.Days} days and " : "")}{job.Delay:hh\\:mm\\:ss}"))
             .Concat(jobs.FindReplanned().Select(job => $"{job.Job} has the schedule {job.Plan}, set by another process"))
             .Concat(failed.Select(job => $"{job.Job} failed: {job.Error}")).ToList();

@@ -21,6 +21,8 @@ internal sealed partial class JobService(
 {
     private static readonly TimeSpan Pause = TimeSpan.FromSeconds(5);
 
+    private static readonly TimeSpan StartTolerance = TimeSpan.FromSeconds(30);
+
     // So long a machine may sleep without being noticed.
     private static readonly TimeSpan LongestRest = TimeSpan.FromSeconds(30);
     private readonly TimeProvider _clock = clock ?? TimeProvider.System;
@@ -40,6 +42,10 @@ internal sealed partial class JobService(
     private readonly HashSet<(string Name, JobPlan Plan)> _replanned = [];
     private readonly Lock _lock = new();
     private int _running;
+    private volatile bool _wasStartOverdue;
+
+    /// <summary>Gets whether the jobs are still waiting for the application to start, and have waited for too long.</summary>
+    public bool IsStartOverdue => _wasStartOverdue && application is { ApplicationStarted.IsCancellationRequested: false };
 
     /// <summary>How late jobs are, and which have failed, by their names.</summary>
     public (IReadOnlyList<(string Job, TimeSpan Delay)> Late, IReadOnlyList<(string Job, string Error)> Failed) FindTroubles()
@@ -72,7 +78,7 @@ internal sealed partial class JobService(
         }
 
         // A process that is still migrating its database, or that fails to start, must not use up a run or change a schedule.
-        if (!await ApplicationStart.WaitAsync(application, ending.Token).ConfigureAwait(false))
+        if (!await WaitForStartAsync(ending.Token).ConfigureAwait(false))
         {
             return;
         }
@@ -99,6 +105,21 @@ internal sealed partial class JobService(
 
         await following.ConfigureAwait(false);
         await Task.WhenAll(_runs).ConfigureAwait(false);
+    }
+
+    private async Task<bool> WaitForStartAsync(CancellationToken stop)
+    {
+        var started = ApplicationStart.WaitAsync(application, stop);
+        try
+        {
+            return await started.WaitAsync(StartTolerance, _clock, CancellationToken.None).ConfigureAwait(false);
+        }
+        catch (TimeoutException)
+        {
+            _wasStartOverdue = true;
+            LogStartOverdue(StartTolerance.TotalSeconds);
+            return await started.ConfigureAwait(false);
+        }
     }
 
     /// <summary>Tells the board what changes in the store for a job.</summary>
@@ -297,6 +318,11 @@ internal sealed partial class JobService(
 
     [LoggerMessage(8, LogLevel.Warning, "Check the schedule of the job '{Job}': {Warning}")]
     private partial void LogAmbiguous(string job, string warning);
+
+    [LoggerMessage(9, LogLevel.Warning,
+        "No job runs in this process, because the application has not finished starting after {Seconds} s. Check for a hosted "
+        + "service whose StartAsync does not return.")]
+    private partial void LogStartOverdue(double seconds);
 
     [LoggerMessage(4, LogLevel.Debug, "Another process was faster to claim the job '{Job}'.")]
     private partial void LogRefused(string job);

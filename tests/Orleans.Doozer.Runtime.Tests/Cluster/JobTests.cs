@@ -3,7 +3,9 @@ using System.Diagnostics.Metrics;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Hosting.Internal;
 using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Time.Testing;
 using Orleans.Doozer.Testing;
 
 namespace Orleans.Doozer.Runtime.Tests.Cluster;
@@ -173,6 +175,35 @@ public sealed class JobTests(SharedCluster shared) : IAsyncLifetime
         Assert.Equal(Never, state.Plan.Cron);
         var first = await shared.Client.WaitAsync(JobFiles.StateOf(_name), before.Next);
         Assert.Equal(Never, JobState.Parse(first.Value.Span)!.Plan.Cron);
+    }
+
+    [Fact]
+    public async Task Job_ApplicationStartsSlowly_WarnsAndIsDegradedUntilItHasStarted()
+    {
+        var time = new FakeTimeProvider();
+        var builder = Host.CreateApplicationBuilder();
+        builder.Services.AddSingleton<ILoggerFactory>(_log).AddSingleton(shared.Client).AddSingleton<TimeProvider>(time);
+        builder.Services.AddScheduledJob(_name, Never, (_, _) => Task.CompletedTask);
+        using var host = builder.Build();
+        var (jobs, check) = (host.Services.GetRequiredService<JobService>(), new JobHealthCheck(host.Services));
+        await jobs.StartAsync(default);
+        Assert.Equal(HealthStatus.Healthy, (await check.CheckHealthAsync(new())).Status);
+
+        // The service creates its timer on another thread.
+        var warned = _log.UntilAsync(line => line.Contains("has not finished starting after 30 s", StringComparison.Ordinal));
+        while (!warned.IsCompleted)
+        {
+            time.Advance(TimeSpan.FromSeconds(1));
+            await Task.Yield();
+        }
+
+        await warned;
+        Assert.Equal(HealthStatus.Degraded, (await check.CheckHealthAsync(new())).Status);
+
+        ((ApplicationLifetime)host.Services.GetRequiredService<IHostApplicationLifetime>()).NotifyStarted();
+        Assert.False(jobs.IsStartOverdue);
+        await FollowAsync(state => state is not null);
+        await jobs.StopAsync(default);
     }
 
     [Fact]
