@@ -26,8 +26,8 @@ internal sealed partial class EndpointAnnouncer(
     public override Task StartAsync(CancellationToken cancellationToken) =>
         announcement.Address is null && ServiceAddress.ServerOf(services) is null
             ? throw new InvalidOperationException(
-                $"This application has no web server whose address could be announced. Specify the address: "
-                + "AnnounceDoozerEndpoint(\"{_service}\", new Uri(\"http://10.0.0.7:5000\")).")
+                "This application has no web server whose address could be announced. Specify the address: "
+                + $"AnnounceDoozerEndpoint(\"{_service}\", new Uri(\"http://10.0.0.7:5000\")).")
             : base.StartAsync(cancellationToken);
 
     public Task StartingAsync(CancellationToken cancellationToken) => Task.CompletedTask;

@@ -1,3 +1,4 @@
+using System.Reflection;
 using Microsoft.AspNetCore.DataProtection;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
@@ -96,6 +97,19 @@ public sealed class RegistrationTests
         await RequireAdviceAsync("AnnounceDoozerEndpoint", services => services.AnnounceDoozerEndpoint("shop", new Uri("http://10.0.0.7")));
         await RequireAdviceAsync("AddDoozerEndpoints", services => services.AddDoozerEndpoints(), services => services.GetRequiredService<IServiceEndpointProviderFactory>());
         await RequireAdviceAsync("PersistKeysToDoozer", services => services.AddDataProtection().PersistKeysToDoozer("shop"), services => services.GetDataProtector("x").Protect([1]));
+    }
+
+    [Fact]
+    public async Task Announce_WithoutAServerOrAnAddress_NamesTheServiceInTheRemedy()
+    {
+        await using var provider = new ServiceCollection().AddLogging()
+            .AddSingleton(DispatchProxy.Create<IDoozer, KeyOutageTests.EmptyStore>())
+            .AnnounceDoozerEndpoint("shop").BuildServiceProvider();
+        var announcer = provider.GetServices<IHostedService>().OfType<EndpointAnnouncer>().Single();
+
+        var error = await Assert.ThrowsAsync<InvalidOperationException>(() => announcer.StartAsync(default));
+
+        Assert.Contains("AnnounceDoozerEndpoint(\"shop\", ", error.Message, StringComparison.Ordinal);
     }
 
     /// <summary>It would lead, or run a job, for as long as the build takes.</summary>
