@@ -135,7 +135,7 @@ public sealed class HealthTests
     {
         var cluster = await site.GetJsonAsync("/api/cluster");
         Assert.Equal(("warning", "The cluster can write, and one more node may fail."), (cluster.GetProperty("standing").GetString(), cluster.GetProperty("sentence").GetString()));
-        Assert.Matches(" has too little memory: the store has [0-9]+ bytes, and this node's limit is 1 ", cluster.GetProperty("nextStep").GetString());
+        Assert.Matches(" has too little memory: the store has [0-9]+ bytes, and this node takes 1 ", cluster.GetProperty("nextStep").GetString());
         Assert.False(site.Shown.State.Serving!.Metrics.IsStopped);
 
         // Nor does it matter to a client which node it came to.

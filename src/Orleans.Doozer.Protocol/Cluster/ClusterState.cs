@@ -75,7 +75,7 @@ internal sealed class ClusterState
     /// <summary>What the nodes want their operator to know, each sentence once.</summary>
     internal IEnumerable<string> Notices =>
         Nodes.SelectMany(NoticesOf).Distinct(StringComparer.Ordinal).Concat(IsMixed
-            ? ["The nodes run different versions. Upgrade all of them: writes that need the newer version are rejected until then."] : []);
+            ? ["The nodes run different versions. Upgrade all of them: what only the newer one can write is refused until then."] : []);
 
     private int VotersWaiting => Voters.Count(voter => Find(voter)?.Waits == true);
 
@@ -84,13 +84,14 @@ internal sealed class ClusterState
     private bool IsMixed => Nodes.Select(node => node.Version).Where(version => version.Length > 0).Distinct(StringComparer.Ordinal).Count() > 1;
 
     /// <summary>What to do when the store cannot decide; null while it can.</summary>
+    /// <remarks>Its last line, or a notice, can be the last line of <c>doozer status</c>, which must keep its wording.</remarks>
     internal string? Remedy => HasQuorum || Voters.Count == 0 ? null
         : refusals.Count > 0 ? $"""
             The nodes at {string.Join(", ", refusals.Select(answer => answer.Address))} are running but reject the connection: {refusals[0].Reason}.
-            Retry with their secret or certificate. If the nodes have different ones, correct that and restart them. No data is lost: do not use --recover.
+            Ask again with the secret or certificate that they have. If the nodes do not all have the same, correct that and restart the others. Nothing is lost: do not use --recover.
             """
-        : VotersReachable - VotersBroken >= Quorum ? VotersFull > 0 ? "Free space on the disks that are full; writes then resume automatically." : null
-        : VotersReachable >= Quorum ? "Restart the broken nodes; their logs show why they stopped."
+        : VotersReachable - VotersBroken >= Quorum ? VotersFull > 0 ? "Free space on the disks that are full; writes then go on by themselves." : null
+        : VotersReachable >= Quorum ? "Start the broken nodes again; their logs say why they stopped."
         : $"""
             {(HasLostDisks ? $"Start the old disks of {LostDisks.Join(Replaced)} again if they still exist: then nothing is lost."
                 : $"{(Strangers.Count > 0 ? $"{WayHome}. " : "")}Start the voters that are down. With {Quorum - VotersReachable} more of them, writes resume and no data is lost, so wait while that is possible. A node needs a few seconds after it starts.")}
@@ -193,7 +194,7 @@ internal sealed class ClusterState
 
     /// <summary>What a node lacks that has less memory than others.</summary>
     internal static string DescribeCrowded(StatusReport report) => string.Create(CultureInfo.InvariantCulture,
-        $"{ServerError.Printable(report.Address)} has too little memory: the store has {report.Bytes} bytes, and this node's limit is {report.MaxBytes} (MaxStoreBytes, at most an eighth of its available memory). Add memory.");
+        $"{ServerError.Printable(report.Address)} has too little memory: the store has {report.Bytes} bytes, and this node takes {report.MaxBytes} (MaxStoreBytes, at most an eighth of the memory it may use). Give it more.");
 
     internal bool IsReachable(string id) => Find(id)?.IsReachable == true;
 

@@ -96,7 +96,7 @@ public sealed class ClusterStateTests
         ClusterState state = States.Of(change: report => report.Broken = report.Node == States.Id(1) ? "" : "two leaders");
 
         Assert.Equal("NO QUORUM: 3 of 3 voters reachable, 2 of them broken", state.Summary);
-        Assert.StartsWith("Restart the broken nodes", state.Remedy, StringComparison.Ordinal);
+        Assert.Equal("Start the broken nodes again; their logs say why they stopped.", state.Remedy);
         Assert.Contains("\nNODE2: two leaders\nNODE3: two leaders\nNO QUORUM", StatusText.Of(state), StringComparison.Ordinal);
     }
 
