@@ -142,7 +142,7 @@ public sealed class ReadConsistencyTests : IAsyncLifetime, IDisposable
     [InlineData("/api/history?path=/app/x")]
     [InlineData("/api/changes?limit=9")]
     [InlineData("/api/changes?glob=/app/**")]
-    [InlineData("/api/compare?path=/app&revision=6")]
+    [InlineData("/api/compare?path=/app&revision=6", HttpStatusCode.Unauthorized)] // The revision check reads first.
     [InlineData("/api/events?glob=/app/**", HttpStatusCode.Forbidden)]
     public async Task AccessToken_RevokedRightAfterItsCheck_SeesNoLaterWrite(
         string route, HttpStatusCode expected = HttpStatusCode.OK)
