@@ -58,8 +58,6 @@ internal sealed class Liveness(World world, Operator @operator)
     private void EndLeases(long boundUs)
     {
         world.Holders.WatchEnds();
-        Await(boundUs, "clients have let their locks go", () => world.Holders.Lockers.TrueForAll(locker => locker.IsIdle));
-        world.Holders.RequireNoPlaces();
         world.Holders.Processes.ForEach(process => process.Die());
         Await(boundUs, "the leases have ended", () => !world.Holders.IsAnyLeft);
         world.Holders.RequireNothingLeft();

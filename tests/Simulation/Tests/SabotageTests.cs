@@ -38,20 +38,15 @@ public class SabotageTests
     [InlineData((int)Sabotage.OldDeadlines, 20)]
     [InlineData((int)Sabotage.StandstillCounts, 200)]
     [InlineData((int)Sabotage.TicksWithTheHeartbeat, 200)]
-    [InlineData((int)Sabotage.CountsFromTheAnswer, 1000)]
+    [InlineData((int)Sabotage.CountsFromTheAnswer, 50)]
     [InlineData((int)Sabotage.LostAtTheFullTime, 200)]
-    [InlineData((int)Sabotage.ReleasesWhoeverIsFirst, 100)]
-    [InlineData((int)Sabotage.LockIsNotBound, 20)]
-    [InlineData((int)Sabotage.WritesWithoutToken, 50)]
-    [InlineData((int)Sabotage.CancelledStaysInTheQueue, 100)]
-    [InlineData((int)Sabotage.HolderNeverLooks, 200)]
     [InlineData((int)Sabotage.NodesAreCopied, 20)]
     [InlineData((int)Sabotage.LiesAreBelieved, 50)]
     [InlineData((int)Sabotage.FormatIsMadeUp, 100)]
     [InlineData((int)Sabotage.ClockReadAtStart, 20)]
     [InlineData((int)Sabotage.GrantsWhoeverAsks, 20)]
     [InlineData((int)Sabotage.CountsOnTheSilence, 800)]
-    [InlineData((int)Sabotage.RestsWithoutAWord, 100)]
+    [InlineData((int)Sabotage.RestsWithoutAWord, 20)]
     public void Checkers_Sabotage_CaughtWithinSeeds(int sabotage, int seeds) =>
         Assert.NotNull(SabotageTable.FirstCatch((Sabotage)sabotage, seeds));
 

@@ -16,6 +16,16 @@ public class SimulationTests
     [Fact]
     public void Replica_FreshSeeds_SafeAndLive() => RunAll(SeedSweep.FreshSeed(), 100);
 
+    /// <summary>The workload that exposes <see cref="Sabotage.RestsWithoutAWord"/> must pass without that bug.</summary>
+    [Fact]
+    public void Replica_IdleClusterWithClockDrift_KeepsItsLeader() => Assert.All(
+        Enumerable.Range(1, 20), seed => Assert.Null(SimRun.Run((ulong)seed, options: SimOptions.IdleCluster).Failure));
+
+    /// <summary>The workload that exposes <see cref="Sabotage.CountsFromTheAnswer"/> must pass without that bug.</summary>
+    [Fact]
+    public void Leases_UnreliableTenants_AreLostBeforeTheyExpire() => Assert.All(
+        Enumerable.Range(1, 10), seed => Assert.Null(SimRun.Run((ulong)seed, options: SimOptions.UnreliableTenants).Failure));
+
     // Regression seeds: each one once exposed a bug.
     [Fact]
     public void Replica_SeedsOfFormerFaults_SafeAndLive()

@@ -127,7 +127,7 @@ internal sealed class Nemesis
     }
 
     /// <summary>A node stands still for a while.</summary>
-    public void Freeze(SimNode node)
+    private void Freeze(SimNode node)
     {
         if (node.IsUp && !node.Frozen)
         {

@@ -114,21 +114,6 @@ internal enum Sabotage
     /// <summary>A client takes its lease for lost only after its full time, though clocks differ.</summary>
     LostAtTheFullTime,
 
-    /// <summary>A client that lets a lock go deletes the first file, without looking whose it is.</summary>
-    ReleasesWhoeverIsFirst,
-
-    /// <summary>The file by which a client holds a lock is not bound to its lease, and stays at its end.</summary>
-    LockIsNotBound,
-
-    /// <summary>A holder writes without the condition that it still holds the lock.</summary>
-    WritesWithoutToken,
-
-    /// <summary>A client that does not want to wait any more leaves its file in the queue.</summary>
-    CancelledStaysInTheQueue,
-
-    /// <summary>A holder does not look whether somebody took its lock's file away, and does not care that its writes are refused.</summary>
-    HolderNeverLooks,
-
     /// <summary>Who copies the tree of another cluster can say that its nodes have joined this one.</summary>
     NodesAreCopied,
 

@@ -7,6 +7,35 @@ namespace Orleans.Doozer.Simulation;
 /// come to states that the full mix never reaches).</summary>
 internal sealed record SimOptions
 {
+    /// <summary>Five voters without clients or faults, on a fast network, with clock rates up to 20% apart. A follower with a
+    /// faster clock than the leader's times out between idle heartbeats unless it extends its election timeout.</summary>
+    public static SimOptions IdleCluster { get; } = new()
+    {
+        InitialVoters = 5,
+        Keys = 1,
+        DurationUs = 1_000_000,
+        DelayMinUs = 100,
+        DelayMaxUs = 1_000,
+        SyncMinUs = 50,
+        SyncMaxUs = 400,
+        ClockDriftPermille = 200,
+        ThinkUs = 200_000,
+        FaultGapUs = 1_500_000,
+        Alpha = 64,
+        History = 100,
+        Requests = 1000,
+        SnapshotSlots = 100,
+        PipelinedBatches = 3,
+        BatchCommands = 4096,
+        CandidateLagSlots = 1024,
+        VoterSilenceMs = 3_000,
+        ForgetMs = 600_000,
+    };
+
+    /// <summary>Many lease holders that pause and disconnect, in a healthy cluster that expires leases promptly.</summary>
+    public static SimOptions UnreliableTenants { get; } =
+        IdleCluster with { InitialVoters = 3, DurationUs = 15_000_000, Tenants = 60, HoldUs = 6_000_000, ClientFaults = true };
+
     public int InitialVoters { get; init; }
 
     public int Spares { get; init; }
@@ -50,13 +79,10 @@ internal sealed record SimOptions
     /// <summary>Clients that bind files to a lease.</summary>
     public int Tenants { get; init; }
 
-    /// <summary>Clients that take locks.</summary>
-    public int Lockers { get; init; }
-
-    /// <summary>Nobody writes but for leases and locks, and those change seldom: what an earlier leader left in the log stays there.</summary>
+    /// <summary>Nobody writes but for leases, and those change seldom: what an earlier leader left in the log stays there.</summary>
     public bool IsQuiet { get; init; }
 
-    /// <summary>How long a lock is held, or a lease kept, at most.</summary>
+    /// <summary>How long a tenant keeps a lease at most, unless it keeps it until it is lost.</summary>
     public long HoldUs { get; init; }
 
     /// <summary>Whether clients with leases freeze and die.</summary>
@@ -148,9 +174,6 @@ internal sealed record SimOptions
     /// <summary>0: in proportion to the history.</summary>
     public int LogSlots { get; init; }
 
-    /// <summary>Whether an operator takes files out of the queues for locks by hand.</summary>
-    public bool BrokenLocks { get; init; }
-
     /// <summary>The times of the protocol: the defaults, or any that a node accepts.</summary>
     public ConsensusTimes Times { get; init; } = new();
 
@@ -223,7 +246,6 @@ internal sealed record SimOptions
     /// <summary>Adds what came later still. What is allowed must work. Only to the network the times have to be fitted, as by an operator.</summary>
     private static SimOptions WithTimes(SimOptions options, DeterministicRandom random)
     {
-        options = options with { BrokenLocks = options.Lockers > 0 && random.Chance(500) };
         if (!random.Chance(300))
         {
             return options;
@@ -257,8 +279,7 @@ internal sealed record SimOptions
             SlowestClockPermille = 1000 - random.Between(0, drift),
             IsQuiet = isQuiet,
             Committers = isQuiet ? 0 : (int)random.Of(0, 0, 1, 2),
-            Tenants = isQuiet ? 3 : (int)random.Of(0, 0, 1, 2),
-            Lockers = isQuiet ? 4 : (int)random.Of(0, 0, 1, 2, 3, 4),
+            Tenants = isQuiet ? 7 : (int)(random.Of(0, 0, 1, 2) + random.Of(0, 0, 1, 2, 3, 4)),
             HoldUs = isQuiet ? 6_000_000 : random.Of(100_000, 1_000_000, 6_000_000),
             ClientFaults = isQuiet || random.Chance(500),
             Successions = random.Chance(isQuiet ? 700 : 300),

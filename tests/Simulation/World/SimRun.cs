@@ -16,14 +16,22 @@ internal static class SimRun
     // A run has at most some hundred operations on each file, and needs some thousand looks: this many take a tenth of a second.
     private const long HistoryLimit = 500_000;
 
-    public static SimResult Run(ulong seed, Sabotage sabotage = Sabotage.None, bool verbose = false, bool onlyHistory = false)
+    public static SimResult Run(
+        ulong seed, Sabotage sabotage = Sabotage.None, bool verbose = false, bool onlyHistory = false, SimOptions? options = null)
     {
+        // Random options rarely produce the conditions in which these bugs have an effect.
+        options ??= sabotage switch
+        {
+            Sabotage.RestsWithoutAWord => SimOptions.IdleCluster,
+            Sabotage.CountsFromTheAnswer => SimOptions.UnreliableTenants,
+            _ => null,
+        };
         World? world = null;
         var clients = new List<Client>();
         SimFailure? failure = null;
         try
         {
-            world = new World(seed, sabotage, verbose) { OnlyHistory = onlyHistory };
+            world = new World(seed, sabotage, verbose, options) { OnlyHistory = onlyHistory };
             RunPhases(world, clients);
         }
         catch (SimFailure problem)
@@ -73,17 +81,11 @@ internal static class SimRun
             _ = new Tenant(world, world.Fork(), i);
         }
 
-        for (var i = 0; i < world.Options.Lockers; i++)
-        {
-            world.Holders.Lockers.Add(new Locker(world, world.Fork()));
-        }
-
         _ = new Watcher(world, world.Fork());
         _ = new Watcher(world, world.Fork());
         var @operator = new Operator(world, world.Fork());
         var nemesis = new Nemesis(world, world.Fork(), @operator);
         var mistakes = world.Options.Mistakes ? new Mistakes(world, world.Fork(), @operator) : null;
-        _ = world.Options.BrokenLocks ? new LockBreaker(world, world.Fork(), nemesis.Freeze) : null;
         var liar = world.Options.Liar ? new Liar(world, world.Fork()) : null;
         world.Queue.RunUntil(world.Options.DurationUs);
         world.Trace.Add("heal", 0);

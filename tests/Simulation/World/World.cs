@@ -49,7 +49,7 @@ internal sealed class World
 
     public Checker Checker { get; }
 
-    /// <summary>What clients believe of their leases and locks.</summary>
+    /// <summary>What clients believe of their leases.</summary>
     public Holders Holders { get; }
 
     /// <summary>What the clients saw.</summary>

@@ -29,11 +29,11 @@ internal sealed class ClientLease
     /// <summary>Whether its client must take it for lost, by its own clock.</summary>
     public bool IsLost => _isOver || _process.ClockUs >= _lostAtUs;
 
-    /// <summary>How often it, and what is bound to it, is looked after.</summary>
-    public long IntervalUs => _lengthUs / 4;
+    /// <summary>The renewal interval.</summary>
+    private long IntervalUs => _lengthUs / 4;
 
     /// <summary>For how long something may be relied on that the store said.</summary>
-    public long ShareUs => _world.Sabotage == Sabotage.LostAtTheFullTime ? _lengthUs : _lengthUs * 8 / 10;
+    private long ShareUs => _world.Sabotage == Sabotage.LostAtTheFullTime ? _lengthUs : _lengthUs * 8 / 10;
 
     /// <summary>Takes a lease; null when that failed or nobody knows.</summary>
     public static void Take(World world, ClientProcess process, DeterministicRandom random, Action<ClientLease?> done)

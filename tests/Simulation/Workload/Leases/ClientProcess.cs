@@ -51,9 +51,6 @@ internal sealed class ClientProcess
     /// <summary>Happens at once when it dies.</summary>
     public Action? Died { get; set; }
 
-    /// <summary>Happens when it goes on after it was frozen, before it looks at its clock.</summary>
-    public Action? Thawed { get; set; }
-
     /// <summary>Something that is to happen in this life of the process: later when it is frozen, and never when it died.</summary>
     public Action Here(Action action)
     {
@@ -137,7 +134,6 @@ internal sealed class ClientProcess
     private void Thaw()
     {
         (IsUp, _isFrozen) = (true, false);
-        Thawed?.Invoke();
         var waiting = _backlog.ToArray();
         _backlog.Clear();
         foreach (var action in waiting)

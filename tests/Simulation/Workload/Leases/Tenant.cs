@@ -55,7 +55,12 @@ internal sealed class Tenant
 
     private void Leave(ClientLease lease)
     {
-        if (_random.Chance(500))
+        // Most tenants keep a lease until it is lost, as a client does with the lease of its locks.
+        if (_number % 3 != 2 && !lease.IsLost && !_world.Network.Calm)
+        {
+            _process.After(_random.Between(10_000, 500_000), () => Leave(lease));
+        }
+        else if (_random.Chance(500))
         {
             lease.End(() => _process.After(_random.Between(0, 1_000_000), Begin));
         }
