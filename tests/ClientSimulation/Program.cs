@@ -11,19 +11,26 @@ internal static class Program
     {
         var from = new Option<int>("--from") { Description = "The first seed", DefaultValueFactory = _ => 1 };
         var seeds = new Option<int>("--seeds") { Description = "The number of seeds", DefaultValueFactory = _ => 1 };
+        var also = new Option<int[]>("--also") { Description = "More seeds to run", AllowMultipleArgumentsPerToken = true };
         var trace = new Option<bool>("--trace") { Description = "Print faults, client actions and store changes" };
         var hashes = new Option<bool>("--hashes") { Description = "Print the trace hash of each seed" };
-        var command = new RootCommand("Runs the real client against three real nodes in virtual time.") { from, seeds, trace, hashes };
-        command.SetAction(parsed => Sweep(parsed.GetValue(from), parsed.GetValue(seeds), parsed.GetValue(trace), parsed.GetValue(hashes)));
+        var command = new RootCommand("Runs the real client against three real nodes in virtual time.")
+        {
+            from, seeds, also, trace, hashes,
+        };
+        command.SetAction(parsed => Sweep(
+            [.. Enumerable.Range(parsed.GetValue(from), parsed.GetValue(seeds)), .. parsed.GetValue(also) ?? []],
+            parsed.GetValue(trace),
+            parsed.GetValue(hashes)));
         return command.Parse(args).Invoke();
     }
 
-    private static int Sweep(int from, int seeds, bool trace, bool hashes)
+    private static int Sweep(int[] seeds, bool trace, bool hashes)
     {
         Scheduler.UseSinglePoolThread();
         var (watch, totals) = (Stopwatch.StartNew(), new SortedDictionary<string, long>(StringComparer.Ordinal));
         var failures = 0;
-        for (var seed = from; seed < from + seeds; seed++)
+        foreach (var seed in seeds)
         {
             var world = new World(seed, trace ? Console.Out : null, totals);
             if (world.Run() is { } failure)
@@ -42,7 +49,7 @@ internal static class Program
         }
 
         var counts = string.Join(", ", totals.Select(total => $"{total.Value} {total.Key}"));
-        var verdict = failures == 0 ? $"{seeds} seeds passed" : $"{failures} seeds failed";
+        var verdict = failures == 0 ? $"{seeds.Length} seeds passed" : $"{failures} seeds failed";
         Console.WriteLine($"{verdict} in {watch.Elapsed.TotalSeconds:0.0} s: {counts}");
         return failures == 0 ? 0 : 1;
     }
