@@ -4,6 +4,7 @@ using System.Net;
 using System.Net.Sockets;
 using Google.Protobuf;
 using Microsoft.Extensions.Time.Testing;
+using Orleans.Doozer.Grains;
 using Orleans.Doozer.Protocol;
 using Orleans.Doozer.Protocol.Wire;
 using Orleans.Doozer.Security;
@@ -106,6 +107,26 @@ public sealed class TcpDoorsTests
         await Assert.ThrowsAsync<DoozerUnavailableException>(() => write);
     }
 
+    /// <summary>The close races with the read of the omitted value. Neither order may report the write as unsent.</summary>
+    [Fact]
+    public async Task Write_ConnectionClosesBeforeALargeValueIsRead_IsNotReportedAsUnsent()
+    {
+        var committed = new TransactionAnswer { Succeeded = true, Revision = 8, Found = { new TransactionFound { Rev = 7 } } };
+        await using var node = new ScriptedNode(_ => new() { Value = committed.ToByteString() }, closesAfterAnswer: true);
+        var address = new ServerAddress("127.0.0.1", IPEndPoint.Parse(node.Address).Port);
+        var request = new WriteRequest(default, new DoozerTransaction([], [], []), ["/large"]);
+
+        for (var i = 0; i < 100; i++)
+        {
+            var wire = await WireConnection.OpenAsync(address, CancellationToken.None);
+            using var door = new TcpDoor(wire, new() { FrameBytes = 1000 }, _ => throw new NotSupportedException());
+
+            var failure = await Record.ExceptionAsync(() => door.Write(request, CancellationToken.None).WaitAsync(Patience));
+
+            Assert.True(failure is (IOException or ConnectionLostException) and not NotSentException, $"{failure}");
+        }
+    }
+
     private static DoozerClient Connect(params ScriptedNode[] nodes) => Connect(TimeProvider.System, nodes);
 
     private static DoozerClient Connect(TimeProvider time, params ScriptedNode[] nodes) => DoozerClient.Connect(
@@ -127,10 +148,11 @@ public sealed class TcpDoorsTests
         private readonly TcpListener _listener = new(IPAddress.Loopback, 0);
         private readonly ConcurrentBag<TcpClient> _clients = [];
         private readonly Func<Request, Response?> _answer;
+        private readonly bool _closesAfterAnswer;
 
-        public ScriptedNode(Func<Request, Response?> answer)
+        public ScriptedNode(Func<Request, Response?> answer, bool closesAfterAnswer = false)
         {
-            _answer = answer;
+            (_answer, _closesAfterAnswer) = (answer, closesAfterAnswer);
             _listener.Start();
             _ = AcceptAsync();
         }
@@ -179,6 +201,10 @@ public sealed class TcpDoorsTests
                 answer.Tag = request.Tag;
                 BinaryPrimitives.WriteInt32BigEndian(length, answer.CalculateSize());
                 await stream.WriteAsync((byte[])[.. length, .. answer.ToByteArray()]);
+                if (_closesAfterAnswer)
+                {
+                    return;
+                }
             }
         }
     }
