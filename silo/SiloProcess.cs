@@ -1,9 +1,5 @@
-using Doozer.Silo.Web;
 using Orleans.Doozer;
-using Orleans.Doozer.Runtime;
-using Orleans.Doozer.Runtime.Access;
 using Orleans.Doozer.Runtime.Diagnostics;
-using Orleans.Doozer.Runtime.Journal;
 using Orleans.Doozer.Runtime.Stores;
 using Orleans.Doozer.Viewer;
 
@@ -13,7 +9,6 @@ namespace Doozer.Silo;
 internal static class SiloProcess
 {
     private const int MinThreads = 4;
-    private const int MaxConnections = 4096;
 
     /// <summary>They print stack traces when another node restarts, or when this one is stopped before it has started. Whoever called hears of it anyway,
     /// and what ends this node is told by Program and DeathWatch. The last two have a line for each question of a prober or browser.</summary>
@@ -45,55 +40,7 @@ internal static class SiloProcess
 
         using var metrics = new DoozerMetrics { Expected = new DoozerOptions().Stores };
         using var shown = new ViewerNode();
-        await using var web = await WebView.StartAsync(settings, shown, logging => AddLogging(logging, SiloConfiguration.AddLogging(new ConfigurationManager(), Environment.CurrentDirectory)));
-        var isRestored = settings.Restore is not null && !JournalFile.Exists(settings.DataDirectory!);
-        if (await RefoundAsync(settings, stop) is { } done)
-        {
-            Console.Error.WriteLine($"doozerd: {done}");
-        }
-
-        return await new NodeLifecycle(settings, metrics, shown, web).RunAsync(isRestored, stop);
-    }
-
-    /// <summary>Makes a new cluster first, if that is asked for.</summary>
-    /// <returns>What the operator should know; null when it is not.</returns>
-    private static async Task<string?> RefoundAsync(SiloSettings settings, CancellationToken stop)
-    {
-        if (!settings.Recover && settings.Restore is null)
-        {
-            return null;
-        }
-
-        using var loggers = LoggerFactory.Create(logging =>
-        {
-            AddLogging(logging, SiloConfiguration.AddLogging(new ConfigurationManager(), Environment.CurrentDirectory));
-            logging.AddFilter("Orleans.Doozer", LogLevel.Warning);
-        });
-        return settings.Recover ? await Recovery.RunAsync(settings, Console.IsInputRedirected ? null : Console.In, loggers, stop)
-            : await Restoration.RunAsync(settings.Restore!, settings, loggers, stop);
-    }
-
-    /// <summary>Serves Doozer's protocol at the node's port, from the <see cref="IStoreNodes"/> of the host.</summary>
-    internal static void Listen(WebApplicationBuilder builder, SiloSettings settings)
-    {
-        builder.Services.AddDoozerGateway(gateway =>
-        {
-            gateway.ReadWriteSecret = settings.ReadWriteSecret;
-            gateway.ReadOnlySecret = settings.ReadOnlySecret;
-        });
-
-        // A request is read, and an answer sent, by the thread that has it: nothing here blocks, and to wake another costs more than the work.
-        builder.WebHost.UseKestrelCore().UseSockets(sockets => sockets.UnsafePreferInlineScheduling = true).MindFewFiles(MaxConnections);
-        builder.WebHost.ConfigureKestrel(kestrel => kestrel.Listen(settings.Listen, listen =>
-        {
-            ConnectionLimit.Use(listen, MaxConnections);
-            if (settings.Identity is { } identity)
-            {
-                listen.UseTls(identity);
-            }
-
-            listen.UseDoozerGateway();
-        }));
+        return await new NodeLifecycle(settings, metrics, shown).RunAsync(stop);
     }
 
     /// <summary>What a node writes into its log, unless its settings say something else.</summary>

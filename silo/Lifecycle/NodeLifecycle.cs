@@ -30,20 +30,31 @@ internal enum NodeState
 
 /// <summary>
 /// The state machine of the process: <c>Waiting</c>, then <c>Serving</c>, then <c>Restarting</c> (and <c>Waiting</c> again),
-/// <c>Fenced</c> or <c>Stopped</c>. The web UI and the metrics outlive each <see cref="SiloRun"/>.
+/// <c>Fenced</c> or <c>Stopped</c>. It owns the listeners for users. The web UI is open in every state. The
+/// <see cref="ClientListener"/> stays open from <c>Waiting</c> through <c>Serving</c> and is closed in the other states, because
+/// every client treats a refused connection as a reason to try another node.
 /// </summary>
-internal sealed class NodeLifecycle(SiloSettings settings, DoozerMetrics metrics, ViewerNode viewer, WebView web)
+internal sealed class NodeLifecycle(SiloSettings settings, DoozerMetrics metrics, ViewerNode viewer)
 {
+    private string? _webNotice;
+
     /// <summary>Gets the current state.</summary>
     public NodeState State { get; private set; }
 
-    /// <summary>Runs silos, one after another, until the node stops.</summary>
-    /// <param name="isRestored">Whether this process has just restored a backup.</param>
+    /// <summary>Restores or recovers if requested, then runs silos, one after another, until the node stops.</summary>
     /// <param name="stop">Requests a shutdown.</param>
     /// <returns>True if the node stopped on request, false after a fault.</returns>
     /// <exception cref="SettingsException">The node is fenced, or must not start beside another cluster.</exception>
-    public async Task<bool> RunAsync(bool isRestored, CancellationToken stop)
+    public async Task<bool> RunAsync(CancellationToken stop)
     {
+        await using var web = await WebView.StartAsync(settings, viewer, AddLogging);
+        _webNotice = web.Notice;
+        var isRestored = settings.Restore is not null && !JournalFile.Exists(settings.DataDirectory!);
+        if (await RestoreOrRecoverAsync(stop) is { } done)
+        {
+            Console.Error.WriteLine($"doozerd: {done}");
+        }
+
         while (true)
         {
             State = NodeState.Waiting;
@@ -76,7 +87,7 @@ internal sealed class NodeLifecycle(SiloSettings settings, DoozerMetrics metrics
         Console.Error.WriteLine(
             $"doozerd: node {register.Self} of cluster '{register.ClusterName}' ({register.ClusterId}) serves on {settings.Name}; "
             + (settings.DataDirectory is { } directory ? $"data in {Path.GetFullPath(directory)}" : "no data is kept on disk"));
-        if (web.Notice is { } notice)
+        if (_webNotice is { } notice)
         {
             Console.Error.WriteLine($"doozerd: {notice}");
         }
@@ -91,11 +102,32 @@ internal sealed class NodeLifecycle(SiloSettings settings, DoozerMetrics metrics
         viewer.Pause(state == NodeState.Restarting ? ViewerNode.Restarting : ViewerNode.Stopped, reason);
     }
 
+    private static void AddLogging(ILoggingBuilder logging) =>
+        SiloProcess.AddLogging(logging, SiloConfiguration.AddLogging(new ConfigurationManager(), Environment.CurrentDirectory));
+
+    /// <returns>The message for the operator, or null if neither was requested.</returns>
+    private async Task<string?> RestoreOrRecoverAsync(CancellationToken stop)
+    {
+        if (!settings.Recover && settings.Restore is null)
+        {
+            return null;
+        }
+
+        using var loggers = LoggerFactory.Create(logging =>
+        {
+            AddLogging(logging);
+            logging.AddFilter("Orleans.Doozer", LogLevel.Warning);
+        });
+        return settings.Recover ? await Recovery.RunAsync(settings, Console.IsInputRedirected ? null : Console.In, loggers, stop)
+            : await Restoration.RunAsync(settings.Restore!, settings, loggers, stop);
+    }
+
     private async Task<(bool Restarts, Exception? Fault)> RunSiloAsync(bool isRestored, CancellationToken stop)
     {
         try
         {
-            return await new SiloRun(this, settings, metrics, viewer).RunAsync(isRestored, stop);
+            await using var clients = new ClientListener(settings);
+            return await new SiloRun(this, settings, metrics, viewer, clients).RunAsync(isRestored, stop);
         }
         catch (RegisterConfigurationException exception) when (exception.IsReplaced)
         {

@@ -1,6 +1,5 @@
 using System.Net;
 using Doozer.Silo.Boot;
-using Doozer.Silo.Waiting;
 using Microsoft.Extensions.Options;
 using Orleans.Configuration;
 using Orleans.Doozer.Clustering;
@@ -15,7 +14,8 @@ namespace Doozer.Silo;
 /// <summary>
 /// One pass through the <see cref="NodeLifecycle"/>: opens the data, waits for the cluster, and serves until the silo stops.
 /// </summary>
-internal sealed class SiloRun(NodeLifecycle lifecycle, SiloSettings settings, DoozerMetrics metrics, ViewerNode viewer)
+internal sealed class SiloRun(
+    NodeLifecycle lifecycle, SiloSettings settings, DoozerMetrics metrics, ViewerNode viewer, ClientListener clients)
 {
     private static readonly TimeSpan FencedShutdownTimeout = TimeSpan.FromSeconds(1);
     private volatile IStoreNode? _store;
@@ -41,7 +41,7 @@ internal sealed class SiloRun(NodeLifecycle lifecycle, SiloSettings settings, Do
     private async Task<(bool Restarts, Exception? Fault)> WaitAndServeAsync(
         bool isRestored, NodeFault fault, CancellationToken stop)
     {
-        var builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions { ApplicationName = "doozerd" });
+        var builder = Host.CreateEmptyApplicationBuilder(new HostApplicationBuilderSettings { ApplicationName = "doozerd" });
         SiloConfiguration.AddLogging(builder.Configuration, Environment.CurrentDirectory);
         SiloProcess.AddLogging(builder.Logging, builder.Configuration, stop);
         var doozer = new DoozerOptions();
@@ -56,8 +56,9 @@ internal sealed class SiloRun(NodeLifecycle lifecycle, SiloSettings settings, Do
         var isNew = isRestored || identity.ClusterId is null;
         var options = CreateRegisterOptions(identity, journal, names, isNew);
         await using var register = new RegisterNode(options, loggers.CreateLogger<RegisterNode>());
-        await using var waiting = new WaitingDoor(
-            settings, identity, () => journal.Journal.IsFull, viewer, DescribeSearch(), TimeProvider.System,
+        var startup = StartupReporter.Describe(settings, identity, () => journal.Journal.IsFull, DescribeSearch());
+        await using var reporter = new StartupReporter(
+            settings, startup, clients, viewer, TimeProvider.System,
             text => Console.Error.WriteLine($"doozerd: {text}"), register);
 
         var join = await MustJoinAsync(identity, names, stop);
@@ -70,13 +71,14 @@ internal sealed class SiloRun(NodeLifecycle lifecycle, SiloSettings settings, Do
 
         // The silo's generation must exceed those in the current table, and without a quorum the silo could not start anyway.
         await register.WaitForQuorumAsync(stop);
-        await using var app = Build(builder, fault, identity, journal, register, waiting, names, join);
+        var app = Build(builder, fault, identity, journal, register, reporter, names, join);
+        await using var disposal = (IAsyncDisposable)app;
         await claimed;
         return await ServeAsync(app, register, fault, stop);
     }
 
     private async Task<(bool Restarts, Exception? Fault)> ServeAsync(
-        WebApplication app, RegisterNode register, NodeFault fault, CancellationToken stop)
+        IHost app, RegisterNode register, NodeFault fault, CancellationToken stop)
     {
         var death = app.Services.GetRequiredService<DeathWatch>();
         try
@@ -127,15 +129,15 @@ internal sealed class SiloRun(NodeLifecycle lifecycle, SiloSettings settings, Do
                 ? "the other nodes declared this node dead; restarting" : "the node is stopping"));
     }
 
-    private WebApplication Build(
-        WebApplicationBuilder builder, NodeFault fault, NodeIdentity identity, NodeJournal journal, RegisterNode register,
-        WaitingDoor waiting, NameService? names, bool join)
+    private IHost Build(
+        HostApplicationBuilder builder, NodeFault fault, NodeIdentity identity, NodeJournal journal, RegisterNode register,
+        StartupReporter reporter, NameService? names, bool join)
     {
         builder.Services.AddSingleton(fault).AddSingleton(identity).AddSingleton(journal).AddSingleton(metrics);
         builder.Services.AddSingleton<DeathWatch>().AddSingleton<IFatalErrorHandler>(services =>
             services.GetRequiredService<DeathWatch>());
         builder.Services.Configure<HostOptions>(host => host.ShutdownTimeout = TimeSpan.FromSeconds(10));
-        builder.Host.UseOrleans(silo => silo
+        builder.UseOrleans(silo => silo
             .UseDoozerClustering(register)
             .AddIncomingGrainCallFilter<Farewell>()
             .AddDoozer(options =>
@@ -154,14 +156,16 @@ internal sealed class SiloRun(NodeLifecycle lifecycle, SiloSettings settings, Do
                 endpoints.SiloListeningEndpoint = new IPEndPoint(settings.Listen.Address, settings.SiloPort);
                 endpoints.GatewayListeningEndpoint = new IPEndPoint(settings.Listen.Address, settings.GatewayPort);
             }));
-        builder.Services.AddSingleton<IHostedService>(waiting).AddHostedService<RegisterKeeper>()
+        builder.Services.AddHostedService<RegisterKeeper>()
             .AddHostedService(services => ActivatorUtilities.CreateInstance<SecurityWatch>(services, settings));
         if (names is not null)
         {
             builder.Services.AddSingleton(names).AddHostedService<NameKeeper>();
         }
 
-        AddGateway(builder, register);
+        AddNodeWords(builder, register);
+        builder.Services.AddHostedService<Rehearsal>()
+            .AddHostedService(services => new ClientHandover(clients, reporter, services));
         return builder.Build();
     }
 
@@ -180,7 +184,7 @@ internal sealed class SiloRun(NodeLifecycle lifecycle, SiloSettings settings, Do
             _ => false,
         };
 
-    private void AddGateway(WebApplicationBuilder builder, RegisterNode register)
+    private void AddNodeWords(HostApplicationBuilder builder, RegisterNode register)
     {
         // The other nodes' web views ask for them as well as 'doozer status'.
         builder.Services.AddSingleton(services =>
@@ -201,10 +205,6 @@ internal sealed class SiloRun(NodeLifecycle lifecycle, SiloSettings settings, Do
                 OtherClusterAt = register.OtherClusterAt,
             };
         });
-        builder.Services.AddOptions<DoozerGatewayOptions>().Configure<NodeWords>((gateway, words) =>
-            (gateway.Notices, gateway.MembershipKeepers) = (words.Notices, words.RegisterKeepers));
-        builder.Services.AddHostedService<Rehearsal>();
-        SiloProcess.Listen(builder, settings);
     }
 
     private RegisterNodeOptions CreateRegisterOptions(NodeIdentity identity, NodeJournal journal, NameService? names, bool isNew)

@@ -2,6 +2,7 @@ using System.Diagnostics.Metrics;
 using System.Net.Sockets;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Connections.Features;
+using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 using Orleans.Doozer.Gateway.Connections;
@@ -16,7 +17,8 @@ public sealed class DoozerConnectionHandler : ConnectionHandler
     private const int KeepAliveProbes = 3;
     private static readonly TimeSpan KeepAliveInterval = TimeSpan.FromSeconds(10);
 
-    private readonly IStoreNodes _nodes;
+    private readonly IStoreNodes? _nodes;
+    private readonly NodeStartup? _startup;
     private readonly DoozerGatewayOptions _options;
     private readonly GatewayMetrics _metrics;
     private readonly ILogger<DoozerConnectionHandler> _logger;
@@ -37,10 +39,21 @@ public sealed class DoozerConnectionHandler : ConnectionHandler
         AuditTrail audit,
         ILogger<DoozerConnectionHandler> logger,
         TimeProvider? clock = null)
+        : this(options, meters, audit, logger, clock) => _nodes = nodes;
+
+    /// <summary>Creates a handler for a listener that may open before the node has stores.</summary>
+    internal DoozerConnectionHandler(NodeStartup startup, IServiceProvider services)
+        : this(
+            services.GetRequiredService<IOptions<DoozerGatewayOptions>>(), services.GetRequiredService<IMeterFactory>(),
+            services.GetRequiredService<AuditTrail>(), services.GetRequiredService<ILogger<DoozerConnectionHandler>>(),
+            services.GetService<TimeProvider>()) => _startup = startup;
+
+    private DoozerConnectionHandler(
+        IOptions<DoozerGatewayOptions> options, IMeterFactory meters, AuditTrail audit, ILogger<DoozerConnectionHandler> logger,
+        TimeProvider? clock)
     {
         ArgumentNullException.ThrowIfNull(options);
         ArgumentNullException.ThrowIfNull(meters);
-        _nodes = nodes;
         _options = options.Value;
         _metrics = new(meters);
         _logger = logger;
@@ -57,8 +70,13 @@ public sealed class DoozerConnectionHandler : ConnectionHandler
         try
         {
             KeepAlive(connection);
-            var node = _nodes.Get(_options.Store);
-            await new GatewayConnection(connection, node, _options, _metrics, _guards, _logger, _clock, _nodes).RunAsync();
+            var nodes = _nodes ?? _startup?.Stores;
+
+            // A session keeps the store that it began with, so one without a store must close when the node starts to serve.
+            using var handover = nodes is null && connection.Features.Get<IConnectionLifetimeNotificationFeature>() is { } life
+                ? _startup?.Completed.Register(life.RequestClose) : null;
+            await new GatewayConnection(
+                connection, nodes?.Get(_options.Store), _options, _metrics, _guards, _logger, _clock, nodes, _startup).RunAsync();
         }
         catch (DoozerException problem)
         {

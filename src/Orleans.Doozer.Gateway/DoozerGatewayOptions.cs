@@ -24,8 +24,8 @@ public sealed class DoozerGatewayOptions
     /// <summary>Gets or sets a callback that returns operator notices for the node's status, one sentence each.</summary>
     public Func<IEnumerable<string>>? Notices { get; set; }
 
-    /// <summary>Tells what the node waits for before it can serve, for STATUS.</summary>
-    internal Func<string>? Waits { get; set; }
+    /// <summary>Returns what the node waits for before it can serve, or null once it serves, for STATUS.</summary>
+    internal Func<string?>? Waits { get; set; }
 
     /// <summary>Gets or sets the secret that grants full access when sent with ACCESS. If it is null or empty, every client has
     /// full access.</summary>

@@ -30,19 +30,26 @@ internal sealed class GatewayConnection
 
     public GatewayConnection(
         ConnectionContext context,
-        IStoreNode node,
+        IStoreNode? node,
         DoozerGatewayOptions options,
         GatewayMetrics metrics,
         GatewayGuards guards,
         ILogger logger,
         TimeProvider clock,
-        IStoreNodes? stores = null)
+        IStoreNodes? stores = null,
+        NodeStartup? startup = null)
     {
         _context = context;
         _options = options;
         _logger = logger;
         _clock = clock;
-        _session = new(node, options, metrics, guards, context.RemoteEndPoint, clock) { HangUp = HangUp, Leave = Leave, Stores = stores };
+        _session = new(node, options, metrics, guards, context.RemoteEndPoint, clock)
+        {
+            HangUp = HangUp,
+            Leave = Leave,
+            Stores = stores,
+            Startup = startup,
+        };
         _sender = new(context.Transport.Output, options, FreeSlots, FailSending, clock);
         _runner = new(_session, _sender.Send, metrics, logger, context.ConnectionId);
     }
@@ -100,7 +107,7 @@ internal sealed class GatewayConnection
         }
 
         var holder = new TokenHolder(_session, certificate, name, _clock);
-        if (!_session.Node.HasJoined)
+        if (!_session.HasJoined)
         {
             // Nobody here can say what the token allows. To hang up would look as if it were not accepted.
             _session.Unconfirmed = holder;

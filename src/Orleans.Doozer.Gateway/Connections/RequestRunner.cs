@@ -98,13 +98,13 @@ internal sealed class RequestRunner(
         {
             return await (session.Unconfirmed is { } holder ? holder.RunAsync(request) : VerbTable.RunAsync(request));
         }
-        catch (DoozerUnavailableException refusal) when (session.Node.Status.Broken is not null)
+        catch (DoozerUnavailableException refusal) when (session.Status.Broken is not null)
         {
             // Doozer's clients give up at an error. Where nobody answers they ask another node.
             session.HangUp?.Invoke(refusal.Message);
             return null;
         }
-        catch (DoozerUnavailableException) when (request.Message.Verb < DoozerVerb.Status && !session.Node.HasJoined)
+        catch (DoozerUnavailableException) when (request.Message.Verb < DoozerVerb.Status && !session.HasJoined)
         {
             // The same, but what was answered before still has to arrive: STATUS says why.
             session.Leave?.Invoke();

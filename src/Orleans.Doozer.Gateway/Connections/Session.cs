@@ -1,5 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Net;
+using Orleans.Doozer.Consensus;
 using Orleans.Doozer.Grains;
 using Orleans.Doozer.KeyStore;
 using Orleans.Doozer.Runtime;
@@ -10,19 +11,40 @@ namespace Orleans.Doozer.Gateway.Connections;
 /// <summary>What the requests of one connection share: the store, what the client may do, where its listing stands, and when to give
 /// up.</summary>
 [SuppressMessage("Design", "CA1001", Justification = "A write may outlive the connection; these hold nothing but memory.")]
-internal sealed class Session(IStoreNode node, DoozerGatewayOptions options, GatewayMetrics metrics, GatewayGuards guards, EndPoint? client, TimeProvider? clock = null)
+internal sealed class Session(
+    IStoreNode? node, DoozerGatewayOptions options, GatewayMetrics metrics, GatewayGuards guards, EndPoint? client,
+    TimeProvider? clock = null)
 {
     private const int FarBack = 1000;
     private readonly CancellationTokenSource _ended = new();
     private readonly CancellationTokenSource _aborted = new();
     private readonly SemaphoreSlim _walking = new(1);
     private readonly WalkCursor _cursor = new();
+    private IStoreNode? _node = node;
+    private ReadRequests? _reads = node is null ? null : new(node, clock ?? TimeProvider.System);
+
+    /// <summary>Gets the startup state of the node. It is required for a session without a store.</summary>
+    public NodeStartup? Startup { get; init; }
 
     /// <summary>The store.</summary>
-    public IStoreNode Node { get; private set; } = node;
+    /// <exception cref="DoozerUnavailableException">The node had no store when the connection opened.</exception>
+    public IStoreNode Node => _node ?? throw Startup!.CreateRefusal();
 
     /// <summary>Its reads, as Orleans clients get them.</summary>
-    public ReadRequests Reads { get; private set; } = new(node, clock ?? TimeProvider.System);
+    /// <exception cref="DoozerUnavailableException">The node had no store when the connection opened.</exception>
+    public ReadRequests Reads => _reads ?? throw Startup!.CreateRefusal();
+
+    /// <summary>Gets the name of the store, even if the node does not have it yet.</summary>
+    public string Store => _node?.Store ?? Options.Store;
+
+    /// <summary>Gets the node's id, with or without a store.</summary>
+    public NodeId Self => _node?.Self ?? Startup!.Status.Node;
+
+    /// <summary>Gets the node's status, with or without a store.</summary>
+    public NodeStatus Status => _node?.Status ?? Startup!.Status;
+
+    /// <summary>Gets whether the node has a store that has received the cluster's data.</summary>
+    public bool HasJoined => _node is { HasJoined: true };
 
     /// <summary>Its stream of watches.</summary>
     public SessionWatches Watches { get; } = new(guards, client) { Store = node as IServedStore };
@@ -97,8 +119,8 @@ internal sealed class Session(IStoreNode node, DoozerGatewayOptions options, Gat
             return $"this connection already uses the store '{Node.Store}'; select the store '{store}' in the first request of a new connection";
         }
 
-        Node = Stores.Get(store);
-        Reads = new(Node, clock ?? TimeProvider.System);
+        _node = Stores.Get(store);
+        _reads = new(Node, clock ?? TimeProvider.System);
         Watches.Store = Node as IServedStore;
         return null;
     }

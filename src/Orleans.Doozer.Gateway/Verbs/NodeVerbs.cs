@@ -21,7 +21,7 @@ internal static class NodeVerbs
 
     /// <summary>The node's identity.</summary>
     public static Task<Response> SelfAsync(ClientRequest request) =>
-        Task.FromResult(new Response { Value = ByteString.CopyFromUtf8(request.Session.Node.Self.Value) });
+        Task.FromResult(new Response { Value = ByteString.CopyFromUtf8(request.Session.Self.Value) });
 
     /// <summary>Adds the rights of a secret. It takes effect for all requests that come after it, answered or not.</summary>
     public static Task<Response> AccessAsync(ClientRequest request) =>
@@ -30,14 +30,14 @@ internal static class NodeVerbs
     /// <summary>How this node stands, by its own word: without a quorum, and before it has joined.</summary>
     public static Task<Response> StatusAsync(ClientRequest request)
     {
-        var status = request.Session.Node.Status;
+        var status = request.Session.Status;
         var report = StatusReports.Of(status);
         report.MaxValueBytes = request.Session.Options.MaxValueBytes;
         report.Register.AddRange(request.Session.Options.MembershipKeepers?.Invoke() ?? []);
         report.Members.AddRange(AddressesOf(request.Session, status.Address));
-        if (request.Session.Options.Waits is { } waits)
+        if (request.Session.Options.Waits?.Invoke() is { } waits)
         {
-            report.Waits = waits();
+            report.Waits = waits;
         }
 
         report.Notice.AddRange(request.Session.Options.Notices?.Invoke() ?? []);
@@ -53,18 +53,18 @@ internal static class NodeVerbs
             return Task.FromResult(refusal);
         }
 
-        if (call.HasStore && call.Store != session.Node.Store && session.Choose(call.Store) is { } problem)
+        if (call.HasStore && call.Store != session.Store && session.Choose(call.Store) is { } problem)
         {
             return Task.FromResult(Refusals.Other(problem));
         }
 
-        var (view, status) = (session.Node.Current, session.Node.Status);
+        var (view, status) = (session.Node.Current, session.Status);
         var answer = new RouteAnswer
         {
-            Store = session.Node.Store,
+            Store = session.Store,
             ClusterId = status.ClusterId,
             ClusterName = status.ClusterName,
-            Node = session.Node.Self.Value,
+            Node = session.Self.Value,
             Revision = view.Revision.Value,
             Position = view.Position.Value,
             FrameBytes = session.FrameBytesMax,
@@ -84,7 +84,7 @@ internal static class NodeVerbs
     }
 
     /// <summary>Where the cluster's nodes are: a client sees by one answer which of its addresses may lead elsewhere.</summary>
-    private static IEnumerable<string> AddressesOf(Session session, string own) => session.Node.HasJoined
+    private static IEnumerable<string> AddressesOf(Session session, string own) => session.HasJoined
         ? NodesOf(session).Select(node => ControlFiles.Address(session.Node.Current, NodeId.Parse(node))).OfType<string>().Append(own).Distinct().Take(MembersMax)
         : [];
 

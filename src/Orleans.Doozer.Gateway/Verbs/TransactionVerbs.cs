@@ -62,7 +62,7 @@ internal static class TransactionVerbs
             return readOnly;
         }
 
-        if (!request.Session.Node.HasJoined)
+        if (!request.Session.HasJoined)
         {
             return Refusals.Of(DoozerErrorCode.ReadOnly);
         }

@@ -65,7 +65,7 @@ internal static class WriteVerbs
 
     /// <summary>Whether the client may write at all, and the node can; null when both hold.</summary>
     public static Response? CheckRights(ClientRequest request) =>
-        request.Session.Rights.RefuseAnyWrite(request.Path) ?? (request.Session.Node.HasJoined ? null : Refusals.Of(DoozerErrorCode.ReadOnly));
+        request.Session.Rights.RefuseAnyWrite(request.Path) ?? (request.Session.HasJoined ? null : Refusals.Of(DoozerErrorCode.ReadOnly));
 
     private static Response? CheckFile(ClientRequest request)
     {

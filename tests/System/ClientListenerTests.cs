@@ -4,7 +4,6 @@ using System.Collections.Concurrent;
 using System.Net;
 using System.Net.Sockets;
 using doozerd::Doozer.Silo;
-using doozerd::Doozer.Silo.Waiting;
 using Microsoft.Extensions.Time.Testing;
 using Orleans.Doozer.Runtime.Stores;
 using Orleans.Doozer.Viewer;
@@ -12,10 +11,10 @@ using Orleans.Doozer.Viewer;
 namespace Orleans.Doozer.SystemTests;
 
 /// <summary>What answers at the port of a node that waits for others.</summary>
-public sealed class WaitingDoorTests
+public sealed class ClientListenerTests
 {
     [Fact]
-    public async Task Status_NodeWaitsForOthers_SaysForWhichAndMakesWay()
+    public async Task Status_NodeWaitsForOthers_ReportsWhatItWaitsForUntilClosed()
     {
         var port = TestPorts.TakeForDoozerd(1)[0];
         var settings = SiloCommandLine.Read(SiloCommandLine.Create().Parse(["-l", $"127.0.0.1:{port}", "--memory"]), Outside.Of());
@@ -27,7 +26,9 @@ public sealed class WaitingDoorTests
         // Whatever goes wrong at this door, the node starts.
         var thief = new TcpListener(IPAddress.Loopback, port);
         thief.Start();
-        await using var door = new WaitingDoor(settings, identity, () => false, shown, "looking for its cluster at db2:8046", time, log.Enqueue);
+        await using var clients = new ClientListener(settings);
+        var startup = StartupReporter.Describe(settings, identity, () => false, "looking for its cluster at db2:8046");
+        await using var reporter = new StartupReporter(settings, startup, clients, shown, time, log.Enqueue);
         await Wait.UntilAsync(
             () =>
             {
@@ -42,7 +43,8 @@ public sealed class WaitingDoorTests
         Assert.Contains(
             ": looking for its cluster at db2:8046\nNO QUORUM: no node serves", (await Programs.RunAsync(Programs.Doozer, ["status"], uri: uri)).Output, StringComparison.Ordinal);
         Assert.Contains("(it waits: looking for", (await Programs.RunAsync(Programs.Doozer, ["get", "/x"], uri: uri)).Error, StringComparison.Ordinal);
-        await door.StartAsync(default);
+        await reporter.DisposeAsync();
+        await clients.StopAsync(default);
         Assert.Contains("connection refused", (await Programs.RunAsync(Programs.Doozer, ["status"], uri: uri)).Error, StringComparison.Ordinal);
         Assert.Contains("cannot serve startup status on 127.0.0.1:", Assert.Single(log), StringComparison.Ordinal);
     }

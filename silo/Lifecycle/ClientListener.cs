@@ -1,0 +1,88 @@
+using Orleans.Doozer.Gateway;
+using Orleans.Doozer.Runtime;
+using Orleans.Doozer.Runtime.Access;
+using Orleans.Doozer.Runtime.Diagnostics;
+using Orleans.Doozer.Runtime.Placement;
+using Orleans.Doozer.Viewer;
+
+namespace Doozer.Silo;
+
+/// <summary>
+/// The client port. The same listener, with the same TLS, secrets and limits, answers while the node waits and while it serves.
+/// Its methods must not be called concurrently.
+/// </summary>
+internal sealed class ClientListener(SiloSettings settings) : IAsyncDisposable
+{
+    private const int MaxConnections = 4096;
+    private WebApplication? _host;
+    private volatile NodeWords? _words;
+    private volatile NodeLocator? _locator;
+
+    /// <summary>Binds the port, unless it is already bound.</summary>
+    /// <exception cref="IOException">The port is in use.</exception>
+    public async Task OpenAsync(NodeStartup startup, CancellationToken cancellationToken)
+    {
+        if (_host is not null)
+        {
+            return;
+        }
+
+        _host = Build(startup);
+        try
+        {
+            await _host.StartAsync(cancellationToken);
+        }
+        catch
+        {
+            await DisposeAsync();
+            throw;
+        }
+    }
+
+    /// <summary>Serves the stores of a silo that has started, and binds the port if necessary.</summary>
+    public Task ServeAsync(NodeStartup startup, IServiceProvider silo, CancellationToken cancellationToken)
+    {
+        (_words, _locator) = (silo.GetService<NodeWords>(), silo.GetService<NodeLocator>());
+        startup.Complete(silo.GetRequiredService<IStoreNodes>());
+        return OpenAsync(startup, cancellationToken);
+    }
+
+    /// <summary>Unbinds the port and waits for requests in flight until the token is canceled.</summary>
+    public Task StopAsync(CancellationToken cancellationToken) => _host?.StopAsync(cancellationToken) ?? Task.CompletedTask;
+
+    /// <summary>Unbinds the port and aborts its connections.</summary>
+    public ValueTask DisposeAsync() => Interlocked.Exchange(ref _host, null)?.DisposeAsync() ?? ValueTask.CompletedTask;
+
+    private WebApplication Build(NodeStartup startup)
+    {
+        var builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions { ApplicationName = "doozerd" });
+        SiloConfiguration.AddLogging(builder.Configuration, Environment.CurrentDirectory);
+        SiloProcess.AddLogging(builder.Logging, builder.Configuration);
+        builder.Services.AddSingleton(services => new DoozerConnectionHandler(startup, services));
+        builder.Services.AddDoozerGateway(gateway =>
+        {
+            gateway.ReadWriteSecret = settings.ReadWriteSecret;
+            gateway.ReadOnlySecret = settings.ReadOnlySecret;
+            gateway.Waits = () => startup.Stores is null ? startup.WaitsFor : null;
+            gateway.Notices = () => _words?.Notices() ?? SecurityNotices.Of(settings, TimeProvider.System)
+                .Concat(DiskNotices.Of($"{settings.Name}", settings.DataDirectory));
+            gateway.MembershipKeepers = () => _words?.RegisterKeepers() ?? [];
+            gateway.ReachableNodes = () => _locator?.ActiveNodes().Select(node => node.Value) ?? [];
+        });
+
+        // The gateway never blocks, and waking another thread would cost more than handling the request.
+        builder.WebHost.UseKestrelCore().UseSockets(sockets => sockets.UnsafePreferInlineScheduling = true)
+            .MindFewFiles(MaxConnections);
+        builder.WebHost.ConfigureKestrel(kestrel => kestrel.Listen(settings.Listen, listen =>
+        {
+            ConnectionLimit.Use(listen, MaxConnections);
+            if (settings.Identity is { } identity)
+            {
+                listen.UseTls(identity);
+            }
+
+            listen.UseDoozerGateway();
+        }));
+        return builder.Build();
+    }
+}

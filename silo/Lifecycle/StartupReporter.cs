@@ -1,0 +1,151 @@
+using Orleans.Doozer.Clustering;
+using Orleans.Doozer.Consensus;
+using Orleans.Doozer.Gateway;
+using Orleans.Doozer.Protocol.Cluster;
+using Orleans.Doozer.Runtime.Front;
+using Orleans.Doozer.Runtime.Stores;
+using Orleans.Doozer.Viewer;
+
+namespace Doozer.Silo;
+
+/// <summary>Reports what a waiting node waits for: on the client port, in the web UI and in the log.</summary>
+internal sealed class StartupReporter : IAsyncDisposable
+{
+    // A node that starts beside running peers serves sooner than this, and its port stays closed until it does.
+    private static readonly TimeSpan OpenDelay = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan LookInterval = TimeSpan.FromSeconds(2);
+    private readonly SiloSettings _settings;
+    private readonly ClientListener _clients;
+    private readonly ViewerNode _viewer;
+    private readonly TimeProvider _time;
+    private readonly Action<string> _say;
+    private readonly CancellationTokenSource _ending = new();
+    private readonly Task _running;
+    private readonly RegisterNode? _register;
+    private string? _said;
+
+    /// <summary>Starts reporting, which continues until the reporter is disposed.</summary>
+    public StartupReporter(
+        SiloSettings settings, NodeStartup startup, ClientListener clients, ViewerNode viewer, TimeProvider time,
+        Action<string> log, RegisterNode? register = null)
+    {
+        (_settings, Startup, _clients, _viewer, _time, _say) = (settings, startup, clients, viewer, time, log);
+        _register = register;
+        viewer.Explain(startup.WaitsFor);
+        _running = Task.Run(RunAsync);
+    }
+
+    /// <summary>Gets the state that this reporter keeps current.</summary>
+    public NodeStartup Startup { get; }
+
+    /// <summary>Creates the startup state of a node that has opened its data but has no silo yet.</summary>
+    public static NodeStartup Describe(SiloSettings settings, NodeIdentity identity, Func<bool> isDiskFull, string waitsFor)
+    {
+        var started = TimeProvider.System.GetTimestamp();
+        return new(Status, waitsFor);
+
+        NodeStatus Status() => new()
+        {
+            Node = identity.Self,
+            Store = "default",
+            Address = settings.Name.ToString(),
+            HostName = Environment.MachineName,
+            Version = typeof(StartupReporter).Assembly.GetName().Version?.ToString(3) ?? "",
+            Uptime = TimeProvider.System.GetElapsedTime(started),
+            ClusterName = settings.ClusterName,
+            ClusterId = identity.ClusterId ?? "",
+            Journal = settings.DataDirectory is null ? "memory" : "sqlite",
+            HasJoined = false,
+            IsDiskFull = isDiskFull(),
+            Leader = NodeId.None,
+            BallotRound = 0,
+            Voters = [],
+            IsVoter = false,
+            IsBehind = false,
+            Applied = default,
+            Accepted = default,
+            Revision = default,
+            OldestRevision = default,
+            Files = 0,
+            Bytes = 0,
+        };
+    }
+
+    /// <summary>Stops reporting. The port stays open.</summary>
+    public async ValueTask DisposeAsync()
+    {
+        await _ending.CancelAsync();
+        await _running;
+    }
+
+    private async Task RunAsync()
+    {
+        await PauseAsync(OpenDelay);
+        while (!_ending.IsCancellationRequested)
+        {
+            try
+            {
+                await _clients.OpenAsync(Startup, _ending.Token);
+                await LookAsync();
+            }
+            catch (ObjectDisposedException)
+            {
+                // The register could not start, and its own exception says why.
+            }
+            catch (Exception exception)
+            {
+                // A failure to report must not keep the node from starting.
+                if (!_ending.IsCancellationRequested)
+                {
+                    Say($"cannot serve startup status on {_settings.Name}; retrying: {exception.Message}");
+                }
+            }
+
+            await PauseAsync(LookInterval);
+        }
+    }
+
+    private async Task PauseAsync(TimeSpan time) =>
+        await Task.Delay(time, _time, _ending.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+
+    private async Task LookAsync()
+    {
+        if (_register is not { } register)
+        {
+            return;
+        }
+
+        if (register.WaitsForCluster is { } waits)
+        {
+            // The register writes that into the log itself.
+            Startup.WaitsFor = waits;
+        }
+        else if (register.ClusterId.Length > 0)
+        {
+            var (here, replaced, silent) = await register.CountAcceptorsAsync(_ending.Token);
+            var lost = LostDisks.Explain(here, replaced, silent);
+            if (lost is not null && silent.FirstOrDefault(node => register.WhyRefused(node) is not null) is { } other)
+            {
+                lost = $"{other} is running and rejects this node: {register.WhyRefused(other)}; "
+                    + "give all nodes the same secret, or certificates from one CA";
+            }
+
+            Startup.WaitsFor = lost ?? "the node is starting";
+            if (lost is not null)
+            {
+                Say($"this node is waiting: {lost}");
+            }
+        }
+
+        _viewer.Explain(Startup.WaitsFor);
+    }
+
+    private void Say(string text)
+    {
+        if (_said != text)
+        {
+            _said = text;
+            _say(text);
+        }
+    }
+}
