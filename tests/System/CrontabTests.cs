@@ -27,7 +27,7 @@ public sealed class CrontabTests(PrivateNode shared)
         Assert.Equal((false, true, 2), (File.Exists(old), File.Exists(recent), Directory.GetFiles(root).Length));
         Directory.Delete(root, recursive: true);
 
-        string Here(string line) => line.Replace("doozer:?ca=10.0.0.1&ca=10.0.0.2", shared.Node.Uri, StringComparison.Ordinal).Replace("/etc/doozer.secret", shared.SecretFile, StringComparison.Ordinal)
+        string Here(string line) => line.Replace("doozer:?ca=db1&ca=db2&ca=db3", shared.Node.Uri, StringComparison.Ordinal).Replace("/etc/doozer.secret", shared.SecretFile, StringComparison.Ordinal)
             .Replace("/usr/local/bin/doozer", Programs.Doozer, StringComparison.Ordinal).Replace("/backups", root, StringComparison.Ordinal);
     }
 
