@@ -4,8 +4,8 @@ using Xunit.Abstractions;
 namespace Orleans.Doozer.Clustering.Tests.Identity;
 
 /// <summary>
-/// Checks the invariants of cluster identity against the shipping rules. <c>DOOZER_IDENTITY_FAULTS</c> sets how many faults and
-/// operator mistakes are combined.
+/// Checks the invariants of cluster identity against the shipping rules. <c>DOOZER_TEST_IDENTITY_FAULTS</c> sets how many faults and
+/// operator mistakes are combined: one by default, and two in CI.
 /// <list type="number">
 /// <item>A minority never stops a running majority, except by a recovery confirmed while that majority was unreachable.</item>
 /// <item>Two clusters that reach each other do not both keep serving.</item>
@@ -17,7 +17,7 @@ namespace Orleans.Doozer.Clustering.Tests.Identity;
 public sealed class IdentityExplorationTests(ITestOutputHelper output)
 {
     private static readonly int Faults =
-        int.Parse(Environment.GetEnvironmentVariable("DOOZER_IDENTITY_FAULTS") ?? "2", CultureInfo.InvariantCulture);
+        int.Parse(Environment.GetEnvironmentVariable("DOOZER_TEST_IDENTITY_FAULTS") ?? "1", CultureInfo.InvariantCulture);
 
     /// <summary>What happened before the exploration begins. Earlier disks remain as spares.</summary>
     public enum Past
