@@ -66,7 +66,8 @@ public sealed class ApplicationTests(SharedCluster shared)
             doozer, _name, silo => silo.AddMemoryStreams("news").UseDoozer(Application.Cluster).AddDoozerGrainStorage("readers", Application.Cluster));
         var reader = silo.Services.GetRequiredService<IGrainFactory>().GetGrain<IReader>("ben");
 
-        outage.Begin(shared.Client, calls: 1);
+        // Membership and reminders call the cluster in the background, and must not use up the failure.
+        outage.Begin(shared.Client, calls: 1, directory: "/grain/");
         var refused = await Assert.ThrowsAnyAsync<OrleansException>(() => reader.SubscribeAsync("gazette"));
         Assert.Contains("the test has an outage", refused.ToString(), StringComparison.Ordinal);
         await reader.SubscribeAsync("gazette");
