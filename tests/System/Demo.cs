@@ -24,7 +24,7 @@ internal sealed class Demo(TextWriter output, CancellationToken stop)
 
     private async Task RunAsync(DoozerdCluster cluster)
     {
-        Say("Three shops start. They are one application, client/Sample, and share nothing but the cluster.");
+        Say("Three shops start. They are one application, client/Samples/Shop, and share nothing but the cluster.");
         _shops.AddRange(Enumerable.Range(0, 3).Select(_ => new ShopProcess(cluster.Uri)));
         await Task.WhenAll(_shops.Select(shop => shop.WaitAsync(stop)));
 

@@ -48,7 +48,7 @@ public sealed class PackageTests(SharedNode shared, PackageFolder folder) : ICla
     public async Task Packages_InANewWebApplicationWithTheSamplesCode_RunIt()
     {
         var cluster = await shared.StartAsync();
-        var sources = Directory.GetFiles(Path.Combine(Programs.Root, "client/Sample"), "*.cs");
+        var sources = Directory.GetFiles(Path.Combine(Programs.Root, "client/Samples/Shop"), "*.cs");
         var program = await folder.BuildAsync(
             "web", "shop", sources.ToDictionary(file => Path.GetFileName(file)!, File.ReadAllText), ["Microsoft.Extensions.ServiceDiscovery"]);
         using var shop = new ShopProcess(cluster.Uri, program);
@@ -127,7 +127,7 @@ public sealed class PackageTests(SharedNode shared, PackageFolder folder) : ICla
     public async Task Packages_InANewOrleansApplicationThatIsStartedAgain_KeepItsReminderItsReaderAndItsCount()
     {
         var cluster = await shared.StartAsync();
-        var sources = Directory.GetFiles(Path.Combine(Programs.Root, "client/Sample.Orleans"), "*.cs");
+        var sources = Directory.GetFiles(Path.Combine(Programs.Root, "client/Samples/OrleansProviders"), "*.cs");
         var program = await folder.BuildAsync(
             "console", "newspaper", sources.ToDictionary(file => Path.GetFileName(file)!, File.ReadAllText), ["Orleans.Doozer.Providers", "Microsoft.Orleans.Streaming"]);
 

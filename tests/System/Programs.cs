@@ -18,10 +18,10 @@ internal static class Programs
     public static string Doozer { get; } = Environment.GetEnvironmentVariable("DOOZER_TEST_DOOZER") ?? Find("client/Doozer.Cli", "doozer");
 
     /// <summary>The sample application.</summary>
-    public static string Shop { get; } = Find("client/Sample", "shop");
+    public static string Shop { get; } = Find("client/Samples/Shop", "shop");
 
     /// <summary>The sample application with the store inside its silos.</summary>
-    public static string Orders { get; } = Find("client/Sample.Silo", "orders");
+    public static string Orders { get; } = Find("client/Samples/EmbeddedSilo", "orders");
 
     /// <summary>Whether this process is a client that goes through Doozer's own port, without Orleans: half of those that a drill starts do.</summary>
     public static bool TakesSinglePort => Environment.ProcessId % 2 == 0;

@@ -8,14 +8,14 @@ public sealed partial class PageTests
     [Fact]
     public void CodeSamples_OfAllPages_ArePartOfCompiledFiles()
     {
-        var sources = Directory.GetDirectories(Manual.PathOf("client"), "Sample*")
+        var sources = Directory.GetDirectories(Manual.PathOf("client/Samples"))
             .SelectMany(sample => Directory.GetFiles(sample, "*.cs"))
             .Concat(Manual.Find("Snippets.cs"))
             .Append("tests/Orleans.Doozer.Runtime.Tests/Cluster/HandoverTests.cs");
         var compiled = Unindent(string.Join('\n', sources.Select(Manual.Read)));
 
         // Others.md shows the clients of other products. Samples match by paragraph, so that a page can omit code.
-        var paragraphs = Manual.Pages.Where(page => page != Manual.PathOf("client/Sample/Others.md"))
+        var paragraphs = Manual.Pages.Where(page => page != Manual.PathOf("client/Samples/Shop/Others.md"))
             .SelectMany(page => Manual.Blocks(Manual.Read(page), "csharp")).SelectMany(block => block.Split("\n\n")).ToList();
 
         Assert.NotEmpty(paragraphs);

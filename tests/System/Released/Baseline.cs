@@ -43,7 +43,7 @@ internal static class Baseline
 
         using (var application = Create(PathOf(commit, "application.zip")))
         {
-            var sample = Path.Combine(root, "client/Sample/bin", Programs.Configuration, "net10.0");
+            var sample = Path.Combine(root, "client/Samples/Shop/bin", Programs.Configuration, "net10.0");
             var libraries = Directory.GetFiles(sample, "Orleans.Doozer.*.dll").Order(StringComparer.Ordinal);
             foreach (var file in libraries.Prepend(Path.Combine(sample, "shop.dll")))
             {

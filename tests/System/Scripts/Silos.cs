@@ -5,7 +5,7 @@ using System.Globalization;
 namespace Orleans.Doozer.SystemTests.Scripts;
 
 /// <summary>
-/// Three silos of an application with the store inside (client/Sample.Silo). Each disk is lost in turn, all are stopped and started in any order, and new
+/// Three silos of an application with the store inside (client/Samples/EmbeddedSilo). Each disk is lost in turn, all are stopped and started in any order, and new
 /// versions are rolled out, while somebody orders. Each order has the next number, so a second store, or a lost order, gives a number twice.
 /// In memory every stop is a lost disk, so the silos are never all down.
 /// </summary>
