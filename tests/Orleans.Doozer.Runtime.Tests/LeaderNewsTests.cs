@@ -1,6 +1,5 @@
 using Orleans.Doozer.Consensus;
 using Orleans.Doozer.Runtime.Stores;
-using Orleans.Doozer.Testing;
 
 namespace Orleans.Doozer.Runtime.Tests;
 

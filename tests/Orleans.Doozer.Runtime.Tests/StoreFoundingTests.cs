@@ -11,8 +11,6 @@ using Orleans.Doozer.Runtime.Grains;
 using Orleans.Doozer.Runtime.Journal;
 using Orleans.Doozer.Runtime.Placement;
 using Orleans.Doozer.Runtime.Stores;
-using Orleans.Doozer.Runtime.Tests.Client;
-using Orleans.Doozer.Testing;
 
 namespace Orleans.Doozer.Runtime.Tests;
 
@@ -120,7 +118,12 @@ public sealed class StoreFoundingTests
             old.IAmAliveTime = time.GetUtcNow().UtcDateTime;
             var reads = _table.Reads;
             time.Advance(TimeSpan.FromSeconds(30));
-            await ClientWatchTests.UntilAsync(() => _table.Reads > reads);
+            using var timeout = new CancellationTokenSource(TimeSpan.FromSeconds(30));
+            while (_table.Reads <= reads)
+            {
+                timeout.Token.ThrowIfCancellationRequested();
+                await Task.Yield();
+            }
         }
 
         Assert.False(founding.IsCompleted);

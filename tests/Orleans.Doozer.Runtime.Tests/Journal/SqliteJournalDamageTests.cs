@@ -2,7 +2,6 @@ using System.Diagnostics;
 using System.Text;
 using Orleans.Doozer.Consensus;
 using Orleans.Doozer.Runtime.Journal;
-using Orleans.Doozer.Testing;
 using static Orleans.Doozer.Runtime.Tests.Journal.JournalTesting;
 
 namespace Orleans.Doozer.Runtime.Tests.Journal;

@@ -1,0 +1,198 @@
+using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Time.Testing;
+using Orleans.Messaging;
+
+namespace Orleans.Doozer.Client.Tests;
+
+/// <summary>What an application meets that starts before its cluster.</summary>
+public sealed class ConnectionTests
+{
+    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(20);
+    private readonly FakeTimeProvider _time = new();
+    private readonly TaskCompletionSource _opened = new();
+    private readonly ClusterConnection _connection;
+    private readonly FakeStore _store;
+    private readonly DoozerClient _client;
+
+    public ConnectionTests()
+    {
+        (var grains, _store) = FakeStore.Create();
+        _store.IsConnected = false;
+        _connection = new(_opened.Task);
+        _client = new(() => grains, null, _connection, _time);
+    }
+
+    [Fact]
+    public async Task Calls_BeforeTheClientIsConnected_WaitForItAndAreServed()
+    {
+        var read = _client.GetAsync("/f");
+        var write = _client.NopAsync();
+        Assert.Empty(_store.RouteDoors);
+
+        _store.IsConnected = true;
+        _opened.SetResult();
+
+        Assert.NotNull(await read.WaitAsync(Patience));
+        Assert.Equal(new Revision(1), await write.WaitAsync(Patience));
+    }
+
+    [Fact]
+    public async Task Call_NoConnectionInItsTime_SaysWhomItWaitedFor()
+    {
+        _connection.Problem = "nobody answers at db1:8046";
+        var write = _client.NopAsync();
+        _time.Advance(new DoozerClientOptions().RequestTimeout - TimeSpan.FromTicks(1));
+        Assert.False(write.IsCompleted);
+
+        _time.Advance(TimeSpan.FromTicks(1));
+
+        var error = await Assert.ThrowsAsync<DoozerUnavailableException>(() => write.WaitAsync(Patience));
+        Assert.Contains("nobody answers at db1:8046", error.Message, StringComparison.Ordinal);
+    }
+
+    /// <summary>Twelve processes that start at once on two processors take longer than a request may.</summary>
+    [Fact]
+    public async Task Call_TheFirstConnectionComesNearer_HasItsWholeTimeAgainAfterEachStep()
+    {
+        var almost = new DoozerClientOptions().RequestTimeout - TimeSpan.FromSeconds(1);
+        var read = _client.GetAsync("/f");
+        foreach (var step in Enum.GetValues<ConnectionStep>().Skip(1))
+        {
+            _time.Advance(almost);
+            _connection.Advance(step, _time.GetTimestamp());
+        }
+
+        _time.Advance(almost);
+        Assert.False(read.IsCompleted);
+        _store.IsConnected = true;
+        _opened.SetResult();
+        Assert.NotNull(await read.WaitAsync(Patience));
+    }
+
+    [Fact]
+    public async Task Call_ThisProcessHasNoProcessor_IsGivenThatTimeToo()
+    {
+        var limit = new DoozerClientOptions().RequestTimeout;
+        var write = _client.NopAsync();
+        _connection.HoldUp(limit);
+        _time.Advance(limit);
+        Assert.False(write.IsCompleted);
+
+        await _time.PassUntilAsync(write);
+
+        // It tells how long it has taken, and not the limit.
+        Assert.Matches("did not answer within 3[0-9]", (await Assert.ThrowsAsync<DoozerUnavailableException>(() => write)).Message);
+    }
+
+    [Fact]
+    public async Task Call_TheSameStepAgainAndAgain_IsNoProgress()
+    {
+        var write = _client.NopAsync();
+        _connection.Advance(ConnectionStep.Found, _time.GetTimestamp());
+        for (var second = 0; second < 15; second++)
+        {
+            _time.Advance(TimeSpan.FromSeconds(1));
+            _connection.Advance(ConnectionStep.Found, _time.GetTimestamp());
+        }
+
+        await Assert.ThrowsAsync<DoozerUnavailableException>(() => write.WaitAsync(Patience));
+    }
+
+    [Fact]
+    public async Task TryAcquireLock_NoConnection_SaysSoSoon()
+    {
+        var acquiring = _client.TryAcquireLockAsync("l", TimeSpan.FromSeconds(1));
+        _time.Advance(TimeSpan.FromSeconds(3));
+        await Assert.ThrowsAsync<DoozerUnavailableException>(() => acquiring.WaitAsync(Patience));
+    }
+
+    [Fact]
+    public async Task Connect_ClusterIsAbsent_GoesOnAndSaysNowAndThenWhomItWaitsFor()
+    {
+        var log = new Lines();
+        var retry = new ConnectionRetry(_connection, new Gateways(), log, _time);
+
+        for (var elapsed = TimeSpan.Zero; elapsed < TimeSpan.FromSeconds(20); elapsed += ConnectionRetry.Pause)
+        {
+            var again = retry.ShouldRetryConnectionAttempt(new IOException("refused"), CancellationToken.None);
+            Assert.False(again.IsCompleted);
+            _time.Advance(ConnectionRetry.Pause);
+            Assert.True(await again.WaitAsync(Patience));
+        }
+
+        Assert.Equal(2, log.Written.Count);
+        Assert.All(log.Written, line => Assert.Contains("doozer:?ca=db1", line, StringComparison.Ordinal));
+        Assert.Contains("doozer:?ca=db1", _connection.Problem, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Connect_OnlyAMinorityRuns_BlamesNoAddress()
+    {
+        var log = new Lines();
+
+        var again = new ConnectionRetry(_connection, new Gateways(), log, _time).ShouldRetryConnectionAttempt(new NodeNotReadyException("it waits"), CancellationToken.None);
+        _time.Advance(ConnectionRetry.Pause);
+
+        Assert.True(await again.WaitAsync(Patience));
+        Assert.Contains("db1. Start those of its nodes that are down; ", Assert.Single(log.Written), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Connect_ThisMachineIsBusy_SaysThatToo()
+    {
+        var log = new Lines();
+        _connection.HoldUp(TimeSpan.FromSeconds(7));
+
+        var again = new ConnectionRetry(_connection, new Gateways(), log, _time).ShouldRetryConnectionAttempt(new IOException("no answer"), CancellationToken.None);
+        _time.Advance(ConnectionRetry.Pause);
+
+        Assert.True(await again.WaitAsync(Patience));
+        Assert.Contains("this program has waited 7 s for one", Assert.Single(log.Written), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Connect_StartIsCancelled_Ends()
+    {
+        using var cancel = new CancellationTokenSource();
+        var retry = new ConnectionRetry(_connection, new Gateways(), new Lines(), _time);
+        var again = retry.ShouldRetryConnectionAttempt(new IOException("refused"), cancel.Token);
+        await cancel.CancelAsync();
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => again.WaitAsync(Patience));
+    }
+
+    [Fact]
+    public async Task Connect_WrongConfiguration_IsToldAtOnce()
+    {
+        var retry = new ConnectionRetry(_connection, new Gateways(), new Lines(), _time);
+        var mistake = new OrleansConfigurationException("the cluster has another name");
+        Assert.False(await retry.ShouldRetryConnectionAttempt(mistake, CancellationToken.None).WaitAsync(Patience));
+    }
+
+    private sealed class Gateways : IGatewayListProvider
+    {
+        public TimeSpan MaxStaleness => default;
+
+        [Obsolete("Orleans no longer asks.")]
+        public bool IsUpdatable => true;
+
+        public Task InitializeGatewayListProvider() => Task.CompletedTask;
+
+        public Task<IList<Uri>> GetGateways() => throw new NotSupportedException();
+
+        public override string ToString() => "doozer:?ca=db1";
+    }
+
+    private sealed class Lines : ILogger<ConnectionRetry>
+    {
+        public List<string> Written { get; } = [];
+
+        public IDisposable? BeginScope<TState>(TState state)
+            where TState : notnull => null;
+
+        public bool IsEnabled(LogLevel logLevel) => true;
+
+        public void Log<TState>(
+            LogLevel logLevel, EventId eventId, TState state, Exception? exception, Func<TState, Exception?, string> formatter) =>
+            Written.Add(formatter(state, exception));
+    }
+}

@@ -1,0 +1,391 @@
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Time.Testing;
+using Orleans.Doozer.Grains;
+using Orleans.Doozer.Runtime.Grains;
+
+namespace Orleans.Doozer.Client.Tests;
+
+/// <summary>What the client does when calls fail, are lost or say "not now".</summary>
+public sealed class DoozerClientTests
+{
+    private const int LastAttempt = 3;
+    private static readonly TimeSpan Limit = TimeSpan.FromDays(1);
+    private readonly IGrainFactory _grains;
+    private readonly FakeStore _store;
+    private readonly FakeTimeProvider _time = new();
+    private readonly DoozerClient _client;
+
+    public DoozerClientTests()
+    {
+        (_grains, _store) = FakeStore.Create();
+        _client = new DoozerClient(_grains, new DoozerClientOptions { RequestTimeout = Limit }, _time);
+    }
+
+    [Fact]
+    public async Task Write_CallsAreLost_SameRequestGoesAgainUntilAnswered()
+    {
+        _store.OnWrite = attempt => attempt switch
+        {
+            0 => throw new TimeoutException("lost"),
+            1 => Task.FromException<WriteReply>(new InvalidOperationException("the gateway fell")),
+            2 => new TaskCompletionSource<WriteReply>().Task,
+            _ => Reply(DoozerErrorCode.None, 9),
+        };
+        Assert.Equal(new Revision(9), await InTimeAsync(_client.SetAsync("/f", default, Revision.Clobber)));
+
+        // On a busy machine the time of the last attempt may be over before its answer is seen.
+        Assert.InRange(_store.Writes.Count, 4, int.MaxValue);
+        var id = Assert.Single(_store.Writes.Select(request => request.Id).Distinct());
+        Assert.Equal(7, id.Since);
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task Read_SilosLackTheStore_FindsOneThatHasItOrSaysWhatToAddAtOnce(bool lastHasIt)
+    {
+        var asked = 0;
+        var answer = _store.OnGet;
+        _store.OnGet = request => ++asked == new DoozerClientOptions().FrontDoors && lastHasIt ? answer(request) : throw new StoreMissingException("call AddDoozer");
+
+        var read = InTimeAsync(_client.GetAsync("/f"));
+
+        if (lastHasIt)
+        {
+            Assert.NotNull(await read);
+        }
+        else
+        {
+            Assert.Equal(("call AddDoozer", DoozerErrorCode.Other), await Assert.ThrowsAsync<DoozerException>(() => read) is var error ? (error.Message, error.Code) : default);
+        }
+
+        Assert.Equal(new DoozerClientOptions().FrontDoors, asked);
+    }
+
+    /// <summary>The package is there, and the call of AddDoozer is not.</summary>
+    [Fact]
+    public async Task StoreGrain_InASiloWithoutTheStore_SaysSo()
+    {
+        using var services = new ServiceCollection().BuildServiceProvider();
+        var grain = ActivatorUtilities.CreateInstance<StoreGrain>(services);
+
+        Assert.Contains("AddDoozer(", (await Assert.ThrowsAsync<StoreMissingException>(() => grain.Route())).Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Write_Two_TheirIdsDiffer()
+    {
+        await _client.NopAsync();
+        await _client.NopAsync();
+        Assert.Equal([1L, 2L], _store.Writes.Select(request => request.Id.Sequence));
+        Assert.Single(_store.Writes.Select(request => request.Id.Client).Distinct());
+    }
+
+    [Fact]
+    public async Task Write_NeverAnswered_OutcomeUnknown()
+    {
+        _store.OnWrite = attempt => AtTheLimit(attempt, new TaskCompletionSource<WriteReply>().Task);
+        await Assert.ThrowsAsync<DoozerOutcomeUnknownException>(() => InTimeAsync(_client.NopAsync()));
+    }
+
+    [Fact]
+    public async Task Write_AlwaysUnavailable_NothingWasChanged()
+    {
+        _store.OnWrite = attempt => AtTheLimit(attempt, Reply(DoozerErrorCode.Unavailable, 0));
+        var error = await Assert.ThrowsAsync<DoozerUnavailableException>(() => InTimeAsync(_client.NopAsync()));
+        Assert.Contains("nothing was changed", error.Message, StringComparison.Ordinal);
+        Assert.Equal(LastAttempt + 1, _store.Writes.Count);
+    }
+
+    [Fact]
+    public async Task Write_LostThenUnavailable_OutcomeUnknown()
+    {
+        // The lost attempt may have been carried out, whatever the others say.
+        _store.OnWrite = attempt => attempt == 0 ? throw new TimeoutException("lost") : AtTheLimit(attempt, Reply(DoozerErrorCode.Unavailable, 0));
+        await Assert.ThrowsAsync<DoozerOutcomeUnknownException>(() => InTimeAsync(_client.NopAsync()));
+    }
+
+    [Fact]
+    public async Task Write_LostThenFrontDoorFull_AsksOnForTheLogsAnswer()
+    {
+        _store.OnWrite = attempt => attempt switch
+        {
+            0 => throw new TimeoutException("lost"),
+            1 => Reply(DoozerErrorCode.LimitExceeded, 0),
+            _ => Reply(DoozerErrorCode.None, 3),
+        };
+        Assert.Equal(new Revision(3), await InTimeAsync(_client.NopAsync()));
+    }
+
+    [Fact]
+    public async Task Write_FrontDoorFull_IsToldAtOnce()
+    {
+        _store.OnWrite = _ => Reply(DoozerErrorCode.LimitExceeded, 0);
+        var error = await Assert.ThrowsAsync<DoozerException>(() => _client.NopAsync());
+        Assert.Equal(DoozerErrorCode.LimitExceeded, error.Code);
+        Assert.Single(_store.Writes);
+    }
+
+    [Fact]
+    public async Task Write_Cancelled_StopsWaiting()
+    {
+        using var cancel = new CancellationTokenSource();
+        _store.OnWrite = _ => new TaskCompletionSource<WriteReply>().Task;
+        var write = new DoozerClient(_grains).NopAsync(cancel.Token);
+        await cancel.CancelAsync();
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => write);
+    }
+
+    [Fact]
+    public async Task Write_NobodyAnswersAtAll_UnavailableAndNothingSent()
+    {
+        _store.OnRoute = () =>
+        {
+            _time.Advance(Limit / 3);
+            throw new TimeoutException("no gateway");
+        };
+        await Assert.ThrowsAsync<DoozerUnavailableException>(() => InTimeAsync(_client.NopAsync()));
+        Assert.Empty(_store.Writes);
+    }
+
+    [Fact]
+    public async Task Write_CalledWhileAnotherIsAboutToFail_HasItsOwnTime()
+    {
+        var (isAway, answer) = (true, _store.OnRoute);
+        _store.OnRoute = () => isAway ? throw new TimeoutException("no gateway") : answer();
+        var first = _client.NopAsync();
+        _time.Advance(Limit - TimeSpan.FromSeconds(1));
+        var second = _client.NopAsync();
+        await _time.PassUntilAsync(first);
+        await Assert.ThrowsAsync<DoozerUnavailableException>(() => first);
+
+        isAway = false;
+
+        Assert.Equal(new Revision(1), await InTimeAsync(second));
+    }
+
+    [Fact]
+    public async Task Read_ThatMayWaitForARevision_TakesNoLongerThanACallMay()
+    {
+        var (time, limit) = (new WaitedTime(), TimeSpan.FromSeconds(0.5));
+        _store.OnPosition = () => new TaskCompletionSource<ReadStatus>().Task;
+        var read = new DoozerClient(_grains, new DoozerClientOptions { RequestTimeout = limit }, time).RevisionAsync(DoozerRead.AtLeast(new(9)));
+        await time.PassAsync(limit);
+        var error = await Assert.ThrowsAsync<DoozerUnavailableException>(() => read.WaitAsync(TimeSpan.FromSeconds(20)));
+        Assert.Contains("within 0.5 s", error.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Read_ThatMayWaitForARevision_LeavesAFrozenDoor()
+    {
+        var (time, silence, asked) = (new WaitedTime(), new DoozerClientOptions().SilenceTimeout, 0);
+        var answer = _store.OnPosition;
+        _store.OnPosition = () => asked++ == 0 ? new TaskCompletionSource<ReadStatus>().Task : answer();
+        _store.FrozenDoors = [.. Enumerable.Range(0, 8).Select(door => StoreGrainKeys.Create("default", door))];
+        var read = new DoozerClient(_grains, time: time).RevisionAsync(DoozerRead.AtLeast(new(5)));
+
+        await time.PassAsync(silence);
+        await time.PassAsync(silence, 2);
+        await time.PassPauseAsync();
+
+        Assert.Equal(new Revision(5), await read.WaitAsync(TimeSpan.FromSeconds(20)));
+    }
+
+    [Fact]
+    public async Task Write_DoorAnswersNobody_GoesThroughAnotherBeforeTheAttemptIsOver()
+    {
+        var client = new DoozerClient(_grains, new DoozerClientOptions { AttemptTimeout = Limit, RequestTimeout = Limit }, _time);
+        _store.OnWrite = attempt => attempt == 0 ? new TaskCompletionSource<WriteReply>().Task : Reply(DoozerErrorCode.None, 9);
+
+        var write = client.NopAsync();
+        Assert.Single(_store.Writes);
+        _time.Advance(TimeSpan.FromMilliseconds(599));
+        Assert.Single(_store.Writes);
+
+        // The attempt, and the pause after it.
+        Assert.Equal(new Revision(9), await InTimeAsync(write));
+        Assert.Single(_store.Writes.Select(request => request.Id).Distinct());
+    }
+
+    [Fact]
+    public async Task Write_DoorAnswersOthers_WaitsAsLongAsAnAttemptMay()
+    {
+        var client = new DoozerClient(_grains, new DoozerClientOptions { FrontDoors = 1 }, _time);
+        var slow = new TaskCompletionSource<WriteReply>();
+        _store.OnWrite = attempt => attempt == 0 ? slow.Task : Reply(DoozerErrorCode.None, 9);
+
+        var write = client.NopAsync();
+        _time.Advance(TimeSpan.FromMilliseconds(400));
+        await client.NopAsync();
+        _time.Advance(TimeSpan.FromMilliseconds(2500));
+        Assert.Equal(2, _store.Writes.Count);
+
+        slow.SetResult(new(DoozerErrorCode.None, null, new Revision(3), 8));
+        Assert.Equal(new Revision(3), await write.WaitAsync(TimeSpan.FromSeconds(10)));
+    }
+
+    /// <summary>It counts from before it was asked for. So the first one after an outage has little time left.</summary>
+    [Fact]
+    public async Task Lease_ThatWasLongInComing_IsRenewedAtOnce()
+    {
+        var renewed = new TaskCompletionSource();
+        _store.OnWrite = _ =>
+        {
+            _time.Advance(TimeSpan.FromSeconds(7));
+            return Reply(DoozerErrorCode.None, 9);
+        };
+        _store.OnLeases = request =>
+        {
+            renewed.TrySetResult();
+            return Task.FromResult(new LeaseReply(new ReadStatus(DoozerErrorCode.None, null, new Revision(9), 8), [10_000]));
+        };
+
+        var lease = await _client.TakeLeaseAsync(TimeSpan.FromSeconds(10));
+
+        await renewed.Task.WaitAsync(TimeSpan.FromSeconds(10));
+        Assert.False(lease.Lost.IsCancellationRequested);
+    }
+
+    [Fact]
+    public void Constructor_WrongSetting_SaysWhich()
+    {
+        AssertRefused(new() { WatchWait = TimeSpan.FromSeconds(6) }, "WatchWait");
+        AssertRefused(new() { RequestTimeout = TimeSpan.MaxValue }, "RequestTimeout");
+        AssertRefused(new() { Identity = null! }, "Identity");
+
+        void AssertRefused(DoozerClientOptions options, string setting)
+        {
+            Assert.Contains(setting, Assert.Throws<ArgumentException>(() => new DoozerClient(_grains, options)).Message, StringComparison.Ordinal);
+            Assert.Contains(setting, Assert.Throws<ArgumentException>(() => DoozerClient.Connect("doozer:?ca=127.0.0.1:1", options)).Message, StringComparison.Ordinal);
+        }
+    }
+
+    [Fact]
+    public async Task Calls_AfterTheClientWasDisposedOf_SaySoAtOnce()
+    {
+        _store.OnPosition = () => new TaskCompletionSource<ReadStatus>().Task;
+        var (reading, watching) = (_client.RevisionAsync(), _client.WaitAsync("/**", new(1)));
+        _client.Dispose();
+
+        await Assert.ThrowsAsync<ObjectDisposedException>(() => reading);
+        await _time.PassUntilAsync(watching);
+        await Assert.ThrowsAsync<ObjectDisposedException>(() => watching);
+        await Assert.ThrowsAsync<ObjectDisposedException>(() => _client.GetAsync("/a"));
+        await Assert.ThrowsAsync<ObjectDisposedException>(() => _client.SetAsync("/a", default, Revision.Clobber));
+        await Assert.ThrowsAsync<ObjectDisposedException>(() => _client.AcquireLockAsync("a"));
+        Assert.Throws<ObjectDisposedException>(() => _client.WatchAsync("/**"));
+        Assert.Empty(_store.Writes);
+    }
+
+    [Fact]
+    public async Task Refusals_WithoutASentenceOfTheStore_NameThePath()
+    {
+        _store.OnWrite = _ => Task.FromResult(new WriteReply(DoozerErrorCode.RevisionMismatch, null, new Revision(5), 8));
+        Assert.Equal("'/a' exists already; nothing was changed", (await Assert.ThrowsAsync<DoozerRevisionMismatchException>(() => _client.CreateAsync("/a", default))).Message);
+        Assert.StartsWith("'/a' is no longer at revision 3", (await Assert.ThrowsAsync<DoozerRevisionMismatchException>(() => _client.DeleteAsync("/a", new(3)))).Message, StringComparison.Ordinal);
+        _store.OnWrite = _ => Task.FromResult(new WriteReply(DoozerErrorCode.IsDirectory, null, new Revision(5), 8));
+        Assert.Equal("'/a' is a directory, not a file", (await Assert.ThrowsAsync<DoozerException>(() => _client.CreateAsync("/a", default))).Message);
+        _store.OnGet = _ => new(new(DoozerErrorCode.NotDirectory, null, new(5), 7), null);
+        Assert.Contains("'/a/b'", (await Assert.ThrowsAsync<DoozerException>(() => _client.GetAsync("/a/b"))).Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task TryAcquireLock_NoTimeLimit_NamesTheArgument() =>
+        Assert.Equal("timeout", (await Assert.ThrowsAsync<ArgumentOutOfRangeException>(() => _client.TryAcquireLockAsync("a", TimeSpan.FromSeconds(-5)))).ParamName);
+
+    [Fact]
+    public void LockNames_OfAnyText_HaveAPathOfTheirOwn()
+    {
+        string[] names = [" ", "%", "a", new('x', 1001), new('x', 1002), new('x', 1003), new('锁', 120), new('é', 170)];
+        string[] paths = [.. names.Select(LockFile.PathOf), .. names.Select(LockFile.LeaderPathOf), .. names.Select(name => LockTarget.Semaphore(name, 2).Path)];
+
+        Assert.Equal(paths.Length, paths.Distinct().Count());
+        Assert.All(paths, path => Assert.Null(DoozerPath.Describe(path)));
+        Assert.Equal("/lock/" + names[3], paths[3]);
+        Assert.Equal(names[6], LockTarget.Exclusive(names[6]).Name);
+    }
+
+    /// <summary>The application's own Orleans client ends with its host. No waiting helps then, and the cluster is well.</summary>
+    [Fact]
+    public async Task Calls_TheHostHasEnded_SaySoAtOnce()
+    {
+        var services = new ServiceCollection().AddSingleton<IServiceLifecycle, RunningLifecycle>().BuildServiceProvider();
+        var connection = new ClusterConnection { DescribeEnd = OwnHost.Watch(services) };
+        var client = new DoozerClient(() => _grains, null, connection, _time);
+        _store.OnWrite = _ => throw new ObjectDisposedException("OutsideRuntimeClient");
+        _store.OnGet = _ => throw new ObjectDisposedException("OutsideRuntimeClient");
+        await client.RevisionAsync();
+        await services.DisposeAsync();
+
+        var read = await Assert.ThrowsAsync<ObjectDisposedException>(() => InTimeAsync(client.GetAsync("/f")));
+        Assert.Contains("host was disposed of", read.Message, StringComparison.Ordinal);
+        await Assert.ThrowsAsync<ObjectDisposedException>(() => client.NopAsync());
+    }
+
+    [Fact]
+    public void Loggers_TheApplicationHasEndedThem_KeepNobodyFromTheCluster()
+    {
+        var ended = new LoggerFactory();
+        ended.Dispose();
+
+        Assert.False(new QuietLoggers(ended).CreateLogger("any").IsEnabled(LogLevel.Critical));
+    }
+
+    /// <summary>Whatever has a name: a setting that is not there must not make all wait for each other.</summary>
+    [Fact]
+    public async Task Names_Empty_AreRefusedBeforeAnythingIsAsked()
+    {
+        Func<Task>[] calls =
+        [
+            () => _client.AcquireLockAsync(""),
+            () => _client.TryAcquireLockAsync(LockTarget.Shared(""), TimeSpan.Zero),
+            () => _client.AcquireLockAsync(LockTarget.Semaphore("", 2)),
+            () => _client.TryAcquireLocksAsync(["a", ""], TimeSpan.Zero),
+            () => _client.CampaignAsync("", default),
+            () => Task.FromResult(_client.WatchLeaderAsync("")),
+            () => Task.FromResult(new ServiceCollection().AddScheduledJob("", "* * * * *", (_, _) => Task.CompletedTask)),
+            () => Task.FromResult(new ServiceCollection().AddLeaderElectedService<JobService>("")),
+            () => Task.FromResult(new ServiceCollection().AnnounceDoozerEndpoint("")),
+        ];
+
+        foreach (var call in calls)
+        {
+            await Assert.ThrowsAsync<ArgumentException>(call);
+        }
+
+        Assert.Empty(_store.Writes);
+    }
+
+    /// <summary>An answer, with which the request's time is over once it is the last attempt's.</summary>
+    private Task<WriteReply> AtTheLimit(int attempt, Task<WriteReply> answer)
+    {
+        _time.Advance(attempt == LastAttempt ? Limit : TimeSpan.Zero);
+        return answer;
+    }
+
+    private async Task<T> InTimeAsync<T>(Task<T> call)
+    {
+        await _time.PassUntilAsync(call);
+        return await call;
+    }
+
+    private static Task<WriteReply> Reply(DoozerErrorCode error, long revision) =>
+        Task.FromResult(new WriteReply(error, error == DoozerErrorCode.None ? null : "said so", new Revision(revision), 8));
+
+    /// <summary>That of a host that nobody has stopped.</summary>
+    private sealed class RunningLifecycle : IServiceLifecycle, IServiceLifecycleStage
+    {
+        public IServiceLifecycleStage Started => this;
+
+        public IServiceLifecycleStage Stopping => this;
+
+        public IServiceLifecycleStage Stopped => this;
+
+        public CancellationToken Token => default;
+
+        public Task WaitAsync(CancellationToken cancellationToken = default) => Task.CompletedTask;
+
+        public IDisposable Register(Func<object?, CancellationToken, Task> callback, object? state = null, bool terminateOnError = true) => throw new NotSupportedException();
+    }
+}

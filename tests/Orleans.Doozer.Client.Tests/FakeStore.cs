@@ -1,0 +1,198 @@
+using System.Collections.Concurrent;
+using System.Reflection;
+using Orleans.Doozer.Grains;
+
+namespace Orleans.Doozer.Client.Tests;
+
+/// <summary>A grain factory whose grains do what a test says: no cluster, no network.</summary>
+public class FakeStore : DispatchProxy
+{
+    private readonly ConcurrentDictionary<string, object> _grains = new();
+    private int _follows;
+
+    /// <summary>Whether it knows its grains, as an Orleans client does once it is connected.</summary>
+    public bool IsConnected { get; set; } = true;
+
+    public ConcurrentQueue<WriteRequest> Writes { get; } = new();
+
+    /// <summary>The key of the front door of each.</summary>
+    public ConcurrentQueue<string> WriteDoors { get; } = new();
+
+    /// <summary>The front doors that stand at the leader.</summary>
+    public string[] LeaderDoors { get; set; } = [];
+
+    /// <summary>The front doors that answer nobody.</summary>
+    public string[] FrozenDoors { get; set; } = [];
+
+    /// <summary>The nodes whose watches answer nobody, by their keys.</summary>
+    public string[] FrozenNodes { get; set; } = [];
+
+    /// <summary>The key of the node of each question for a sign of life.</summary>
+    public ConcurrentQueue<string> SignsOfLife { get; } = new();
+
+    /// <summary>The key of the front door of each question where it stands.</summary>
+    public ConcurrentQueue<string> RouteDoors { get; } = new();
+
+    public ConcurrentQueue<(string Key, WatchRequest Request)> Polls { get; } = new();
+
+    public ConcurrentQueue<(string Key, WatchStreamChange Change)> Changes { get; } = new();
+
+    /// <summary>What becomes of a change of a watch stream.</summary>
+    public Func<WatchStreamChange, WatchStreamChanged> OnChange { get; set; } = _ => new WatchStreamChanged(default, []);
+
+    /// <summary>What becomes of the n-th question to a watch stream, from 0; of the next ones, nothing.</summary>
+    public List<Func<Task<WatchStreamReply>>> OnFollow { get; set; } = [];
+
+    /// <summary>What becomes of the n-th attempt to write, from 0.</summary>
+    public Func<int, Task<WriteReply>> OnWrite { get; set; } =
+        _ => Task.FromResult(new WriteReply(DoozerErrorCode.None, null, new Revision(1), 1));
+
+    /// <summary>How many requests each call with several had.</summary>
+    public ConcurrentQueue<int> WriteCalls { get; } = new();
+
+    public ConcurrentQueue<int> GetCalls { get; } = new();
+
+    /// <summary>Completes when a call with several requests has come.</summary>
+    public TaskCompletionSource Shared { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+    /// <summary>No request is answered before this completes.</summary>
+    public Task Answering { get; set; } = Task.CompletedTask;
+
+    /// <summary>How a call with several writes fails, after they were carried out; null when it does not.</summary>
+    public Func<WriteRequest[], Exception?> OnWriteAll { get; set; } = _ => null;
+
+    /// <summary>What becomes of a question for leases.</summary>
+    public Func<LeaseRequest, Task<LeaseReply>> OnLeases { get; set; } = _ => throw new TimeoutException("no leases");
+
+    /// <summary>What becomes of a read.</summary>
+    public Func<PathRequest, GetReply> OnGet { get; set; } = request =>
+        new GetReply(new ReadStatus(DoozerErrorCode.None, null, new Revision(5), 7), new DoozerEntry(request.Path, default, new Revision(5)));
+
+    /// <summary>What becomes of a question for names.</summary>
+    public Func<PathRequest, ListReply> OnList { get; set; } = _ => throw new TimeoutException("no lists");
+
+    /// <summary>What becomes of several.</summary>
+    public Func<PathRequest[], GetReply?[]> OnGetAll { get; set; } = _ => throw new TimeoutException("no reads");
+
+    /// <summary>What becomes of the n-th poll of a watch, from 0.</summary>
+    public Func<int, Task<WatchReply>> OnWait { get; set; } = _ => throw new TimeoutException("no watch");
+
+    /// <summary>Where the front door says it stands.</summary>
+    public Func<RouteReply> OnRoute { get; set; } =
+        () => new RouteReply("A", ["A", "B"], new ReadStatus(DoozerErrorCode.None, null, new Revision(5), 7));
+
+    /// <summary>The store's revision.</summary>
+    public Func<Task<ReadStatus>> OnPosition { get; set; } = () => Task.FromResult(new ReadStatus(DoozerErrorCode.None, null, new Revision(5), 7));
+
+    public Task<WatchStreamReply> Follow(string key, WatchStreamRequest request)
+    {
+        if (request.Stream == Guid.Empty)
+        {
+            SignsOfLife.Enqueue(key);
+            return FrozenNodes.Contains(key)
+                ? new TaskCompletionSource<WatchStreamReply>().Task
+                : Task.FromResult(new WatchStreamReply(new(DoozerErrorCode.Unavailable, "no such stream", default, 0), [], default, 0));
+        }
+
+        var number = Interlocked.Increment(ref _follows) - 1;
+        return number < OnFollow.Count ? OnFollow[number]() : new TaskCompletionSource<WatchStreamReply>().Task;
+    }
+
+    public static (IGrainFactory Grains, FakeStore Store) Create()
+    {
+        var grains = Create<IGrainFactory, FakeStore>();
+        return (grains, (FakeStore)(object)grains);
+    }
+
+    protected override object? Invoke(MethodInfo? targetMethod, object?[]? args)
+    {
+        var grain = targetMethod!.GetGenericArguments()[0];
+        if (!IsConnected)
+        {
+            throw new ArgumentException($"Could not find an implementation for interface {grain.Name}");
+        }
+
+        var key = (string)args![0]!;
+        return _grains.GetOrAdd($"{grain.Name} {key}", _ => FakeGrain.Create(grain, this, key));
+    }
+}
+
+/// <summary>One grain of a <see cref="FakeStore"/>.</summary>
+public class FakeGrain : DispatchProxy
+{
+    private FakeStore _store = null!;
+    private string _key = "";
+
+    public static object Create(Type grain, FakeStore store, string key)
+    {
+        var fake = DispatchProxy.Create(grain, typeof(FakeGrain));
+        ((FakeGrain)fake)._store = store;
+        ((FakeGrain)fake)._key = key;
+        return fake;
+    }
+
+    private bool IsFrozen => _store.FrozenDoors.Contains(_key);
+
+    protected override object? Invoke(MethodInfo? targetMethod, object?[]? args)
+    {
+        switch (targetMethod!.Name)
+        {
+            case nameof(IStoreGrain.Write):
+                return WriteAsync((WriteRequest)args![0]!);
+            case nameof(IStoreGrain.WriteAll):
+                return WriteAllAsync((WriteRequest[])args![0]!);
+            case nameof(IStoreGrain.Get):
+                return GetAsync((PathRequest)args![0]!);
+            case nameof(IStoreGrain.GetAll):
+                _store.GetCalls.Enqueue(((PathRequest[])args![0]!).Length);
+                _store.Shared.TrySetResult();
+                return Task.FromResult(_store.OnGetAll((PathRequest[])args[0]!));
+            case nameof(IStoreGrain.List):
+                return Task.FromResult(_store.OnList((PathRequest)args![0]!));
+            case nameof(IWatchGrain.Wait):
+                _store.Polls.Enqueue((_key, (WatchRequest)args![0]!));
+                return _store.OnWait(_store.Polls.Count - 1);
+            case nameof(IWatchGrain.Change):
+                _store.Changes.Enqueue((_key, (WatchStreamChange)args![0]!));
+                return _store.FrozenNodes.Contains(_key) ? new TaskCompletionSource<WatchStreamChanged>().Task : Task.FromResult(_store.OnChange((WatchStreamChange)args[0]!));
+            case nameof(IWatchGrain.Follow):
+                return _store.Follow(_key, (WatchStreamRequest)args![0]!);
+            case nameof(IStoreGrain.Leases):
+                return _store.OnLeases((LeaseRequest)args![0]!);
+            case nameof(IStoreGrain.Position):
+                return _store.OnPosition();
+            case nameof(IStoreGrain.Route):
+                _store.RouteDoors.Enqueue(_key);
+                return IsFrozen ? new TaskCompletionSource<RouteReply>().Task : Task.FromResult(_store.OnRoute());
+            default:
+                throw new NotSupportedException(targetMethod.Name);
+        }
+    }
+
+    private async Task<GetReply> GetAsync(PathRequest request)
+    {
+        await _store.Answering;
+        return await Task.Run(() => _store.OnGet(request));
+    }
+
+    private async Task<WriteReply[]> WriteAllAsync(WriteRequest[] requests)
+    {
+        _store.WriteCalls.Enqueue(requests.Length);
+        _store.Shared.TrySetResult();
+        var replies = await Task.WhenAll(Array.ConvertAll(requests, WriteAsync));
+        return _store.OnWriteAll(requests) is { } failure ? throw failure : replies;
+    }
+
+    private async Task<WriteReply> WriteAsync(WriteRequest request)
+    {
+        _store.Writes.Enqueue(request);
+        _store.WriteDoors.Enqueue(_key);
+        if (IsFrozen)
+        {
+            await new TaskCompletionSource().Task;
+        }
+
+        await _store.Answering;
+        return await _store.OnWrite(_store.Writes.Count - 1) with { AtLeader = _store.LeaderDoors.Contains(_key) };
+    }
+}

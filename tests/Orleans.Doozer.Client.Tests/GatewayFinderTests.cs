@@ -1,0 +1,193 @@
+using System.Net;
+using Orleans.Doozer.Clustering;
+
+namespace Orleans.Doozer.Client.Tests;
+
+/// <summary>Which cluster a client uses when its addresses lead to two, or to another one than before.</summary>
+public sealed class GatewayFinderTests : IDisposable
+{
+    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(20);
+    private readonly Dictionary<string, Func<Task<ClusterTable>>> _answers = [];
+    private readonly LogLines _log = new();
+    private readonly WaitedTime _time = new();
+    private string? _greets;
+
+    public void Dispose() => _log.Dispose();
+
+    [Fact]
+    public async Task Find_AddressesLeadToTwoClusters_SaysWhichToWhich()
+    {
+        Answer("one", "a", "c");
+        Answer("two", "b");
+
+        var error = await Assert.ThrowsAsync<OrleansConfigurationException>(() => Finder("a", "b", "c").FindAsync(default));
+
+        Assert.Contains("a, c to 'local' (one); b to 'local' (two)", error.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Find_SomeAddressesAreSilentDownOrNew_UsesTheClusterOfTheOthers()
+    {
+        Answer("one", "a");
+        _answers["b"] = () => new TaskCompletionSource<ClusterTable>().Task;
+        _answers["c"] = () => Task.FromException<ClusterTable>(new IOException("that node has not joined a cluster yet"));
+
+        var found = Finder("a", "b", "c").FindAsync(default);
+        await _time.PassAsync(GatewayFinder.Glance);
+
+        Assert.Equal("one", (await found.WaitAsync(Patience)).ClusterId);
+    }
+
+    [Fact]
+    public async Task FindAgain_AnotherClusterAppears_StaysAndSaysSoOnce()
+    {
+        Answer("one", "a");
+        _answers["b"] = Refuse;
+        var finder = Finder("a", "b");
+        await finder.FindAsync(default);
+
+        Answer("two", "b");
+        for (var refresh = 0; refresh < 6; refresh++)
+        {
+            Assert.Equal("one", (await finder.FindAsync(default)).ClusterId);
+        }
+
+        _answers["a"] = Refuse;
+        await Assert.ThrowsAsync<IOException>(() => finder.FindAsync(default));
+        Assert.Contains("b belongs to another cluster, 'local' (two)", Assert.Single(_log.Of("finder")), StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task FindAgain_AnotherClusterIsInItsPlace_IsUsedOnlyIfItGoesOn(bool goesOn)
+    {
+        Answer("one", "a", "b");
+        var finder = Finder(goesOn, "a", "b");
+        await finder.FindAsync(default);
+
+        Answer("two", "a", "b");
+
+        if (goesOn)
+        {
+            Assert.Equal("two", (await finder.FindAsync(default)).ClusterId);
+        }
+        else
+        {
+            await Assert.ThrowsAsync<IOException>(() => finder.FindAsync(default));
+        }
+    }
+
+    [Fact]
+    public async Task Find_ClusterWasRecovered_UsesTheNewOneBesideWhatIsLeftOfTheOld()
+    {
+        const string Recovered = "one~7";
+        Answer("one", "a", "b");
+        var before = Finder(goesOn: true, "a", "b");
+        await before.FindAsync(default);
+
+        Answer(Recovered, "b");
+
+        Assert.Equal(Recovered, (await Finder("a", "b").FindAsync(default)).ClusterId);
+        _answers["a"] = Refuse;
+        Assert.Equal(Recovered, (await before.FindAsync(default)).ClusterId);
+
+        // Old disks that come back while the new cluster is down get nothing from those that have seen it.
+        Answer("one", "a", "b");
+        await Assert.ThrowsAsync<IOException>(() => before.FindAsync(default));
+        Assert.Empty(_log.Of("finder"));
+    }
+
+    /// <summary>Orleans connects again by itself to an address where a gateway was.</summary>
+    [Fact]
+    public async Task Gateway_AnotherClusterHasItNow_IsRefused()
+    {
+        Answer("one", "a", "b");
+        var finder = Finder("a", "b");
+        await finder.FindAsync(default);
+        var gateway = new IPEndPoint(IPAddress.Loopback, 5);
+        await finder.RequireOwnAsync(gateway, default);
+
+        _answers["b"] = () => Task.FromResult(new ClusterTable("two", "local", [new Uri("gwy.tcp://127.0.0.1:5/0")], []));
+        _time.Advance(TimeSpan.FromSeconds(2));
+
+        await Assert.ThrowsAsync<IOException>(() => finder.RequireOwnAsync(gateway, default));
+        await finder.RequireOwnAsync(new IPEndPoint(IPAddress.Loopback, 6), default);
+    }
+
+    /// <summary>A program that starts on a busy machine is slow itself, and would never hear an answer if it began anew each time.</summary>
+    [Fact]
+    public async Task Find_TheAnswerComesAfterTheAttempt_IsTakenByTheNextOne()
+    {
+        var questions = 0;
+        var answer = new TaskCompletionSource<ClusterTable>();
+        _answers["a"] = () =>
+        {
+            questions++;
+            return answer.Task;
+        };
+        var finder = Finder("a");
+        var first = finder.FindAsync(default);
+        await _time.PassAsync(TimeSpan.FromSeconds(2));
+        await Assert.ThrowsAsync<IOException>(() => first.WaitAsync(Patience));
+
+        answer.SetResult(new("one", "local", [], []));
+
+        Assert.Equal(("one", 1), ((await finder.FindAsync(default)).ClusterId, questions));
+    }
+
+    [Fact]
+    public async Task Look_SomeAddressesLeadNowhere_TellsWhichAndWhy()
+    {
+        Answer("one", "a", "b");
+        var finder = Finder("a", "b", "c", "d");
+        _answers["c"] = _answers["d"] = Refuse;
+        await finder.FindAsync(default);
+        Answer("two", "d");
+
+        Assert.Equal([new("a", null), new("b", null), new("c", "connection refused"), new("d", "it belongs to cluster two")], await finder.LookAsync());
+    }
+
+    /// <summary>One of three nodes is left: it runs, and cannot say where the others are.</summary>
+    [Fact]
+    public async Task Find_OnlyAMinorityRuns_BlamesTheOthersAndNoAddress()
+    {
+        _answers["b"] = Refuse;
+        _answers["a"] = () => new TaskCompletionSource<ClusterTable>().Task;
+        _greets = "a";
+
+        var finding = Finder("a", "b").FindAsync(default);
+        await _time.PassAsync(TimeSpan.FromSeconds(2));
+
+        var error = await Assert.ThrowsAsync<NodeNotReadyException>(() => finding.WaitAsync(Patience));
+        Assert.Equal("a: it runs, but no majority of its cluster's nodes does; b: connection refused", error.Message);
+    }
+
+    private static Task<ClusterTable> Refuse() => Task.FromException<ClusterTable>(new IOException("connection refused"));
+
+    private void Answer(string cluster, params string[] nodes)
+    {
+        foreach (var node in nodes)
+        {
+            _answers[node] = () => Task.FromResult(new ClusterTable(cluster, "local", [], []));
+        }
+    }
+
+    private Task<ClusterTable> Greet(NodeAddress node, Action greeted)
+    {
+        if (node.Name == _greets)
+        {
+            greeted();
+        }
+
+        return _answers[node.Name]();
+    }
+
+    private GatewayFinder Finder(params string[] nodes) => Finder(goesOn: true, nodes);
+
+    private GatewayFinder Finder(bool goesOn, params string[] nodes) => new(
+        [.. nodes.Select(node => new NodeAddress(node, node))], Greet, _log.CreateLogger("finder"), _time)
+    {
+        GoesOn = (_, _) => Task.FromResult(goesOn),
+    };
+}

@@ -1,0 +1,52 @@
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Diagnostics.HealthChecks;
+using Orleans.Doozer.Grains;
+
+namespace Orleans.Doozer.Client.Tests;
+
+/// <summary>What an application tells of its health. A check that cannot be made would take the whole answer with it.</summary>
+public sealed class HealthCheckTests
+{
+    private readonly ServiceCollection _services = [];
+
+    [Fact]
+    public async Task AddDoozerJobs_WithoutAJob_IsHealthy()
+    {
+        _services.AddHealthChecks().AddDoozerJobs();
+
+        Assert.Equal((HealthStatus.Healthy, "this application has no jobs"), await CheckAsync());
+    }
+
+    [Fact]
+    public async Task AddDoozer_WithoutAClient_IsUnhealthyAndSaysWhichCallIsMissing()
+    {
+        _services.AddHealthChecks().AddDoozer();
+
+        var (status, description) = await CheckAsync();
+
+        Assert.Equal(HealthStatus.Unhealthy, status);
+        Assert.Contains("Add services.AddDoozerClient(", description, StringComparison.Ordinal);
+    }
+
+    /// <summary>No job is late yet.</summary>
+    [Fact]
+    public async Task AddDoozerJobs_TheClusterIsAway_IsDegraded()
+    {
+        var (grains, store) = FakeStore.Create();
+        store.OnPosition = () => Task.FromResult(new ReadStatus(DoozerErrorCode.Unavailable, "away", default, 0));
+        await using var client = new DoozerClient(grains, new() { RequestTimeout = TimeSpan.FromMilliseconds(10) });
+        _services.AddSingleton<IDoozer>(client).AddScheduledJob("report", "0 2 * * *", (_, _) => Task.CompletedTask).AddHealthChecks().AddDoozerJobs();
+
+        var (status, description) = await CheckAsync();
+
+        Assert.Equal(HealthStatus.Degraded, status);
+        Assert.StartsWith("no job can start: the cluster does not answer: ", description, StringComparison.Ordinal);
+    }
+
+    private async Task<(HealthStatus Status, string? Description)> CheckAsync()
+    {
+        await using var provider = _services.AddLogging().BuildServiceProvider();
+        var entry = (await provider.GetRequiredService<HealthCheckService>().CheckHealthAsync()).Entries.Single().Value;
+        return (entry.Status, entry.Description);
+    }
+}

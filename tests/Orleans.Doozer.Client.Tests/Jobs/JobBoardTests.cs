@@ -1,0 +1,213 @@
+namespace Orleans.Doozer.Client.Tests.Jobs;
+
+/// <summary>What a process does about one job, step by step.</summary>
+public sealed class JobBoardTests
+{
+    private const string Name = "report";
+    private static readonly DateTimeOffset Ten = new(2026, 6, 1, 10, 0, 0, TimeSpan.Zero);
+    private static readonly JobPlan AtTwo = new("0 2 * * *", "UTC");
+    private long _revision;
+
+    [Fact]
+    public void Start_AtTenOfANewJobForTwo_WaitsForTheNight()
+    {
+        var (board, state) = Start(AtTwo);
+
+        Assert.Equal(Ten.AddHours(16), state.Next);
+        Assert.InRange(Assert.IsType<JobStep.Rest>(board.Next(Ten, true)).Until!.Value, Ten.AddHours(16), Ten.AddHours(16) + JobBoard.Courtesy);
+    }
+
+    /// <summary>What it takes for a new job may be an old one of which it was not told yet.</summary>
+    [Fact]
+    public void Start_FilesAreNotToldYet_WritesNothing()
+    {
+        var board = NewBoard("Shop");
+        board.Expect();
+        Assert.IsType<JobStep.Rest>(board.Next(Ten, true));
+
+        board.Forget(Name);
+
+        Assert.IsType<JobStep.Save>(board.Next(Ten, true));
+    }
+
+    [Theory]
+    [InlineData(10, 1)]
+    [InlineData(11, null)]
+    public void Run_ThatWouldBeginTooLate_IsLeftOutAndCountedInTheNext(int minutes, int? count)
+    {
+        var (board, state) = Start(AtTwo with { StartWithin = TimeSpan.FromMinutes(10) });
+
+        // Nobody was there at two.
+        var step = board.Next(state.Next!.Value.AddMinutes(minutes), true);
+
+        Assert.Equal(count, (step as JobStep.Run)?.State.Turn?.Count);
+        var next = FindRun(board, state.Next.Value.AddDays(1));
+        Assert.Equal((state.Next, 2), (next.State.Turn!.First, next.State.Turn.Count));
+    }
+
+    [Fact]
+    public void Run_WithoutAPlace_IsLeftToOthers()
+    {
+        var (board, state) = Start(AtTwo);
+
+        Assert.IsType<JobStep.Rest>(board.Next(state.Next!.Value.AddMinutes(1), hasPlace: false));
+        Assert.IsType<JobStep.Run>(board.Next(state.Next.Value.AddMinutes(1), hasPlace: true));
+    }
+
+    [Fact]
+    public void Pause_ThenResume_LeavesOutWhatWasDueAndRunsAgain()
+    {
+        var (board, state) = Start(AtTwo);
+        See(board, JobRules.Pause(state));
+        Assert.Null(Assert.IsType<JobStep.Rest>(board.Next(Ten.AddDays(3), true)).Until);
+
+        See(board, JobRules.Resume(JobRules.Pause(state), isRunning: false));
+
+        Assert.Equal(Ten.AddDays(3).AddHours(16), Assert.IsType<JobStep.Save>(board.Next(Ten.AddDays(3), true)).State.Next);
+    }
+
+    [Fact]
+    public void Ask_OfAPausedJob_RunsItOnce()
+    {
+        var (board, state) = Start(AtTwo);
+        See(board, JobRules.Ask(JobRules.Pause(state), Ten)!);
+
+        var run = FindRun(board, Ten);
+
+        Assert.Equal((0, 1, state.Next), (run.State.Turn!.Count, run.State.Turn.Attempt, run.State.Next));
+        Assert.Null(JobRules.Ask(run.State, Ten));
+    }
+
+    [Fact]
+    public void Next_ComputedByAClockThatWasAhead_IsMovedBack()
+    {
+        var (board, state) = Start(AtTwo);
+        See(board, state with { Next = state.Next!.Value.AddYears(1) });
+
+        Assert.IsType<JobStep.CheckClock>(board.Next(Ten, true));
+        var saved = Assert.IsType<JobStep.Save>(board.Next(Ten, true));
+
+        Assert.Equal((state, state.Next.Value.AddYears(1)), (saved.State, saved.RewoundFrom));
+    }
+
+    [Fact]
+    public void Next_ComputedAfterTheClockJumpedForward_IsKept()
+    {
+        var (board, state) = Start(AtTwo);
+        See(board, state with { Next = state.Next!.Value.AddYears(1) });
+
+        Assert.IsType<JobStep.CheckClock>(board.Next(Ten, true));
+
+        Assert.IsType<JobStep.Rest>(board.Next(Ten.AddYears(1), true));
+    }
+
+    [Fact]
+    public void State_WithWhatALaterVersionWrote_KeepsIt()
+    {
+        var state = JobState.Parse("""{"plan":{"cron":"0 2 * * *","zone":"UTC"},"colour":"blue"}"""u8)!;
+
+        Assert.Contains("\"colour\":\"blue\"", System.Text.Encoding.UTF8.GetString(JobRules.Pause(state).Format()), StringComparison.Ordinal);
+        Assert.Null(JobState.Parse("rubbish"u8));
+        Assert.Null(JobState.Parse("{}"u8));
+    }
+
+    /// <summary>Two programs with one job of the same name would take each other's runs.</summary>
+    [Theory]
+    [InlineData("0 2 * * *")]
+    [InlineData("0 3 * * *")]
+    public void Start_AnotherApplicationHasTheJob_IsToldToBoth(string cron)
+    {
+        var shop = NewBoard("Shop");
+        var creation = Assert.IsType<JobStep.Save>(shop.Next(Ten, true));
+        var created = creation.State;
+        var billing = NewBoard("Billing", cron);
+        See(billing, created);
+        See(shop, created);
+        shop.Saved(creation, _revision, Ten);
+        Assert.Equal([(Name, "Shop")], billing.FindShared());
+        Assert.Empty(shop.FindShared());
+
+        var announced = Assert.IsType<JobStep.Save>(billing.Next(Ten, true)).State;
+        See(billing, announced);
+        See(shop, announced);
+
+        Assert.Equal([(Name, "Billing")], shop.FindShared());
+        Assert.IsType<JobStep.Rest>(billing.Next(Ten, true));
+        Assert.IsType<JobStep.Rest>(shop.Next(Ten, true));
+    }
+
+    /// <summary>A new version that is taken back leaves its schedule behind.</summary>
+    [Fact]
+    public void Plan_ReplacedByAProcessThatStartedLater_IsToldToTheEarlierOneOnly()
+    {
+        var old = NewBoard("Shop");
+        var creation = Assert.IsType<JobStep.Save>(old.Next(Ten, true));
+        var created = creation.State;
+        See(old, created);
+        old.Saved(creation, _revision, Ten);
+        var canary = NewBoard("Shop", "0 3 * * *");
+        See(canary, created);
+        Assert.Empty(canary.FindReplanned());
+
+        var replacement = Assert.IsType<JobStep.Save>(canary.Next(Ten, true));
+        var replaced = replacement.State;
+        canary.Saved(replacement, _revision + 1, Ten);
+        Assert.Empty(canary.FindReplanned());
+        See(canary, replaced);
+        See(old, replaced);
+
+        Assert.Empty(canary.FindReplanned());
+        Assert.Equal([(Name, replaced.Plan)], old.FindReplanned());
+    }
+
+    [Fact]
+    public void Plan_InterruptedRunAndNextRunAreDue_IsSavedAfterTheInterruptedRun()
+    {
+        var interrupted = new JobTurn(Ten.AddHours(-32), Ten.AddHours(-32), 1, 1);
+        var board = NewBoard("Shop", "0 3 * * *");
+        See(board, new() { Plan = AtTwo, Turn = interrupted, Next = Ten.AddHours(-8) });
+
+        var retry = FindRun(board, Ten);
+        board.Wrote(Name, _revision + 1, Ten);
+        See(board, JobRules.End(retry.State, new(retry.State.Turn!, Ten, Ten, "me", null)));
+        var saved = Assert.IsType<JobStep.Save>(board.Next(Ten, true)).State;
+
+        Assert.Equal(interrupted with { Attempt = 2 }, retry.State.Turn);
+        Assert.Equal(("0 3 * * *", Ten.AddHours(-8), Ten.AddHours(17)), (saved.Plan.Cron, saved.Turn?.Due, saved.Next));
+    }
+
+    [Fact]
+    public void State_OfAnEarlierVersion_IsTakenForTheOwnApplicationOnce()
+    {
+        var (_, old) = Start(AtTwo);
+        var board = NewBoard("Shop");
+        See(board, old);
+
+        var saved = Assert.IsType<JobStep.Save>(board.Next(Ten, true));
+        See(board, saved.State);
+
+        Assert.Equal(old with { Application = "Shop" }, saved.State);
+        Assert.IsType<JobStep.Rest>(board.Next(Ten, true));
+    }
+
+    private static JobBoard NewBoard(string application, string? cron = null) =>
+        new(new Dictionary<string, JobPlan> { [Name] = AtTwo with { Cron = cron ?? AtTwo.Cron } }, new Random(1), application);
+
+    private (JobBoard Board, JobState State) Start(JobPlan plan)
+    {
+        var board = new JobBoard(new Dictionary<string, JobPlan> { [Name] = plan }, new Random(1));
+        var first = Assert.IsType<JobStep.Save>(board.Next(Ten, true));
+        See(board, first.State);
+        Assert.IsType<JobStep.Rest>(board.Next(Ten, true));
+        return (board, first.State);
+    }
+
+    /// <summary>It leaves a run to others for a moment.</summary>
+    private static JobStep.Run FindRun(JobBoard board, DateTimeOffset now)
+    {
+        board.Next(now, true);
+        return Assert.IsType<JobStep.Run>(board.Next(now + JobBoard.Courtesy, true));
+    }
+
+    private void See(JobBoard board, JobState state) => Assert.Null(board.See(JobFiles.StateOf(Name), state.Format(), ++_revision));
+}

@@ -1,0 +1,80 @@
+using Microsoft.Extensions.DependencyInjection;
+
+namespace Orleans.Doozer.Client.Tests.Jobs;
+
+/// <summary>What is said of a schedule that cannot be, when the application starts.</summary>
+public sealed class JobScheduleTests
+{
+    [Theory]
+    [InlineData("0 25 * * *", "the hour '25' is invalid: Value must be a number between 0 and 23 (all inclusive)\n    0 25 * * *\n      ^^\n")]
+    [InlineData("0 2  * * MONN", "the day of the week 'MONN' is invalid: Unexpected character 'N'\n    0 2  * * MONN\n             ^^^^\n")]
+    [InlineData("60 0 2 * * *", "the second '60' is invalid: Value must be a number between 0 and 59 (all inclusive)\n    60 0 2 * * *\n    ^^\n")]
+    [InlineData("*/110 * * * *", "the minute '*/110' is invalid: a step cannot exceed the field's highest value")]
+    [InlineData("0 2 * *", "'0 2 * *' is not a cron expression. Write five fields, 'minute hour day month weekday'")]
+    [InlineData("", "'' is not a cron expression. Write five fields")]
+    [InlineData("each night", "'each night' is not a cron expression. Write five fields")]
+    [InlineData("0 0 30 2 *", "'0 0 30 2 *' is never due")]
+    [InlineData("H 2 * * *", "'H 2 * * *' is not a cron expression")]
+    public void Add_WithAWrongExpression_ShowsTheMistake(string cron, string message)
+    {
+        var error = Assert.Throws<ArgumentException>(() => new ServiceCollection().AddScheduledJob("report", cron, (_, _) => Task.CompletedTask));
+
+        Assert.StartsWith($"The job 'report' is invalid: {message}", error.Message, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("Europe/Berlon", "unknown time zone 'Europe/Berlon': use an IANA name such as 'Europe/Berlin'")]
+    [InlineData("", "TimeZone must be the name of a time zone")]
+    public void Add_WithAWrongZone_SaysSo(string zone, string message)
+    {
+        var error = Assert.Throws<ArgumentException>(
+            () => new ServiceCollection().AddScheduledJob("report", "0 2 * * *", (_, _) => Task.CompletedTask, options => options.TimeZone = zone));
+
+        Assert.Contains(message, error.Message, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("W. Europe Standard Time", "Europe/Berlin")]
+    [InlineData("Europe/Vienna", "Europe/Vienna")]
+    [InlineData("UTC", "UTC")]
+    public void Add_WithAnyKindOfZoneName_StoresTheIanaName(string zone, string stored)
+    {
+        var services = new ServiceCollection()
+            .AddScheduledJob("report", "0 2 * * *", (_, _) => Task.CompletedTask, options => options.TimeZone = zone);
+
+        Assert.Equal(stored, services.Select(each => each.ImplementationInstance).OfType<ScheduledJob>().Single().Plan.Zone);
+        Assert.Equal(JobZone.Find(stored).BaseUtcOffset, JobZone.Find(zone).BaseUtcOffset);
+    }
+
+    [Theory]
+    [InlineData("0 6 1 * 2", "cron runs it when either matches")]
+    [InlineData("0 6 1 * 2", "Next due (UTC): Tue 2027-06-01 06:00:00, Tue 2028-02-01 06:00:00, Tue 2028-08-01 06:00:00.")]
+    [InlineData("0 0 9 ? * 2-6", "Replace '2-6' with 'MON-FRI' for Quartz's meaning, or with 'TUE-SAT'")]
+    [InlineData("0 30 17 ? * 2#3", "'MON#3' for Quartz's meaning, or with 'TUE#3'")]
+    [InlineData("0 0 9 ? * 6L", "'FRIL' for Quartz's meaning")]
+    [InlineData("0 12 * * ? *", "EventBridge")]
+    [InlineData("0 12 ? * 2 *", "EventBridge")]
+    [InlineData("0 0 9 ? * MON#3", null)]
+    [InlineData("0 0 9 ? * 0-4", null)]
+    [InlineData("0 0 9 1 * ?", null)]
+    [InlineData("0 9 * * 1-5", null)]
+    [InlineData("0 9 */2 * 1", null)]
+    [InlineData("@daily", null)]
+    public void Warning_ForAnExpression_NamesTheDifferenceToOtherSchedulers(string cron, string? expected)
+    {
+        var warning = CronDialects.FindWarning(new(cron, "UTC"), new(2026, 12, 25, 0, 0, 0, TimeSpan.Zero));
+
+        Assert.Equal(expected is null, warning is null);
+        Assert.Contains(expected ?? "", warning ?? "", StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void Add_TwoJobsOfOneName_IsRefused()
+    {
+        var services = new ServiceCollection().AddScheduledJob("report", "0 2 * * *", (_, _) => Task.CompletedTask);
+
+        var error = Assert.Throws<ArgumentException>(() => services.AddScheduledJob("report", "0 3 * * *", (_, _) => Task.CompletedTask));
+
+        Assert.Contains("There are two jobs 'report'", error.Message, StringComparison.Ordinal);
+    }
+}

@@ -1,0 +1,276 @@
+namespace Orleans.Doozer.Client.Tests.Jobs;
+
+/// <summary>A process with jobs: what <c>JobService</c> and <c>JobClaim</c> do, in virtual time, with requests that take time and get lost.</summary>
+internal sealed class ModelProcess
+{
+    private static readonly TimeSpan Latency = TimeSpan.FromMilliseconds(8);
+    private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(15);
+    private static readonly TimeSpan Instant = TimeSpan.FromMilliseconds(1);
+    private readonly ModelWorld _world;
+    private readonly ModelStore _store;
+    private readonly ModelJournal _journal;
+    private readonly ModelClock _machine;
+    private readonly StoreClock _clock;
+    private readonly JobBoard _board;
+    private readonly Func<string, TimeSpan> _work;
+    private readonly int _places;
+    private int _heard;
+    private int _running;
+    private int _rest;
+    private bool _isBusy;
+    private DateTimeOffset _frozenUntil;
+    private DateTimeOffset _lastTrouble;
+
+    public ModelProcess(
+        ModelWorld world, ModelStore store, ModelJournal journal, IReadOnlyDictionary<string, JobPlan> plans, Func<string, TimeSpan> work, int places = 32)
+    {
+        (_world, _store, _journal, _work, _places) = (world, store, journal, work, places);
+        _machine = new(world, TimeSpan.FromDays(world.Random.Next(-1, 2)), 1 + ((world.Random.NextDouble() - 0.5) / 2000));
+        _clock = new(_ => throw new NotSupportedException(), _machine);
+        _board = new(plans, world.Random);
+        Hear(store.Log.Count);
+    }
+
+    public bool IsAlive { get; private set; } = true;
+
+    public int Runs { get; private set; }
+
+    public void Kill() => IsAlive = false;
+
+    public void Freeze(TimeSpan time) => (_frozenUntil, _lastTrouble) = (_world.Now + time, _world.Now + time);
+
+    /// <summary>Whether it is dead, or stood still, was cut off or lost an answer since then.</summary>
+    public bool HadTroubleSince(DateTimeOffset time) => !IsAlive || _lastTrouble >= time;
+
+    /// <summary>Some of what changed in the store is told, in order.</summary>
+    public void TellLater()
+    {
+        var until = _store.Log.Count;
+        _world.At((_store.IsAway ? _store.AwayUntil : _world.Now) + _world.Draw(Latency), () => Do(() => Hear(until)));
+    }
+
+    private void Hear(int until)
+    {
+        for (; _heard < until; _heard++)
+        {
+            var (path, content, revision) = _store.Log[_heard];
+            if (content is null)
+            {
+                _board.SeeDeleted(path, revision);
+            }
+            else
+            {
+                _board.See(path, content, revision);
+            }
+        }
+
+        Decide();
+    }
+
+    /// <summary>What happens to a process that stands still happens when it goes on.</summary>
+    private void Do(Action action)
+    {
+        if (IsAlive && _world.Now < _frozenUntil)
+        {
+            _world.At(_frozenUntil, () => Do(action));
+        }
+        else if (IsAlive)
+        {
+            action();
+        }
+    }
+
+    /// <summary>Makes a request. Without an answer it may have been carried out.</summary>
+    private void Ask<T>(Func<T> request, Action<T> answer, Action noAnswer)
+    {
+        var isLost = _store.LosesAnswers && _world.Random.Next(200) == 0;
+        _world.After(_world.Draw(Latency), () =>
+        {
+            if (_store.IsAway)
+            {
+                _lastTrouble = _store.AwayUntil;
+                _world.After(RequestTimeout, () => Do(noAnswer));
+                return;
+            }
+
+            var result = request();
+            if (isLost)
+            {
+                _lastTrouble = _world.Now + RequestTimeout;
+                _world.After(RequestTimeout, () => Do(noAnswer));
+            }
+            else
+            {
+                _world.After(_world.Draw(Latency), () => Do(() => answer(result)));
+            }
+        });
+    }
+
+    private void Decide()
+    {
+        if (_isBusy)
+        {
+            return;
+        }
+
+        _rest++;
+        var now = _clock.Now;
+        var step = _board.Next(now, _running < _places);
+        if (_clock.IsTooOldFor(step))
+        {
+            Wait(() => _world.Now, _clock.Set);
+            return;
+        }
+
+        switch (step)
+        {
+            case JobStep.Save save:
+                _board.Refused(save.Name, now);
+                Wait(() => _journal.Save(save, now), revision => Saved(save, revision));
+                break;
+            case JobStep.Run run:
+                _board.Refused(run.Name, now);
+                var sent = _world.Now;
+                Wait(() => _journal.Claim(run, this), claim => Begin(run, claim, sent));
+                break;
+            case JobStep.Rest { Until: { } until }:
+                var number = _rest;
+                var time = _machine.Real(until - now);
+                _world.After(time > Instant ? time : Instant, () => Do(() => Wake(number)));
+                break;
+        }
+    }
+
+    private void Wake(int rest)
+    {
+        if (rest == _rest)
+        {
+            Decide();
+        }
+    }
+
+    private void Wait<T>(Func<T> request, Action<T> answer)
+    {
+        _isBusy = true;
+        Ask(request, result => Go(() => answer(result)), () => Go(() => { }));
+
+        void Go(Action then)
+        {
+            _isBusy = false;
+            then();
+            Decide();
+        }
+    }
+
+    private void Saved(JobStep.Save step, long? revision)
+    {
+        if (revision is { } written)
+        {
+            _board.Saved(step, written, _clock.Now);
+        }
+    }
+
+    private void Wrote(string name, long? revision)
+    {
+        if (revision is { } written)
+        {
+            _board.Wrote(name, written, _clock.Now);
+        }
+    }
+
+    private void Begin(JobStep.Run step, (long Revision, int Lease)? claim, DateTimeOffset sent)
+    {
+        if (claim is not var (revision, lease))
+        {
+            return;
+        }
+
+        Wrote(step.Name, revision);
+        _running++;
+        Runs++;
+        var run = new Run(step.Name, step.State, revision, lease) { Confirmed = sent };
+        Renew(run);
+        _world.After(_work(step.Name), () => Do(() => End(run)));
+    }
+
+    private void Renew(Run run)
+    {
+        _world.After(ModelStore.LeaseTime / 4, () => Do(() =>
+        {
+            if (run.IsOver)
+            {
+                return;
+            }
+
+            var sent = _world.Now;
+            Ask(() => _store.Prolong(run.Lease), isThere => run.Confirmed = isThere ? sent : default, () => { });
+            Renew(run);
+        }));
+        var confirmed = run.Confirmed;
+        _world.After((ModelStore.LeaseTime * 0.8) - (_world.Now - confirmed), () => Do(() => Look(run)));
+    }
+
+    private void Look(Run run)
+    {
+        if (!run.IsOver && _world.Now - run.Confirmed >= ModelStore.LeaseTime * 0.8)
+        {
+            Leave(run);
+        }
+    }
+
+    private void End(Run run)
+    {
+        if (run.IsOver)
+        {
+            return;
+        }
+
+        var end = new JobEnd(run.State.Turn!, default, _clock.Now, "", null);
+        Ask(
+            () => _journal.End(run.Name, run.Lease, run.Revision, JobRules.End(run.State, end)),
+            revision =>
+            {
+                if (revision is not null)
+                {
+                    Wrote(run.Name, revision);
+                    Leave(run);
+                }
+                else if (_store.IsHeld(JobFiles.ClaimOf(run.Name), run.Lease))
+                {
+                    (run.State, run.Revision) = (_store.Read(run.Name)!, _store.RevisionOf(JobFiles.StateOf(run.Name)));
+                    End(run);
+                }
+                else
+                {
+                    Leave(run);
+                }
+            },
+            () => End(run));
+    }
+
+    private void Leave(Run run)
+    {
+        if (!run.IsOver)
+        {
+            run.IsOver = true;
+            _running--;
+            Decide();
+        }
+    }
+
+    private sealed class Run(string name, JobState state, long revision, int lease)
+    {
+        public string Name => name;
+
+        public int Lease => lease;
+
+        public JobState State { get; set; } = state;
+
+        public long Revision { get; set; } = revision;
+
+        /// <summary>When the store was asked that last said that the lease is there.</summary>
+        public DateTimeOffset Confirmed { get; set; }
+
+        public bool IsOver { get; set; }
+    }
+}

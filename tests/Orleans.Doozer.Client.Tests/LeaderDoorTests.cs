@@ -1,0 +1,129 @@
+using Microsoft.Extensions.Time.Testing;
+using Orleans.Doozer.Grains;
+
+namespace Orleans.Doozer.Client.Tests;
+
+/// <summary>Writes go to the leader's own front doors once they are known; now and then one goes another way.</summary>
+public sealed class LeaderDoorTests
+{
+    private const int Round = 300;
+    private readonly FakeTimeProvider _time = new();
+    private readonly FakeStore _store;
+    private readonly DoozerClient _client;
+
+    public LeaderDoorTests()
+    {
+        (var grains, _store) = FakeStore.Create();
+        var day = TimeSpan.FromDays(1);
+        _client = new DoozerClient(grains, new DoozerClientOptions { AttemptTimeout = day, RequestTimeout = day }, _time);
+    }
+
+    [Fact]
+    public async Task Writes_TheLeadersDoorsAreKnown_NearlyAllGoThroughThem()
+    {
+        _store.LeaderDoors = Doors(3, 6);
+        await WriteAsync(Round);
+        Assert.InRange(CountFrom(0, Doors(3, 6)), Round * 9 / 10, Round);
+        Assert.InRange(CountFrom(0, Doors(3)), Round / 5, Round);
+        Assert.InRange(CountFrom(0, Doors(6)), Round / 5, Round);
+        Assert.Equal(8, _store.WriteDoors.Take(8).Distinct().Count());
+    }
+
+    [Fact]
+    public async Task Writes_NobodyLeads_GoRoundAllDoors()
+    {
+        await WriteAsync(16);
+        Assert.Equal(8, _store.WriteDoors.Distinct().Count());
+    }
+
+    [Fact]
+    public async Task Writes_LeaderMoved_FindTheNewOne()
+    {
+        _store.LeaderDoors = Doors(3);
+        await WriteAsync(Round);
+        _store.LeaderDoors = Doors(5);
+        await WriteAsync(Round);
+        Assert.InRange(CountFrom(Round, Doors(5)), Round * 9 / 10, Round);
+    }
+
+    [Fact]
+    public async Task Write_CallToTheLeaderIsLost_GoesAgainPastAllDoorsThere()
+    {
+        _store.LeaderDoors = Doors(1, 2, 4, 5, 7);
+        await WriteAsync(Round);
+        var lostAt = -1;
+        _store.OnWrite = attempt =>
+        {
+            if (lostAt < 0 && _store.LeaderDoors.Contains(_store.WriteDoors.ElementAt(attempt)))
+            {
+                lostAt = attempt;
+                return Task.FromException<WriteReply>(new TimeoutException("lost"));
+            }
+
+            return Task.FromResult(new WriteReply(DoozerErrorCode.None, null, new Revision(2), 2));
+        };
+        await WriteAsync(3);
+        Assert.InRange(lostAt, Round, Round + 2);
+        Assert.DoesNotContain(_store.WriteDoors.ElementAt(lostAt + 1), _store.LeaderDoors);
+        Assert.Equal(_store.Writes.ElementAt(lostAt).Id, _store.Writes.ElementAt(lostAt + 1).Id);
+    }
+
+    [Fact]
+    public async Task Writes_LeaderIsFrozenForLong_OnlyOneOfThemFindsOut()
+    {
+        _store.LeaderDoors = Doors(1, 4, 7);
+        await WriteAsync(Round);
+        _store.FrozenDoors = _store.LeaderDoors;
+        _store.LeaderDoors = Doors(2);
+        await WriteAsync(Round, TimeSpan.FromMilliseconds(100));
+        Assert.Equal(1, CountFrom(Round, _store.FrozenDoors));
+        Assert.Equal(_store.FrozenDoors, _store.RouteDoors.Where(_store.FrozenDoors.Contains).Distinct().Order());
+        await WriteUntilNearlyAllGoThroughAsync(Doors(2));
+    }
+
+    [Fact]
+    public async Task Writes_FrozenDoorsAnswerAgain_GoThroughThemToo()
+    {
+        _store.LeaderDoors = Doors(1, 4);
+        await WriteAsync(Round);
+        _store.FrozenDoors = _store.LeaderDoors;
+        _store.LeaderDoors = [];
+        await WriteAsync(Round);
+        _store.FrozenDoors = [];
+        _store.LeaderDoors = Doors(4);
+        await WriteAsync(Round, TimeSpan.FromMilliseconds(100));
+        await WriteUntilNearlyAllGoThroughAsync(Doors(4));
+    }
+
+    private static string[] Doors(params int[] numbers) => Array.ConvertAll(numbers, number => StoreGrainKeys.Create("default", number));
+
+    private int CountFrom(int start, string[] doors) => _store.WriteDoors.Skip(start).Count(doors.Contains);
+
+    /// <summary>How soon a client finds out depends on how fast this machine is while the test's time flies; but it has to.</summary>
+    private async Task WriteUntilNearlyAllGoThroughAsync(string[] doors)
+    {
+        for (var i = 0; i < 20; i++)
+        {
+            var start = _store.WriteDoors.Count;
+            await WriteAsync(Round);
+            if (CountFrom(start, doors) >= Round * 9 / 10)
+            {
+                return;
+            }
+        }
+
+        Assert.Fail($"writes still do not go through {string.Join(", ", doors)}");
+    }
+
+    /// <summary>Writes one after the other; time passes between them, and while one is not answered.</summary>
+    private async Task WriteAsync(int count, TimeSpan pause = default)
+    {
+        for (var i = 0; i < count; i++)
+        {
+            var write = _client.NopAsync(CancellationToken.None);
+            await _time.PassUntilAsync(write);
+            await write;
+            _time.Advance(pause);
+        }
+    }
+}

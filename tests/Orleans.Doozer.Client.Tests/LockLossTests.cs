@@ -1,0 +1,425 @@
+using Microsoft.Extensions.Time.Testing;
+using Orleans.Doozer.Grains;
+
+namespace Orleans.Doozer.Client.Tests;
+
+/// <summary>How a client learns that it lost a lock, and what it leaves in the store when somebody stops waiting at the wrong moment.</summary>
+public sealed class LockLossTests : IAsyncDisposable
+{
+    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(20);
+
+    // The clock of a test may run ahead of its threads: what must not be over has to be long.
+    private static readonly TimeSpan Day = TimeSpan.FromDays(1);
+    private readonly FakeTimeProvider _time = new();
+    private readonly LogLines _log = new();
+    private readonly IGrainFactory _grains;
+    private readonly FakeStore _store;
+    private readonly DoozerClient _client;
+    private bool _isFree = true;
+    private readonly TaskCompletionSource _leaseIsTakenAway = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+    public LockLossTests()
+    {
+        (_grains, _store) = FakeStore.Create();
+        _store.OnWrite = number => Task.FromResult(Answer(_store.Writes.ElementAt(number), number + 1));
+        _store.OnLeases = _ => Task.FromResult(new LeaseReply(Status, [10_000]));
+        _store.OnGet = request => new GetReply(Status, new DoozerEntry(request.Path, default, new Revision(Convert.ToInt64(request.Path.Split('/')[^1], 10))));
+        _client = NewClient(_time, Day);
+    }
+
+    private static ReadStatus Status => new(DoozerErrorCode.None, null, new Revision(9), 8);
+
+    public async ValueTask DisposeAsync()
+    {
+        await _client.DisposeAsync();
+        _log.Dispose();
+    }
+
+    [Fact]
+    public async Task Lost_AGuardedWriteIsRefused_IsCancelledBeforeTheAnswer()
+    {
+        var held = await _client.AcquireLockAsync("x");
+        _store.OnWrite = _ => Task.FromResult(new WriteReply(DoozerErrorCode.RevisionMismatch, null, new Revision(9), 8));
+
+        Assert.False((await held.Transaction().Set("/f", default).CommitAsync()).Succeeded);
+
+        Assert.True(held.Lost.IsCancellationRequested);
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task Lost_AWriteWithAnotherConditionIsRefused_IsCancelledOnlyWithoutTheLock(bool isHeld)
+    {
+        var held = await _client.AcquireLockAsync("x");
+        _store.OnWrite = _ => Task.FromResult(new WriteReply(DoozerErrorCode.RevisionMismatch, null, new Revision(9), 8));
+        _store.OnGet = isHeld ? _store.OnGet : _ => new GetReply(Status, null);
+
+        Assert.False((await held.Transaction().If("/f").IsMissing().Set("/f", default).CommitAsync()).Succeeded);
+
+        Assert.Equal(!isHeld, held.Lost.IsCancellationRequested);
+    }
+
+    /// <summary>Otherwise a job is skipped each night as if another process ran it.</summary>
+    [Fact]
+    public async Task TryAcquire_TheClusterIsAway_IsAnOutageAndNotALockOfSomebodyElse()
+    {
+        _store.OnWrite = _ => new TaskCompletionSource<WriteReply>().Task;
+
+        var taking = _client.TryAcquireLockAsync("x", TimeSpan.FromSeconds(1));
+
+        await _time.PassUntilAsync(taking);
+        await Assert.ThrowsAsync<DoozerUnavailableException>(() => taking);
+    }
+
+    /// <summary>Behind its own place it would be told that somebody else has the lock.</summary>
+    [Fact]
+    public async Task TryAcquire_AnEarlierCallLostItsLeaseAndLeftItsPlace_TakesThatAwayFirst()
+    {
+        var held = await _client.AcquireLockAsync("x");
+        var (lost, renewal) = (new TaskCompletionSource(), _store.OnLeases);
+        await using var registration = held.Lost.Register(lost.SetResult);
+        _store.OnLeases = _ => Task.FromResult(new LeaseReply(Status, [-1]));
+        await _time.PassUntilAsync(lost.Task);
+        await held.DisposeAsync();
+        (_store.OnLeases, var before) = (renewal, _store.Writes.Count);
+
+        await using var again = await _client.TryAcquireLockAsync("x", TimeSpan.Zero);
+
+        var writes = _store.Writes.Skip(before).SelectMany(write => write.Transaction.Then).Where(write => write.Path.StartsWith("/lock/x", StringComparison.Ordinal));
+        Assert.Equal([WriteKind.Delete, WriteKind.Append], writes.Select(write => write.Kind));
+    }
+
+    /// <summary>Each request has a time limit of its own, and speaks of a file that the caller does not know.</summary>
+    [Fact]
+    public async Task Call_OfSeveralRequestsAndTheClusterIsAway_TakesAsLongAsOneAndSaysWhatWasNotTold()
+    {
+        await RequireAnswerAsync(client => client.TryAcquireLockAsync("y", TimeSpan.Zero), "the cluster did not report whether the lock 'y' is free: ");
+        await RequireAnswerAsync(client => client.TryAcquireLockAsync(LockTarget.Semaphore("y", 2), TimeSpan.Zero), "the cluster did not report whether the lock 'y' is free: ");
+        await RequireAnswerAsync(client => client.TakeLeaseAsync(TimeSpan.FromSeconds(10)), "the cluster did not grant a lease: ");
+
+        async Task RequireAnswerAsync(Func<DoozerClient, Task> call, string message)
+        {
+            var (time, answer) = (new WaitedTime(), _store.OnWrite);
+            var client = NewClient(time, TimeSpan.FromSeconds(10));
+            await client.AcquireLockAsync("x");
+            _store.OnWrite = _ => new TaskCompletionSource<WriteReply>().Task;
+
+            var calling = call(client);
+            await time.PassAsync(Day);
+
+            Assert.StartsWith(message, (await Assert.ThrowsAsync<DoozerUnavailableException>(() => calling.WaitAsync(Patience))).Message, StringComparison.Ordinal);
+            _store.OnWrite = answer;
+        }
+    }
+
+    /// <summary>The time for its answer is over at the same moment.</summary>
+    [Fact]
+    public async Task TryAcquire_SomebodyElseHasItForAllTheTime_IsNoOutage()
+    {
+        _isFree = false;
+        _store.OnList = _ => new ListReply(Status, ["0000000000000002"], false);
+        _store.OnWait = _ => new TaskCompletionSource<WatchReply>().Task;
+
+        var taking = _client.TryAcquireLockAsync("x", TimeSpan.FromSeconds(3));
+
+        await _time.PassUntilAsync(taking);
+        Assert.Null(await taking);
+    }
+
+    /// <summary>A service that does nothing but wait for its turn would end its application.</summary>
+    [Fact]
+    public async Task Acquire_TheClusterIsAwayForLong_WaitsForItToo()
+    {
+        var answer = _store.OnWrite;
+        _store.OnWrite = number => number < 5 ? Task.FromResult(new WriteReply(DoozerErrorCode.Unavailable, "away", default, 8)) : answer(number);
+
+        var taking = _client.AcquireLockAsync("x");
+
+        await _time.PassUntilAsync(taking);
+        await using var held = await taking;
+    }
+
+    /// <summary>The node where the watch is stands still.</summary>
+    [Theory]
+    [InlineData(DoozerErrorCode.None)]
+    [InlineData(DoozerErrorCode.AccessDenied)]
+    public async Task Lost_TheFileIsGoneAndNoWatchTells_IsCancelledByTheNextLook(DoozerErrorCode answer)
+    {
+        var held = await _client.AcquireLockAsync("x");
+        var lost = new TaskCompletionSource();
+        await using var registration = held.Lost.Register(lost.SetResult);
+        var since = _time.GetTimestamp();
+        _store.OnGet = _ => new GetReply(Status with { Error = answer }, null);
+
+        await _time.PassUntilAsync(lost.Task);
+
+        Assert.True(_time.GetElapsedTime(since) < Day / 4);
+        await _log.UntilAsync(line => line.StartsWith("The lock 'x' is lost", StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public async Task Lost_TheLeaseMayNotBeRenewedAnyMore_IsCancelledAtOnce()
+    {
+        await using var lease = await _client.TakeLeaseAsync(Day);
+        var lost = new TaskCompletionSource();
+        await using var registration = lease.Lost.Register(lost.SetResult);
+        _store.OnLeases = _ => Task.FromResult(new LeaseReply(Status with { Error = DoozerErrorCode.AccessDenied }, []));
+
+        _time.Advance(Day / 4);
+
+        await lost.Task.WaitAsync(Patience);
+    }
+
+    [Fact]
+    public async Task Acquire_ItsFileWasTakenAwayWhileItWaited_QueuesAnew()
+    {
+        var (answer, get) = (_store.OnWrite, _store.OnGet);
+        _store.OnWrite = number =>
+        {
+            _time.Advance(TimeSpan.FromSeconds(number == 1 ? 3 : 0));
+            return answer(number);
+        };
+        _store.OnGet = request => request.Path.EndsWith('2') ? new GetReply(Status, null) : get(request);
+
+        var held = await _client.AcquireLockAsync("x");
+
+        Assert.True(held.Token > new Revision(2));
+        Assert.False(held.Lost.IsCancellationRequested);
+    }
+
+    /// <summary>A new leader would give it its full time again, and with it the locks of a process that has long given them up.</summary>
+    [Fact]
+    public async Task Lease_LostInAnOutage_IsTakenAwayWhenTheStoreAnswersAgain()
+    {
+        await using var client = NewClient(_time, TimeSpan.FromSeconds(10));
+        var held = await client.AcquireLockAsync("x");
+        var lost = new TaskCompletionSource();
+        await using var registration = held.Lost.Register(lost.SetResult);
+        var answer = _store.OnWrite;
+        (_store.OnLeases, _store.OnWrite) = (_ => throw new TimeoutException("away"), _ => throw new TimeoutException("away"));
+        await _time.PassUntilAsync(lost.Task);
+        Assert.False(_leaseIsTakenAway.Task.IsCompleted);
+
+        _store.OnWrite = answer;
+
+        await _time.PassUntilAsync(_leaseIsTakenAway.Task);
+    }
+
+    [Fact]
+    public async Task Dispose_WhileTheFirstLockIsTaken_LeavesNoLease()
+    {
+        var answering = new TaskCompletionSource();
+        _store.Answering = answering.Task;
+        var taking = _client.AcquireLockAsync("x");
+
+        var disposing = _client.DisposeAsync();
+        answering.SetResult();
+
+        await disposing;
+        await _leaseIsTakenAway.Task.WaitAsync(Patience);
+        await Assert.ThrowsAsync<ObjectDisposedException>(() => taking);
+    }
+
+    [Fact]
+    public async Task TakeLease_Cancelled_EndsItWhenItComes()
+    {
+        var answering = new TaskCompletionSource();
+        _store.Answering = answering.Task;
+        using var stop = new CancellationTokenSource();
+        var taking = _client.TakeLeaseAsync(TimeSpan.FromSeconds(10), stop.Token);
+        await stop.CancelAsync();
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => taking);
+
+        answering.SetResult();
+
+        await _leaseIsTakenAway.Task.WaitAsync(Patience);
+    }
+
+    /// <summary>The lead is there, and what its leader tells the others cannot be written.</summary>
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Campaign_FailsAtItsLastStep_LetsTheLockGo(bool isCancelled)
+    {
+        var (answer, released, published) = (_store.OnWrite, new TaskCompletionSource(), new TaskCompletionSource<WriteReply>());
+        using var stop = new CancellationTokenSource();
+        _store.OnWrite = number =>
+        {
+            var request = _store.Writes.ElementAt(number);
+            if (request.Transaction.Then.Any(write => write.Kind == WriteKind.Delete && write.Path.StartsWith(LockFile.Locks, StringComparison.Ordinal)))
+            {
+                released.TrySetResult();
+            }
+
+            if (!request.Transaction.Then.Any(write => write.Kind == WriteKind.Set && write.Path == "/leader/x"))
+            {
+                return answer(number);
+            }
+
+            if (isCancelled)
+            {
+                stop.Cancel();
+                return published.Task;
+            }
+
+            return Task.FromResult(new WriteReply(DoozerErrorCode.LimitExceeded, "too large", default, 8));
+        };
+
+        await Assert.ThrowsAnyAsync<Exception>(() => _client.CampaignAsync("x", default, stop.Token));
+        published.SetResult(new(DoozerErrorCode.None, null, new Revision(3), 8));
+
+        await released.Task.WaitAsync(Patience);
+    }
+
+    [Fact]
+    public async Task Campaign_TheClusterIsAwayAtItsLastStep_WaitsForItToo()
+    {
+        var client = new DoozerClient(() => _grains, new() { LeaseTime = Day, RequestTimeout = TimeSpan.FromSeconds(1) }, new ClusterConnection(), _time, loggers: _log);
+        var (answer, lost) = (_store.OnWrite, default(RequestId?));
+        _store.OnWrite = number =>
+        {
+            var request = _store.Writes.ElementAt(number);
+            lost ??= request.Transaction.Then.Any(write => write.Path == "/leader/x") ? request.Id : null;
+            return request.Id == lost ? Task.FromResult(new WriteReply(DoozerErrorCode.Unavailable, "away", default, 8)) : answer(number);
+        };
+
+        var waiting = client.CampaignAsync("x", default);
+
+        await _time.PassUntilAsync(waiting);
+        Assert.NotNull(lost);
+        Assert.False((await waiting).Lost.IsCancellationRequested);
+    }
+
+    /// <summary>A program that shall run once takes a lock, and keeps nothing of it. By the system's clock: one of a test would keep everything.</summary>
+    [Fact]
+    public async Task Lock_ItsHandleIsCollected_StaysHeldAndIsToldOnce()
+    {
+        var renewed = new SemaphoreSlim(0);
+        _store.OnLeases = _ =>
+        {
+            renewed.Release();
+            return Task.FromResult(new LeaseReply(Status, [3_000]));
+        };
+        await ForgetAsync();
+
+        for (var i = 0; i < 2; i++)
+        {
+            GC.Collect();
+            GC.WaitForPendingFinalizers();
+        }
+
+        await _log.UntilAsync(line => line.Contains("'once' stays held", StringComparison.Ordinal) && line.Contains(nameof(ForgetAsync), StringComparison.Ordinal));
+        while (renewed.Wait(0))
+        {
+            // Only what comes after the collection counts.
+        }
+
+        Assert.True(await renewed.WaitAsync(Patience));
+        Assert.DoesNotContain(_store.Writes, request => request.Transaction.Then.Any(write => write.Kind == WriteKind.Delete));
+    }
+
+    [Fact]
+    public async Task Acquire_OfALockThatThisProcessHolds_IsToldAfterSomeSeconds()
+    {
+        await using var outer = await _client.AcquireLockAsync("stock");
+        using var stop = new CancellationTokenSource();
+        _isFree = false;
+        _store.OnList = _ => new ListReply(Status, ["0000000000000002"], false);
+
+        var inner = _client.AcquireLockAsync("stock", stop.Token);
+
+        var told = _log.UntilAsync(line => line.Contains("waits for the lock 'stock', which it holds itself", StringComparison.Ordinal)
+            && line.Contains(nameof(Acquire_OfALockThatThisProcessHolds_IsToldAfterSomeSeconds), StringComparison.Ordinal));
+        await _time.PassUntilAsync(told);
+        await told;
+        await stop.CancelAsync();
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => inner);
+    }
+
+    /// <summary>A host stops its services one after the other, and each wait for a cluster that is away would add to the others.</summary>
+    [Fact]
+    public async Task Stop_TheClusterIsAway_WaitsOnceForAllThatIsLetGo()
+    {
+        var time = new WaitedTime();
+        var client = NewClient(time, Day);
+        var leadership = await client.CampaignAsync("x", default);
+        var held = await client.AcquireLockAsync("y");
+        var lease = await client.TakeLeaseAsync(Day);
+        _store.OnWrite = _ => new TaskCompletionSource<WriteReply>().Task;
+
+        var stopping = StopAsync();
+        await time.PassAsync(Farewell.Patience);
+
+        await stopping.WaitAsync(Patience);
+        Assert.True(lease.Lost.IsCancellationRequested);
+
+        async Task StopAsync()
+        {
+            foreach (var each in new IAsyncDisposable[] { leadership, held, lease, client })
+            {
+                await each.DisposeAsync();
+            }
+        }
+    }
+
+    /// <summary>It would fail after a moment, and speak of the time of the other one.</summary>
+    [Fact]
+    public async Task Acquire_AnEarlierLockHasAskedForTheLeaseInVain_AsksAnew()
+    {
+        var (asked, answers) = (0, new TaskCompletionSource<Lease>[] { new(), new() });
+        var leases = new SharedLease(() => answers[asked++].Task, new(_time));
+        var (earlier, later) = (leases.UseAsync(default), leases.UseAsync(default));
+
+        answers[0].SetException(new DoozerUnavailableException("the first"));
+        answers[1].SetException(new DoozerUnavailableException("the second"));
+
+        Assert.Equal("the first", (await Assert.ThrowsAsync<DoozerUnavailableException>(() => earlier.WaitAsync(Patience))).Message);
+        Assert.Equal("the second", (await Assert.ThrowsAsync<DoozerUnavailableException>(() => later.WaitAsync(Patience))).Message);
+    }
+
+    /// <summary>Another lock keeps the shared lease alive, so the files would never expire.</summary>
+    [Fact]
+    public async Task Resign_DuringAnOutageWhileAnotherLockIsHeld_DeletesItsFilesAfterward()
+    {
+        await using var other = await _client.AcquireLockAsync("other");
+        var leadership = await _client.CampaignAsync("x", default);
+        var (answer, deleted) = (_store.OnWrite, new TaskCompletionSource<IEnumerable<string>>());
+        _store.OnWrite = _ => throw new TimeoutException("away");
+        await _time.PassUntilAsync(leadership.DisposeAsync().AsTask());
+        _time.Advance(Farewell.Patience);
+
+        _store.OnWrite = number =>
+        {
+            var writes = _store.Writes.ElementAt(number).Transaction.Then;
+            deleted.TrySetResult(writes.Where(write => write.Kind == WriteKind.Delete).Select(write => write.Path));
+            return answer(number);
+        };
+
+        await _time.PassUntilAsync(deleted.Task);
+        var entry = DoozerWrite.AppendedPath(LockTarget.Exclusive("leader/x").Path, leadership.Lock.Token);
+        Assert.Equal(["/leader/x", entry], await deleted.Task);
+    }
+
+    private async Task ForgetAsync()
+    {
+        var client = NewClient(TimeProvider.System, TimeSpan.FromSeconds(3));
+        _ = await client.AcquireLockAsync("once");
+    }
+
+    private DoozerClient NewClient(TimeProvider time, TimeSpan lease) =>
+        new(() => _grains, new DoozerClientOptions { LeaseTime = lease, RequestTimeout = Day }, new ClusterConnection(), time, loggers: _log);
+
+    private WriteReply Answer(WriteRequest request, long revision)
+    {
+        if (request.Transaction.Then is [{ Kind: WriteKind.Delete } delete] && LeaseId.TryParsePath(delete.Path, out _))
+        {
+            _leaseIsTakenAway.TrySetResult();
+        }
+
+        var before = _isFree ? 1 : 2;
+        return new(
+            DoozerErrorCode.None, null, new Revision(revision), 8,
+            Found: request.Read is null ? null : [.. request.Read.Select((path, i) => new DoozerFound(path, new(Revision.Directory, i == 0 ? before : 1), default))]);
+    }
+}

@@ -1,0 +1,143 @@
+using System.Reflection;
+using Microsoft.AspNetCore.DataProtection;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.ServiceDiscovery;
+
+namespace Orleans.Doozer.Client.Tests;
+
+/// <summary>Which client an application gets, and what it is told when it can get none.</summary>
+public sealed class RegistrationTests
+{
+    private const string One = "doozer:?ca=127.0.0.1:1";
+    private const string Other = "doozer:?ca=127.0.0.1:2";
+    private readonly ServiceCollection _services = [];
+
+    [Fact]
+    public void AddDoozerClient_Twice_TheLastCallCounts()
+    {
+        _services.AddDoozerClient(One).AddDoozerClient(Other).AddDoozerMembership(One);
+        _services.AddKeyedDoozerClient("key", One).AddKeyedDoozerClient("key", Other);
+
+        using var provider = _services.BuildServiceProvider();
+
+        Assert.Equal(Other, provider.GetRequiredService<ClientRegistration>().Uri);
+        Assert.Equal(Other, provider.GetRequiredKeyedService<ClientRegistration>("key").Uri);
+        Assert.Single(provider.GetServices<IDoozer>());
+    }
+
+    /// <summary>Calls for one cluster, by any of its nodes, are no mistake; nor is what our own verbs add.</summary>
+    [Fact]
+    public async Task Start_TwoClustersAreRegisteredForOneClient_WarnsOnceAndNamesBoth()
+    {
+        using var log = new LogLines();
+        _services.AddSingleton<ILoggerFactory>(log).AddDoozerMembership(One).AddDoozerClient(Other).AddDoozerClient($"{Other}&ca=127.0.0.1:3");
+        _services.AddKeyedDoozerClient("a", One).AddKeyedDoozerClient("b", Other);
+        Assert.Empty(await StartAsync());
+
+        _services.AddDoozerClient($"{One}&sk=secret");
+
+        Assert.StartsWith("The application has registered a client for two clusters, 127.0.0.1:2 and 127.0.0.1:1, and only gets the second.", Assert.Single(await StartAsync()), StringComparison.Ordinal);
+
+        async Task<IEnumerable<string>> StartAsync()
+        {
+            await using var provider = _services.BuildServiceProvider();
+            await provider.GetServices<IHostedService>().OfType<ApplicationLog>().Single().StartAsync(default);
+            return log.Of(typeof(DoozerClient).FullName!);
+        }
+    }
+
+    [Fact]
+    public void AddDoozerClient_AfterOurOwnVerb_Counts()
+    {
+        using var provider = _services.AddDoozerMembership(One).AddDoozerClient(Other).BuildServiceProvider();
+
+        Assert.Equal(Other, provider.GetRequiredService<ClientRegistration>().Uri);
+    }
+
+    [Fact]
+    public void AddDoozerClient_TheApplicationHasOneOfItsOwn_LeavesIt()
+    {
+        var own = new DoozerClient(FakeStore.Create().Grains);
+        using var provider = _services.AddSingleton<IDoozer>(own).AddDoozerClient(One).BuildServiceProvider();
+
+        Assert.Same(own, provider.GetRequiredService<IDoozer>());
+    }
+
+    [Fact]
+    public async Task Provider_DisposedOfSynchronously_EndsTheClient()
+    {
+        IDoozer doozer;
+        using (var provider = _services.AddDoozerClient(One).BuildServiceProvider())
+        {
+            doozer = provider.GetRequiredService<IDoozer>();
+        }
+
+        await Assert.ThrowsAsync<ObjectDisposedException>(() => doozer.RevisionAsync());
+    }
+
+    [Fact]
+    public void AddDoozerClient_WithoutAddressAndOrleansClient_SaysWhatToDoAtOnce()
+    {
+        using var provider = _services.AddDoozerClient().BuildServiceProvider();
+
+        var error = Assert.Throws<InvalidOperationException>(() => provider.GetRequiredService<IDoozer>());
+
+        Assert.Contains("AddDoozerClient(\"doozer:?ca=host:8046\")", error.Message, StringComparison.Ordinal);
+    }
+
+    /// <summary>"Unable to resolve service for type IDoozer" does not say what is missing.</summary>
+    [Fact]
+    public async Task Verb_WithoutAClient_SaysWhichCallIsMissing()
+    {
+        await RequireAdviceAsync("AddScheduledJob", services => services.AddScheduledJob("report", "0 2 * * *", (_, _) => Task.CompletedTask));
+        await RequireAdviceAsync("AddLeaderElectedService", services => services.AddLeaderElectedService<BackgroundServiceOfNobody>("report"));
+        await RequireAdviceAsync("AnnounceDoozerEndpoint", services => services.AnnounceDoozerEndpoint("shop", new Uri("http://10.0.0.7")));
+        await RequireAdviceAsync("AddDoozerEndpoints", services => services.AddDoozerEndpoints(), services => services.GetRequiredService<IServiceEndpointProviderFactory>());
+        await RequireAdviceAsync("PersistKeysToDoozer", services => services.AddDataProtection().PersistKeysToDoozer("shop"), services => services.GetDataProtector("x").Protect([1]));
+    }
+
+    [Fact]
+    public async Task Announce_WithoutAServerOrAnAddress_NamesTheServiceInTheRemedy()
+    {
+        await using var provider = new ServiceCollection().AddLogging()
+            .AddSingleton(DispatchProxy.Create<IDoozer, KeyOutageTests.EmptyStore>())
+            .AnnounceDoozerEndpoint("shop").BuildServiceProvider();
+        var announcer = provider.GetServices<IHostedService>().OfType<EndpointAnnouncer>().Single();
+
+        var error = await Assert.ThrowsAsync<InvalidOperationException>(() => announcer.StartAsync(default));
+
+        Assert.Contains("AnnounceDoozerEndpoint(\"shop\", ", error.Message, StringComparison.Ordinal);
+    }
+
+    /// <summary>It would lead, or run a job, for as long as the build takes.</summary>
+    [Fact]
+    public void Worker_ABuildWritesTheOpenApiDocument_IsLeftOut()
+    {
+        Assert.Empty(_services.AddWorker(_ => new BackgroundServiceOfNobody(), "GetDocument.Insider"));
+        Assert.Single(_services.AddWorker(_ => new BackgroundServiceOfNobody()));
+    }
+
+    private static async Task RequireAdviceAsync(string verb, Action<IServiceCollection> add, Action<IServiceProvider>? use = null)
+    {
+        // As 'dotnet run' does it: then all services are looked at before the start.
+        var builder = Host.CreateApplicationBuilder(new HostApplicationBuilderSettings { EnvironmentName = "Development" });
+        add(builder.Services);
+        using var host = builder.Build();
+
+        var error = await Assert.ThrowsAsync<InvalidOperationException>(async () =>
+        {
+            use?.Invoke(host.Services);
+            await host.StartAsync();
+        });
+
+        Assert.StartsWith($"{verb} needs a client of the cluster", error.Message, StringComparison.Ordinal);
+        Assert.Contains("AddDoozerClient(\"doozer:?ca=host:8046\")", error.Message, StringComparison.Ordinal);
+    }
+
+    private sealed class BackgroundServiceOfNobody : BackgroundService
+    {
+        protected override Task ExecuteAsync(CancellationToken stoppingToken) => Task.CompletedTask;
+    }
+}

@@ -1,0 +1,188 @@
+using System.Text;
+using Microsoft.Extensions.Configuration;
+
+namespace Orleans.Doozer.Client.Tests;
+
+/// <summary>What becomes of files that people and their tools have written.</summary>
+public sealed class SettingFilesTests : IDisposable
+{
+    private readonly string _copy = Path.GetTempFileName();
+    private readonly List<string> _reports = [];
+
+    public void Dispose() => File.Delete(_copy);
+
+    [Theory]
+    [InlineData("Password=x\n", "Password=x")]
+    [InlineData("Password=x\r\n", "Password=x")]
+    [InlineData("two\nlines\n\n", "two\nlines\n")]
+    [InlineData("\uFEFFmarked", "marked")]
+    [InlineData(" a ", " a ")]
+    [InlineData("\n", "")]
+    public void Value_WithWhatToolsAddToIt_IsWithoutIt(string written, string expected) => Assert.Equal(expected, Read(("/c/a", Encoding.UTF8.GetBytes(written)))["a"]);
+
+    [Fact]
+    public void Value_InTheEncodingOfWindowsPowerShell_IsRead() =>
+        Assert.Equal("ö", Read(("/c/a", [.. Encoding.Unicode.Preamble, .. Encoding.Unicode.GetBytes("ö\r\n")]))["a"]);
+
+    [Fact]
+    public void Names_WithEscapedCharacters_AreThoseOfTheSettings()
+    {
+        var settings = Read(("/c/My%20Key", []), ("/c/Routes/api%2Fv1", []), ("/c/100%", []));
+        Assert.Equal(["My Key", "Routes:api/v1", "100%"], settings.Keys);
+    }
+
+    [Fact]
+    public void Names_ThatDifferInCaseOnly_AreTold()
+    {
+        var settings = Read(("/c/Price", "1"u8.ToArray()), ("/c/price", "2"u8.ToArray()));
+        Assert.Equal("2", Assert.Single(settings).Value);
+        Assert.StartsWith("The files /c/Price and /c/price are the same setting", Assert.Single(_reports), StringComparison.Ordinal);
+    }
+
+    /// <summary>As somebody writes it who knows appsettings.json. Others keep the key of a service account so, and read the text.</summary>
+    [Fact]
+    public void Value_OfAJsonFile_IsItsTextAndIsTold()
+    {
+        var settings = Read(("/c/Shop.json", "{ \"Prices\": {} }"u8.ToArray()), ("/c/Log/System.Text.Json", "Warning"u8.ToArray()), ("/c/Text", "{}"u8.ToArray()));
+
+        Assert.Equal("{ \"Prices\": {} }", settings["Shop.json"]);
+        Assert.StartsWith("The file /c/Shop.json is one setting", Assert.Single(_reports), StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("[\"q\", \"r\"]")]
+    [InlineData("[ 1, 2.5 ]")]
+    public void Value_ThatIsAListInJson_IsItsTextAndIsTold(string list)
+    {
+        var settings = Read(("/c/Suppliers", Encoding.UTF8.GetBytes(list + "\n")), ("/c/Pattern", "[0-9]"u8.ToArray()));
+
+        Assert.Equal(list, settings["Suppliers"]);
+        Assert.Contains("/c/Suppliers/0", Assert.Single(_reports), StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("")]
+    [InlineData("{")]
+    [InlineData("null")]
+    public void Copy_ThatIsDamaged_IsToldAndCountsAsMissing(string content)
+    {
+        File.WriteAllText(_copy, content);
+        Assert.Null(new SettingsCopy(_copy, _reports.Add).Read());
+        Assert.Contains("is damaged", Assert.Single(_reports), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Copy_ThatCannotBeWritten_StaysTheOneBefore()
+    {
+        var copy = new SettingsCopy(_copy, _reports.Add);
+        await copy.SaveAsync(new() { ["a"] = "1" });
+        Directory.CreateDirectory($"{_copy}.{Environment.ProcessId}");
+
+        await copy.SaveAsync(new() { ["a"] = "2" });
+
+        Directory.Delete($"{_copy}.{Environment.ProcessId}");
+        Assert.Equal("1", copy.Read()!["A"]);
+        Assert.Contains("is stale", Assert.Single(_reports), StringComparison.Ordinal);
+    }
+
+    /// <summary>Then a part of the next copy is beside it.</summary>
+    [Fact]
+    public async Task Copy_PowerIsCutBeforeItsRename_IsTheOneBeforeAndIsReplacedLater()
+    {
+        var copy = new SettingsCopy(_copy, _reports.Add);
+        await copy.SaveAsync(new() { ["a"] = "1" });
+        File.WriteAllText($"{_copy}.{Environment.ProcessId}", "{ \"a\": ");
+        Assert.Equal("1", copy.Read()!["a"]);
+
+        await copy.SaveAsync(new() { ["a"] = "2" });
+
+        Assert.Equal("2", copy.Read()!["a"]);
+        Assert.Empty(_reports);
+    }
+
+    /// <summary>As a power cut may leave the copy of an earlier version.</summary>
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void Start_TheCopyIsEmptyAndTheClusterAway_IsAsWithoutACopy(bool isOptional)
+    {
+        File.WriteAllText(_copy, "");
+        var builder = new ConfigurationBuilder().AddDoozer("doozer:?ca=127.0.0.1:1", "/c", source =>
+            (source.LastCopy, source.Optional, source.Timeout, source.Report) = (_copy, isOptional, TimeSpan.FromMilliseconds(1), _reports.Add));
+
+        if (isOptional)
+        {
+            using var settings = (ConfigurationRoot)builder.Build();
+            Assert.Empty(settings.AsEnumerable());
+        }
+        else
+        {
+            Assert.Contains($"There is no last copy in {_copy} to start from", Assert.Throws<DoozerUnavailableException>(builder.Build).Message, StringComparison.Ordinal);
+        }
+
+        Assert.Contains("is damaged", _reports[0], StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void Start_TheClusterIsSilent_SaysWhatItWaitsForAndWhy()
+    {
+        var (client, source) = Unanswered(new(new TaskCompletionSource().Task) { Problem = "nobody answers at db1:8046" });
+        source.Timeout = TimeSpan.FromSeconds(20);
+        source.Report = message =>
+        {
+            _reports.Add(message);
+            client.Dispose();
+        };
+
+        Assert.Throws<ObjectDisposedException>(() => new ConfigurationBuilder().Add(source).Build());
+
+        Assert.Equal("Startup is waiting for the settings below /c, for at most 20 s. The cluster at db1 has not answered yet: nobody answers at db1:8046.", Assert.Single(_reports));
+    }
+
+    /// <summary>On a busy machine the first connection takes longer, and a cluster that is well would be called silent.</summary>
+    [Fact]
+    public void Start_TheClientComesNearerToTheCluster_WaitsOnAndSaysNothingYet()
+    {
+        var connection = new ClusterConnection(new TaskCompletionSource().Task);
+        var nearerAt = TimeProvider.System.GetTimestamp() + (TimeProvider.System.TimestampFrequency / 5);
+        connection.Advance(ConnectionStep.Reached, nearerAt);
+        var (client, source) = Unanswered(connection);
+        var saidAt = new List<long>();
+        (source.Timeout, source.Optional) = (TimeSpan.FromMilliseconds(20), true);
+        source.Report = message =>
+        {
+            saidAt.Add(TimeProvider.System.GetTimestamp());
+            _reports.Add(message);
+        };
+
+        new ConfigurationBuilder().Add(source).Build();
+
+        Assert.All(saidAt, at => Assert.True(at > nearerAt));
+        Assert.StartsWith("The cluster at db1 does not answer", _reports[^1], StringComparison.Ordinal);
+        client.Dispose();
+    }
+
+    /// <summary>With Microsoft's package, Swashbuckle or NSwag.</summary>
+    [Theory]
+    [InlineData("GetDocument.Insider")]
+    [InlineData("dotnet-swagger")]
+    [InlineData("NSwag.AspNetCore.Launcher")]
+    public void Provider_ABuildWritesItsOpenApiDocument_LeavesTheClusterOut(string tool)
+    {
+        var source = new DoozerConfigurationSource("c", "/c", () => throw new NotSupportedException("the cluster is asked")) { Program = tool };
+
+        new ConfigurationBuilder().Add(source).Build();
+
+        var other = new DoozerConfigurationSource("c", "/c", () => throw new NotSupportedException("the cluster is asked"));
+        Assert.Throws<NotSupportedException>(() => new ConfigurationBuilder().Add(other).Build());
+    }
+
+    private static (DoozerClient Client, DoozerConfigurationSource Source) Unanswered(ClusterConnection connection)
+    {
+        var client = new DoozerClient(() => throw new NotSupportedException(), null, connection, null);
+        return (client, new DoozerConfigurationSource("db1", "/c", () => client) { Notice = TimeSpan.FromMilliseconds(1) });
+    }
+
+    private Dictionary<string, string?> Read(params (string Path, byte[] Value)[] files) => SettingFiles.Read(
+        "/c", files.Select(file => new DoozerEntry(file.Path, file.Value, new(1))), _reports.Add);
+}

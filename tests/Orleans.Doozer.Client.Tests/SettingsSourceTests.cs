@@ -1,0 +1,15 @@
+namespace Orleans.Doozer.Client.Tests;
+
+/// <summary>How long the start of an application waits for its settings.</summary>
+public sealed class SettingsSourceTests
+{
+    [Fact]
+    public void Timeout_NotSet_IsShortWhenThereIsACopy()
+    {
+        var source = new DoozerConfigurationSource("c", "/config", () => throw new NotSupportedException());
+        Assert.Equal(TimeSpan.FromSeconds(30), source.TimeoutWith(hasCopy: false));
+        Assert.Equal(TimeSpan.FromSeconds(5), source.TimeoutWith(hasCopy: true));
+        source.Timeout = TimeSpan.FromSeconds(30);
+        Assert.Equal(TimeSpan.FromSeconds(30), source.TimeoutWith(hasCopy: true));
+    }
+}

@@ -1,0 +1,91 @@
+using Orleans.Doozer.Grains;
+
+namespace Orleans.Doozer.Client.Tests;
+
+/// <summary>From where a watch tells that was given no revision, and what waits for that.</summary>
+public sealed class WatchStartTests : IDisposable
+{
+    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(20);
+    private readonly List<TaskCompletionSource<ReadStatus>> _questions = [];
+    private readonly SemaphoreSlim _asked = new(0);
+    private readonly FakeStore _store;
+    private readonly DoozerClient _client;
+
+    public WatchStartTests()
+    {
+        (var grains, _store) = FakeStore.Create();
+        var forLong = TimeSpan.FromDays(1);
+        _client = new(grains, new() { SilenceTimeout = forLong, AttemptTimeout = forLong, RequestTimeout = forLong });
+        _store.OnPosition = () =>
+        {
+            _questions.Add(new());
+            _asked.Release();
+            return _questions[^1].Task;
+        };
+    }
+
+    public void Dispose() => _asked.Dispose();
+
+    [Fact]
+    public async Task Watch_Called_WritesAndReadsWaitForItsRevisionAndLocalReadsDoNot()
+    {
+        _ = _client.WatchAsync("/x/**");
+        var write = _client.NopAsync();
+        var read = _client.GetAsync("/x/a");
+        Assert.NotNull(await _client.GetAsync("/x/a", DoozerRead.Local).WaitAsync(Patience));
+        Assert.True(await _asked.WaitAsync(Patience));
+        Assert.False(read.IsCompleted);
+        Assert.Empty(_store.Writes);
+
+        _questions[0].SetResult(new(DoozerErrorCode.None, null, new(5), 7));
+
+        await write.WaitAsync(Patience);
+        Assert.NotNull(await read.WaitAsync(Patience));
+    }
+
+    [Fact]
+    public async Task Watches_CalledWhileAQuestionIsUnderWay_ShareTheNextOne()
+    {
+        _ = _client.WatchAsync("/x/**");
+        Assert.True(await _asked.WaitAsync(Patience));
+        var later = Enumerable.Range(0, 100).Select(_ => _client.WatchAsync("/x/**")).ToList();
+        _questions[0].SetResult(new(DoozerErrorCode.None, null, new(5), 7));
+        Assert.True(await _asked.WaitAsync(Patience));
+        _questions[1].SetResult(new(DoozerErrorCode.None, null, new(9), 7));
+
+        using var stop = new CancellationTokenSource();
+        var next = later[99].GetAsyncEnumerator(stop.Token).MoveNextAsync().AsTask();
+
+        await ClientWatchTests.UntilAsync(() => !_store.Changes.IsEmpty);
+        Assert.Equal(new("/x/**", new(10)), _store.Changes.First().Change.Added.Single());
+        Assert.Equal(2, _questions.Count);
+        await stop.CancelAsync();
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => next);
+    }
+
+    [Fact]
+    public async Task Watch_NeverEnumeratedAndNotAnswered_HoldsUpNobodyAndLeavesNoUnobservedException()
+    {
+        const string Mark = "nobody looks at this";
+        var surfaced = false;
+        void Note(object? sender, UnobservedTaskExceptionEventArgs unobserved) => surfaced |= unobserved.Exception.ToString().Contains(Mark, StringComparison.Ordinal);
+        TaskScheduler.UnobservedTaskException += Note;
+        try
+        {
+            _ = _client.WatchAsync("/x/**");
+            Assert.True(await _asked.WaitAsync(Patience));
+            _questions[0].SetResult(new(DoozerErrorCode.Other, Mark, default, 0));
+            _questions.Clear();
+
+            await _client.NopAsync().WaitAsync(Patience);
+
+            GC.Collect();
+            GC.WaitForPendingFinalizers();
+            Assert.False(surfaced);
+        }
+        finally
+        {
+            TaskScheduler.UnobservedTaskException -= Note;
+        }
+    }
+}

@@ -1,0 +1,60 @@
+namespace Orleans.Doozer.Integration.Tests;
+
+[Collection(ClusterTests.Name)]
+public sealed class FollowTests(SharedCluster shared)
+{
+    private readonly string _directory = shared.NewDirectory();
+
+    [Fact]
+    public async Task Follow_FilesThatChange_GivesTheStateAndThenEveryChange()
+    {
+        await shared.Client.CreateAsync($"{_directory}/a", "1");
+        await using var states = shared.Client.FollowAsync($"{_directory}/**").GetAsyncEnumerator();
+        Assert.Equal(("a=1", "+a"), await NextAsync());
+
+        var revision = await shared.Client.CreateAsync($"{_directory}/b", "2");
+        Assert.Equal(("a=1 b=2", "+b"), await NextAsync());
+        Assert.Equal(revision, states.Current.Revision);
+
+        await shared.Client.DeleteAsync($"{_directory}/a", Revision.Clobber);
+        Assert.Equal(("b=2", "-a"), await NextAsync());
+
+        async Task<(string Files, string Changes)> NextAsync()
+        {
+            Assert.True(await states.MoveNextAsync().AsTask().WaitAsync(TimeSpan.FromSeconds(20)));
+            return (string.Join(' ', states.Current.Files.Values.Select(file => $"{Name(file.Path)}={file.Text}")),
+                string.Join(' ', states.Current.Changes.Select(change => (change.Kind == DoozerEventKind.Set ? '+' : '-') + Name(change.Path))));
+        }
+    }
+
+    [Fact]
+    public void State_ReadAnewAfterALongAbsence_TellsWhatMustHaveHappened()
+    {
+        DoozerEntry[] files = [File("/gone", 1), File("/same", 2), File("/changed", 3)];
+        var before = DoozerState.Empty.Become(new(3), files);
+
+        var after = before.Become(new(90), [File("/changed", 80), File("/new", 85), File("/same", 2)]);
+
+        Assert.Equal(["Delete /gone", "Set /changed", "Set /new"], after.Changes.Select(change => $"{change.Kind} {change.Path}"));
+        Assert.Equal([new Revision(3), null], after.Changes.Skip(1).Select(change => change.Previous?.Revision));
+        Assert.Equal(["/changed", "/new", "/same"], after.Files.Keys);
+
+        static DoozerEntry File(string path, long revision) => new(path, default, new(revision));
+    }
+
+    [Fact]
+    public async Task Values_AsTextAndJson_ComeBackWithTheirRevision()
+    {
+        var written = await shared.Client.SetAsync($"{_directory}/point", new Point(1, 2), Revision.Missing);
+
+        var read = await shared.Client.GetAsync<Point>($"{_directory}/point");
+
+        Assert.Equal(new DoozerValue<Point>(new(1, 2), written), read);
+        Assert.Equal("""{"x":1,"y":2}""", (await shared.Client.GetAsync($"{_directory}/point"))!.Text);
+        Assert.Null(await shared.Client.GetAsync<Point>($"{_directory}/nothing"));
+    }
+
+    private string Name(string path) => path[(_directory.Length + 1)..];
+
+    private sealed record Point(int X, int Y);
+}

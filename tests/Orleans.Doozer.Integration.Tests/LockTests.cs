@@ -1,0 +1,200 @@
+namespace Orleans.Doozer.Integration.Tests;
+
+[Collection(ClusterTests.Name)]
+public sealed class LockTests(SharedCluster shared) : IAsyncLifetime
+{
+    private readonly string _name = shared.NewDirectory() + " any name: 100 % /ä";
+    private readonly DoozerClient _first = NewClient(shared);
+    private readonly DoozerClient _second = NewClient(shared);
+
+    private string Directory => LockFile.PathOf(_name);
+
+    public Task InitializeAsync() => Task.CompletedTask;
+
+    public async Task DisposeAsync()
+    {
+        await _first.DisposeAsync();
+        await _second.DisposeAsync();
+    }
+
+    [Fact]
+    public async Task Acquire_OfAFreeLock_HoldsItUntilItIsDisposedOf()
+    {
+        var held = await _first.AcquireLockAsync(_name);
+        Assert.Null(await _second.TryAcquireLockAsync(_name, TimeSpan.Zero));
+        Assert.Null(await _second.TryAcquireLockAsync(_name, TimeSpan.FromMilliseconds(50)));
+
+        await held.DisposeAsync();
+
+        await using var next = await _second.TryAcquireLockAsync(_name, TimeSpan.Zero);
+        Assert.True(next!.Token > held.Token);
+        Assert.False(next.Lost.IsCancellationRequested);
+    }
+
+    [Fact]
+    public async Task Acquire_ByMany_GivesItToEachInTurn()
+    {
+        var order = new List<Revision>();
+        var inside = 0;
+        async Task WorkAsync(DoozerClient client)
+        {
+            await using var held = await client.AcquireLockAsync(_name);
+            Assert.Equal(1, Interlocked.Increment(ref inside));
+            order.Add(held.Token);
+            await client.NopAsync();
+            Interlocked.Decrement(ref inside);
+        }
+
+        await Task.WhenAll(Enumerable.Range(0, 20).Select(i => WorkAsync(i % 2 == 0 ? _first : _second)));
+
+        Assert.Equal(order.Order(), order);
+        Assert.Equal(20, order.Distinct().Count());
+    }
+
+    [Fact]
+    public async Task Acquire_Cancelled_LeavesNothingBehind()
+    {
+        await using var held = await _first.AcquireLockAsync(_name);
+        using var stop = new CancellationTokenSource();
+        var waiting = Enumerable.Range(0, 50).Select(_ => _second.AcquireLockAsync(_name, stop.Token)).ToList();
+        await UntilWaitingAsync(25);
+
+        await stop.CancelAsync();
+
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => Task.WhenAll(waiting));
+        await shared.Cluster.UntilAsync(() => shared.Cluster.Nodes[0].Store.Current.Stat(Directory).Length == 1, "somebody is left");
+    }
+
+    [Fact]
+    public async Task Transaction_OfALostLock_IsRefused()
+    {
+        var file = shared.NewDirectory() + "/guarded";
+        var held = await _first.AcquireLockAsync(_name);
+        Assert.True((await held.Transaction().Set(file, Bytes.Of("1")).CommitAsync()).Succeeded);
+
+        await _second.DeleteAsync(DoozerWrite.AppendedPath(Directory, held.Token), Revision.Clobber);
+
+        Assert.False((await held.Transaction().Set(file, Bytes.Of("2")).CommitAsync()).Succeeded);
+        Assert.Equal("1", (await _second.GetAsync(file)).Text());
+        await held.DisposeAsync();
+    }
+
+    [Fact]
+    public async Task Lost_WhenSomebodyBreaksTheLock_IsCancelled()
+    {
+        await using var held = await _first.AcquireLockAsync(_name);
+        var lost = new TaskCompletionSource();
+        await using var registration = held.Lost.Register(lost.SetResult);
+
+        await _second.DeleteAsync(DoozerWrite.AppendedPath(Directory, held.Token), Revision.Clobber);
+
+        await lost.Task.WaitAsync(TimeSpan.FromSeconds(20));
+    }
+
+    [Fact]
+    public async Task SharedLock_BesideOthers_KeepsOutOnlyThoseWhoWantItAlone()
+    {
+        var shared = LockTarget.Shared(_name);
+        var reader = await _first.AcquireLockAsync(shared);
+        await using var other = await _second.TryAcquireLockAsync(shared, TimeSpan.Zero);
+        Assert.NotNull(other);
+        Assert.Null(await _second.TryAcquireLockAsync(_name, TimeSpan.Zero));
+        var writer = _second.AcquireLockAsync(_name);
+        await UntilWaitingAsync(1);
+
+        // Who comes after the writer waits for it: readers cannot keep it out for ever.
+        Assert.Null(await _first.TryAcquireLockAsync(shared, TimeSpan.Zero));
+
+        await reader.DisposeAsync();
+        Assert.False(writer.IsCompleted);
+        await other.DisposeAsync();
+        await (await writer.WaitAsync(TimeSpan.FromSeconds(10))).DisposeAsync();
+        await using var last = await _first.TryAcquireLockAsync(shared, TimeSpan.Zero);
+        Assert.NotNull(last);
+    }
+
+    [Fact]
+    public async Task Semaphore_OfThree_LetsThreeIn()
+    {
+        var target = LockTarget.Semaphore(_name, 3);
+        var (inside, most) = (0, 0);
+        var gate = new Lock();
+        var full = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        async Task WorkAsync(DoozerClient client)
+        {
+            await using var held = await client.AcquireLockAsync(target);
+            lock (gate)
+            {
+                most = Math.Max(most, ++inside);
+                if (inside == 3)
+                {
+                    full.TrySetResult();
+                }
+            }
+
+            // Nobody leaves before three are inside, however slowly they come.
+            await full.Task.WaitAsync(TimeSpan.FromSeconds(20));
+            await client.NopAsync();
+            lock (gate)
+            {
+                inside--;
+            }
+        }
+
+        await Task.WhenAll(Enumerable.Range(0, 20).Select(i => WorkAsync(i % 2 == 0 ? _first : _second)));
+
+        Assert.Equal(3, most);
+        Assert.Equal(0, inside);
+    }
+
+    [Fact]
+    public async Task Dispose_OfAClient_LetsItsLocksGo()
+    {
+        var held = await _first.AcquireLockAsync(_name);
+        var next = _second.AcquireLockAsync(_name);
+
+        await _first.DisposeAsync();
+
+        Assert.True(held.Lost.IsCancellationRequested);
+        await (await next.WaitAsync(TimeSpan.FromSeconds(5))).DisposeAsync();
+    }
+
+    [Fact]
+    public async Task Lease_ThatNobodyRenews_EndsWithAllThatIsBoundToIt()
+    {
+        var lease = LeaseId.Create();
+        var file = shared.NewDirectory() + "/bound";
+        await _first.Transaction().Set(lease.Path, LeaseFile.Format(TimeSpan.FromSeconds(1), "test")).Set(file, default, lease).CommitAsync();
+        Assert.InRange((await _first.AskLeasesAsync([lease], prolong: true))[0]!.Value.TotalSeconds, 0.9, 1);
+
+        await _second.WaitAsync(file, (await _first.GetAsync(file))!.Revision.Next).WaitAsync(TimeSpan.FromSeconds(20));
+
+        Assert.Null((await _first.AskLeasesAsync([lease], prolong: false))[0]);
+        Assert.Null(await _first.GetAsync(file));
+    }
+
+    [Fact]
+    public async Task Lease_ThatIsHeld_StaysLongerThanItsTime()
+    {
+        await using var lease = await _first.TakeLeaseAsync(TimeSpan.FromSeconds(1));
+        var file = shared.NewDirectory() + "/bound";
+        await _first.Transaction().Set(file, default, lease.Id).CommitAsync();
+
+        // Another lease of the same length is over twice meanwhile.
+        for (var i = 0; i < 2; i++)
+        {
+            var other = LeaseId.Create();
+            var granted = await _first.CreateAsync(other.Path, LeaseFile.Format(TimeSpan.FromSeconds(1), "test"));
+            await _first.WaitAsync(other.Path, granted.Next).WaitAsync(TimeSpan.FromSeconds(20));
+        }
+
+        Assert.NotNull(await _first.GetAsync(file));
+        Assert.False(lease.Lost.IsCancellationRequested);
+    }
+
+    /// <summary>Beside one who holds it.</summary>
+    private Task UntilWaitingAsync(int count) => shared.Cluster.UntilAsync(
+        () => shared.Cluster.Nodes[0].Store.Current.Stat(Directory).Length > count, $"{count} do not wait");
+
+    private static DoozerClient NewClient(SharedCluster shared) => shared.NewClient();
+}

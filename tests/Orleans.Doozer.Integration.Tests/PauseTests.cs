@@ -1,0 +1,38 @@
+using Microsoft.Extensions.DependencyInjection;
+using Orleans.Doozer.Runtime.Diagnostics;
+using Orleans.Doozer.TestingHost;
+
+namespace Orleans.Doozer.Integration.Tests;
+
+/// <summary>A node stood still, and the operator may have recovered the cluster from another one meanwhile.</summary>
+public sealed class PauseTests
+{
+    [Fact]
+    public async Task Write_AfterALongPause_IsAcknowledgedOnlyIfTheOthersLetTheNodeGoOn()
+    {
+        var (time, mayGoOn, asked) = (new LeapingTime(), true, 0);
+        var words = new NodeWords(() => [], () => []) { MayGoOn = () => Task.FromResult(Interlocked.Increment(ref asked) > 0 && Volatile.Read(ref mayGoOn)) };
+        await using var cluster = await DoozerTestCluster.StartAsync(
+            1, options => options.ConfigureSilo = silo => silo.Services.AddSingleton<TimeProvider>(time).AddSingleton(words));
+        var store = cluster.Node(0).Store;
+
+        time.Leap();
+        Assert.Equal(DoozerErrorCode.None, await WriteAsync());
+        Assert.NotEqual(0, asked);
+
+        Volatile.Write(ref mayGoOn, false);
+        time.Leap();
+        Assert.NotEqual(DoozerErrorCode.None, await WriteAsync());
+
+        async Task<DoozerErrorCode> WriteAsync() => (await store.WriteAsync(new(store.NewRequestId(), WriteKind.Set, "/f", default, Revision.Clobber), default)).Error;
+    }
+
+    private sealed class LeapingTime : TimeProvider
+    {
+        private long _ahead;
+
+        public void Leap() => Interlocked.Add(ref _ahead, 6 * TimestampFrequency);
+
+        public override long GetTimestamp() => base.GetTimestamp() + Interlocked.Read(ref _ahead);
+    }
+}

@@ -1,0 +1,129 @@
+namespace Orleans.Doozer.Integration.Tests;
+
+[Collection(ClusterTests.Name)]
+public sealed class RecipeTests(SharedCluster shared) : IAsyncLifetime
+{
+    private readonly string _name = shared.NewDirectory();
+    private readonly DoozerClient _first = shared.NewClient();
+    private readonly DoozerClient _second = shared.NewClient();
+
+    public Task InitializeAsync() => Task.CompletedTask;
+
+    public async Task DisposeAsync()
+    {
+        await _first.DisposeAsync();
+        await _second.DisposeAsync();
+    }
+
+    [Fact]
+    public async Task Election_ALeaderResigns_TheNextLeadsAndAllAreTold()
+    {
+        await using var told = _second.WatchLeaderAsync(_name).GetAsyncEnumerator();
+        Assert.Null(await NextAsync());
+        var leader = await _first.CampaignAsync(_name, Bytes.Of("first"));
+        Assert.Equal("first", (await NextAsync()).Text());
+        Assert.True(await leader.TryPublishAsync(Bytes.Of("first, busy")));
+        Assert.Equal("first, busy", (await NextAsync()).Text());
+        var next = _second.CampaignAsync(_name, Bytes.Of("second"));
+
+        await leader.DisposeAsync();
+
+        Assert.Null(await NextAsync());
+        Assert.Equal("second", (await NextAsync()).Text());
+        await using var second = await next;
+        Assert.True(second.Lock.Token > leader.Lock.Token);
+        Assert.False(await leader.TryPublishAsync(Bytes.Of("still here")));
+
+        async Task<DoozerEntry?> NextAsync()
+        {
+            Assert.True(await told.MoveNextAsync().AsTask().WaitAsync(TimeSpan.FromSeconds(20)));
+            return told.Current;
+        }
+    }
+
+    [Fact]
+    public async Task Election_ItsLockIsBroken_TakesBackOnlyWhatItPublishedItself()
+    {
+        var path = "/leader/" + DoozerPath.Escape(_name);
+        var leader = await _first.CampaignAsync(_name, Bytes.Of("first"));
+        await _second.DeleteAsync(DoozerWrite.AppendedPath(LockFile.PathOf("leader/" + _name), leader.Lock.Token), Revision.Clobber);
+        await shared.Cluster.UntilAsync(() => leader.Lost.IsCancellationRequested, "it does not know that it lost the lead");
+
+        await leader.DisposeAsync();
+
+        Assert.Null(await _second.GetAsync(path));
+        await using var next = await _second.CampaignAsync(_name, Bytes.Of("second"));
+        await leader.DisposeAsync();
+        Assert.Equal("second", (await _second.GetAsync(path)).Text());
+    }
+
+    [Fact]
+    public async Task Locks_TakenTogether_AreAllHeldOrNone()
+    {
+        string[] names = [_name + "b", _name + "a", _name + "b"];
+        var both = await _first.TryAcquireLocksAsync(names, TimeSpan.FromSeconds(10));
+        Assert.Equal([_name + "a", _name + "b"], both!.Select(held => held.Name));
+        Assert.Null(await _second.TryAcquireLocksAsync([_name + "0", _name + "b"], TimeSpan.Zero));
+        await using var free = await _second.TryAcquireLockAsync(_name + "0", TimeSpan.Zero);
+        Assert.NotNull(free);
+        await both![0].DisposeAsync();
+        await both[1].DisposeAsync();
+    }
+
+    [Fact]
+    public async Task Counter_ChangedByMany_LosesNothing()
+    {
+        var counters = new[] { new Counter(_first, _name + "/n"), new Counter(_second, _name + "/n") };
+
+        await Task.WhenAll(Enumerable.Range(0, 10).Select(i => counters[i % 2].AddAsync(i)));
+
+        Assert.Equal(45, await counters[0].AddAsync(0));
+    }
+
+    [Fact]
+    public async Task Queue_WithManyWhoTake_GivesEachItemOnce()
+    {
+        var (left, right) = (new Backlog(_first, _name), new Backlog(_second, _name));
+        var taken = Enumerable.Range(0, 10).Select(i => (i % 2 == 0 ? left : right).TakeAsync()).ToList();
+
+        foreach (var item in Enumerable.Range(0, 10))
+        {
+            await left.AddAsync(new[] { (byte)item });
+        }
+
+        var items = await Task.WhenAll(taken).WaitAsync(TimeSpan.FromSeconds(20));
+        Assert.Equal(Enumerable.Range(0, 10), items.Select(item => (int)item.Span[0]).Order());
+    }
+
+    [Fact]
+    public async Task Barrier_Opened_LetsAllGoOn()
+    {
+        var barrier = new Barrier(_first, _name);
+        await barrier.CloseAsync();
+        var waiting = new Barrier(_second, _name).WaitAsync();
+        Assert.False(waiting.IsCompleted);
+
+        await barrier.OpenAsync();
+
+        await waiting.WaitAsync(TimeSpan.FromSeconds(20));
+    }
+
+    [Fact]
+    public async Task DoubleBarrier_OfThree_BeginsAndEndsTogether()
+    {
+        await using var lease = await _first.TakeLeaseAsync(TimeSpan.FromSeconds(60));
+        var barrier = new DoubleBarrier(_second, _name, 3);
+        var entering = new[] { barrier.EnterAsync(lease), barrier.EnterAsync(lease) };
+        await _first.NopAsync();
+        Assert.DoesNotContain(entering, each => each.IsCompleted);
+
+        var last = await barrier.EnterAsync(lease);
+        var places = await Task.WhenAll(entering).WaitAsync(TimeSpan.FromSeconds(20));
+
+        var leaving = places.Select(place => barrier.LeaveAsync(place)).ToList();
+        await _first.NopAsync();
+        Assert.DoesNotContain(leaving, each => each.IsCompleted);
+        await barrier.LeaveAsync(last);
+        await Task.WhenAll(leaving).WaitAsync(TimeSpan.FromSeconds(20));
+    }
+}

@@ -1,0 +1,76 @@
+using System.Text;
+
+namespace Orleans.Doozer.Integration.Tests;
+
+/// <summary>What is peculiar to a client that uses Doozer's own port alone. All else is the same code: with <c>DOOZER_TEST_DOOR=tcp</c> the other tests go through that port too.</summary>
+[Collection(ClusterTests.Name)]
+public sealed class SinglePortTests(SharedCluster shared) : IAsyncLifetime
+{
+    private const int Large = 1 << 20;
+    private readonly string _directory = shared.NewDirectory();
+    private readonly DoozerClient _client = shared.NewClient(isTcp: true);
+
+    public Task InitializeAsync() => Task.CompletedTask;
+
+    public async Task DisposeAsync() => await _client.DisposeAsync();
+
+    [Fact]
+    public async Task Calls_OverOnePort_AreServedAsThroughOrleans()
+    {
+        var watch = _client.WatchAsync(_directory + "/**").GetAsyncEnumerator();
+        var written = await _client.SetAsync(_directory + "/a", "1", Revision.Missing);
+        Assert.Equal("1", (await shared.Cluster.Client.GetAsync(_directory + "/a"))?.Text);
+        Assert.Equal(["a"], await _client.ListAsync(_directory));
+        Assert.Equal(written, (await _client.StatAsync(_directory + "/a")).Revision);
+        Assert.True(await watch.MoveNextAsync());
+        Assert.Equal(written, watch.Current.Revision);
+
+        await using (await _client.AcquireLockAsync(_directory))
+        {
+            Assert.Null(await shared.Cluster.Client.TryAcquireLockAsync(_directory, TimeSpan.Zero));
+        }
+
+        var refusal = await Assert.ThrowsAsync<DoozerRevisionMismatchException>(() => _client.CreateAsync(_directory + "/a", "2"));
+        Assert.Contains("exists already", refusal.Message, StringComparison.Ordinal);
+        var missing = await Assert.ThrowsAsync<DoozerException>(() => _client.ListAsync(_directory + "/none"));
+        Assert.Equal(DoozerErrorCode.NoEntry, missing.Code);
+    }
+
+    [Fact]
+    public async Task Commit_TooLargeForOneRequest_IsRefusedWithoutHarmToOthers()
+    {
+        await _client.SetAsync(_directory + "/large", new byte[Large], Revision.Missing);
+        var waiting = _client.WaitAsync(_directory + "/later", new(1));
+
+        var refusal = await Assert.ThrowsAsync<DoozerException>(
+            () => _client.If(_directory + "/large").Holds(new byte[Large]).Set(_directory + "/copy", new byte[Large]).CommitAsync());
+
+        Assert.Equal(DoozerErrorCode.LimitExceeded, refusal.Code);
+        Assert.Contains("nothing was changed", refusal.Message, StringComparison.Ordinal);
+        Assert.Equal(await _client.SetAsync(_directory + "/later", "", Revision.Missing), (await waiting).Revision);
+    }
+
+    [Fact]
+    public async Task Commit_ReadsMoreThanOneAnswerHolds_GetsAllOfIt()
+    {
+        string[] paths = [_directory + "/one", _directory + "/two"];
+        foreach (var path in paths)
+        {
+            await _client.SetAsync(path, Encoding.UTF8.GetBytes(path.PadRight(Large)), Revision.Missing);
+        }
+
+        var found = await _client.Transaction().Read(paths[0]).Read(paths[1]).CommitAsync();
+
+        Assert.Equal(paths, found.Found.Select(file => Encoding.UTF8.GetString(file.Value.Span).TrimEnd()));
+    }
+
+    [Fact]
+    public async Task Call_OfAStoreThatThePortDoesNotServe_SaysWhichItServes()
+    {
+        await using var client = shared.NewClient(new() { Store = "other" }, isTcp: true);
+
+        var refusal = await Assert.ThrowsAsync<DoozerException>(() => client.RevisionAsync());
+
+        Assert.Contains("serves the store 'default' only", refusal.Message, StringComparison.Ordinal);
+    }
+}

@@ -1,0 +1,76 @@
+using System.Net;
+using System.Net.Sockets;
+
+namespace Orleans.Doozer.Integration.Tests;
+
+/// <summary>A line to a port of this machine that carries so many bytes a second, for all connections over it together.</summary>
+internal sealed class SlowLine : IAsyncDisposable
+{
+    private const int Piece = 16 * 1024;
+    private readonly TcpListener _listener;
+    private readonly int _to;
+    private readonly TimeSpan _time;
+    private readonly SemaphoreSlim _line = new(1);
+    private readonly CancellationTokenSource _stop = new();
+    private readonly Task _serving;
+
+    public SlowLine(int from, int to, int bytesPerSecond)
+    {
+        (_listener, _to, _time) = (new(IPAddress.Loopback, from), to, TimeSpan.FromSeconds((double)Piece / bytesPerSecond));
+        _listener.Start();
+        _serving = ServeAsync();
+    }
+
+    /// <summary>After so many more bytes, whichever way they go, the line breaks once; null for never.</summary>
+    public int? BreaksAfter { get; set; }
+
+    public async ValueTask DisposeAsync()
+    {
+        await _stop.CancelAsync();
+        _listener.Stop();
+        await _serving.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+    }
+
+    private async Task ServeAsync()
+    {
+        while (true)
+        {
+            _ = CarryAsync(await _listener.AcceptTcpClientAsync(_stop.Token));
+        }
+    }
+
+    private async Task CarryAsync(TcpClient client)
+    {
+        // Else most of what is sent would be through at once.
+        client.ReceiveBufferSize = Piece;
+        using var near = client;
+        using var far = new TcpClient();
+        await far.ConnectAsync(IPAddress.Loopback, _to, _stop.Token);
+        await Task.WhenAny(CarryAsync(near.GetStream(), far.GetStream()), CarryAsync(far.GetStream(), near.GetStream()));
+    }
+
+    private async Task CarryAsync(NetworkStream from, NetworkStream to)
+    {
+        var piece = new byte[Piece];
+        while (await from.ReadAsync(piece, _stop.Token) is > 0 and var count)
+        {
+            await _line.WaitAsync(_stop.Token);
+            try
+            {
+                await Task.Delay(_time * ((double)count / Piece), _stop.Token);
+            }
+            finally
+            {
+                _line.Release();
+            }
+
+            if (BreaksAfter is { } left && (BreaksAfter = left > count ? left - count : null) is null)
+            {
+                await to.WriteAsync(piece.AsMemory(0, left), _stop.Token);
+                return;
+            }
+
+            await to.WriteAsync(piece.AsMemory(0, count), _stop.Token);
+        }
+    }
+}
