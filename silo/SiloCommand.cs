@@ -55,7 +55,6 @@ internal static class SiloCommand
 
             var settings = await SettingsReader.ReadAsync(
                 () => SiloCommandLine.Read(result, outside), Console.Error.WriteLine, TimeProvider.System, stop);
-            _ = CompilerThread.HoldBackAsync(TimeProvider.System, stop);
             return await SiloProcess.RunAsync(settings, stop) ? 0 : Stopped;
         }
         catch (Exception exception) when (exception is OperationCanceledException or OutputClosedException)

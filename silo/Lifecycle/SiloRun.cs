@@ -164,8 +164,7 @@ internal sealed class SiloRun(
         }
 
         AddNodeWords(builder, register);
-        builder.Services.AddHostedService<Rehearsal>()
-            .AddHostedService(services => new ClientHandover(clients, reporter, services));
+        builder.Services.AddHostedService(services => new ClientHandover(clients, reporter, services));
         return builder.Build();
     }
 

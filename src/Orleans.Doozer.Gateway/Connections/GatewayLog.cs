@@ -22,7 +22,4 @@ internal static partial class GatewayLog
 
     [LoggerMessage(7, LogLevel.Error, "Unexpected error in the connection of client {Connection}; please report it.")]
     public static partial void ConnectionFailed(this ILogger logger, Exception problem, string connection);
-
-    [LoggerMessage(8, LogLevel.Warning, "The warm-up failed, which only slows down the first requests; please report it.")]
-    public static partial void NotRehearsed(this ILogger logger, Exception problem);
 }
