@@ -38,7 +38,7 @@ internal static class AddressCommandLine
 
     /// <summary>How others know the node, as it was written and as it is now, and where it listens.</summary>
     /// <exception cref="SettingsException">One is no address, or has none now.</exception>
-    public static (HostAddress Name, IPEndPoint Address, IPEndPoint Listen) ReadListen(GivenSettings given)
+    public static (ServerAddress Name, IPEndPoint Address, IPEndPoint Listen) ReadListen(GivenSettings given)
     {
         var own = ReadOwn(given);
         var (option, name) = given.Text(Advertise, Setting.Advertise) is { Length: > 0 } text ? (Advertise.Name, HostAddress.Parse(Advertise.Name, text, own.Port)) : ("-l", own);
@@ -63,14 +63,14 @@ internal static class AddressCommandLine
 
     /// <summary>What -l says.</summary>
     /// <exception cref="SettingsException">It is no address.</exception>
-    public static HostAddress ReadOwn(GivenSettings given) => HostAddress.Parse("-l", given.Text(Listen, Setting.Listen) ?? "127.0.0.1:8046", 8046);
+    public static ServerAddress ReadOwn(GivenSettings given) => HostAddress.Parse("-l", given.Text(Listen, Setting.Listen) ?? "127.0.0.1:8046", 8046);
 
     /// <summary>Debian and others give the machine's own name an address that no other machine reaches; null when it is not so.</summary>
-    internal static string? DescribeLoopback(HostAddress name, IPAddress address) =>
+    internal static string? DescribeLoopback(ServerAddress name, IPAddress address) =>
         !IPAddress.IsLoopback(address) || IPAddress.TryParse(name.Host, out _) || name.Host.Split('.')[^1].Equals("localhost", StringComparison.OrdinalIgnoreCase) ? null
             : $"'{name.Host}' is {address} here (perhaps in /etc/hosts), so no other machine reaches this node; give an address that they reach";
 
-    private static IPEndPoint Resolve(string option, HostAddress name)
+    private static IPEndPoint Resolve(string option, ServerAddress name)
     {
         try
         {
@@ -86,7 +86,7 @@ internal static class AddressCommandLine
 
     /// <summary>The registers of the nodes; none to found a cluster.</summary>
     /// <exception cref="SettingsException">One is no address, or only this node is named.</exception>
-    public static List<HostAddress> ReadAttach(GivenSettings given, HostAddress name, IPEndPoint listen, bool hasBoot)
+    public static List<ServerAddress> ReadAttach(GivenSettings given, ServerAddress name, IPEndPoint listen, bool hasBoot)
     {
         var texts = given.Words(Attach, Setting.Attach);
         if (texts is [] && !hasBoot)
@@ -96,7 +96,7 @@ internal static class AddressCommandLine
         }
 
         var attach = (texts ?? []).Select(text => HostAddress.Parse("-a", text, 8046)).Distinct().ToList();
-        bool IsOwn(HostAddress address) => address == name || IsAt(address, listen);
+        bool IsOwn(ServerAddress address) => address == name || IsAt(address, listen);
         var own = attach.FindIndex(IsOwn);
         if (own >= 0 && (hasBoot || (own == 0 && attach.TrueForAll(IsOwn))))
         {
@@ -140,7 +140,7 @@ internal static class AddressCommandLine
         }
     }
 
-    private static bool IsAt(HostAddress address, IPEndPoint listen)
+    private static bool IsAt(ServerAddress address, IPEndPoint listen)
     {
         try
         {

@@ -1,61 +1,48 @@
-using System.Globalization;
 using System.Net;
 using System.Net.Sockets;
+using Orleans.Doozer.Protocol.Wire;
 
 namespace Doozer.Silo;
 
-/// <summary>A host and a port as the operator wrote them. The name is kept, not what it once resolved to: a machine that comes back
-/// with another IP address is found again by its name.</summary>
-internal readonly record struct HostAddress(string Host, int Port)
+/// <summary>Reads and resolves the addresses in doozerd's options.</summary>
+internal static class HostAddress
 {
-    /// <summary>Reads <c>host:port</c>; the port is optional.</summary>
-    /// <exception cref="SettingsException">It is no address.</exception>
-    public static HostAddress Parse(string option, string text, int defaultPort)
+    private const string Example = "write host:port, for example 127.0.0.1:8046";
+
+    /// <summary>Parses <c>host:port</c>; the port is optional.</summary>
+    /// <exception cref="SettingsException">The text is not an address.</exception>
+    public static ServerAddress Parse(string option, string text, int defaultPort) =>
+        ServerAddress.ParseNodeSetting(text, defaultPort, out var address) switch
+        {
+            AddressError.None => address,
+            AddressError.InvalidPort =>
+                throw new SettingsException($"{option}: '{text}' needs a port from 1 to 65535 after the colon; write host:port"),
+            AddressError.MissingHost => throw new SettingsException($"{option}: '{text}' has no host; {Example}"),
+            _ => throw new SettingsException($"{option}: '{text}' is not an address; {Example}"),
+        };
+
+    /// <summary>Derives another address of the same node from its client address.</summary>
+    /// <exception cref="SettingsException">The derived port is out of range.</exception>
+    public static ServerAddress Plus(this ServerAddress address, string option, int offset) => address.Port + offset <= 65535
+        ? address with { Port = address.Port + offset }
+        : throw new SettingsException($"{option}: the node at {address} also needs port {address.Port + offset}, "
+            + $"which is beyond 65535; choose a port of at most {65535 - offset}");
+
+    /// <summary>Reverses <see cref="Plus"/>.</summary>
+    public static ServerAddress Minus(this ServerAddress address, int offset) => address with { Port = address.Port - offset };
+
+    /// <summary>Resolves the host, preferring IPv4.</summary>
+    /// <exception cref="SocketException">The host has no IP address.</exception>
+    public static IPEndPoint Resolve(this ServerAddress address)
     {
-        var colon = text.LastIndexOf(':');
-        var hasPort = colon >= 0 && !text.EndsWith(']') && text.IndexOf(':') == colon || text.Contains("]:", StringComparison.Ordinal);
-        var host = (hasPort ? text[..colon] : text).Trim('[', ']');
-        var port = defaultPort;
-        if (hasPort && (!int.TryParse(text[(colon + 1)..], NumberStyles.None, CultureInfo.InvariantCulture, out port) || port is < 1 or > 65535))
+        if (IPAddress.TryParse(address.Host, out var literal))
         {
-            throw new SettingsException($"{option}: '{text}' needs a port from 1 to 65535 after the colon; write host:port");
+            return new IPEndPoint(literal, address.Port);
         }
 
-        if (host.Length == 0)
-        {
-            throw new SettingsException($"{option}: '{text}' has no host; write host:port, for example 127.0.0.1:8046");
-        }
-
-        return Uri.CheckHostName(host) != UriHostNameType.Unknown
-            ? new HostAddress(host, port)
-            : throw new SettingsException($"{option}: '{text}' is not an address; write host:port, for example 127.0.0.1:8046");
-    }
-
-    /// <summary>The same host at a port derived from this one.</summary>
-    /// <exception cref="SettingsException">There is no such port.</exception>
-    public HostAddress Plus(string option, int offset) => Port + offset <= 65535
-        ? this with { Port = Port + offset }
-        : throw new SettingsException(
-            $"{option}: the node at {this} also needs port {Port + offset}, which is beyond 65535; choose a port of at most {65535 - offset}");
-
-    /// <summary>The port that this one was derived from.</summary>
-    public HostAddress Minus(int offset) => this with { Port = Port - offset };
-
-    /// <summary>The address the host has now.</summary>
-    /// <exception cref="SocketException">It has none.</exception>
-    public IPEndPoint Resolve()
-    {
-        if (IPAddress.TryParse(Host, out var address))
-        {
-            return new IPEndPoint(address, Port);
-        }
-
-        var found = Dns.GetHostAddresses(Host);
+        var found = Dns.GetHostAddresses(address.Host);
         return found.Length > 0
-            ? new IPEndPoint(Array.Find(found, one => one.AddressFamily == AddressFamily.InterNetwork) ?? found[0], Port)
+            ? new IPEndPoint(Array.Find(found, one => one.AddressFamily == AddressFamily.InterNetwork) ?? found[0], address.Port)
             : throw new SocketException((int)SocketError.HostNotFound);
     }
-
-    /// <inheritdoc/>
-    public override string ToString() => Host.Contains(':', StringComparison.Ordinal) ? $"[{Host}]:{Port}" : $"{Host}:{Port}";
 }

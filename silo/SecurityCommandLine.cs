@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.Net;
+using Orleans.Doozer.Protocol.Wire;
 using Orleans.Doozer.Security;
 
 namespace Doozer.Silo;
@@ -88,7 +89,7 @@ internal static class SecurityCommandLine
 
     /// <summary>Whether other machines get in without proving anything. That must be asked for in so many words.</summary>
     /// <exception cref="SettingsException">It was not.</exception>
-    public static bool IsInsecure(GivenSettings given, ClusterIdentity? identity, HostAddress name, IPEndPoint listen)
+    public static bool IsInsecure(GivenSettings given, ClusterIdentity? identity, ServerAddress name, IPEndPoint listen)
     {
         if (identity is { AsksOthers: true } || IPAddress.IsLoopback(listen.Address))
         {

@@ -30,8 +30,8 @@ namespace Doozer.Silo;
 /// <param name="Notices">What the operator should know about options that have no effect.</param>
 internal sealed record SiloSettings(
     IPEndPoint Listen,
-    HostAddress Name,
-    IReadOnlyList<HostAddress> Attach,
+    ServerAddress Name,
+    IReadOnlyList<ServerAddress> Attach,
     DoozerUri? Boot,
     string ClusterName,
     string? DataDirectory,
@@ -75,7 +75,7 @@ internal sealed record SiloSettings(
     public ClusterIdentity? ClusterIdentity => Identity is { AsksOthers: true } ? Identity : null;
 
     /// <summary>Where the others find this node's membership register.</summary>
-    public string RegisterAddress => new HostAddress(Name.Host, RegisterPort).ToString();
+    public string RegisterAddress => new ServerAddress(Name.Host, RegisterPort).ToString();
 
     /// <summary>Passes them on to the node.</summary>
     public void Apply(DoozerOptions options)

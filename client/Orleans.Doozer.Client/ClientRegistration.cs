@@ -3,6 +3,7 @@ using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
+using Orleans.Doozer.Protocol.Wire;
 
 namespace Orleans.Doozer;
 
@@ -57,8 +58,7 @@ internal sealed record ClientRegistration(string? Uri, Func<IServiceProvider, Do
 internal sealed record NamedCluster(string? Key, string? Uri)
 {
     // The URI may hold a secret, too.
-    private string[] Nodes => Uri is null ? ["the application's own Orleans client"]
-        : [.. Uri.Split('?', '&').Where(part => part.StartsWith("ca=", StringComparison.Ordinal)).Select(part => System.Uri.UnescapeDataString(part[3..]))];
+    private IReadOnlyList<string> Nodes => Uri is null ? ["the application's own Orleans client"] : DoozerUri.ListAddresses(Uri);
 
     /// <summary>Warns of a cluster that gets no client, since a later call counts.</summary>
     public static void TellUnused(IEnumerable<NamedCluster> clusters, ILogger logger)

@@ -99,7 +99,7 @@ internal sealed class BootStore(DoozerUri uri) : IDisposable
             if (_connection is not { IsOpen: true })
             {
                 Drop();
-                _connection = await OpenAsync(address, patience.Token);
+                _connection = await WireConnection.OpenAsync(uri, address, patience.Token);
             }
 
             return await _connection.CallAsync(request, patience.Token);
@@ -114,29 +114,6 @@ internal sealed class BootStore(DoozerUri uri) : IDisposable
                 OperationCanceledException => $"{address}: no answer within {Patience.TotalSeconds:0} s",
                 _ => exception.Message,
             });
-        }
-    }
-
-    private async Task<WireConnection> OpenAsync(ServerAddress address, CancellationToken cancellationToken)
-    {
-        var connection = await WireConnection.OpenAsync(address, cancellationToken, uri.Identity);
-        try
-        {
-            if (uri.SecretKey is { } key)
-            {
-                var access = new Request { Verb = DoozerVerb.Access, Value = ByteString.CopyFromUtf8(key) };
-                if ((await connection.CallAsync(access, cancellationToken)).HasErrCode)
-                {
-                    throw new CommandException($"{address} rejects the secret in the URI; check sk=");
-                }
-            }
-
-            return connection;
-        }
-        catch
-        {
-            connection.Dispose();
-            throw;
         }
     }
 

@@ -2,6 +2,7 @@ using System.Net;
 using Doozer.Silo.Boot;
 using Microsoft.Extensions.Options;
 using Orleans.Configuration;
+using Orleans.Doozer;
 using Orleans.Doozer.Clustering;
 using Orleans.Doozer.Gateway;
 using Orleans.Doozer.Runtime;

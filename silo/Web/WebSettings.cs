@@ -1,4 +1,5 @@
 using System.Net;
+using Orleans.Doozer.Protocol.Wire;
 
 namespace Doozer.Silo.Web;
 
@@ -9,4 +10,4 @@ namespace Doozer.Silo.Web;
 /// <param name="AllowRemote">Whether other machines may read without signing in.</param>
 /// <param name="HostNames">More names for the page.</param>
 internal sealed record WebSettings(
-    HostAddress Name, IPEndPoint Address, bool IsDefault, bool AllowRemote, IReadOnlyList<string> HostNames);
+    ServerAddress Name, IPEndPoint Address, bool IsDefault, bool AllowRemote, IReadOnlyList<string> HostNames);

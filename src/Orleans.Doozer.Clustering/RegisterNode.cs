@@ -352,7 +352,7 @@ public sealed class RegisterNode : ISiloList, IAsyncDisposable
             throw new RegisterConfigurationException($"The membership register cannot listen at {_options.ListenEndpoint}: {exception.Message}.");
         }
 
-        _peers.Self = new RegisterPeer(Self, _options.AdvertisedAddress ?? RegisterAddress.Format(_listener.LocalEndpoint));
+        _peers.Self = new RegisterPeer(Self, _options.AdvertisedAddress ?? _listener.LocalEndpoint.ToString());
     }
 
     private async Task EnterAsync(bool isFounding, CancellationToken cancellationToken)

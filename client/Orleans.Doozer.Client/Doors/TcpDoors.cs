@@ -1,5 +1,4 @@
 using Microsoft.Extensions.Logging;
-using Orleans.Doozer.Clustering;
 using Orleans.Doozer.Protocol.Wire;
 
 namespace Orleans.Doozer;

@@ -2,12 +2,12 @@ using System.Globalization;
 using System.Security.Cryptography;
 using System.Text;
 
-namespace Orleans.Doozer.Clustering;
+namespace Orleans.Doozer;
 
 /// <summary>
 /// A parsed cluster id: <c>RANDOM[-restored-EPOCH-DIGESTS][~EPOCH]</c>. A restore draws a new id and appends its epoch and
 /// digests of its node list. A recovery keeps the id up to the tilde. An epoch is the first revision of the new cluster. Any
-/// other text is the id of a bootstrapped cluster. Servers and clients compile this same file, so they compare ids alike.
+/// other text is the id of a bootstrapped cluster.
 /// </summary>
 internal sealed record ClusterIncarnation
 {

@@ -10,7 +10,7 @@ internal sealed record DoozerUri(IReadOnlyList<ServerAddress> Addresses, string?
     /// <summary>Proves that this program may use the cluster; null where nobody asks for that. It never stands in a URI, which is shown and logged.</summary>
     internal ClusterIdentity? Identity { get; init; }
 
-    private const string Prefix = "doozer:?";
+    internal const string Prefix = "doozer:?";
 
     /// <summary>Parses the URI or says in one line what is wrong with it. Parameters it does not know are ignored.</summary>
     internal static DoozerUri Parse(string text)
@@ -23,11 +23,10 @@ internal sealed record DoozerUri(IReadOnlyList<ServerAddress> Addresses, string?
         var addresses = new List<ServerAddress>();
         string? clusterName = null;
         string? secretKey = null;
-        foreach (string parameter in text[Prefix.Length..].Split('&', StringSplitOptions.RemoveEmptyEntries))
+        foreach ((string encodedName, string? encodedValue) in Parameters(text))
         {
-            int equals = parameter.IndexOf('=', StringComparison.Ordinal);
-            string name = Decode(equals < 0 ? parameter : parameter[..equals]);
-            string value = equals < 0 ? "" : Decode(parameter[(equals + 1)..]);
+            string name = Decode(encodedName);
+            string value = Decode(encodedValue ?? "");
             switch (name)
             {
                 case "ca":
@@ -47,8 +46,21 @@ internal sealed record DoozerUri(IReadOnlyList<ServerAddress> Addresses, string?
             : throw new UsageException("bad URI: it has no address (ca=) and no cluster name (cn=)");
     }
 
+    /// <summary>Lists the <c>ca</c> values without validating anything. A text that is no such URI has none.</summary>
+    internal static IReadOnlyList<string> ListAddresses(string text) => !text.StartsWith(Prefix, StringComparison.Ordinal) ? []
+        : [.. Parameters(text).Where(parameter => parameter is ("ca", not null))
+            .Select(parameter => Uri.UnescapeDataString(parameter.Value!))];
+
+    /// <summary>Rewrites several addresses in one <c>ca</c> value as one parameter each, for an error message.</summary>
+    internal static string SplitList(string value) =>
+        string.Join('&', value.Split(',', ';').Select(address => $"ca={address.Replace("ca=", "", StringComparison.Ordinal)}"));
+
+    private static IEnumerable<(string Name, string? Value)> Parameters(string text) => text[Prefix.Length..]
+        .Split('&', StringSplitOptions.RemoveEmptyEntries).Select(parameter => parameter.Split('=', 2))
+        .Select(parts => (parts[0], parts.ElementAtOrDefault(1)));
+
     private static ServerAddress ParseAddress(string value) => value.AsSpan().ContainsAny(',', ';')
-        ? throw new UsageException($"bad URI: ca=\"{value}\" is more than one address; write ca= before each: {string.Join('&', value.Split(',', ';').Select(address => $"ca={address.Replace("ca=", "", StringComparison.Ordinal)}"))}")
+        ? throw new UsageException($"bad URI: ca=\"{value}\" is more than one address; write ca= before each: {SplitList(value)}")
         : ServerAddress.TryParse(value, out ServerAddress address)
             ? address
             : throw new UsageException($"bad URI: ca=\"{value}\" is not an address; write ca=host or ca=host:port");
