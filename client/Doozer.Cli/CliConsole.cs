@@ -8,9 +8,6 @@ internal sealed record CliConsole(Stream Input, Stream Output, Stream Error)
     /// <summary>Reads an environment variable.</summary>
     internal Func<string, string?> Variable { get; init; } = Environment.GetEnvironmentVariable;
 
-    /// <summary>The names of all environment variables.</summary>
-    internal Func<IEnumerable<string>> Variables { get; init; } = () => Environment.GetEnvironmentVariables().Keys.Cast<string>();
-
     /// <summary>Orders the addresses and spreads the retries.</summary>
     internal Random Random { get; init; } = Random.Shared;
 

@@ -5,8 +5,7 @@ namespace Orleans.Doozer;
 /// <summary>How long a single attempt to call the cluster may take, and how long the pause after it is.</summary>
 internal sealed class Attempts(DoozerClientOptions options, ClusterConnection connection, TimeProvider time)
 {
-    /// <summary>Between two attempts.</summary>
-    public static readonly TimeSpan LongestPause = TimeSpan.FromMilliseconds(500);
+    private static readonly TimeSpan LongestPause = TimeSpan.FromMilliseconds(500);
     private static readonly TimeSpan FirstPause = TimeSpan.FromMilliseconds(10);
 
     /// <summary>Whether a call failed on its way, so that another way may succeed.</summary>

@@ -1,9 +1,7 @@
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Hosting;
-using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
-using Orleans.Doozer.Protocol.Wire;
 
 namespace Orleans.Doozer;
 
@@ -50,26 +48,4 @@ internal sealed record ClientRegistration(string? Uri, Func<IServiceProvider, Do
     }
 
     private static void AddLog(IServiceCollection services) => services.TryAddEnumerable(ServiceDescriptor.Singleton<IHostedService, ApplicationLog>());
-}
-
-/// <summary>A cluster that the application itself has named.</summary>
-/// <param name="Key">What it calls the client; null for the one without a key.</param>
-/// <param name="Uri">The address; null for the application's own Orleans client.</param>
-internal sealed record NamedCluster(string? Key, string? Uri)
-{
-    // The URI may hold a secret, too.
-    private IReadOnlyList<string> Nodes => Uri is null ? ["the application's own Orleans client"] : DoozerUri.ListAddresses(Uri);
-
-    /// <summary>Warns of a cluster that gets no client, since a later call counts.</summary>
-    public static void TellUnused(IEnumerable<NamedCluster> clusters, ILogger logger)
-    {
-        foreach (var calls in clusters.GroupBy(cluster => cluster.Key))
-        {
-            var used = calls.Last().Nodes;
-            if (calls.Select(call => call.Nodes).FirstOrDefault(nodes => !nodes.Intersect(used).Any()) is { } unused)
-            {
-                logger.Unused(string.Join(", ", unused), string.Join(", ", used));
-            }
-        }
-    }
 }

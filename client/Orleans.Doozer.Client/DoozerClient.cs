@@ -81,8 +81,8 @@ public sealed class DoozerClient : IDoozer, ILockStore, IAsyncDisposable, IDispo
             {
                 if (Volatile.Read(ref _isDisposed) == 0)
                 {
-                    logger.LockLost(name, OwnTrouble.Describe() ?? "this process was partitioned from the cluster or paused for "
-                        + "too long, or the lock was broken");
+                    logger.LockLost(name, "this process was partitioned from the cluster, paused or starved of threads, or the "
+                        + $"lock was broken ({TimeLimit.ThreadPoolState})");
                 }
             },
         });
@@ -288,7 +288,9 @@ public sealed class DoozerClient : IDoozer, ILockStore, IAsyncDisposable, IDispo
     internal ClusterConnection Connection => _connection;
 
     /// <summary>Why a cluster that does not answer may not do so, in one clause.</summary>
-    internal string Trouble => _connection.Unstarted ?? OwnTrouble.Describe() ?? _connection.Away ?? (_connection.Opened.IsCompleted ? "no majority of its nodes answers" : _connection.Problem);
+    internal string Trouble => _connection.Unstarted ?? _connection.Away ?? (_connection.Opened.IsCompleted
+        ? $"no majority of its nodes answers ({TimeLimit.ThreadPoolState})"
+        : _connection.Problem);
 
     /// <summary>Renews no lease any more until there is a lock that needs one.</summary>
     internal Task EndIdleLeaseAsync() => _lease.EndIdleAsync();

@@ -22,7 +22,7 @@ public static class DoozerServiceCollectionExtensions
     {
         ArgumentNullException.ThrowIfNull(services);
         ClusterAddress.Require(uri);
-        services.Configure(configure ?? (_ => { })).AddSingleton(new NamedCluster(null, uri));
+        services.Configure(configure ?? (_ => { }));
         new ClientRegistration(uri, provider => Connect(provider, uri, Options.Options.DefaultName)).AddTo(services);
         return services;
     }
@@ -38,7 +38,7 @@ public static class DoozerServiceCollectionExtensions
         ArgumentNullException.ThrowIfNull(services);
         ArgumentException.ThrowIfNullOrEmpty(key);
         ClusterAddress.Require(uri);
-        services.Configure(key, configure ?? (_ => { })).AddSingleton(new NamedCluster(key, uri));
+        services.Configure(key, configure ?? (_ => { }));
         new ClientRegistration(uri, provider => Connect(provider, uri, key)).AddTo(services, key);
         return services;
     }
@@ -50,7 +50,7 @@ public static class DoozerServiceCollectionExtensions
     public static IServiceCollection AddDoozerClient(this IServiceCollection services, Action<DoozerClientOptions>? configure = null)
     {
         ArgumentNullException.ThrowIfNull(services);
-        services.Configure(configure ?? (_ => { })).AddSingleton(new NamedCluster(null, null));
+        services.Configure(configure ?? (_ => { }));
         new ClientRegistration(null, OverOwnGrains).AddTo(services);
         if (services.Any(service => service.ServiceType == typeof(ClusterConnection)))
         {

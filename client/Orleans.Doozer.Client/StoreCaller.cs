@@ -172,7 +172,6 @@ internal sealed class StoreCaller
     {
         if (!_connection.Opened.IsCompleted)
         {
-            OwnTrouble.Suspect();
             await FollowAsync(_connection.Opened, limit, cancellationToken).ConfigureAwait(false);
             _connection.Advance(ConnectionStep.Open, _time.GetTimestamp());
         }
@@ -212,9 +211,7 @@ internal sealed class StoreCaller
 
         if (!_connection.Refused.IsCompleted)
         {
-            var started = _time.GetTimestamp();
             await _attempts.PauseAsync(attempt, cancellationToken, limit.Left).ConfigureAwait(false);
-            OwnTrouble.Woke(_time, started, Attempts.LongestPause);
         }
 
         return !limit.IsOver && !_connection.Refused.IsCompleted;
@@ -228,7 +225,8 @@ internal sealed class StoreCaller
         _connection.Refused.IsCompleted ? Refusal() : new DoozerUnavailableException(Silence(limit, failure));
 
     private string Silence(TimeLimit limit, string? failure) =>
-        $"store '{_options.Store}' did not answer within {limit}; {_connection.Unstarted ?? OwnTrouble.Describe(limit) ?? _connection.Away ?? $"last error: {failure}"}";
+        $"store '{_options.Store}' did not answer within {limit}; "
+        + $"{_connection.Unstarted ?? _connection.Away ?? $"last error: {failure}"} ({TimeLimit.ThreadPoolState})";
 
     /// <summary>An attempt was lost.</summary>
     /// <returns>Why, for people.</returns>
@@ -236,8 +234,6 @@ internal sealed class StoreCaller
     private string Lose(int door, int attempt, Exception exception)
     {
         _doors.Failed(door);
-        _connection.Doubted();
-        OwnTrouble.Suspect();
 
         // One silo may lack what another has: so each door is asked, and for as long as a call may take where a store was seen before.
         return exception is StoreMissingException && attempt + 1 >= _options.FrontDoors && _known.Revision == default
@@ -359,13 +355,6 @@ internal sealed class StoreCaller
         {
             Attempts.Abandon(call);
             throw;
-        }
-        finally
-        {
-            if (!call.IsCompletedSuccessfully)
-            {
-                OwnTrouble.Woke(_time, started, patience);
-            }
         }
 
         _doors.Answered(attempt.Door);

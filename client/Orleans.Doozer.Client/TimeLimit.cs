@@ -17,6 +17,12 @@ internal readonly struct TimeLimit(TimeProvider time, TimeSpan limit, ClusterCon
     /// <summary>The longest that a timer can wait for, in whole days.</summary>
     public static readonly TimeSpan Longest = TimeSpan.FromDays(49);
 
+    /// <summary>
+    /// Gets the thread pool's counters for a timeout's message. A starved pool delays replies, which looks like an outage.
+    /// </summary>
+    public static string ThreadPoolState =>
+        $"thread pool: {ThreadPool.ThreadCount} threads, {ThreadPool.PendingWorkItemCount} queued work items";
+
     /// <summary>Refuses what is no time limit, by the name that the caller knows.</summary>
     /// <exception cref="ArgumentOutOfRangeException">It is none.</exception>
     public static void Require(TimeSpan timeout, [CallerArgumentExpression(nameof(timeout))] string? name = null)
@@ -33,9 +39,6 @@ internal readonly struct TimeLimit(TimeProvider time, TimeSpan limit, ClusterCon
 
     /// <summary>Whether nothing is left.</summary>
     public bool IsOver => Left == TimeSpan.Zero;
-
-    /// <summary>How long after its end this program looks at it. The time of tests passes as it likes.</summary>
-    public TimeSpan Overdue => ReferenceEquals(time, TimeProvider.System) ? time.GetElapsedTime(Math.Max(_started, connection.AdvancedAt)) - limit - (connection.HeldUp - _heldUp) : TimeSpan.Zero;
 
     /// <summary>How long the call has taken so far, for people. That is not always the limit: it may begin anew, or the call may end early.</summary>
     public override string ToString() => time.GetElapsedTime(_started).TotalSeconds is var seconds && seconds < 10 ? $"{seconds:0.#} s" : $"{seconds:0} s";

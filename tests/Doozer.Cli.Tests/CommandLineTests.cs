@@ -210,40 +210,6 @@ public sealed class CommandLineTests
         Assert.Equal("2\n", (await second.RunAsync(["rev", "-a", fromOption.Uri], [])).Output);
     }
 
-    /// <summary>Without it the command would ask whatever cluster is at the usual port, or be told to set the secret that its user believes to have set.</summary>
-    [Theory]
-    [InlineData("DOOZER_URL", "DOOZER_URI")]
-    [InlineData("doozer_uri", "DOOZER_URI")]
-    [InlineData("DOZER_URI", "DOOZER_URI")]
-    [InlineData("DOOZER_SECERT", "DOOZER_SECRET")]
-    [InlineData("DOOZERD_SECRET_FILE", "DOOZER_SECRET_FILE")]
-    [InlineData("DOOZER_TOKENFIL", "DOOZER_TOKEN_FILE")]
-    public async Task Variable_Misspelt_IsNamedUnlessTheRightOneIsThere(string name, string meant)
-    {
-        var missing = new CommandRun { Environment = { [name] = "x" } };
-        var there = new CommandRun { Environment = { [name] = "x", [meant] = "x" } };
-
-        Assert.Equal($"doozer: {name} is not known; did you mean {meant}?\n", (await missing.RunAsync(["secret"], [])).Error);
-        Assert.Equal("", (await there.RunAsync(["secret"], [])).Error);
-    }
-
-    /// <summary>Variables of doozerd, of what doozer starts, of Kubernetes, and of scripts that give the address themselves.</summary>
-    [Fact]
-    public async Task Variable_OfOthers_IsLeftAlone()
-    {
-        var run = new CommandRun();
-        foreach (string name in "LISTEN ADVERTISE WEB WEB_REMOTE WEB_HOST ATTACH CLUSTER DATA MEMORY HISTORY PULSE VOTERS TIMEOUT ZONE SILO_PORT GATEWAY_PORT INSECURE RWSECRET ROSECRET SecretFile secret "
-            .Split(' ', StringSplitOptions.RemoveEmptyEntries)
-            .Concat(["LOCK_TOKEN", "LOCK_FILE", "JOB_DUE", "JOB_COUNT", "JOB_ATTEMPT", "SERVICE_HOST", "SERVICE_PORT", "PORT", "PORT_8046_TCP", "TOKEN_SERVICE_HOST", "TOKEN_PORT", "URI_STAGING", "UI"]))
-        {
-            run.Environment[$"DOOZER_{name}"] = "x";
-        }
-
-        run.Environment["DOCKER_URI"] = run.Environment["DOOZER_URL"] = run.Environment["Doozer__Secret"] = "x";
-
-        Assert.Equal("", (await run.RunAsync(["-a", "doozer:?ca=127.0.0.1:1", "secret"], [])).Error);
-    }
-
     [Fact]
     public async Task Path_OfAnyShape_IsLeftToTheServer()
     {

@@ -136,18 +136,6 @@ public sealed class GatewayFinderTests : IDisposable
         Assert.Equal(("one", 1), ((await finder.FindAsync(default)).ClusterId, questions));
     }
 
-    [Fact]
-    public async Task Look_SomeAddressesLeadNowhere_TellsWhichAndWhy()
-    {
-        Answer("one", "a", "b");
-        var finder = Finder("a", "b", "c", "d");
-        _answers["c"] = _answers["d"] = Refuse;
-        await finder.FindAsync(default);
-        Answer("two", "d");
-
-        Assert.Equal([new("a", null), new("b", null), new("c", "connection refused"), new("d", "it belongs to cluster two")], await finder.LookAsync());
-    }
-
     /// <summary>One of three nodes is left: it runs, and cannot say where the others are.</summary>
     [Fact]
     public async Task Find_OnlyAMinorityRuns_BlamesTheOthersAndNoAddress()

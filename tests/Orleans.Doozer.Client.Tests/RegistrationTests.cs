@@ -2,7 +2,6 @@ using System.Reflection;
 using Microsoft.AspNetCore.DataProtection;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
-using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.ServiceDiscovery;
 
 namespace Orleans.Doozer.Client.Tests;
@@ -25,27 +24,6 @@ public sealed class RegistrationTests
         Assert.Equal(Other, provider.GetRequiredService<ClientRegistration>().Uri);
         Assert.Equal(Other, provider.GetRequiredKeyedService<ClientRegistration>("key").Uri);
         Assert.Single(provider.GetServices<IDoozer>());
-    }
-
-    /// <summary>Calls for one cluster, by any of its nodes, are no mistake; nor is what our own verbs add.</summary>
-    [Fact]
-    public async Task Start_TwoClustersAreRegisteredForOneClient_WarnsOnceAndNamesBoth()
-    {
-        using var log = new LogLines();
-        _services.AddSingleton<ILoggerFactory>(log).AddDoozerMembership(One).AddDoozerClient(Other).AddDoozerClient($"{Other}&ca=127.0.0.1:3");
-        _services.AddKeyedDoozerClient("a", One).AddKeyedDoozerClient("b", Other);
-        Assert.Empty(await StartAsync());
-
-        _services.AddDoozerClient($"{One}&sk=secret");
-
-        Assert.StartsWith("The application has registered a client for two clusters, 127.0.0.1:2 and 127.0.0.1:1, and only gets the second.", Assert.Single(await StartAsync()), StringComparison.Ordinal);
-
-        async Task<IEnumerable<string>> StartAsync()
-        {
-            await using var provider = _services.BuildServiceProvider();
-            await provider.GetServices<IHostedService>().OfType<ApplicationLog>().Single().StartAsync(default);
-            return log.Of(typeof(DoozerClient).FullName!);
-        }
     }
 
     [Fact]

@@ -122,11 +122,6 @@ internal sealed class CommandTree
     private async Task<int> RunAsync(Verb verb, ParseResult parsed, CancellationToken cancellationToken)
     {
         OptionValues values = options.Read(parsed, console, verb.Name);
-        foreach (string doubt in options.FindMisspelt(parsed, console))
-        {
-            console.WriteError(doubt);
-        }
-
         var output = new OutputWriter(console.Output);
         string[] given = parsed.GetValue(arguments) ?? [];
         using var late = new CancellationTokenSource();

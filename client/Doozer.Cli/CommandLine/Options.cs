@@ -11,9 +11,6 @@ internal sealed class Options
 {
     private const int RepeatsMax = 100;
 
-    // doozerd reads the others too, and understands them however they are written.
-    private static readonly string[] OwnVariables = ["DOOZER_URI", "DOOZER_TOKEN", "DOOZER_TOKEN_FILE"];
-
     internal Option<string?> Uri { get; } = Value("-a");
 
     internal Option<string?> BootUri { get; } = Value("-b");
@@ -91,26 +88,6 @@ internal sealed class Options
             new("", parsed.GetValue(Reads) ?? [], parsed.GetValue(Writes) ?? [], parsed.GetValue(Operates)), parsed.GetValue(Services) ?? [], verb),
         Bench = verb == "bench" ? (Bench.ReadLoad(parsed), defaults => Bench.ReadWatches(parsed, defaults)) : null,
     };
-
-    /// <summary>A sentence for each variable that is one letter away from one that this command lacks: it would ask another cluster, or come without the secret.</summary>
-    internal IEnumerable<string> FindMisspelt(ParseResult parsed, CliConsole console)
-    {
-        var read = new Dictionary<string, string?>(StringComparer.Ordinal)
-        {
-            ["DOOZER_URI"] = NotEmpty(parsed.GetValue(Uri)) ?? console.Variable("DOOZER_URI"),
-            ["DOOZER_BOOT_URI"] = NotEmpty(parsed.GetValue(BootUri)) ?? console.Variable("DOOZER_BOOT_URI"),
-        };
-        _ = IdentitySettings.FromEnvironment(name => read[name] = console.Variable(name));
-        return from name in console.Variables().Order(StringComparer.Ordinal)
-               let meant = read.Keys.FirstOrDefault(one => name.Split('_', 2).Zip(one.Split('_', 2), IsNear).Count(isNear => isNear) == 2)
-               where meant is not null && name != meant && string.IsNullOrEmpty(read[meant]) && !string.IsNullOrEmpty(console.Variable(name))
-                   && (OwnVariables.Contains(meant) || Spelling.Squeeze(name) != Spelling.Squeeze(meant))
-               select $"doozer: {name} is not known; did you mean {meant}?";
-
-        // What is longer is somebody's own, as the address of a second cluster; and so is a short name with a letter less.
-        static bool IsNear(string word, string meant) =>
-            Math.Abs(word.Length - meant.Length) <= meant.Length / 4 && Spelling.Measure(Spelling.Squeeze(word), Spelling.Squeeze(meant)) <= 1;
-    }
 
     internal static long ParseRevision(string text, string verb) =>
         long.TryParse(text, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out long revision)

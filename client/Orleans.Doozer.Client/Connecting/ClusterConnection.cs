@@ -35,9 +35,6 @@ internal sealed class ClusterConnection(Task? opened = null)
     /// <summary>Whether the cluster can decide: answers a question that takes a majority of its nodes.</summary>
     public Func<Task<bool>> Decides { get; set; } = () => Task.FromResult(true);
 
-    /// <summary>Called when a call had no answer.</summary>
-    public Action Doubted { get; set; } = static () => { };
-
     /// <summary>Why no call can be made any more, though nobody has disposed of the client; null while they can.</summary>
     public Func<string?> DescribeEnd { get; init; } = () => null;
 
@@ -76,7 +73,6 @@ internal sealed class ClusterConnection(Task? opened = null)
     {
         while (!Opened.IsCompleted && !IsEnded)
         {
-            OwnTrouble.Suspect();
             var started = Stopwatch.GetTimestamp();
             await Task.Delay(Beat).ConfigureAwait(false);
             if (Stopwatch.GetElapsedTime(started) - Beat is var late && late > Tolerance)

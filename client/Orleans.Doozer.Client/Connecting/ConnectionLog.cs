@@ -12,13 +12,10 @@ internal static partial class ConnectionLog
     /// <param name="reason">What came of the last attempt.</param>
     public static void Waiting(this ILogger logger, object nodes, bool isRight, string reason)
     {
-        if (OwnTrouble.Describe() is { } own)
-        {
-            logger.HeldUp(own);
-            return;
-        }
-
-        logger.Waiting(nodes, isRight ? "Start those of its nodes that are down" : "Start it, or correct the address: its port is that of the node's -l, 8046 by default", reason);
+        var advice = isRight
+            ? "Start those of its nodes that are down"
+            : "Start it, or correct the address: its port is that of the node's -l, 8046 by default";
+        logger.Waiting(nodes, advice, reason);
     }
 
     [LoggerMessage(1, LogLevel.Information, "Connected to the cluster at {Nodes}.")]
@@ -40,35 +37,7 @@ internal static partial class ConnectionLog
         + "attempt: {Reason}")]
     private static partial void Waiting(this ILogger logger, object nodes, string advice, string reason);
 
-    [LoggerMessage(6, LogLevel.Warning,
-        "Some nodes of the cluster can be reached, but no majority of them answers: nothing can be written, and only local reads are served. "
-        + "Newly started nodes need a few seconds; start any that are down. The client resumes when a majority answers.")]
-    public static partial void Undecided(this ILogger logger);
-
-    [LoggerMessage(10, LogLevel.Warning, "The application has registered a client for two clusters, {Unused} and {Used}, and only gets the second. "
-        + "To have both, register each with a key of its own: services.AddKeyedDoozerClient(key, uri), and [FromKeyedServices(key)] IDoozer.")]
-    public static partial void Unused(this ILogger logger, string unused, string used);
-
-    [LoggerMessage(11, LogLevel.Warning,
-        "This process cannot handle responses from its cluster, which may be healthy: {Reason}.")]
-    public static partial void HeldUp(this ILogger logger, string reason);
-
-    [LoggerMessage(13, LogLevel.Information, "This process is handling responses from its cluster again.")]
-    public static partial void HearsAgain(this ILogger logger);
-
     [LoggerMessage(12, LogLevel.Warning,
         "The lock '{Name}' is lost: {Reason}. The work that it protects must stop; observe IDoozerLock.Lost.")]
     public static partial void LockLost(this ILogger logger, string name, string reason);
-
-    [LoggerMessage(9, LogLevel.Warning,
-        "No node of the cluster answers any more, though some connections are open. Calls wait until a majority answers.")]
-    public static partial void Silenced(this ILogger logger);
-
-    [LoggerMessage(7, LogLevel.Information, "A majority of the cluster's nodes answers again.")]
-    public static partial void DecidesAgain(this ILogger logger);
-
-    [LoggerMessage(8, LogLevel.Warning,
-        "Some addresses of the cluster lead to no node, so the client is not using them. Start those nodes, or correct the "
-        + "addresses: {Reasons}")]
-    public static partial void Silent(this ILogger logger, string reasons);
 }

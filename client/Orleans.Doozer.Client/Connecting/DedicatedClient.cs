@@ -32,7 +32,6 @@ internal sealed class DedicatedClient : IAsyncDisposable
     private readonly ILogger<ConnectionRetry> _waiting;
     private readonly TimeProvider _time;
     private readonly GatewayFinder _finder;
-    private readonly ConnectionNews _news;
     private readonly CancellationTokenSource _stop = new();
     private readonly TaskCompletionSource _opened = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly Task _opening;
@@ -65,8 +64,6 @@ internal sealed class DedicatedClient : IAsyncDisposable
             GoesOn = GoesOnAsync,
             Connected = Connected,
         };
-        _news = new(_logger, Connection, _finder.LookAsync, _time) { IsAnyThere = _finder.IsAnyThereAsync };
-        Connection.Doubted = _news.Doubted;
         _ = Connection.CountHeldUpAsync();
         _opening = Task.Run(OpenAsync);
     }
@@ -218,14 +215,7 @@ internal sealed class DedicatedClient : IAsyncDisposable
         }
 
         // Orleans also counts connections to gateways that turn out to be another cluster's.
-        if (gateways.NumberOfConnectedGateways > 0)
-        {
-            if (Volatile.Read(ref _isConnected))
-            {
-                _news.Fewer();
-            }
-        }
-        else if (Interlocked.Exchange(ref _isConnected, false))
+        if (gateways.NumberOfConnectedGateways == 0 && Interlocked.Exchange(ref _isConnected, false))
         {
             _ = LookForOthersAsync();
         }
@@ -243,12 +233,11 @@ internal sealed class DedicatedClient : IAsyncDisposable
         if (isAnyThere)
         {
             Volatile.Write(ref _isConnected, true);
-            _news.Fewer();
         }
         else
         {
             Connection.Away = $"the cluster at {Nodes} is unreachable";
-            _news.Lost(Nodes);
+            _logger.Lost(Nodes);
         }
     }
 
@@ -259,7 +248,7 @@ internal sealed class DedicatedClient : IAsyncDisposable
             Advance(ConnectionStep.Reached);
             Connection.Away = null;
             Connection.HopeAgain();
-            _news.Connected();
+            _logger.Connected(Nodes);
         }
     }
 }

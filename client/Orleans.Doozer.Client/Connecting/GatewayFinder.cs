@@ -107,21 +107,6 @@ internal sealed partial class GatewayFinder(
         Connected?.Invoke();
     }
 
-    /// <summary>How the addresses stand that the user gave. Those that did not answer at a glance are asked again.</summary>
-    public async Task<IReadOnlyList<AddressState>> LookAsync()
-    {
-        var answers = await LookAroundAsync(Fresh).ConfigureAwait(false);
-        return await Task.WhenAll(nodes.Distinct().Select(async node =>
-        {
-            var answer = answers.Find(answer => answer.Node == node && answer.Table is not null) ?? await AskAsync(node).ConfigureAwait(false);
-            return new AddressState(node.Name, answer switch
-            {
-                { Table: { } table } when _known is { } known && IsOther(table, known) => $"it belongs to cluster {table.ClusterId}",
-                _ => answer.Problem?.Message,
-            });
-        })).ConfigureAwait(false);
-    }
-
     /// <summary>Whether any node of the cluster answers, though it may lack the others.</summary>
     public async Task<bool> IsAnyThereAsync() => (await LookAroundAsync(Fresh).ConfigureAwait(false)).Exists(
         answer => answer.Problem is NodeNotReadyException || (answer.Table is { } table && (_known is not { } known || !IsOther(table, known))));

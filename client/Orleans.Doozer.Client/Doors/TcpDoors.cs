@@ -9,7 +9,6 @@ namespace Orleans.Doozer;
 /// </summary>
 internal sealed class TcpDoors : IStoreDoors, IAsyncDisposable
 {
-    private const string ConnectedTold = "connected";
     private const int ConnectionsMax = 8;
     private const int ForgottenAfter = 5;
     private static readonly TimeSpan FirstPause = TimeSpan.FromMilliseconds(50);
@@ -21,7 +20,6 @@ internal sealed class TcpDoors : IStoreDoors, IAsyncDisposable
     private readonly DoozerClientOptions _options;
     private readonly ILogger _logger;
     private readonly TimeProvider _time;
-    private readonly ConnectionNews _news;
     private readonly CancellationTokenSource _stop = new();
     private readonly TaskCompletionSource _opened = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly Lock _lock = new();
@@ -50,8 +48,6 @@ internal sealed class TcpDoors : IStoreDoors, IAsyncDisposable
         (_options, _logger, _time) = (options, loggers.CreateLogger<DoozerClient>(), time ?? TimeProvider.System);
         _names = string.Join(", ", _uri.Addresses);
         Connection = new ClusterConnection(_opened.Task) { Problem = $"no node has answered yet at {_names}" };
-        _news = new(_logger, Connection, LookAsync, _time);
-        Connection.Doubted = _news.Doubted;
 
         // Each client begins with another node, or all would have the first one pass their first writes on.
         var places = _uri.Addresses.Distinct().Select(address => new TcpPlace(address, isGiven: true)).ToArray();
@@ -113,7 +109,6 @@ internal sealed class TcpDoors : IStoreDoors, IAsyncDisposable
     {
         for (var failures = 0; !_stop.IsCancellationRequested && (place.IsGiven || failures < ForgottenAfter);)
         {
-            OwnTrouble.Suspect();
             var (door, problem, isRefused) = await place.ConnectAsync(_uri, _options.Store, _time, _stop.Token).ConfigureAwait(false);
             var since = _time.GetTimestamp();
             var isIn = door is not null && TryEnter(place, door);
@@ -197,10 +192,6 @@ internal sealed class TcpDoors : IStoreDoors, IAsyncDisposable
         {
             _open = [.. _open.Where(other => other != door)];
             place.Problem = null;
-            if (_open.Length > 0 && _said == ConnectedTold)
-            {
-                _news.Fewer();
-            }
         }
     }
 
@@ -263,15 +254,6 @@ internal sealed class TcpDoors : IStoreDoors, IAsyncDisposable
         }
     }
 
-    private Task<IReadOnlyList<AddressState>> LookAsync()
-    {
-        lock (_lock)
-        {
-            return Task.FromResult<IReadOnlyList<AddressState>>([.. _places.Where(place => place.IsGiven)
-                .Select(place => new AddressState(place.Address.ToString(), place.Problem ?? (place.Tried.IsCompleted ? null : "no answer yet")))]);
-        }
-    }
-
     /// <summary>Tells the calls, and the log, how the cluster stands.</summary>
     private void Judge()
     {
@@ -287,7 +269,7 @@ internal sealed class TcpDoors : IStoreDoors, IAsyncDisposable
                 Connection.Away = null;
                 Connection.HopeAgain();
                 Connection.Advance(ConnectionStep.Open, _time.GetTimestamp());
-                Say(ConnectedTold, _ => _news.Connected());
+                Say("connected", logger => logger.Connected(_names));
                 if (_opened.TrySetResult())
                 {
                     Discover(_open[0]);
@@ -315,7 +297,7 @@ internal sealed class TcpDoors : IStoreDoors, IAsyncDisposable
         if (_opened.Task.IsCompleted)
         {
             Connection.Away = $"the cluster at {_names} is unreachable";
-            Say("lost", _ => _news.Lost(_names));
+            Say("lost", logger => logger.Lost(_names));
         }
         else if (_saidAt == 0 || _time.GetElapsedTime(_saidAt) > SayEvery)
         {

@@ -6,18 +6,10 @@ using Microsoft.Extensions.Logging;
 namespace Orleans.Doozer;
 
 /// <summary>Uses the application's log from the start on: settings are read, and clients registered, before there is one.</summary>
-internal sealed class ApplicationLog(IServiceProvider services, IEnumerable<NamedCluster> clusters) : IHostedService
+internal sealed class ApplicationLog(IServiceProvider services) : IHostedService
 {
-    public Task StartAsync(CancellationToken cancellationToken)
-    {
-        var loggers = services.GetService<ILoggerFactory>();
-        if (loggers?.CreateLogger<DoozerClient>() is { } logger)
-        {
-            NamedCluster.TellUnused(clusters, logger);
-        }
-
-        return UseAsync(loggers?.CreateLogger<DoozerConfigurationSource>());
-    }
+    public Task StartAsync(CancellationToken cancellationToken) =>
+        UseAsync(services.GetService<ILoggerFactory>()?.CreateLogger<DoozerConfigurationSource>());
 
     public Task StopAsync(CancellationToken cancellationToken) => UseAsync(null);
 

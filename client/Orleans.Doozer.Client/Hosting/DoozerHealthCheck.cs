@@ -16,7 +16,6 @@ internal sealed class DoozerHealthCheck(Func<IDoozer> find, TimeSpan timeout, La
         var doozer = find();
         using var end = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         end.CancelAfter(timeout);
-        OwnTrouble.Suspect();
         try
         {
             var revision = await doozer.RevisionAsync(cancellationToken: end.Token).ConfigureAwait(false);
@@ -27,9 +26,8 @@ internal sealed class DoozerHealthCheck(Func<IDoozer> find, TimeSpan timeout, La
         catch (Exception exception) when (exception is DoozerException || (exception is OperationCanceledException && !cancellationToken.IsCancellationRequested))
         {
             var reason = exception is DoozerException ? exception.Message : (doozer as DoozerClient)?.Trouble ?? "no answer in time";
-            return new(context.Registration.FailureStatus, OwnTrouble.Describe() is { } own ? $"this process cannot handle the "
-                + $"cluster's responses: {own}"
-                : exception is DoozerException and not DoozerUnavailableException ? reason : $"the cluster does not answer: {reason}");
+            var isRefusal = exception is DoozerException and not DoozerUnavailableException;
+            return new(context.Registration.FailureStatus, isRefusal ? reason : $"the cluster does not answer: {reason}");
         }
     }
 }

@@ -21,7 +21,6 @@ internal sealed class CommandRun
         var console = new CliConsole(new MemoryStream(input), Output, error)
         {
             Variable = name => Environment.GetValueOrDefault(name),
-            Variables = () => Environment.Keys,
             Random = new FirstRandom(),
             Time = Time,
             Self = [Path.Combine(AppContext.BaseDirectory, "doozer")],
