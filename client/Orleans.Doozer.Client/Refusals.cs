@@ -8,14 +8,15 @@ internal static class Refusals
     /// <param name="path">What the request was about; null for nothing in particular.</param>
     /// <param name="expected">The revision that a write expected.</param>
     public static DoozerException Of(DoozerErrorCode code, string? detail, string? path, Revision? expected = null) =>
-        DoozerException.From(code, detail ?? (path is null ? null : Describe(code, path, expected)));
+        DoozerException.From(code, code == DoozerErrorCode.BadPath && path is not null
+            ? DoozerPath.Describe(path) ?? detail
+            : detail ?? (path is null ? null : Describe(code, path, expected)));
 
     private static string? Describe(DoozerErrorCode code, string path, Revision? expected) => code switch
     {
         DoozerErrorCode.RevisionMismatch when expected == Revision.Missing => $"'{path}' exists already; nothing was changed",
         DoozerErrorCode.RevisionMismatch =>
             $"'{path}' is no longer at revision {expected}, which you gave; nothing was changed; read it again, then retry with its new revision",
-        DoozerErrorCode.BadPath => DoozerPath.Describe(path),
         DoozerErrorCode.IsDirectory => $"'{path}' is a directory, not a file",
         DoozerErrorCode.NotDirectory => $"'{path}', or a part of it, is a file, not a directory",
         DoozerErrorCode.NoEntry => $"there is nothing at '{path}'",

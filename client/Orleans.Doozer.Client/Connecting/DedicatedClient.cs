@@ -36,7 +36,6 @@ internal sealed class DedicatedClient : IAsyncDisposable
     private readonly TaskCompletionSource _opened = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly Task _opening;
     private ServiceProvider? _services;
-    private string? _begunAnew;
     private bool _isConnected;
 
     /// <exception cref="ArgumentException">The URI or the secret is wrong.</exception>
@@ -149,7 +148,8 @@ internal sealed class DedicatedClient : IAsyncDisposable
     /// acknowledged writes are missing, and it is asked before anything is written there.</summary>
     private async Task<bool> GoesOnAsync(NodeAddress node, ClusterTable table)
     {
-        if (table.ClusterId == _begunAnew || (Connection.Away is null && _opened.Task.IsCompleted && await AnswersAsync().ConfigureAwait(false)))
+        if (_finder.Pin.HasRejected(table.ClusterId)
+            || (Connection.Away is null && _opened.Task.IsCompleted && await AnswersAsync().ConfigureAwait(false)))
         {
             return false;
         }
@@ -160,19 +160,15 @@ internal sealed class DedicatedClient : IAsyncDisposable
         {
             try
             {
-                var (first, last) = (await other.RevisionAsync(cancellationToken: _stop.Token).ConfigureAwait(false), Connection.Reached());
-                if (first > last)
+                var revision = await other.RevisionAsync(cancellationToken: _stop.Token).ConfigureAwait(false);
+                if (_finder.Pin.CheckReplacement(node.Name, table.ClusterId, revision, Connection.Reached()) is not { } problem)
                 {
                     _logger.Replaced(Nodes, table.ClusterId);
                     return true;
                 }
 
-                _begunAnew = table.ClusterId;
-                Connection.Refuse($"the cluster at {node.Name} was replaced by a new one ({table.ClusterId}): it is at revision "
-                    + $"{first}, and this program has seen "
-                    + $"revision {last}. Earlier writes are missing. If that is intended, restart this program; otherwise "
-                    + "correct the address or restore a backup");
-                _logger.Refused(Connection.Problem);
+                Connection.Refuse(problem);
+                _logger.Refused(problem);
                 return false;
             }
             catch (Exception exception) when (exception is DoozerException or OperationCanceledException)

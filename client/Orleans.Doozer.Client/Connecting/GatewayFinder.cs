@@ -31,8 +31,7 @@ internal sealed partial class GatewayFinder(
     private readonly TimeProvider _time = time ?? TimeProvider.System;
     private readonly Lock _lock = new();
 
-    // Where the cluster has been found, and what was said of other ones, by the address.
-    private readonly ConcurrentDictionary<string, string> _places = new(StringComparer.Ordinal);
+    // The foreign cluster that was last logged for each address.
     private readonly ConcurrentDictionary<string, string> _told = new(StringComparer.Ordinal);
 
     // Questions that nobody waits for any more, by the address. They go on: a program that starts on a busy machine is slow itself, and would never hear an answer if it began anew each time.
@@ -45,6 +44,9 @@ internal sealed partial class GatewayFinder(
 
     /// <summary>The name that the cluster must have; null for any. A silo refuses clients that go by another one, without telling them why.</summary>
     public string? ClusterName { get; init; }
+
+    /// <summary>Gets the identity of the cluster that this client uses.</summary>
+    public ClusterPin Pin { get; } = new();
 
     /// <summary>Whether another cluster that was found in the place of the known one goes on where that ended; null where that cannot be told.</summary>
     public Func<NodeAddress, ClusterTable, Task<bool>>? GoesOn { get; init; }
@@ -93,13 +95,13 @@ internal sealed partial class GatewayFinder(
     {
         var known = _known ?? throw new IOException("it is not known yet which cluster this is");
         var answers = await LookAroundAsync(Fresh).WaitAsync(cancellationToken).ConfigureAwait(false);
-        if (answers.Any(answer => answer.Table is not { } table || IsOther(table, known)))
+        if (answers.Any(answer => answer.Table is null || IsOther(answer)))
         {
             // Some node was away, or new: it may be in a cluster by now.
             answers = await LookAroundAsync(TimeSpan.Zero).WaitAsync(cancellationToken).ConfigureAwait(false);
         }
 
-        if (answers.FirstOrDefault(answer => answer.Table is { } table && IsOther(table, known) && table.Has(gateway)) is { } other)
+        if (answers.FirstOrDefault(answer => IsOther(answer) && answer.Table!.Has(gateway)) is { } other)
         {
             throw new IOException($"the gateway at {gateway} belongs to cluster {other.Table?.ClusterId} now, not to {known.ClusterId}");
         }
@@ -109,7 +111,7 @@ internal sealed partial class GatewayFinder(
 
     /// <summary>Whether any node of the cluster answers, though it may lack the others.</summary>
     public async Task<bool> IsAnyThereAsync() => (await LookAroundAsync(Fresh).ConfigureAwait(false)).Exists(
-        answer => answer.Problem is NodeNotReadyException || (answer.Table is { } table && (_known is not { } known || !IsOther(table, known))));
+        answer => answer.Problem is NodeNotReadyException || Relate(answer) == ClusterRelation.Own);
 
     /// <summary>The nodes as the user named them, for messages.</summary>
     public override string ToString() => string.Join(", ", nodes.Select(node => node.Name));
@@ -117,7 +119,7 @@ internal sealed partial class GatewayFinder(
     private async Task<ClusterTable> LocateAsync()
     {
         var (node, table) = _known is { } known ? await FindAgainAsync(known).ConfigureAwait(false) : await ChooseAsync().ConfigureAwait(false);
-        _places[node.Register] = table.ClusterId;
+        Pin.Accept(node.Register, table.ClusterId);
         return _known = table;
     }
 
@@ -149,7 +151,7 @@ internal sealed partial class GatewayFinder(
                 $"The cluster at {this} is called '{clusters[0].Key.ClusterName}', not '{ClusterName}'. Give it that name, or the address of the other cluster.");
         }
 
-        found.ForEach(answer => _places[answer.Node.Register] = answer.Table.ClusterId);
+        found.ForEach(answer => Pin.Accept(answer.Node.Register, answer.Table.ClusterId));
         return found[0];
     }
 
@@ -162,7 +164,7 @@ internal sealed partial class GatewayFinder(
         {
             var answer = await AskAsync(node).ConfigureAwait(false);
             answers.Add(answer);
-            if (answer.Table is { } table && !IsOther(table, known))
+            if (answer.Table is { } table && !IsOther(answer))
             {
                 answers.ForEach(other => Tell(other, table));
                 return (node, table);
@@ -172,15 +174,15 @@ internal sealed partial class GatewayFinder(
         // A cluster that was restored from a backup is another one. It is where the old one was, and that is nowhere. Old disks that come back are no such cluster.
         foreach (var answer in answers)
         {
-            if (answer.Table is { } table && !ClusterIncarnation.Succeeds(known.ClusterId, table.ClusterId) && table.ClusterName == known.ClusterName && nodes.Contains(answer.Node)
-                && _places.GetValueOrDefault(answer.Node.Register) == known.ClusterId
+            if (answer.Table is { } table && Relate(answer) == ClusterRelation.Replacement
+                && table.ClusterName == known.ClusterName && nodes.Contains(answer.Node)
                 && (GoesOn is null || await GoesOn(answer.Node, table).ConfigureAwait(false)))
             {
                 return (answer.Node, table);
             }
         }
 
-        answers.Where(answer => _places.GetValueOrDefault(answer.Node.Register) != known.ClusterId).ToList().ForEach(other => Tell(other, known));
+        answers.Where(answer => Relate(answer) == ClusterRelation.Foreign).ToList().ForEach(other => Tell(other, known));
         throw Nowhere(answers);
     }
 
@@ -214,9 +216,11 @@ internal sealed partial class GatewayFinder(
         return [.. questions.Where(question => question.IsCompletedSuccessfully).Select(question => question.Result)];
     }
 
-    /// <summary>Whether a cluster is neither the known one nor what became of it.</summary>
-    private static bool IsOther(ClusterTable table, ClusterTable known) =>
-        table.ClusterId != known.ClusterId && !ClusterIncarnation.Succeeds(table.ClusterId, known.ClusterId);
+    /// <summary>Classifies the cluster of a node; returns null if the node did not answer.</summary>
+    private ClusterRelation? Relate(Answer answer) =>
+        answer.Table is { } table ? Pin.Relate(answer.Node.Register, table.ClusterId) : null;
+
+    private bool IsOther(Answer answer) => Relate(answer) is not (null or ClusterRelation.Own);
 
     private static Exception Nowhere(List<Answer> answers)
     {
@@ -250,7 +254,7 @@ internal sealed partial class GatewayFinder(
 
     private void Tell(Answer answer, ClusterTable known)
     {
-        if (answer.Table is { } table && IsOther(table, known) && !ClusterIncarnation.Succeeds(known.ClusterId, table.ClusterId)
+        if (answer.Table is { } table && Relate(answer) is ClusterRelation.Foreign or ClusterRelation.Replacement
             && _told.GetValueOrDefault(answer.Node.Register) != table.ClusterId)
         {
             _told[answer.Node.Register] = table.ClusterId;

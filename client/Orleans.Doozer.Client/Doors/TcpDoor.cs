@@ -290,9 +290,9 @@ internal sealed class TcpDoor(WireConnection wire, RouteAnswer route, Func<Cance
             return default;
         }
 
-        // A sentence that says no more than the code does is left to whoever knows the path.
+        // For these codes the node sends a generic sentence, and the caller, which knows the path, writes a better one.
         var code = (DoozerErrorCode)(response.HasReason ? response.Reason : response.ErrCode);
-        var isGeneral = !response.HasErrDetail || response.ErrDetail == DoozerException.From(code, null).Message;
-        return new(code, isGeneral ? null : response.ErrDetail, default, 0);
+        var isAboutPath = code is DoozerErrorCode.IsDirectory or DoozerErrorCode.NotDirectory or DoozerErrorCode.NoEntry;
+        return new(code, isAboutPath || !response.HasErrDetail ? null : response.ErrDetail, default, 0);
     }
 }

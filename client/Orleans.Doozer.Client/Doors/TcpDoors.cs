@@ -23,11 +23,10 @@ internal sealed class TcpDoors : IStoreDoors, IAsyncDisposable
     private readonly CancellationTokenSource _stop = new();
     private readonly TaskCompletionSource _opened = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly Lock _lock = new();
+    private readonly ClusterPin _pin = new();
     private readonly List<TcpPlace> _places;
     private readonly string _names;
     private TcpDoor[] _open = [];       // never changed, only replaced
-    private string? _cluster;
-    private string? _begunAnew;         // a cluster that was refused, and whose revisions rise meanwhile
     private string? _said;
     private long _saidAt;
     private bool _isSettled;            // the other addresses had their moment to tell of another cluster
@@ -163,19 +162,21 @@ internal sealed class TcpDoors : IStoreDoors, IAsyncDisposable
         var node = door.Introduction;
         lock (_lock)
         {
+            var relation = _pin.Relate($"{place.Address}", node.ClusterId);
             var problem = _uri.ClusterName is { } name && name != node.ClusterName
                 ? $"the cluster at {place.Address} is called '{node.ClusterName}', not '{name}'"
-                : DescribeOther(place, node.ClusterId, new(node.Revision));
+                : DescribeOther(place, relation, node.ClusterId, new(node.Revision));
             if (problem is not null && problem != place.Problem && _opened.Task.IsCompleted)
             {
                 _logger.Refused(problem);
             }
 
-            (place.Cluster, place.Problem, place.IsRefused) = (node.ClusterId, problem, problem is not null && !IsOver(node.ClusterId));
+            (place.Cluster, place.Problem) = (node.ClusterId, problem);
+            place.IsRefused = problem is not null && relation != ClusterRelation.Superseded;
             if (problem is null && !_stop.IsCancellationRequested)
             {
-                _cluster = node.ClusterId;
-                var gone = _open.Where(known => known.Introduction.ClusterId != _cluster).ToList();
+                _pin.Accept($"{place.Address}", node.ClusterId);
+                var gone = _open.Where(known => known.Introduction.ClusterId != node.ClusterId).ToList();
                 _open = [.. _open.Except(gone), door];
                 gone.ForEach(known => known.Dispose());
                 Discover(door);
@@ -204,38 +205,34 @@ internal sealed class TcpDoors : IStoreDoors, IAsyncDisposable
         }
     }
 
-    /// <summary>Whether the client's cluster took the place of another: old disks that come back may serve as that one, and lose what they are given.</summary>
-    private bool IsOver(string cluster) => _cluster is { } known && ClusterIncarnation.Succeeds(known, cluster);
-
-    /// <summary>Why a cluster is not the one of this client; null when it is, or goes on where that has ended.</summary>
-    private string? DescribeOther(TcpPlace place, string cluster, Revision revision)
+    /// <summary>Returns why the client must not use a cluster, or null if it may.</summary>
+    private string? DescribeOther(TcpPlace place, ClusterRelation relation, string cluster, Revision revision)
     {
-        if (_cluster is not { } known || cluster == known || ClusterIncarnation.Succeeds(cluster, known))
+        if (relation == ClusterRelation.Own)
         {
             return null;
         }
 
-        if (IsOver(cluster))
+        if (relation == ClusterRelation.Superseded)
         {
-            return $"the cluster there ({cluster}) was replaced by {known}: start that node with an empty data directory";
+            return $"the cluster there ({cluster}) was replaced by {_pin.Cluster}: start that node with an empty data directory";
         }
 
-        // A cluster that was restored from a backup is another one. It is where the old one was, and that is nowhere.
-        if (cluster != _begunAnew && (_open.Length > 0 || place.Cluster != known || !_opened.Task.IsCompleted))
+        var isPinnedGone = _open.Length == 0 && _opened.Task.IsCompleted;
+        if (!_pin.HasRejected(cluster) && !(relation == ClusterRelation.Replacement && isPinnedGone))
         {
-            var others = string.Join(", ", _places.Where(other => other.Cluster == known && other != place).Select(other => other.Address));
-            return $"the addresses lead to two clusters, and what is written to one is not in the other: {place.Address} to {cluster}, {others} to {known}; give the addresses of one";
+            var others = string.Join(", ", _pin.Addresses.Except([$"{place.Address}"]));
+            return "the addresses lead to two clusters, and what is written to one is not in the other: "
+                + $"{place.Address} to {cluster}, {others} to {_pin.Cluster}; give the addresses of one";
         }
 
-        if (cluster != _begunAnew && revision > Connection.Reached())
+        var problem = _pin.CheckReplacement($"{place.Address}", cluster, revision, Connection.Reached());
+        if (problem is null)
         {
             _logger.Replaced(_names, cluster);
-            return null;
         }
 
-        _begunAnew = cluster;
-        return $"the cluster at {place.Address} was replaced by a new one ({cluster}): it is at revision {revision}, and this program has seen revision "
-            + $"{Connection.Reached()}. Earlier writes are missing. If that is intended, restart this program; if not, correct the address or restore a backup";
+        return problem;
     }
 
     /// <summary>Other nodes of the cluster, by their own word. One of them may be out of reach from here: then it is forgotten again.</summary>
