@@ -1,7 +1,7 @@
 using System.CommandLine;
-using Doozer.Cli;
 using Orleans.Doozer.Clustering;
 using Orleans.Doozer.KeyStore;
+using Orleans.Doozer.Operations.Console;
 using Orleans.Doozer.Protocol.Wire;
 using Orleans.Doozer.Runtime.Journal;
 

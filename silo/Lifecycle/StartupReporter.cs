@@ -1,7 +1,7 @@
 using Orleans.Doozer.Clustering;
 using Orleans.Doozer.Consensus;
 using Orleans.Doozer.Gateway;
-using Orleans.Doozer.Protocol.Cluster;
+using Orleans.Doozer.Operations.Health;
 using Orleans.Doozer.Runtime.Front;
 using Orleans.Doozer.Runtime.Stores;
 using Orleans.Doozer.Viewer;

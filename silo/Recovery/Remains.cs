@@ -1,8 +1,8 @@
-using Doozer.Cli;
-using Doozer.Cli.Copies;
 using Microsoft.Extensions.Logging.Abstractions;
 using Orleans.Doozer;
 using Orleans.Doozer.KeyStore;
+using Orleans.Doozer.Operations.Console;
+using Orleans.Doozer.Operations.Dump;
 using Orleans.Doozer.Runtime.Journal;
 using Orleans.Doozer.Runtime.Stores;
 
@@ -35,7 +35,7 @@ internal static class Remains
         var text = new OutputWriter(output);
         foreach (var file in store.Walk(Glob.Everything).Where(file => !ControlFiles.Contains(file.Path) && store.LeaseOf(file.Path).IsNone))
         {
-            TreeText.Write(text, file.Path, file.Value.Span);
+            DumpFormat.Write(text, file.Path, file.Value.Span);
             await text.FlushIfLargeAsync(cancellationToken);
         }
 

@@ -1,4 +1,4 @@
-using Doozer.Cli;
+using Orleans.Doozer.Operations.Console;
 
 namespace Doozer.Silo;
 

@@ -1,6 +1,6 @@
 using System.Collections;
 using System.Globalization;
-using Doozer.Cli;
+using Orleans.Doozer.Operations.Console;
 
 namespace Doozer.Silo;
 

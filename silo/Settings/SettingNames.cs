@@ -1,5 +1,5 @@
 using System.Text.RegularExpressions;
-using Doozer.Cli;
+using Orleans.Doozer.Operations.Console;
 
 namespace Doozer.Silo;
 

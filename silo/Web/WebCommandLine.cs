@@ -1,6 +1,6 @@
 using System.CommandLine;
 using System.Net.Sockets;
-using Doozer.Cli;
+using Orleans.Doozer.Operations.Console;
 
 namespace Doozer.Silo.Web;
 

@@ -1,7 +1,7 @@
 using System.Diagnostics.CodeAnalysis;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Options;
-using Orleans.Doozer.Protocol.Cluster;
+using Orleans.Doozer.Operations.Health;
 using Orleans.Doozer.Runtime;
 using Orleans.Doozer.Runtime.Diagnostics;
 
@@ -95,7 +95,7 @@ internal sealed record NodeState(string Name, string? Reason, ServingNode? Servi
 internal sealed class ServingNode(IStoreNode store, IStoreInspector inspector, DoozerMetrics metrics, DoozerOptions options)
 {
     private readonly CancellationTokenSource _stopped = new();
-    private volatile Verdict? _verdict;
+    private volatile HealthSummary? _health;
 
     public IStoreNode Store => store;
 
@@ -109,13 +109,13 @@ internal sealed class ServingNode(IStoreNode store, IStoreInspector inspector, D
     public CancellationToken Stopped => _stopped.Token;
 
     /// <summary>How the cluster stood when somebody last asked all nodes; null before.</summary>
-    public Verdict? Verdict
+    public HealthSummary? Health
     {
-        get => _verdict;
+        get => _health;
         set
         {
-            _verdict = value;
-            metrics.IsStopped = value is { Standing: Standing.Stopped };
+            _health = value;
+            metrics.IsStopped = value is { Status: ClusterHealth.Stopped };
         }
     }
 

@@ -1,7 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 using Microsoft.Extensions.Time.Testing;
-using Orleans.Doozer.Protocol.Cluster;
+using Orleans.Doozer.Operations.Health;
 using Orleans.Doozer.Testing;
 using Orleans.Doozer.TestingHost;
 using Orleans.Doozer.Viewer.Tests.Support;
@@ -22,18 +22,18 @@ public sealed class HealthTests
             await AskAsync(site, "/readyz?verbose"));
         Assert.Equal((HttpStatusCode.OK, "[+]loop ok\nlivez check passed\n"), await AskAsync(site, "/livez?verbose"));
 
-        // The node's own first look would come to another verdict later: this waits for its end.
+        // The node's own first look would come to another summary later: this waits for its end.
         Assert.Equal(HttpStatusCode.OK, (await AskAsync(site, "/api/cluster")).Status);
 
         // What the cluster's state is only all nodes together know: this one has room on its disk.
-        site.Shown.State.Serving!.Verdict = new(Standing.Stopped, "Writes are unavailable: the disks of db2 and db3 are full.", "Free space on db2 and db3.");
+        site.Shown.State.Serving!.Health = new(ClusterHealth.Stopped, "Writes are unavailable: the disks of db2 and db3 are full.", "Free space on db2 and db3.");
         var (status, text) = await AskAsync(site, "/readyz");
         Assert.Equal(HttpStatusCode.ServiceUnavailable, status);
         Assert.Contains("[-]writes failed: Writes are unavailable: the disks of db2 and db3 are full. Free space on db2 and db3.\n", text, StringComparison.Ordinal);
         Assert.Matches("""\ndoozer_writable\{[^}]*\} 0[ \n]""", (await AskAsync(site, "/metrics")).Text);
 
         // Without its nodes nobody could delete anything.
-        site.Shown.State.Serving!.Verdict = new(Standing.Stopped, "Writes are unavailable: the store is full.", "Delete files.") { TakesDeletes = true };
+        site.Shown.State.Serving!.Health = new(ClusterHealth.Stopped, "Writes are unavailable: the store is full.", "Delete files.") { AcceptsDeletes = true };
         Assert.Equal((HttpStatusCode.OK, "ok"), await AskAsync(site, "/readyz"));
         (_, text) = await AskAsync(site, "/readyz?verbose");
         Assert.Contains("[!]writes warns: Writes are unavailable: the store is full. Delete files.\n", text, StringComparison.Ordinal);

@@ -84,7 +84,7 @@ public sealed class StatusTests(SharedCluster shared)
 
         var refused = await DoozerAsync(cluster.Uri, "members", "add", dead);
         Assert.Equal(2, refused.ExitCode);
-        Assert.Contains("is unreachable from here (connection refused)", refused.Error, StringComparison.Ordinal);
+        Assert.Contains("is unreachable (connection refused)", refused.Error, StringComparison.Ordinal);
 
         var added = await DoozerAsync(cluster.Uri, "members", "add", dead, "--force");
         Assert.True(added.ExitCode == 0, added.Error);

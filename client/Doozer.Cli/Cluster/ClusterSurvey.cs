@@ -45,7 +45,7 @@ internal sealed class ClusterSurvey(DoozerUri uri, TimeSpan timeout) : IDisposab
             }
         }
 
-        return await JudgeAsync(await AskAgainAsync(cancellationToken), cancellationToken);
+        return await EvaluateAsync(await AskAgainAsync(cancellationToken), cancellationToken);
     }
 
     /// <summary>Counts leases and locks on the node that is furthest; null when no node has joined.</summary>
@@ -60,7 +60,7 @@ internal sealed class ClusterSurvey(DoozerUri uri, TimeSpan timeout) : IDisposab
     {
         long reference = await AskAgainAsync(cancellationToken);
         await ReadControlFilesAsync(cancellationToken);
-        return await JudgeAsync(reference, cancellationToken);
+        return await EvaluateAsync(reference, cancellationToken);
     }
 
     /// <inheritdoc/>
@@ -75,14 +75,10 @@ internal sealed class ClusterSurvey(DoozerUri uri, TimeSpan timeout) : IDisposab
     private static IEnumerable<ServerAddress> AddressOf(NodeEntry node) =>
         ServerAddress.TryParse(node.Address, out ServerAddress address) ? [address] : [];
 
-    // Outside the network of the nodes, as on the host of containers, some may be out of reach that reach each other.
-    private async Task<ClusterState> JudgeAsync(long reference, CancellationToken cancellationToken)
+    private Task<ClusterState> EvaluateAsync(long reference, CancellationToken cancellationToken)
     {
-        ClusterState state = ClusterState.From(control, Answers(), reference);
         NodeProbe? witness = probes.Values.FirstOrDefault(probe => Judge(probe).Report is { Joined: true, Leader.Length: > 0 });
-        return !state.IsHealthy && state.VotersFull == 0 && witness is not null && await witness.HearsMajorityAsync(cancellationToken)
-            ? ClusterState.From(control, Answers(), reference, decides: true)
-            : state;
+        return ClusterState.EvaluateAsync(control, Answers(), reference, witness, cancellationToken);
     }
 
     // How far a node is behind is measured by what the others had before it was asked: so a busy store does not look late.

@@ -33,7 +33,7 @@ internal sealed record MemberChange(
         if (!force)
         {
             RequireHealthy(state);
-            RequireCaughtUp(node, shortId);
+            RequireNoProblem(state, node);
         }
 
         List<string> voters = [.. HoldersOf(state.Slots).Where(holder => holder != target.Holder), node.Id];
@@ -117,23 +117,12 @@ internal sealed record MemberChange(
         }
     }
 
-    private static void RequireCaughtUp(NodeState node, string shortId)
+    private static void RequireNoProblem(ClusterState state, NodeState node)
     {
-        string? problem = node.Health switch
+        if (node.Problem is { } problem)
         {
-            NodeHealth.Joining => "has not copied the data yet; wait until 'doozer status' shows it as healthy",
-            NodeHealth.DiskFull => "has a full disk; free some space",
-            NodeHealth.Unreachable or NodeHealth.Gone => $"is unreachable from here ({node.Reason}); start it",
-            NodeHealth.Broken => $"is broken ({node.Reason}); start it again",
-            NodeHealth.DiskFailing => $"has a failing disk ({node.Reason}); repair or replace it",
-            NodeHealth.Stopping => "is stopping; start it again",
-            NodeHealth.Behind when node.IsLate =>
-                string.Create(CultureInfo.InvariantCulture, $"is {node.Lag} revisions behind; wait until it has caught up"),
-            _ => null,
-        };
-        if (problem is not null)
-        {
-            throw new CommandException($"node {shortId} {problem}, or use --force to add it anyway");
+            string explanation = problem.Explain(AffectedNodes.ByAddress(state, [node]));
+            throw new CommandException($"cannot add node {state.Short(node.Id)} without --force: {explanation}");
         }
     }
 

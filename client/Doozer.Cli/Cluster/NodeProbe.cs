@@ -7,7 +7,7 @@ using Orleans.Doozer.Protocol.Wire;
 namespace Doozer.Cli.Cluster;
 
 /// <summary>Asks the node at one address, and none else, how it stands; each question has a deadline.</summary>
-internal sealed class NodeProbe(DoozerUri uri, ServerAddress address, TimeSpan timeout) : IDisposable
+internal sealed class NodeProbe(DoozerUri uri, ServerAddress address, TimeSpan timeout) : INodeProbe, IDisposable
 {
     private WireConnection? connection;
 
@@ -69,8 +69,8 @@ internal sealed class NodeProbe(DoozerUri uri, ServerAddress address, TimeSpan t
     internal Task<LockCounts> CountLocksAsync(long revision, CancellationToken cancellationToken) =>
         LockCounts.ReadAsync(SendAsync, revision, cancellationToken);
 
-    /// <summary>Whether a majority of the voters answers the node: else it cannot tell the newest revision.</summary>
-    internal async Task<bool> HearsMajorityAsync(CancellationToken cancellationToken)
+    /// <inheritdoc/>
+    public async Task<bool> ReachesQuorumAsync(CancellationToken cancellationToken)
     {
         try
         {

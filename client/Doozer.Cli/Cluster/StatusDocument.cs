@@ -59,7 +59,7 @@ internal sealed record StatusDocument(
 
     private static StatusDocument Describe(ClusterState state, LockCounts? locks)
     {
-        Verdict verdict = Verdict.Of(state);
+        HealthSummary summary = HealthSummary.Of(state);
         VoterReserve reserve = state.IsHealthy ? state.Reserve : new VoterReserve(false, state.Summary, []);
         return new StatusDocument(
             Known(state.Name),
@@ -84,9 +84,9 @@ internal sealed record StatusDocument(
             VoterMayFail = reserve.MayFail,
             VoterMayFailReason = Known(reserve.Reason),
             ZonesNeeded = reserve.Zones,
-            Standing = verdict.StandingName,
-            Sentence = verdict.Sentence,
-            NextStep = Known(verdict.Next),
+            Standing = summary.StatusName,
+            Sentence = summary.Description,
+            NextStep = Known(summary.Remedy),
         };
     }
 

@@ -19,7 +19,7 @@ internal static class StatusText
                 node.Address,
                 .. zone.Select(_ => node.Zone),
                 RoleOf(node),
-                HealthOf(node),
+                NodeProblems.ColumnOf(node),
                 hasState ? Number(node.Report!.Revision) : "",
                 hasState ? Number(node.Report!.AppliedSlot) : "",
                 hasState ? Number(node.Lag) : "",
@@ -46,7 +46,7 @@ internal static class StatusText
             }
             else if (state.Find(slot.Holder) is { } holder)
             {
-                table.Add(slot.Name, holder.Id, holder.Address, RoleOf(holder), HealthOf(holder));
+                table.Add(slot.Name, holder.Id, holder.Address, RoleOf(holder), NodeProblems.ColumnOf(holder));
             }
             else
             {
@@ -56,7 +56,7 @@ internal static class StatusText
 
         foreach (NodeState node in state.Nodes.Where(node => state.Slots.All(slot => slot.Holder != node.Id)))
         {
-            table.Add("", node.Id, node.Address, RoleOf(node), HealthOf(node));
+            table.Add("", node.Id, node.Address, RoleOf(node), NodeProblems.ColumnOf(node));
         }
 
         return $"{Heading(state)}{table}{state.Summary}\n";
@@ -69,20 +69,6 @@ internal static class StatusText
         NodeRole.Follower => "follower",
         NodeRole.Standby => "standby",
         _ => "none",
-    };
-
-    internal static string HealthOf(NodeState node) => node.Health switch
-    {
-        NodeHealth.Healthy => "healthy",
-        NodeHealth.Behind => string.Create(
-            CultureInfo.InvariantCulture, $"behind by {node.Lag} revision{(node.Lag == 1 ? "" : "s")}"),
-        NodeHealth.Joining when node.Waits => "waiting",
-        NodeHealth.Joining => "joining: has not copied the data yet",
-        NodeHealth.DiskFull => "disk full: gives no votes until there is room",
-        NodeHealth.DiskFailing => "disk failing",
-        NodeHealth.Broken => "broken",
-        NodeHealth.Stopping => "stopping",
-        _ => $"unreachable: {node.Reason}",
     };
 
     /// <summary>The two largest units: precise enough to see a restart.</summary>

@@ -2,7 +2,7 @@ using System.Buffers.Binary;
 using System.Runtime.CompilerServices;
 using Doozer.Cli.Sessions;
 using Google.Protobuf;
-using Orleans.Doozer.KeyStore;
+using Orleans.Doozer;
 using Orleans.Doozer.KeyStore.Protocol;
 using Orleans.Doozer.Protocol;
 using Orleans.Doozer.Protocol.Wire;

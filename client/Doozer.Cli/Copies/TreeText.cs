@@ -1,7 +1,7 @@
-using System.Globalization;
 using System.Text;
 using Google.Protobuf;
 using Orleans.Doozer.KeyStore.Protocol;
+using Orleans.Doozer.Operations.Dump;
 using Orleans.Doozer.Protocol.Wire;
 
 namespace Doozer.Cli.Copies;
@@ -25,8 +25,8 @@ internal sealed record TreeFile(string Path, ByteString Value)
     internal static bool IsControl(string path) => path == "/ctl" || path.StartsWith("/ctl/", StringComparison.Ordinal);
 }
 
-/// <summary>Writes and reads trees as text.</summary>
-internal static partial class TreeText
+/// <summary>Parses the input of <c>doozer load</c>.</summary>
+internal static class TreeText
 {
     /// <summary>Reads all lines.</summary>
     /// <exception cref="CommandException">One cannot be read; the message says which and why.</exception>
@@ -53,7 +53,7 @@ internal static partial class TreeText
                 : !paths.Add(path) ? $"{path} appears twice"
                 : null;
             ByteString value = ByteString.Empty;
-            problem ??= space < 0 ? null : Unescape(line[(space + 1)..], out value);
+            problem ??= space < 0 ? null : DumpFormat.Unescape(line[(space + 1)..], out value);
             problem ??= end < 0 && number > 1 ? "the final newline is missing, so the input may be truncated; if it is complete, add the newline" : null;
             if (problem is not null)
             {
@@ -64,41 +64,5 @@ internal static partial class TreeText
         }
 
         return files;
-    }
-
-    /// <summary>Reads a content; says what is wrong with it, or null.</summary>
-    private static string? Unescape(ReadOnlySpan<byte> text, out ByteString value)
-    {
-        byte[] bytes = new byte[text.Length];
-        int count = 0;
-        value = ByteString.Empty;
-        while (!text.IsEmpty)
-        {
-            byte first = text[0];
-            int length = 1;
-            if (first == '\\')
-            {
-                (length, first) = text.Length < 2 ? (0, first) : text[1] switch
-                {
-                    (byte)'\\' => (2, (byte)'\\'),
-                    (byte)'n' => (2, (byte)'\n'),
-                    (byte)'r' => (2, (byte)'\r'),
-                    (byte)'t' => (2, (byte)'\t'),
-                    (byte)'x' when text.Length >= 4 && byte.TryParse(text[2..4], NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out byte part) => (4, part),
-                    _ => (0, first),
-                };
-            }
-
-            if (length == 0)
-            {
-                return @"a backslash in a value must be written as \\";
-            }
-
-            bytes[count++] = first;
-            text = text[length..];
-        }
-
-        value = UnsafeByteOperations.UnsafeWrap(bytes.AsMemory(0, count));
-        return null;
     }
 }

@@ -1,6 +1,7 @@
 using Doozer.Cli.Copies;
 using Doozer.Cli.Sessions;
 using Orleans.Doozer.KeyStore.Protocol;
+using Orleans.Doozer.Operations.Dump;
 using Orleans.Doozer.Protocol;
 using Orleans.Doozer.Protocol.Wire;
 
@@ -69,7 +70,7 @@ internal sealed class DumpCommand : Verb
             }
 
             isEmpty = false;
-            TreeText.Write(context.Output, file.Path, file.Value.Span);
+            DumpFormat.Write(context.Output, file.Path, file.Value.Span);
             await context.Output.FlushIfLargeAsync(cancellationToken);
         }
 

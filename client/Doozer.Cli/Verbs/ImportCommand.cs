@@ -6,6 +6,7 @@ using Doozer.Cli.Sessions;
 using Google.Protobuf;
 using Orleans.Doozer;
 using Orleans.Doozer.KeyStore.Protocol;
+using Orleans.Doozer.Operations.Dump;
 using Orleans.Doozer.Protocol.Wire;
 
 namespace Doozer.Cli.Verbs;
@@ -172,10 +173,10 @@ internal sealed class ImportCommand : Verb
         {
             if (change.Old is not null)
             {
-                TreeText.Write(output, $"- {change.Path}", change.Old.Span);
+                DumpFormat.Write(output, $"- {change.Path}", change.Old.Span);
             }
 
-            TreeText.Write(output, $"+ {change.Path}", change.Value.Span);
+            DumpFormat.Write(output, $"+ {change.Path}", change.Value.Span);
             await output.FlushIfLargeAsync(cancellationToken);
         }
     }

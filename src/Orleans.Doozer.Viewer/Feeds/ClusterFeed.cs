@@ -1,7 +1,7 @@
 using Orleans.Doozer.Consensus;
 using Orleans.Doozer.Gateway.Verbs;
 using Orleans.Doozer.KeyStore;
-using Orleans.Doozer.Protocol.Cluster;
+using Orleans.Doozer.Operations.Health;
 using Orleans.Doozer.Protocol.Wire;
 using Orleans.Doozer.Runtime.Diagnostics;
 using Orleans.Doozer.Runtime.Front;
@@ -32,7 +32,7 @@ internal sealed class ClusterFeed(TimeProvider time)
     /// </summary>
     public async Task MindAsync(ServingNode serving)
     {
-        var isStopped = serving.Verdict is { Standing: Standing.Stopped };
+        var isStopped = serving.Health is { Status: ClusterHealth.Stopped };
         if (!_look.IsCompleted || (!isStopped && _lookedAt is { } at && time.GetElapsedTime(at) < LookInterval))
         {
             return;
@@ -69,8 +69,8 @@ internal sealed class ClusterFeed(TimeProvider time)
         var answers = await NodeQuestion.AskAllAsync(inspector.Nodes, inspector.AskStatusAsync, time);
         var replaced = answers.All(answer => answer.Answer is not null) ? [] : await finding;
         var state = await JudgeAsync(serving, view, answers, reference, replaced);
-        var verdict = serving.Verdict = Verdict.Of(state);
-        var (away, since) = _absences.Look([.. answers.Where(answer => answer.Answer is null).Select(answer => answer.Node.Value)], verdict.StandingName);
+        var summary = serving.Health = HealthSummary.Of(state);
+        var (away, since) = _absences.Look([.. answers.Where(answer => answer.Answer is null).Select(answer => answer.Node.Value)], summary.StatusName);
         var slots = view is null ? [] : ControlFiles.VoterSlots(view);
         var applied = answers.Max(answer => answer.Answer?.Applied.Value) ?? 0;
         var own = serving.Store.Status;
@@ -83,21 +83,21 @@ internal sealed class ClusterFeed(TimeProvider time)
             var isAway = away.TryGetValue(answer.Node.Value, out var absence) && judged is not { IsReplaced: true };
             return node with
             {
-                Name = judged is null ? null : Verdict.NameOf(state, judged),
+                Name = judged is null ? null : state.NameOf(judged),
                 State = judged?.HealthName,
                 Problem = judged is { IsReplaced: true } ? "its disk was replaced by an empty one" : judged is { OtherCluster.Length: > 0 } ? judged.Reason : node.Problem ?? (judged is { Reason.Length: > 0 } ill ? ill.Reason : null),
                 AwaySince = isAway ? absence.Since : null,
                 AwayLonger = isAway && absence.IsLonger ? true : null,
-                Notices = judged is not null && state.NoticesOf(judged).ToList() is { Count: > 0 } notices ? notices : null,
+                Notices = judged is not null && ClusterNotices.Of(state, judged).ToList() is { Count: > 0 } notices ? notices : null,
             };
         });
         return new(
             "cluster", time.GetUtcNow().ToUnixTimeMilliseconds(), own.ClusterName, own.ClusterId, own.Store, own.Node.Value,
             NodeQuestion.NameOf(own.Leader), [.. nodes])
         {
-            Standing = verdict.StandingName,
-            Sentence = verdict.Sentence,
-            NextStep = verdict.Next.Length > 0 ? verdict.Next : null,
+            Standing = summary.StatusName,
+            Sentence = summary.Description,
+            NextStep = summary.Remedy.Length > 0 ? summary.Remedy : null,
             Summary = state.Summary,
             Remedy = state.Remedy,
             Since = since,
@@ -128,23 +128,24 @@ internal sealed class ClusterFeed(TimeProvider time)
                 : asked.answer.Answer is null && serving.Inspector.FindOtherCluster(asked.answer.Node) is { } other ? NodeAnswer.OfOther(address, other)
                 : new NodeAnswer(address, asked.answer.Answer is { } status ? StatusReports.Of(status) : null, asked.answer.Problem ?? "") { IsReplaced = replaced.Contains(asked.Address), IsRefusal = asked.answer.IsRefusal })
             .OfType<NodeAnswer>().ToList();
-        var state = ClusterState.From(members, told, reference);
-        return !state.IsHealthy && state.VotersFull == 0 && view is not null && !serving.Store.Leader.IsNone && await HearsMajorityAsync(serving)
-            ? ClusterState.From(members, told, reference, decides: true) : state;
+        var witness = view is null || serving.Store.Leader.IsNone ? null : new LocalProbe(serving, time);
+        return await ClusterState.EvaluateAsync(members, told, reference, witness, CancellationToken.None);
     }
 
-    /// <summary>Whether a majority answers this node, though it could not ask all of them.</summary>
-    private async Task<bool> HearsMajorityAsync(ServingNode serving)
+    private sealed class LocalProbe(ServingNode serving, TimeProvider time) : INodeProbe
     {
-        using var patience = new CancellationTokenSource(MajorityPatience, time);
-        try
+        public async Task<bool> ReachesQuorumAsync(CancellationToken cancellationToken)
         {
-            await serving.Store.ReadAsync(DoozerRead.Linearizable, patience.Token);
-            return true;
-        }
-        catch (Exception exception) when (exception is OperationCanceledException or DoozerException)
-        {
-            return false;
+            using var timeout = new CancellationTokenSource(MajorityPatience, time);
+            try
+            {
+                await serving.Store.ReadAsync(DoozerRead.Linearizable, timeout.Token);
+                return true;
+            }
+            catch (Exception exception) when (exception is OperationCanceledException or DoozerException)
+            {
+                return false;
+            }
         }
     }
 

@@ -1,7 +1,7 @@
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Orleans.Doozer.Gateway.Verbs;
-using Orleans.Doozer.Protocol.Cluster;
+using Orleans.Doozer.Operations.Health;
 
 namespace Orleans.Doozer.Viewer.Health;
 
@@ -69,8 +69,8 @@ internal sealed class Checks(ViewerNode node, DoozerViewerOptions options, TimeP
 
     /// <summary>What the first page and <c>doozer status</c> say too. A node whose store is full is ready all the same: if all are, nobody could delete anything without them.</summary>
     private HealthCheckResult Writes() => node.State.Serving is not { } serving ? NotReady
-        : serving.Verdict is { Standing: Standing.Stopped } stopped ? new(stopped.TakesDeletes ? HealthStatus.Degraded : HealthStatus.Unhealthy, $"{stopped.Sentence} {stopped.Next}")
-        : serving.Store.Status is { IsStoreFull: true } status ? HealthCheckResult.Degraded(ClusterState.DescribeCrowded(StatusReports.Of(status)))
+        : serving.Health is { Status: ClusterHealth.Stopped } stopped ? new(stopped.AcceptsDeletes ? HealthStatus.Degraded : HealthStatus.Unhealthy, $"{stopped.Description} {stopped.Remedy}")
+        : serving.Store.Status is { IsStoreFull: true } status ? HealthCheckResult.Degraded(ClusterNotices.DescribeLowMemory(StatusReports.Of(status)))
         : HealthCheckResult.Healthy();
 
     private HealthCheckResult Disk() => node.State.Serving?.Store.Status switch

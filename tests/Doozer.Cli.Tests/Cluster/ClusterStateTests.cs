@@ -163,7 +163,7 @@ public sealed class ClusterStateTests
         string text = StatusText.Of(state);
         Assert.Contains("\nNODE1: start 2\nNODE2: start 3\nNO QUORUM: no node serves; those that run wait for others\n", text, StringComparison.Ordinal);
         Assert.Contains("  waiting  ", text, StringComparison.Ordinal);
-        Assert.Equal("10.0.0.1:8046: start 2", Verdict.Of(state).Next);
+        Assert.Equal("10.0.0.1:8046: start 2", HealthSummary.Of(state).Remedy);
         Assert.Contains("\"reason\": \"start 2\"", StatusDocument.Of(state), StringComparison.Ordinal);
     }
 
@@ -203,7 +203,7 @@ public sealed class ClusterStateTests
         ClusterState state = States.Of(change: report => report.Revision -= report.Node == States.Id(3) ? 12 : 0);
 
         Assert.Equal((NodeHealth.Behind, 12), (state.Nodes[2].Health, state.Nodes[2].Lag));
-        Assert.Equal("behind by 12 revisions", StatusText.HealthOf(state.Nodes[2]));
+        Assert.Equal("behind by 12 revisions", NodeProblems.ColumnOf(state.Nodes[2]));
         Assert.True(state.IsHealthy);
     }
 
@@ -257,7 +257,7 @@ public sealed class ClusterStateTests
         ClusterState state = ClusterState.From(control, [States.Answers(States.Report(1, 1, 1))], States.Now);
 
         Assert.Equal((NodeHealth.Gone, reason), (state.Nodes[1].Health, state.Nodes[1].Reason));
-        Assert.Equal($"unreachable: {reason}", StatusText.HealthOf(state.Nodes[1]));
+        Assert.Equal($"unreachable: {reason}", NodeProblems.ColumnOf(state.Nodes[1]));
     }
 
     [Fact]

@@ -108,15 +108,16 @@ public sealed class MemberChangeTests
         ClusterState state = States.Of([4], four: true);
 
         Assert.Equal(
-            "node NODE4 is unreachable from here (connection refused); start it, or use --force to add it anyway",
+            "cannot add node NODE4 without --force: 10.0.0.4:8046 is unreachable (connection refused). Start 10.0.0.4:8046. "
+            + "If it is running, check its host for a network partition or a hang.",
             Refusal(() => MemberChange.Add(state, States.Id(4), null, force: false)));
         Assert.Equal(4, MemberChange.Add(state, States.Id(4), null, force: true).Voters.Count);
     }
 
     [Theory]
     [InlineData(100, true, null)]
-    [InlineData(101, true, "is 101 revisions behind; wait until it has caught up")]
-    [InlineData(0, false, "has not copied the data yet; wait until 'doozer status' shows it as healthy")]
+    [InlineData(101, true, "is 101 revisions behind. Wait until it has caught up.")]
+    [InlineData(0, false, "has not copied the data yet. Wait until it has caught up.")]
     public void Add_NotCaughtUp_IsRefusedUnlessForced(long lag, bool joined, string? problem)
     {
         ClusterState state = States.Of(four: true, change: report =>
@@ -128,7 +129,7 @@ public sealed class MemberChangeTests
         if (problem is not null)
         {
             Assert.Equal(
-                $"node NODE4 {problem}, or use --force to add it anyway",
+                $"cannot add node NODE4 without --force: 10.0.0.4:8046 {problem}",
                 Refusal(() => MemberChange.Add(state, States.Id(4), null, force: false)));
         }
 

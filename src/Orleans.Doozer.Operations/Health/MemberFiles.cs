@@ -1,4 +1,4 @@
-namespace Orleans.Doozer.Protocol.Cluster;
+namespace Orleans.Doozer.Operations.Health;
 
 /// <summary>A CAL slot: a file below <c>/ctl/cal</c> that holds the id of a voter, or nothing.</summary>
 internal sealed record VoteSlot(string Name, string Holder, long Revision)

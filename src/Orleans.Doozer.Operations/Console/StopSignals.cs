@@ -1,6 +1,6 @@
 using System.Runtime.InteropServices;
 
-namespace Doozer.Cli;
+namespace Orleans.Doozer.Operations.Console;
 
 /// <summary>SIGINT, SIGTERM and SIGQUIT end the process cleanly, at whatever point it is.</summary>
 /// <remarks>Nothing here is disposed: who sends one signal may send another, as <c>timeout</c> does, and that may come while the process

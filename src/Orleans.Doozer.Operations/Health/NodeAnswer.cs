@@ -1,6 +1,7 @@
+using Orleans.Doozer.Protocol;
 using Orleans.Doozer.Protocol.Wire;
 
-namespace Orleans.Doozer.Protocol.Cluster;
+namespace Orleans.Doozer.Operations.Health;
 
 /// <summary>What a node answered, or why it did not.</summary>
 internal sealed record NodeAnswer(ServerAddress Address, StatusReport? Report, string Reason)

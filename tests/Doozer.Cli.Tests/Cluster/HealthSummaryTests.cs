@@ -5,7 +5,7 @@ using Orleans.Doozer.Protocol;
 namespace Doozer.Cli.Tests.Cluster;
 
 /// <summary>What somebody is told who was just woken.</summary>
-public sealed class VerdictTests
+public sealed class HealthSummaryTests
 {
     [Theory]
     [InlineData("", "good", "The cluster can write, and one more node may fail.", "")]
@@ -24,7 +24,7 @@ public sealed class VerdictTests
     [InlineData("crowded 1 2, silent 3", "stopped", "Writes are unavailable: the store is full and accepts only deletes.", "Delete files")]
     [InlineData("crowded 1 2 3", "stopped", "Writes are unavailable: the store is full and accepts only deletes.", "Delete files")]
     [InlineData("certificate 3", "warning", "The cluster can write, and one more node may fail.", "the certificate of 10.0.0.3:8046 ends tomorrow")]
-    public void Verdict_ByTrouble_SaysWhetherOneCanWriteAndWhatToDo(string trouble, string standing, string sentence, string next)
+    public void Summary_ByTrouble_SaysWhetherOneCanWriteAndWhatToDo(string trouble, string standing, string sentence, string next)
     {
         ILookup<string, int> nodes = trouble.Split(", ").Select(kind => kind.Split(' ')).SelectMany(words => words.Skip(1).Select(node => (Kind: words[0], Node: int.Parse(node))))
             .ToLookup(ill => ill.Kind, ill => ill.Node);
@@ -39,10 +39,10 @@ public sealed class VerdictTests
             report.Notice.AddRange(Has("certificate") ? ["the certificate of 10.0.0.3:8046 ends tomorrow"] : []);
         });
 
-        Verdict verdict = Verdict.Of(state);
-        Assert.Equal((standing, sentence), (verdict.StandingName, verdict.Sentence));
-        Assert.StartsWith(next, verdict.Next, StringComparison.Ordinal);
-        Assert.Equal(next.Length == 0, verdict.Next.Length == 0);
+        HealthSummary summary = HealthSummary.Of(state);
+        Assert.Equal((standing, sentence), (summary.StatusName, summary.Description));
+        Assert.StartsWith(next, summary.Remedy, StringComparison.Ordinal);
+        Assert.Equal(next.Length == 0, summary.Remedy.Length == 0);
 
         // Programs and people are told the same, by every way.
         Assert.Equal(standing != "stopped", state.TakesWrites);
@@ -55,65 +55,65 @@ public sealed class VerdictTests
     [Theory]
     [InlineData(1, "good", "The cluster can write. It has one voter: writes wait while it restarts.")]
     [InlineData(2, "warning", "The cluster can write, but no node may fail: there are only 2 voters.")]
-    public void Verdict_FewVoters_SaysWhatThatMeans(int voters, string standing, string sentence)
+    public void Summary_FewVoters_SaysWhatThatMeans(int voters, string standing, string sentence)
     {
         int[] all = [.. Enumerable.Range(1, voters)];
         var control = new MemberFiles(States.Now, [.. all.Select(node => States.Slot(node, node))], [.. all.Select(States.Entry)]);
 
-        Verdict verdict = Verdict.Of(ClusterState.From(control, [.. all.Select(node => States.Answers(States.Report(node, 1, all)))], States.Now));
+        HealthSummary summary = HealthSummary.Of(ClusterState.From(control, [.. all.Select(node => States.Answers(States.Report(node, 1, all)))], States.Now));
 
-        Assert.Equal((standing, sentence), (verdict.StandingName, verdict.Sentence));
+        Assert.Equal((standing, sentence), (summary.StatusName, summary.Description));
     }
 
     [Fact]
-    public void Verdict_NodesHaveJustStarted_SaysToWaitBeforeAnythingElse()
+    public void Summary_NodesHaveJustStarted_SaysToWaitBeforeAnythingElse()
     {
         StatusReport report = States.Report(1, 0);
         report.Joined = false;
 
-        Verdict verdict = Verdict.Of(ClusterState.From(new MemberFiles(States.Now, [], []), [States.Answers(report)], States.Now));
+        HealthSummary summary = HealthSummary.Of(ClusterState.From(new MemberFiles(States.Now, [], []), [States.Answers(report)], States.Now));
 
-        Assert.StartsWith("A node needs a few seconds after it starts.", verdict.Next, StringComparison.Ordinal);
+        Assert.StartsWith("A node needs a few seconds after it starts.", summary.Remedy, StringComparison.Ordinal);
     }
 
     /// <summary>Machines that were made from one image all have one name, and who is to go there needs the address.</summary>
     [Fact]
-    public void Verdict_NodesWhoseMachinesHaveOneName_AreNamedByTheirAddresses()
+    public void Summary_NodesWhoseMachinesHaveOneName_AreNamedByTheirAddresses()
     {
         int[] all = [1, 2, 3];
         var control = new MemberFiles(States.Now, [.. all.Select(node => States.Slot(node, node))], [.. all.Select(node => States.Entry(node) with { HostName = "vm" })]);
 
-        Verdict verdict = Verdict.Of(ClusterState.From(control, [.. all.Select(node => node == 3 ? States.Silent(3) : States.Answers(States.Report(node, 1, all)))], States.Now));
+        HealthSummary summary = HealthSummary.Of(ClusterState.From(control, [.. all.Select(node => node == 3 ? States.Silent(3) : States.Answers(States.Report(node, 1, all)))], States.Now));
 
-        Assert.Contains("10.0.0.3:8046 is not responding", verdict.Sentence, StringComparison.Ordinal);
-        Assert.StartsWith("Start 10.0.0.3:8046.", verdict.Next, StringComparison.Ordinal);
+        Assert.Contains("10.0.0.3:8046 is not responding", summary.Description, StringComparison.Ordinal);
+        Assert.StartsWith("Start 10.0.0.3:8046.", summary.Remedy, StringComparison.Ordinal);
     }
 
     [Fact]
-    public void Verdict_NodesHaveAnotherSecret_SaysThatAndNotThatTheyAreDown()
+    public void Summary_NodesHaveAnotherSecret_SaysThatAndNotThatTheyAreDown()
     {
         int[] all = [1, 2, 3];
         var control = new MemberFiles(States.Now, [.. all.Select(node => States.Slot(node, node))], [.. all.Select(States.Entry)]);
 
-        Verdict verdict = Verdict.Of(ClusterState.From(
+        HealthSummary summary = HealthSummary.Of(ClusterState.From(
             control, [States.Answers(States.Report(1, 1, all)), .. all[1..].Select(node => States.Silent(node, "it has another secret") with { IsRefusal = true })], States.Now));
 
-        Assert.Equal("Writes are unavailable: 10.0.0.2:8046 and 10.0.0.3:8046 are running but reject the connection: it has another secret.", verdict.Sentence);
-        Assert.StartsWith("Give all nodes the same secret", verdict.Next, StringComparison.Ordinal);
+        Assert.Equal("Writes are unavailable: 10.0.0.2:8046 and 10.0.0.3:8046 are running but reject the connection: it has another secret.", summary.Description);
+        Assert.StartsWith("Give all nodes the same secret", summary.Remedy, StringComparison.Ordinal);
     }
 
     /// <summary>Its connections to the other nodes are older than the end.</summary>
     [Fact]
-    public void Verdict_CertificateOfTheLeaderHasEnded_SaysToReplaceIt()
+    public void Summary_CertificateOfTheLeaderHasEnded_SaysToReplaceIt()
     {
         int[] all = [1, 2, 3];
         var control = new MemberFiles(States.Now, [.. all.Select(node => States.Slot(node, node))], [.. all.Select(States.Entry)]);
         NodeAnswer ended = States.Silent(1, "its certificate is not accepted here: 'db1' expired on 2026-12-25") with { IsRefusal = true };
 
-        Verdict verdict = Verdict.Of(ClusterState.From(control, [ended, .. all[1..].Select(node => States.Answers(States.Report(node, 1, all)))], States.Now, decides: true));
+        HealthSummary summary = HealthSummary.Of(ClusterState.From(control, [ended, .. all[1..].Select(node => States.Answers(States.Report(node, 1, all)))], States.Now, isQuorumConfirmed: true));
 
-        Assert.StartsWith("The cluster can write, but 10.0.0.1:8046 is running but rejects the connection: its certificate", verdict.Sentence, StringComparison.Ordinal);
-        Assert.Contains("unexpired certificates from one CA. A replaced certificate reloads", verdict.Next, StringComparison.Ordinal);
+        Assert.StartsWith("The cluster can write, but 10.0.0.1:8046 is running but rejects the connection: its certificate", summary.Description, StringComparison.Ordinal);
+        Assert.Contains("unexpired certificates from one CA. A replaced certificate reloads", summary.Remedy, StringComparison.Ordinal);
     }
 
     /// <summary>They were started with an empty data directory and without the list of nodes, and founded clusters of their own.</summary>
@@ -122,16 +122,16 @@ public sealed class VerdictTests
         "Stop 10.0.0.3:8046, and start it with another, empty data directory and -a 10.0.0.1:8046,10.0.0.2:8046,10.0.0.3:8046.", 3)]
     [InlineData("Writes are unavailable: 10.0.0.2:8046 and 10.0.0.3:8046 belong to cluster c2.",
         "Stop 10.0.0.2:8046 and 10.0.0.3:8046, and start them with the data directory that belongs to this cluster.", 2, 3)]
-    public void Verdict_AnotherClusterIsAtANodesAddress_SaysThatAndHowItComesBack(string sentence, string next, params int[] strangers)
+    public void Summary_AnotherClusterIsAtANodesAddress_SaysThatAndHowItComesBack(string sentence, string next, params int[] strangers)
     {
         int[] all = [1, 2, 3];
         var control = new MemberFiles(States.Now, [.. all.Select(node => States.Slot(node, node))], [.. all.Select(States.Entry)]);
 
         ClusterState state = ClusterState.From(
             control, [.. all.Select(node => strangers.Contains(node) ? NodeAnswer.OfOther(States.Address(node), "c2") : States.Answers(States.Report(node, 1, all)))], States.Now);
-        Verdict verdict = Verdict.Of(state);
+        HealthSummary summary = HealthSummary.Of(state);
 
-        Assert.Equal((sentence, next), (verdict.Sentence, verdict.Next));
+        Assert.Equal((sentence, next), (summary.Description, summary.Remedy));
         Assert.Equal(strangers.Length == 2, state.Remedy?.StartsWith(next, StringComparison.Ordinal) == true);
     }
 
@@ -143,15 +143,15 @@ public sealed class VerdictTests
         "Start 10.0.0.1:8046 and 10.0.0.2:8046 with the old disks if they still exist; only if they are permanently lost, stop 10.0.0.3:8046, which has the data, and start it once more at a terminal with --recover.", 1, 2)]
     [InlineData(true, "warning", "The cluster can write, but no other node may fail now: the disk of 10.0.0.2:8046 was replaced by an empty one.",
         "Wait: 10.0.0.2:8046 copies the data, and gets a vote after a minute (--timeout).", 2)]
-    public void Verdict_DisksWereReplaced_SaysSoAndTheWayOut(bool isAsked, string standing, string sentence, string next, params int[] replaced)
+    public void Summary_DisksWereReplaced_SaysSoAndTheWayOut(bool isAsked, string standing, string sentence, string next, params int[] replaced)
     {
         int[] all = [1, 2, 3];
         var control = new MemberFiles(States.Now, [.. all.Select(node => States.Slot(node, node))], [.. all.Select(States.Entry)]);
 
         ClusterState state = ClusterState.From(control, [.. all.Select(node => !replaced.Contains(node) ? States.Answers(States.Report(node, 3, all)) : isAsked ? New(node) : States.Silent(node) with { IsReplaced = true })], States.Now);
-        Verdict verdict = Verdict.Of(state);
+        HealthSummary summary = HealthSummary.Of(state);
 
-        Assert.Equal((standing, sentence, next), (verdict.StandingName, verdict.Sentence, verdict.Next));
+        Assert.Equal((standing, sentence, next), (summary.StatusName, summary.Description, summary.Remedy));
         Assert.Equal(standing == "stopped", state.Remedy?.Contains("doozerd -l 10.0.0.3:8046 -a 10.0.0.1:8046,10.0.0.2:8046,10.0.0.3:8046 --recover", StringComparison.Ordinal) == true);
 
         static NodeAnswer New(int node)

@@ -1,11 +1,13 @@
 using System.Buffers;
 using System.Globalization;
 using System.Text;
+using Google.Protobuf;
+using Orleans.Doozer.Operations.Console;
 
-namespace Doozer.Cli.Copies;
+namespace Orleans.Doozer.Operations.Dump;
 
-/// <content>How it is written, also by doozerd.</content>
-internal static partial class TreeText
+/// <summary>The text format of a dump: one line for each file, with its path, a space and its escaped value.</summary>
+internal static class DumpFormat
 {
     /// <summary>Writes a file's line.</summary>
     internal static void Write(OutputWriter output, string path, ReadOnlySpan<byte> value)
@@ -20,6 +22,42 @@ internal static partial class TreeText
         }
 
         output.Write("\n");
+    }
+
+    /// <summary>Decodes an escaped value. Returns an error message, or null on success.</summary>
+    internal static string? Unescape(ReadOnlySpan<byte> text, out ByteString value)
+    {
+        byte[] bytes = new byte[text.Length];
+        int count = 0;
+        value = ByteString.Empty;
+        while (!text.IsEmpty)
+        {
+            byte first = text[0];
+            int length = 1;
+            if (first == '\\')
+            {
+                (length, first) = text.Length < 2 ? (0, first) : text[1] switch
+                {
+                    (byte)'\\' => (2, (byte)'\\'),
+                    (byte)'n' => (2, (byte)'\n'),
+                    (byte)'r' => (2, (byte)'\r'),
+                    (byte)'t' => (2, (byte)'\t'),
+                    (byte)'x' when text.Length >= 4 && byte.TryParse(text[2..4], NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out byte part) => (4, part),
+                    _ => (0, first),
+                };
+            }
+
+            if (length == 0)
+            {
+                return @"a backslash in a value must be written as \\";
+            }
+
+            bytes[count++] = first;
+            text = text[length..];
+        }
+
+        value = UnsafeByteOperations.UnsafeWrap(bytes.AsMemory(0, count));
+        return null;
     }
 
     private static void WriteRune(OutputWriter output, Rune rune, ReadOnlySpan<byte> bytes, bool isText, bool isAtEnd)

@@ -1,4 +1,4 @@
-namespace Orleans.Doozer.Protocol.Cluster;
+namespace Orleans.Doozer.Operations.Health;
 
 /// <summary>The shortest beginnings that tell some ids apart.</summary>
 internal sealed class IdPrefixes

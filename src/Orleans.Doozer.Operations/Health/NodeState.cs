@@ -1,6 +1,7 @@
+using Orleans.Doozer.Protocol;
 using Orleans.Doozer.Protocol.Wire;
 
-namespace Orleans.Doozer.Protocol.Cluster;
+namespace Orleans.Doozer.Operations.Health;
 
 /// <summary>What a node is in its cluster.</summary>
 internal enum NodeRole
@@ -50,11 +51,13 @@ internal enum NodeHealth
 /// <param name="Address">Where clients find it; empty when nobody knows.</param>
 internal sealed record NodeState(string Id, string Address)
 {
-    private const long LagMax = 100;
-
     internal NodeRole Role { get; init; }
 
-    internal NodeHealth Health { get; init; }
+    /// <summary>Gets the node's row of <see cref="NodeProblems"/>, or null if it has no problem.</summary>
+    internal NodeProblem? Problem => NodeProblems.Find(this);
+
+    internal NodeHealth Health =>
+        !IsReachable && !Votes ? NodeHealth.Gone : Problem?.Health ?? (Lag > 0 ? NodeHealth.Behind : NodeHealth.Healthy);
 
     /// <summary>Why it is unreachable, broken, or its disk failing; or what it waits for.</summary>
     internal string Reason { get; init; } = "";
@@ -83,10 +86,10 @@ internal sealed record NodeState(string Id, string Address)
     internal string OtherCluster { get; init; } = "";
 
     /// <summary>Whether it runs, and cannot serve before other nodes do.</summary>
-    internal bool Waits => Health == NodeHealth.Joining && Reason.Length > 0;
+    internal bool Waits => Problem == NodeProblems.Waiting;
 
-    /// <summary>So far behind that it would hold up the others: until it has caught up they are one voter fewer.</summary>
-    internal bool IsLate => Lag > LagMax;
+    /// <summary>Gets whether the store exceeds this node's size limit.</summary>
+    internal bool LacksMemory => Report is { StoreFull: true };
 
     /// <summary>Where it is, as its <c>--zone</c> says; empty when it says nothing.</summary>
     internal string Zone => Entry?.Zone ?? "";

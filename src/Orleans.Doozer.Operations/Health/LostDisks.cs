@@ -1,6 +1,6 @@
 using System.Globalization;
 
-namespace Orleans.Doozer.Protocol.Cluster;
+namespace Orleans.Doozer.Operations.Health;
 
 /// <summary>What an operator is told of nodes that came back with empty disks, or do not come back, while too few others have the data. The log, the web view and <c>doozer status</c>
 /// all say it with these words, whoever found it out.</summary>

@@ -1,4 +1,4 @@
-namespace Doozer.Cli;
+namespace Orleans.Doozer.Operations.Console;
 
 /// <summary>Finds what somebody meant who misspelt a word.</summary>
 internal static class Spelling

@@ -1,6 +1,6 @@
 using Orleans.Doozer.Protocol.Wire;
 
-namespace Orleans.Doozer.Protocol.Cluster;
+namespace Orleans.Doozer.Operations.Health;
 
 /// <summary>Judges each node by what the store knows of it and by what its address answered.</summary>
 internal sealed class NodeStateBuilder(
@@ -17,7 +17,6 @@ internal sealed class NodeStateBuilder(
             return node with
             {
                 Role = RoleOf(id, votes, isGone: !votes, entry),
-                Health = votes ? NodeHealth.Unreachable : NodeHealth.Gone,
                 Reason = DescribeSilence(address),
                 IsReplaced = there.Exists(other => other.IsReplaced || (other.Report is { } stranger && !voters.Contains(stranger.Node))),
                 IsRefusal = there.Exists(other => other.IsRefusal),
@@ -25,30 +24,21 @@ internal sealed class NodeStateBuilder(
             };
         }
 
-        long lag = Math.Max(0, reference - report.Revision);
         return node with
         {
             Role = RoleOf(id, votes, isGone: false, entry),
-            Health = report.Broken.Length > 0 ? NodeHealth.Broken
-                : report.DiskFull ? NodeHealth.DiskFull
-                : report.DiskProblem.Length > 0 ? NodeHealth.DiskFailing
-                : report.Stopping ? NodeHealth.Stopping
-                : !report.Joined ? NodeHealth.Joining
-                : lag > 0 ? NodeHealth.Behind
-                : NodeHealth.Healthy,
             Reason = report.Broken.Length > 0 ? report.Broken : report.DiskProblem.Length > 0 ? report.DiskProblem : report.Waits,
-            Lag = lag,
+            Lag = Math.Max(0, reference - report.Revision),
         };
     }
 
     /// <summary>Addresses that the user named and where no known node is.</summary>
-    internal IEnumerable<NodeState> BuildStrangers(IReadOnlyList<NodeState> known) =>
+    internal IEnumerable<NodeState> BuildUnknown(IReadOnlyList<NodeState> known) =>
         from answer in answers
         where answer.Report is null && !known.Any(node => node.IsAt(answer.Address))
         select new NodeState("", answer.Address.ToString())
         {
             Role = NodeRole.None,
-            Health = NodeHealth.Gone,
             Reason = answer.Reason,
         };
 

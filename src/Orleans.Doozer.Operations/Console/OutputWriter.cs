@@ -2,7 +2,7 @@ using System.Buffers;
 using System.Text;
 using Orleans.Doozer.Protocol.Wire;
 
-namespace Doozer.Cli;
+namespace Orleans.Doozer.Operations.Console;
 
 /// <summary>Standard output has no reader any more: the command ends quietly, as a filter does.</summary>
 internal sealed class OutputClosedException() : Exception("standard output is closed");

@@ -1,7 +1,7 @@
 using System.Buffers.Binary;
 using System.IO.Hashing;
 
-namespace Orleans.Doozer.KeyStore;
+namespace Orleans.Doozer;
 
 /// <summary>
 /// The frame around each chunk of a snapshot: format, number, whether it is the last, and a checksum over these, the content and

@@ -1,6 +1,4 @@
-using System.Globalization;
-
-namespace Orleans.Doozer.Protocol.Cluster;
+namespace Orleans.Doozer.Operations.Health;
 
 /// <summary>Whether one more voter may fail or be stopped, and writes go on: the one answer for the last line of <c>status</c>, for its JSON document, and so
 /// for whoever restarts nodes one after the other.</summary>
@@ -25,7 +23,7 @@ internal sealed record VoterReserve(bool? MayFail, string Reason, IReadOnlyList<
     /// <summary>Judges a cluster that has a quorum.</summary>
     internal static VoterReserve Of(ClusterState state)
     {
-        if (state.IsSeenByOthersOnly)
+        if (state.IsQuorumConfirmed)
         {
             return new(null, "from here it cannot be seen whether another voter may fail", []);
         }
@@ -46,10 +44,10 @@ internal sealed record VoterReserve(bool? MayFail, string Reason, IReadOnlyList<
             return new(false, "the voters are changing", []);
         }
 
-        List<string> help = [.. state.Voters.Where(voter => ProblemOf(state, voter) is null)];
-        if (help.Count <= state.Quorum)
+        List<NodeState> reliable = [.. state.VoterNodes.Where(voter => ProblemOf(state, voter) is null)];
+        if (reliable.Count <= state.Quorum)
         {
-            string problems = string.Join(", ", state.Voters.Select(voter => ProblemOf(state, voter)).OfType<string>());
+            string problems = string.Join(", ", state.VoterNodes.Select(voter => ProblemOf(state, voter)).OfType<string>());
             return new(false, problems.Length > 0 ? problems : state.Voters.Count == 1 ? "there is only 1 voter" : $"there are only {state.Voters.Count} voters", []);
         }
 
@@ -59,27 +57,15 @@ internal sealed record VoterReserve(bool? MayFail, string Reason, IReadOnlyList<
             return new(false, $"only {state.Short(roomy.Id)} has memory enough for the store", []);
         }
 
-        ILookup<string, string> zones = help.ToLookup(voter => state.Find(voter)?.Zone ?? "", StringComparer.Ordinal);
-        return new(true, "", [.. zones.Where(zone => zone.Key.Length > 0 && help.Count - zone.Count() < state.Quorum).Select(zone => zone.Key).Order(StringComparer.Ordinal)]);
+        ILookup<string, NodeState> zones = reliable.ToLookup(voter => voter.Zone, StringComparer.Ordinal);
+        return new(true, "", [.. zones.Where(zone => zone.Key.Length > 0 && reliable.Count - zone.Count() < state.Quorum).Select(zone => zone.Key).Order(StringComparer.Ordinal)]);
     }
 
-    /// <summary>Why writes could not rest on a voter if another one failed now; null when they could.</summary>
-    private static string? ProblemOf(ClusterState state, string id)
+    /// <summary>Returns why the quorum could not rely on a voter if another one failed now, or null if it could.</summary>
+    private static string? ProblemOf(ClusterState state, NodeState voter)
     {
-        string name = state.Short(id);
-        return state.Find(id) switch
-        {
-            { IsReplaced: true } => $"the disk of {name} was replaced",
-            null or { Health: NodeHealth.Unreachable or NodeHealth.Gone } => $"{name} is unreachable",
-            { Health: NodeHealth.Broken } => $"{name} is broken",
-            { Health: NodeHealth.DiskFull } => $"the disk of {name} is full",
-            { Health: NodeHealth.DiskFailing } => $"the disk of {name} is failing",
-            { Waits: true } => $"{name} still waits for others",
-            { Health: NodeHealth.Joining } => $"{name} has not copied the data yet",
-            { Health: NodeHealth.Stopping } => $"{name} is stopping",
-            { IsLate: true, Lag: var lag } => string.Create(CultureInfo.InvariantCulture, $"{name} is {lag} revisions behind"),
-            { Report.Leader: var leader } when leader != state.Leader => $"{name} does not hear the leader",
-            _ => null,
-        };
+        string name = state.Short(voter.Id);
+        return voter.Problem?.Brief(new(state, voter, [name]))
+            ?? (voter.Report?.Leader == state.Leader ? null : $"{name} does not hear the leader");
     }
 }

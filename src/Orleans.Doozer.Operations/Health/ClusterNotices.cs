@@ -1,0 +1,43 @@
+using Orleans.Doozer.Protocol;
+using Orleans.Doozer.Protocol.Wire;
+
+namespace Orleans.Doozer.Operations.Health;
+
+/// <summary>Warnings that do not affect a node's ability to vote, such as a certificate that expires soon.</summary>
+internal static class ClusterNotices
+{
+    private const string MixedVersions =
+        "The nodes run different versions. Upgrade all of them: what only the newer one can write is refused until then.";
+
+    /// <summary>Returns the distinct notices of all nodes, then those about the cluster.</summary>
+    internal static IEnumerable<string> Of(ClusterState state)
+    {
+        IEnumerable<string> notices = state.Nodes.SelectMany(node => Of(state, node)).Distinct(StringComparer.Ordinal);
+        int versions = state.Nodes.Select(node => node.Version).Where(version => version.Length > 0).Distinct().Count();
+        return versions > 1 ? notices.Append(MixedVersions) : notices;
+    }
+
+    /// <summary>Returns the notices about one node.</summary>
+    internal static IEnumerable<string> Of(ClusterState state, NodeState node)
+    {
+        IEnumerable<string> reported = node.Report?.Notice ?? [];
+        return node.LacksMemory && !state.IsStoreFull ? reported.Prepend(DescribeLowMemory(node.Report!)) : reported;
+    }
+
+    /// <summary>Returns the first notice with the name of its node, or null if there is none.</summary>
+    internal static string? First(ClusterState state)
+    {
+        if (state.Nodes.FirstOrDefault(node => Of(state, node).Any()) is not { } node)
+        {
+            return Of(state).FirstOrDefault();
+        }
+
+        (string name, string notice) = (state.NameOf(node), ServerError.Printable(Of(state, node).First()));
+        return notice.Contains(name, StringComparison.Ordinal) ? notice : $"{name}: {notice}";
+    }
+
+    /// <summary>Describes a node whose size limit is below the size of the store.</summary>
+    internal static string DescribeLowMemory(StatusReport report) =>
+        $"{ServerError.Printable(report.Address)} has too little memory: the store has {report.Bytes} bytes, and this node takes "
+        + $"{report.MaxBytes} (MaxStoreBytes, at most an eighth of the memory it may use). Give it more.";
+}

@@ -1,0 +1,177 @@
+using Orleans.Doozer.Protocol;
+using Orleans.Doozer.Protocol.Wire;
+
+namespace Orleans.Doozer.Operations.Health;
+
+/// <summary>One observation of a cluster: its nodes, voters and leader, and whether it has a quorum.</summary>
+internal sealed class ClusterState
+{
+    private readonly IdPrefixes _prefixes;
+
+    private ClusterState(MemberFiles members, StatusReport? newest, IReadOnlyList<NodeState> nodes, string leader)
+    {
+        Name = newest?.ClusterName ?? "";
+        ClusterId = newest?.ClusterId ?? "";
+        Revision = newest?.Revision ?? 0;
+        SlotsRevision = members.Revision;
+        Slots = members.Slots;
+        Voters = [.. newest?.Voters ?? []];
+        RegisterKeepers = [.. (nodes.FirstOrDefault(node => node.Id == leader)?.Report ?? newest)?.Register ?? []];
+        Nodes = nodes;
+        Leader = leader;
+        _prefixes = new IdPrefixes(nodes.Select(node => node.Id).Where(id => id.Length > 0));
+    }
+
+    internal string Name { get; }
+
+    internal string ClusterId { get; }
+
+    /// <summary>Gets the revision of the node with the highest applied slot.</summary>
+    internal long Revision { get; }
+
+    /// <summary>Gets the CAL slots, which name the voters once all pending changes have taken effect.</summary>
+    internal IReadOnlyList<VoteSlot> Slots { get; }
+
+    /// <summary>Gets the revision at which the slots were read.</summary>
+    internal long SlotsRevision { get; }
+
+    /// <summary>Gets the ids of the voters of the next log slot.</summary>
+    internal IReadOnlyList<string> Voters { get; }
+
+    internal IEnumerable<NodeState> VoterNodes => Voters.Select(Find).OfType<NodeState>();
+
+    /// <summary>Gets the nodes that store the membership register. Empty if the silos use another membership table.</summary>
+    internal IReadOnlyList<string> RegisterKeepers { get; }
+
+    /// <summary>Gets the voters in slot order, then the reachable non-voters, then the unreachable ones.</summary>
+    internal IReadOnlyList<NodeState> Nodes { get; }
+
+    /// <summary>Gets the leader according to the node with the highest ballot, or an empty string.</summary>
+    internal string Leader { get; }
+
+    /// <summary>Gets the answers of the nodes that rejected the observer's credentials.</summary>
+    internal IReadOnlyList<NodeAnswer> Refusals { get; private init; } = [];
+
+    /// <summary>Gets whether a node confirmed a quorum that the observer cannot reach itself.</summary>
+    internal bool IsQuorumConfirmed { get; private init; }
+
+    /// <summary>Gets the leader's <c>--voters</c> setting, or 0 if it is unknown.</summary>
+    internal int VotersWanted => Find(Leader)?.Report?.VotersWanted ?? 0;
+
+    /// <summary>Gets whether the leader itself reports that it leads. Other nodes may still name a crashed leader.</summary>
+    internal bool LeaderAnswers => Leader.Length > 0 && Find(Leader)?.Report?.Leader == Leader;
+
+    internal int Quorum => (Voters.Count / 2) + 1;
+
+    internal int VotersReachable => Voters.Count(IsReachable);
+
+    internal bool HasQuorum => IsQuorumConfirmed || (Voters.Count > 0 && Voters.Count(CanVote) >= Quorum);
+
+    /// <summary>Gets whether the cluster can commit log entries.</summary>
+    internal bool IsHealthy => HasQuorum && (IsQuorumConfirmed || LeaderAnswers);
+
+    /// <summary>Gets whether the store exceeds the size limit of every serving node, so that only deletes succeed.</summary>
+    internal bool IsStoreFull =>
+        Nodes.Any(node => node.LacksMemory) && Nodes.All(node => node.LacksMemory || node.Report is not { Joined: true, Broken: "" });
+
+    /// <summary>Gets whether all kinds of writes succeed.</summary>
+    internal bool TakesWrites => IsHealthy && !IsStoreFull;
+
+    /// <summary>Gets the only working voter that has enough memory for the store, if there are others that do not.</summary>
+    internal NodeState? LastWithRoom
+    {
+        get
+        {
+            List<NodeState> working = [.. VoterNodes.Where(node => CanVote(node.Id))];
+            return working.Count > 1 && working.FindAll(node => !node.LacksMemory) is [var last] ? last : null;
+        }
+    }
+
+    /// <summary>Gets whether one more voter may fail.</summary>
+    internal VoterReserve Reserve => VoterReserve.Of(this);
+
+    /// <summary>Gets the summary line of <c>doozer status</c>.</summary>
+    internal string Summary => StatusLine.Of(this);
+
+    /// <summary>Gets the procedure that restores the quorum, or null if none is needed.</summary>
+    internal string? Remedy => QuorumRemedy.Of(this);
+
+    internal IEnumerable<string> Notices => ClusterNotices.Of(this);
+
+    /// <summary>
+    /// Combines the nodes' answers, and asks <paramref name="witness"/> before reporting an outage. An observer outside the
+    /// nodes' network, such as the host of containers, may be unable to reach nodes that reach each other.
+    /// </summary>
+    /// <param name="members">The member files of the store.</param>
+    /// <param name="answers">One answer for each address that was asked.</param>
+    /// <param name="reference">The newest revision that any node had before it was asked. Lag is measured from it.</param>
+    /// <param name="witness">A node that has joined and knows a leader, or null if there is none.</param>
+    /// <param name="cancellationToken">Cancels the witness's read.</param>
+    internal static async Task<ClusterState> EvaluateAsync(
+        MemberFiles members, IReadOnlyList<NodeAnswer> answers, long reference, INodeProbe? witness,
+        CancellationToken cancellationToken)
+    {
+        ClusterState state = From(members, answers, reference);
+
+        // Voters with full disks still answer reads, so a successful read would not show that writes succeed.
+        bool needsRecheck = !state.IsHealthy && state.CountVoters(NodeProblems.DiskFull) == 0;
+        return needsRecheck && witness is not null && await witness.ReachesQuorumAsync(cancellationToken)
+            ? From(members, answers, reference, isQuorumConfirmed: true)
+            : state;
+    }
+
+    /// <summary>Combines the nodes' answers without further requests.</summary>
+    internal static ClusterState From(
+        MemberFiles members, IReadOnlyList<NodeAnswer> answers, long reference, bool isQuorumConfirmed = false)
+    {
+        var reports = new Dictionary<string, NodeAnswer>(StringComparer.Ordinal);
+        foreach (NodeAnswer answer in answers.Where(answer => answer.Report is not null))
+        {
+            reports.TryAdd(answer.Report!.Node, answer);
+        }
+
+        List<StatusReport> joined = [.. reports.Values.Select(answer => answer.Report!).Where(report => report.Joined)];
+        StatusReport? newest = joined.MaxBy(report => report.AppliedSlot);
+        string leader = joined.Where(report => report.Leader.Length > 0).MaxBy(report => report.BallotRound)?.Leader ?? "";
+        string[] voters = [.. newest?.Voters ?? []];
+        var builder = new NodeStateBuilder(voters, leader, reference, answers);
+        var entries = members.Nodes.ToDictionary(node => node.Id, StringComparer.Ordinal);
+        List<NodeState> nodes =
+        [
+            .. entries.Keys.Concat(voters).Concat(reports.Keys).Distinct()
+                .Select(id => builder.Build(id, entries.GetValueOrDefault(id), reports.GetValueOrDefault(id))),
+        ];
+        nodes.AddRange([.. builder.BuildUnknown(nodes)]);
+        IEnumerable<NodeState> ordered = nodes
+            .OrderBy(node => RankOf(node, members.Slots)).ThenBy(node => node.Id, StringComparer.Ordinal);
+        return new ClusterState(members, newest, [.. ordered], leader)
+        {
+            IsQuorumConfirmed = isQuorumConfirmed,
+            Refusals = [.. answers.Where(answer => answer.IsRefusal)],
+        };
+    }
+
+    internal NodeState? Find(string id) => Nodes.FirstOrDefault(node => node.Id == id);
+
+    internal int CountVoters(NodeProblem problem) => VoterNodes.Count(node => node.Problem == problem);
+
+    internal bool IsReachable(string id) => Find(id)?.IsReachable == true;
+
+    /// <summary>Returns whether a node could vote now if it were a voter.</summary>
+    internal bool CanVote(string id) => Find(id) is { Problem: not { PreventsVoting: true } };
+
+    /// <summary>Returns the shortest prefix that identifies a node.</summary>
+    internal string Short(string id) => _prefixes.Of(id);
+
+    /// <summary>Returns a node's address if it is known, because machines cloned from one image share a host name.</summary>
+    internal string NameOf(NodeState node) => ServerError.Printable(
+        node.Address.Length > 0 ? node.Address : node.HostName.Length > 0 ? node.HostName : Short(node.Id));
+
+    private static int RankOf(NodeState node, IReadOnlyList<VoteSlot> slots)
+    {
+        int slot = slots.TakeWhile(slot => slot.Holder != node.Id).Count();
+        return node.Votes ? slot
+            : node.Health == NodeHealth.Gone ? slots.Count + 2
+            : slots.Count + 1;
+    }
+}

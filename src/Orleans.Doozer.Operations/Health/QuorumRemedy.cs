@@ -1,0 +1,93 @@
+using Orleans.Doozer.Protocol.Wire;
+
+namespace Orleans.Doozer.Operations.Health;
+
+/// <summary>The procedures that restore a lost quorum.</summary>
+/// <remarks>The last line of a procedure can be the last line of <c>doozer status</c>, which must keep its wording.</remarks>
+internal static class QuorumRemedy
+{
+    /// <summary>Returns the whole procedure, or null if the cluster has a quorum or no known voters.</summary>
+    internal static string? Of(ClusterState state)
+    {
+        if (state.HasQuorum || state.Voters.Count == 0)
+        {
+            return null;
+        }
+
+        if (state.Refusals is [var first, ..] refusals)
+        {
+            return $"The nodes at {string.Join(", ", refusals.Select(answer => answer.Address))} are running but reject the "
+                + $"connection: {first.Reason}.\nAsk again with the secret or certificate that they have. If the nodes do not "
+                + "all have the same, correct that and restart the others. Nothing is lost: do not use --recover.";
+        }
+
+        if (state.VotersReachable - state.CountVoters(NodeProblems.Broken) >= state.Quorum)
+        {
+            return state.CountVoters(NodeProblems.DiskFull) > 0
+                ? "Free space on the disks that are full; writes then go on by themselves."
+                : null;
+        }
+
+        return state.VotersReachable >= state.Quorum
+            ? "Start the broken nodes again; their logs say why they stopped."
+            : $"{RestartVoters(state)}\n{Recover(state)}";
+    }
+
+    /// <summary>Returns the remedy if so many disks were replaced that the other voters are no majority; otherwise null.</summary>
+    internal static string? ForLostDisks(ClusterState state) =>
+        HasLostDisks(state) ? $"{LostDisks.Mend(Replaced(state), [AddressOf(Newest(state))])}." : null;
+
+    /// <summary>Describes how to bring back nodes that now belong to another cluster.</summary>
+    internal static string Rejoin(ClusterState state, IReadOnlyList<string> nodes)
+    {
+        // Without a quorum, the cluster needs the data that these nodes had.
+        string directory = state.HasQuorum
+            ? $"another, empty data directory and -a {NodeList(state)}"
+            : "the data directory that belongs to this cluster";
+        return $"Stop {LostDisks.Join(nodes)}, and start {(nodes.Count == 1 ? "it" : "them")} with {directory}";
+    }
+
+    private static string RestartVoters(ClusterState state)
+    {
+        if (HasLostDisks(state))
+        {
+            return $"Start the old disks of {LostDisks.Join(Replaced(state))} again if they still exist: then nothing is lost.";
+        }
+
+        List<string> foreign = [.. state.VoterNodes.Where(node => node.OtherCluster.Length > 0).Select(AddressOf)];
+        return (foreign.Count > 0 ? $"{Rejoin(state, foreign)}. " : "")
+            + $"Start the voters that are down. With {state.Quorum - state.VotersReachable} more of them, writes resume and no "
+            + "data is lost, so wait while that is possible. A node needs a few seconds after it starts.";
+    }
+
+    private static string Recover(ClusterState state)
+    {
+        // A recovering node first verifies that no other node with data is running.
+        NodeState? newest = Newest(state);
+        List<string> others = AddressesOf(
+            state.Nodes.Where(node => node.IsReachable && node != newest && (node.Votes || node.Entry is not null)));
+        string stopOthers = others.Count == 0
+            ? ""
+            : $"first stop the other {(others.Count == 1 ? "node" : "nodes")} at {string.Join(", ", others)}; then ";
+        return $"Only if too many of their disks are permanently lost: {stopOthers}stop the node at {AddressOf(newest)}, which "
+            + "has the newest data, and start it once at a terminal with --recover and its usual options, such as -d:\n"
+            + $"    doozerd -l {AddressOf(newest)} -a {NodeList(state)} --recover";
+    }
+
+    private static bool HasLostDisks(ClusterState state) => Replaced(state).Count > state.Voters.Count - state.Quorum;
+
+    private static List<string> Replaced(ClusterState state) =>
+        [.. state.VoterNodes.Where(node => node.IsReplaced).Select(AddressOf)];
+
+    private static NodeState? Newest(ClusterState state) =>
+        state.Nodes.Where(node => node.Report is { Joined: true }).MaxBy(node => node.Report!.AcceptedSlot);
+
+    // Without a quorum the address of a stopped voter may be unknown, so the addresses that the user named are included.
+    private static string NodeList(ClusterState state) =>
+        string.Join(',', AddressesOf(state.Nodes.Where(node => node.Votes || node.IsReachable || node.Id.Length == 0)));
+
+    private static List<string> AddressesOf(IEnumerable<NodeState> nodes) =>
+        [.. nodes.Select(AddressOf).Where(address => address.Length > 0).Distinct().Order(StringComparer.Ordinal)];
+
+    private static string AddressOf(NodeState? node) => ServerError.Printable(node?.Address ?? "");
+}

@@ -1,0 +1,29 @@
+namespace Orleans.Doozer.Operations.Health;
+
+/// <summary>The summary line of <c>doozer status</c>. Scripts parse it, so its wording must stay.</summary>
+internal static class StatusLine
+{
+    internal static string Of(ClusterState state)
+    {
+        string voters = $"{state.VotersReachable} of {state.Voters.Count} voters reachable";
+        string leader = state.Short(state.Leader);
+        return state switch
+        {
+            { IsHealthy: true, IsStoreFull: true } =>
+                $"STORE FULL: it takes only deletes; delete files, or give the nodes more memory; {voters}",
+            { IsQuorumConfirmed: true } => $"{voters} from here, leader {leader}, quorum ok{state.Reserve.Text}",
+            { Voters.Count: 0 } when state.Nodes.Any(node => node.Waits) =>
+                "NO QUORUM: no node serves; those that run wait for others",
+            { Voters.Count: 0 } => "NO QUORUM: none of the nodes that answered has joined a cluster",
+            { HasQuorum: false } => $"NO QUORUM: {voters}{DescribeUnableVoters(state)}",
+            { Leader.Length: 0 } => $"NO LEADER: {voters}, none of them knows a leader",
+            { LeaderAnswers: false } => $"NO LEADER: {voters}, the last known leader {leader} is unreachable or no longer leads",
+            _ => $"{voters}, leader {leader}, quorum ok{state.Reserve.Text}",
+        };
+    }
+
+    private static string DescribeUnableVoters(ClusterState state) =>
+        (state.CountVoters(NodeProblems.DiskFull) is > 0 and var full ? $", the disks of {full} are full" : "")
+        + (state.CountVoters(NodeProblems.Broken) is > 0 and var broken ? $", {broken} of them broken" : "")
+        + (state.CountVoters(NodeProblems.Waiting) is > 0 and var waiting ? $", {waiting} of them cannot serve yet" : "");
+}
