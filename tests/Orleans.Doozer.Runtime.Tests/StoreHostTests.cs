@@ -48,21 +48,17 @@ public sealed class StoreHostTests : IDisposable
     }
 
     [Fact]
-    public async Task Reads_GaveUpAndADiskIsFull_NamesItAndTheReadThatWorks()
+    public async Task Reads_TimeOutWithAFullDisk_NameTheDiskAndTheReadThatWorks()
     {
-        await using var journal = new MemoryJournal();
+        using var scratch = new Journal.ScratchDirectory();
+        await using var open = new Journal.OpenJournal(scratch.Path, new JournalOptions { Room = () => Room.Little });
         var voters = new ConfigurationChange(new(1), new VotingConfiguration([_identity.Self, Other]));
-        var services = new StoreHostServices(
-            _identity, DispatchProxy.Create<IGrainFactory, Slow>(), new NodeLocator(DispatchProxy.Create<IClusterMembershipService, Slow>()), journal,
-            new() { RequestTimeout = TimeSpan.FromMilliseconds(20) }, TimeProvider.System, NullLogger.Instance, _metrics, 1, error => Assert.Fail(error.ToString()))
-        { Peers = new FullPeer() };
-        await using var host = new StoreHost(
-            "default", services, new ReplicaOptions(), PersistedState.Empty, SnapshotCodec.Decode(SnapshotCodec.Encode(_empty, [voters])));
-        host.Start();
+        await using var host = Start(open.Journal, SnapshotCodec.Decode(SnapshotCodec.Encode(_empty, [voters])));
 
         var refusal = await Assert.ThrowsAsync<DoozerUnavailableException>(() => host.Reads.WaitAsync(default));
 
-        Assert.Contains("full disks of 10.0.0.2:8046; a local read still works", refusal.Message, StringComparison.Ordinal);
+        Assert.Contains($"the disk of node {_identity.Self} is full", refusal.Message, StringComparison.Ordinal);
+        Assert.Contains("free space there; a local read still works", refusal.Message, StringComparison.Ordinal);
         Assert.Contains($"get -r {host.Machine!.Current.Revision}", refusal.Message, StringComparison.Ordinal);
     }
 
@@ -252,22 +248,6 @@ public sealed class StoreHostTests : IDisposable
         IJournal journal, DoozerOptions options, Action<Exception>? onFault = null, TimeProvider? time = null) => new(
         _identity, DispatchProxy.Create<IGrainFactory, Slow>(), new NodeLocator(DispatchProxy.Create<IClusterMembershipService, Slow>()), journal, options,
         time ?? TimeProvider.System, NullLogger.Instance, _metrics, 1, onFault ?? (error => Assert.Fail(error.ToString())));
-
-    /// <summary>It tells that its disk is full, and nothing else.</summary>
-    private sealed class FullPeer : IPeers, IPeer
-    {
-        public IPeer Find(string store, NodeId node) => this;
-
-        public Task<Message[]> AcceptAsync(Envelope envelope, Accept[] accepts) => new TaskCompletionSource<Message[]>().Task;
-
-        public Task<Message> AskAsync(Envelope envelope, Message request) => new TaskCompletionSource<Message>().Task;
-
-        public Task<ProposeReply> ProposeAsync(Envelope envelope, ProposeRequest request) => new TaskCompletionSource<ProposeReply>().Task;
-
-        public Task<int[]?> AskLeasesAsync(Envelope envelope, LeaseRequest request) => new TaskCompletionSource<int[]?>().Task;
-
-        public Task<string?> FindFullDiskAsync(Envelope envelope) => Task.FromResult<string?>("10.0.0.2:8046");
-    }
 
     /// <summary>An empty membership, a grain factory, a grain, a journal: their calls end only when they are cancelled.</summary>
     public class Slow : DispatchProxy

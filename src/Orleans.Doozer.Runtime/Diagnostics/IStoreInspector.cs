@@ -33,7 +33,7 @@ public interface IStoreInspector
     /// <exception cref="DoozerException">It cannot be asked now.</exception>
     Task<ProtocolPage> AskProtocolAsync(NodeId node, long after, int limit, CancellationToken cancellationToken);
 
-    /// <summary>Completes when the store's loop on this node has taken up something new: it still runs.</summary>
+    /// <summary>Completes when the store's replica on this node has taken a new input, which shows that it still steps.</summary>
     Task PingAsync(CancellationToken cancellationToken);
 }
 

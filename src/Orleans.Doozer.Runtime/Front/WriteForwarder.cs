@@ -1,6 +1,7 @@
 using Orleans.Doozer.Grains;
 using Orleans.Doozer.KeyStore;
 using Orleans.Doozer.Runtime.Grains;
+using Orleans.Doozer.Runtime.Replication;
 using Orleans.Doozer.Runtime.Stores;
 
 namespace Orleans.Doozer.Runtime.Front;
@@ -152,7 +153,7 @@ internal sealed class WriteForwarder
                 return true;
             }
 
-            var badDisks = DescribeBadDisks();
+            var badDisks = DiskProblems.Describe(_host, _services);
             write.GiveUp(
                 DoozerErrorCode.Unavailable,
                 _host.Broken is not null ? _host.WhyNotServed
@@ -162,11 +163,4 @@ internal sealed class WriteForwarder
             return false;
         });
     }
-
-    /// <summary>What this node knows of disks that keep the store from deciding; null when nothing.</summary>
-    private string? DescribeBadDisks() =>
-        _services.Journal.IsFull ? $"the disk of node {_services.Self} is full, and other disks may be too"
-        : _host.Machine?.Current is { } view && ControlFiles.VotersWithBadDisks(view) is { Count: > 0 } bad
-        ? $"no quorum accepts writes: the disk of {string.Join(" and ", bad)} is full or failing, and other disks may be too"
-        : null;
 }

@@ -6,23 +6,16 @@ using Orleans.GrainDirectory;
 
 namespace Orleans.Doozer.Runtime.Grains;
 
-/// <summary>A door to the acceptor that the silo owns.</summary>
+/// <summary>
+/// Promises and votes for one node in one store's Paxos instance. Each call steps the replica in its own turn, or shares a step
+/// that is already running. The votes belong to the silo's journal, so deactivation loses none.
+/// </summary>
 [AcceptorQuorumPlacement, GrainDirectory(NodeGrainDirectory.Name), KeepAlive, Orleans.Placement.Immovable, Reentrant]
 internal sealed class AcceptorGrain(StoreHosts stores) : NodeGrain(stores), IAcceptorGrain
 {
     public Task<Message> Prepare(Envelope envelope, Prepare prepare) => Host.ReceiveAsync(Checked(envelope), prepare);
 
-    public async Task<Message[]> Accept(Envelope envelope, Accept[] accepts)
-    {
-        var from = Checked(envelope);
-        var answers = new Task<Message>[accepts.Length];
-        for (var i = 0; i < accepts.Length; i++)
-        {
-            answers[i] = Host.ReceiveAsync(from, accepts[i]);
-        }
-
-        return await Task.WhenAll(answers);
-    }
+    public Task<Message[]> Accept(Envelope envelope, Accept[] accepts) => Host.AcceptAsync(Checked(envelope), accepts);
 
     public Task<Message> HighestAccepted(Envelope envelope, HighestAcceptedQuery query) =>
         Host.ReceiveAsync(Checked(envelope), query);

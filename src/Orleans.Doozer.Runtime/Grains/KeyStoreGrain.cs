@@ -9,7 +9,10 @@ using Orleans.GrainDirectory;
 
 namespace Orleans.Doozer.Runtime.Grains;
 
-/// <summary>A door to the replica that the silo owns.</summary>
+/// <summary>
+/// Proposes, learns and applies one store's log on one node. Each protocol call steps the replica in its own turn, or shares a
+/// step that is already running. The replica belongs to the silo, so deactivation loses nothing.
+/// </summary>
 [AcceptorQuorumPlacement, GrainDirectory(NodeGrainDirectory.Name), KeepAlive, Orleans.Placement.Immovable, Reentrant]
 internal sealed class KeyStoreGrain(StoreHosts stores) : NodeGrain(stores), IKeyStoreGrain
 {

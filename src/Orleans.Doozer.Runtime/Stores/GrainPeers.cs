@@ -39,7 +39,5 @@ internal sealed class GrainPeers(IGrainFactory grains, NodeLocator locator) : IP
         public Task<ProposeReply> ProposeAsync(Envelope envelope, ProposeRequest request) => _keyStore.Propose(envelope, request);
 
         public Task<int[]?> AskLeasesAsync(Envelope envelope, LeaseRequest request) => _keyStore.Leases(envelope, request);
-
-        public async Task<string?> FindFullDiskAsync(Envelope envelope) => await _keyStore.Status(envelope) is { IsDiskFull: true } status ? status.Address : null;
     }
 }

@@ -21,7 +21,4 @@ internal interface IPeer
     Task<ProposeReply> ProposeAsync(Envelope envelope, ProposeRequest request);
 
     Task<int[]?> AskLeasesAsync(Envelope envelope, LeaseRequest request);
-
-    /// <summary>Its address, if its disk is full.</summary>
-    Task<string?> FindFullDiskAsync(Envelope envelope) => Task.FromResult<string?>(null);
 }

@@ -4,8 +4,10 @@ using Orleans.Doozer.Runtime.Journal;
 
 namespace Orleans.Doozer.Runtime.Stores;
 
-/// <summary>Reads decided slots, which are no longer in memory, out of the journal for nodes that fetch them: beside the store's loop, and one page at
-/// a time, so that many nodes that lag cost this one a page's memory.</summary>
+/// <summary>
+/// Reads decided slots, which are no longer in memory, out of the journal for nodes that fetch them: outside the replica's steps,
+/// and one page at a time, so that many nodes that lag cost this one a page's memory.
+/// </summary>
 internal sealed class JournalReads(string store, IJournal journal) : IAsyncDisposable
 {
     private readonly SemaphoreSlim _reading = new(1);

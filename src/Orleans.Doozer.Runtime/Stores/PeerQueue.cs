@@ -3,8 +3,10 @@ using Orleans.Doozer.Consensus;
 
 namespace Orleans.Doozer.Runtime.Stores;
 
-/// <summary>How much of each peer waits here. One that sends faster than this node can take, or a loop that waits for its disk, would else
-/// fill the memory; and the others keep their share.</summary>
+/// <summary>
+/// How much of each peer waits here. One that sends faster than this node can take, or a node that waits for its disk, would else
+/// fill the memory; and the others keep their share.
+/// </summary>
 internal sealed class PeerQueue
 {
     /// <summary>What may wait of one peer, in bytes, about: a hundred times what a leader has under way, where there is memory.</summary>
@@ -49,7 +51,7 @@ internal sealed class PeerQueue
         return (share, bytes);
     }
 
-    /// <summary>The loop has taken it.</summary>
+    /// <summary>Releases the share of a message that a step has taken.</summary>
     public static void Leave(Share share, long bytes) => Interlocked.Add(ref share.Bytes, -bytes);
 
     /// <summary>What waits of one peer.</summary>

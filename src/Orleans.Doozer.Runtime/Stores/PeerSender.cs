@@ -3,8 +3,8 @@ using Orleans.Doozer.Consensus;
 namespace Orleans.Doozer.Runtime.Stores;
 
 /// <summary>
-/// Carries a replica's messages to other nodes and the answers back to the mailbox. A call that fails or times out is a
-/// lost message: the protocol sends again what it still needs. It is used by the store's loop only.
+/// Carries a replica's messages to other nodes and the answers back to the replica. A call that fails or times out is a
+/// lost message: the protocol sends again what it still needs. Only a step may call it.
 /// </summary>
 internal sealed class PeerSender(StoreHost host, StoreHostServices services)
 {
@@ -79,7 +79,7 @@ internal sealed class PeerSender(StoreHost host, StoreHostServices services)
     {
         try
         {
-            Take(peer, await call);
+            Deliver(peer, await call);
         }
         catch (Exception exception)
         {
@@ -88,15 +88,6 @@ internal sealed class PeerSender(StoreHost host, StoreHostServices services)
         finally
         {
             peer.End();
-        }
-    }
-
-    // A request in place of an answer would be answered to this node itself, as one of its own.
-    private void Take(Peer peer, Message? reply)
-    {
-        if (reply is not (null or PeerRequest))
-        {
-            host.Post(new MessageInput(peer.Node, reply, null));
         }
     }
 
@@ -104,10 +95,7 @@ internal sealed class PeerSender(StoreHost host, StoreHostServices services)
     {
         try
         {
-            foreach (var reply in await call)
-            {
-                Take(peer, reply);
-            }
+            Deliver(peer, await call);
         }
         catch (Exception exception)
         {
@@ -117,6 +105,23 @@ internal sealed class PeerSender(StoreHost host, StoreHostServices services)
         {
             peer.End();
         }
+    }
+
+    /// <summary>Delivers the replies of one call to one step.</summary>
+    private void Deliver(Peer peer, params ReadOnlySpan<Message?> replies)
+    {
+        var inputs = new StoreInput[replies.Length];
+        var count = 0;
+        foreach (var reply in replies)
+        {
+            // A request in place of a reply has no caller, so its answer would come back as one of this node's own messages.
+            if (reply is not (null or PeerRequest))
+            {
+                inputs[count++] = new MessageInput(peer.Node, reply, null);
+            }
+        }
+
+        host.Post(inputs.AsSpan(0, count));
     }
 
     private sealed class Peer(NodeId node)

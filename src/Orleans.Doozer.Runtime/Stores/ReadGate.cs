@@ -1,11 +1,14 @@
+using Orleans.Doozer.Runtime.Replication;
+
 namespace Orleans.Doozer.Runtime.Stores;
 
-/// <summary>Linearizable readers of one store: all who come before a round begins share it, and its timer.</summary>
+/// <summary>
+/// Groups the linearizable reads of one store. Reads that arrive before a step share its quorum round and timeout.
+/// </summary>
 internal sealed class ReadGate(StoreHost host, StoreHostServices services)
 {
-    private static readonly TimeSpan StatusTimeout = TimeSpan.FromSeconds(1);
     private readonly Lock _lock = new();
-    private ReadInput? _gathering;
+    private ReadInput? _latest;
 
     /// <summary>Completes when the applied state contains every write that was acknowledged before the call.</summary>
     /// <exception cref="DoozerUnavailableException">No majority answered in time.</exception>
@@ -13,58 +16,47 @@ internal sealed class ReadGate(StoreHost host, StoreHostServices services)
 
     private Task Join()
     {
+        ReadInput group;
+        bool isIdle;
         lock (_lock)
         {
-            if (_gathering is null)
+            if (_latest is { IsOpen: true })
             {
-                _gathering = new ReadInput(Close);
-                _ = GiveUpLateAsync(_gathering);
-                host.Post(_gathering);
+                return _latest.Readers.Task;
             }
 
-            return _gathering.Readers.Task;
+            isIdle = _latest is null || _latest.Readers.Task.IsCompleted;
+            group = _latest = new ReadInput();
         }
+
+        if (isIdle)
+        {
+            host.Post(group);
+        }
+        else
+        {
+            // Under load, stepping at once would give every read a group of its own. This one stays open until the pool gets to
+            // it.
+            host.Schedule(group);
+        }
+
+        _ = FailAfterTimeoutAsync(group);
+        return group.Readers.Task;
     }
 
-    private async Task GiveUpLateAsync(ReadInput input)
+    private async Task FailAfterTimeoutAsync(ReadInput group)
     {
-        var (readers, timeout) = (input.Readers, services.Options.RequestTimeout);
-        await readers.Task.WaitAsync(timeout, services.Time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ForceYielding);
-        if (!readers.Task.IsCompleted)
+        var timeout = services.Options.RequestTimeout;
+        await group.Readers.Task.WaitAsync(timeout, services.Time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (group.Readers.Task.IsCompleted)
         {
-            host.Post(input);
-            var full = await FindFullDisksAsync().ConfigureAwait(false);
-            readers.TrySetException(new DoozerUnavailableException(
-                $"no majority of the store's voters answered within {timeout.TotalSeconds:0.#} s{(full.Length > 0 ? $"; free space on the full disks of {full}" : "")}; "
-                + $"a local read still works, and so does 'doozer get -r {host.Machine?.Current.Revision}'"));
+            return;
         }
-    }
 
-    /// <summary>A store that decides nothing is not told whose disks are full: so the voters are asked.</summary>
-    private async Task<string> FindFullDisksAsync()
-    {
-        var full = await Task.WhenAll(host.Status.Voters.Select(async voter =>
-        {
-            try
-            {
-                return voter == host.Self ? (services.Journal.IsFull ? services.Options.Address : null)
-                    : services.Peers.Find(host.Store, voter) is { } peer
-                    ? await peer.FindFullDiskAsync(services.Envelope).WaitAsync(StatusTimeout, services.Time).ConfigureAwait(false) : null;
-            }
-            catch (Exception exception) when (exception is not OutOfMemoryException)
-            {
-                // It is down, or says nothing.
-                return null;
-            }
-        })).ConfigureAwait(false);
-        return string.Join(" and ", full.OfType<string>());
-    }
-
-    private void Close()
-    {
-        lock (_lock)
-        {
-            _gathering = null;
-        }
+        host.Post(group);
+        var disks = DiskProblems.Describe(host, services) is { } problem ? $"; {problem}; free space there" : "";
+        group.Readers.TrySetException(new DoozerUnavailableException(
+            $"no majority of the store's voters answered within {timeout.TotalSeconds:0.#} s{disks}; "
+            + $"a local read still works, and so does 'doozer get -r {host.Machine?.Current.Revision}'"));
     }
 }

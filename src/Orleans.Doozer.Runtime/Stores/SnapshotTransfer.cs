@@ -7,7 +7,7 @@ using Orleans.Doozer.Runtime.Journal;
 namespace Orleans.Doozer.Runtime.Stores;
 
 /// <summary>Base snapshots of one store: written behind the head, read by nodes that are too far behind, fetched when this node is.
-/// All of it runs beside the store's loop.</summary>
+/// All of it runs outside the replica's steps.</summary>
 internal sealed class SnapshotTransfer(StoreHost host, StoreHostServices services) : IAsyncDisposable
 {
     // Small, because a vote waits for the chunk that is being written (journal README); and what one transfer may take of a link that

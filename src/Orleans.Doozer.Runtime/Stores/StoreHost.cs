@@ -1,159 +1,153 @@
-using System.Threading.Channels;
-using Microsoft.Extensions.Logging;
 using Orleans.Doozer.Consensus;
 using Orleans.Doozer.Grains;
 using Orleans.Doozer.KeyStore;
 using Orleans.Doozer.Runtime.Diagnostics;
 using Orleans.Doozer.Runtime.Front;
 using Orleans.Doozer.Runtime.Grains;
-using Orleans.Doozer.Runtime.Journal;
+using Orleans.Doozer.Runtime.Replication;
 
 namespace Orleans.Doozer.Runtime.Stores;
 
 /// <summary>
-/// Runs one store's <see cref="Replica"/> on this node: a mailbox and a loop that hands it what came in, and carries out the effects as
-/// <see cref="ReplicaDriver"/> says. There is no protocol in it. It belongs to the silo: every activation of the store's grains finds this one
-/// object.
+/// Owns one store's <see cref="Replica"/> on this node, from the silo's start to its stop. Every activation of the store's grains
+/// finds this object, so a vote outlives an activation. It has no loop: the grain turn, timer or gateway request that delivers an
+/// input also steps the replica, through <see cref="ReplicaRunner"/>.
 /// </summary>
-/// <remarks>The loop runs on the thread pool. On a thread of its own 256 clients write a seventh more, and a single one a sixth less.</remarks>
-internal sealed partial class StoreHost : IReplicaHost, IAsyncDisposable
+internal sealed class StoreHost : IAsyncDisposable
 {
-    private const int InputsPerStep = 512;
-
-    // Nobody founds another cluster in less.
-    private const long LongPauseMs = 5_000;
-    private readonly Channel<StoreInput> _mailbox = Channel.CreateUnbounded<StoreInput>(new() { SingleReader = true });
-    private readonly PeerSender _peers;
-    private readonly JournalReads _journalReads;
-    private readonly IJournal _journal;
-    private readonly TimeProvider _time;
-    private readonly ILogger _logger;
-    private readonly DoozerMetrics _metrics;
-    private readonly Action<Exception> _onFault;
-    private readonly Func<Task<bool>>? _mayGoOn;
-    private readonly long _started;
+    private static readonly TimeSpan LeaveTimeout = TimeSpan.FromSeconds(1);
+    private readonly StoreHostServices _services;
     private readonly Replica _replica;
-    private readonly ReplicaDriver _driver;
-    private readonly LeaderNews _news;
-    private readonly Dictionary<long, (StoreInput Input, int Index)> _tokens = [];
-    private volatile LeaderView _leader = new(NodeId.None, Ballot.Zero, new());
-    private volatile TaskCompletionSource _appliedSignal = NewSignal();
-    private Task _loop = Task.CompletedTask;
-    private ITimer? _timer;
-    private ITimer? _wake;
-    private VotingConfiguration? _voters;
-    private long _nextToken;
-    private int _tickQueued;
+    private readonly ReplicaPublisher _publisher;
+    private readonly ReplicaRunner _runner;
+    private volatile bool _isLeaving;
+    private volatile Exception? _fault;
 
     public StoreHost(
         string store, StoreHostServices services, ReplicaOptions options, PersistedState persisted, StoreSnapshot? snapshot)
     {
         Store = store;
         Self = services.Self;
-        _journal = services.Journal;
-        _time = services.Time;
-        _logger = services.Logger;
-        _metrics = services.Metrics;
-        _onFault = services.OnFault;
-        _mayGoOn = services.MayGoOn;
-        _started = _time.GetTimestamp();
+        _services = services;
         _replica = new Replica(Self, options, persisted, snapshot, services.Seed);
-        _driver = new ReplicaDriver(Self, _replica, this);
-        _news = new LeaderNews(store, _logger, services.Options.RefuseOtherGrains ? null : voter => Machine is { } machine ? ControlFiles.Address(machine.Current, voter) : null);
-        _peers = new PeerSender(this, services);
-        _journalReads = new JournalReads(store, services.Journal);
+        _publisher = new ReplicaPublisher(this, services, _replica);
+        _runner = new ReplicaRunner(this, services, _replica, _publisher);
         Tap = new ProtocolTap(services.Time);
         Snapshots = new SnapshotTransfer(this, services);
         Reads = new ReadGate(this, services);
         Watches = new WatchHub(this, services);
         WatchStreams = new WatchStreams(this, services);
-        Publish();
+        _publisher.Publish();
     }
 
     public string Store { get; }
 
     public NodeId Self { get; }
 
-    /// <summary>What other nodes have under way here.</summary>
+    /// <summary>Gets the limit on each peer's queued requests.</summary>
     public PeerQueue Peers { get; } = new();
 
     public SnapshotTransfer Snapshots { get; }
 
     public ReadGate Reads { get; }
 
-    /// <summary>For those who look at the protocol at work.</summary>
+    /// <summary>Gets the recent protocol events, for the web UI.</summary>
     public ProtocolTap Tap { get; }
 
     public WatchHub Watches { get; }
 
     public WatchStreams WatchStreams { get; }
 
-    /// <summary>The applied state, published for readers on any thread; null until this node has joined, and once it found itself broken: what it holds may
-    /// not be true.</summary>
+    /// <summary>
+    /// Gets the applied state, which any thread may read. It is null until this node has joined, and after a fault, when the
+    /// state may be wrong.
+    /// </summary>
     public StateMachine? Machine => _fault is null ? _replica.Machine : null;
 
-    /// <summary>The applied state, to answer from.</summary>
-    /// <exception cref="DoozerUnavailableException">There is none.</exception>
+    /// <summary>Gets the applied state to answer a request from.</summary>
+    /// <exception cref="DoozerUnavailableException"><see cref="Machine"/> is null.</exception>
     public StateMachine Served => Machine ?? throw new DoozerUnavailableException(WhyNotServed);
 
-    /// <summary>What a caller is told while there is none.</summary>
+    /// <summary>Gets the error message for requests while <see cref="Machine"/> is null.</summary>
     public string WhyNotServed => _fault is null
         ? $"node {Self} has not joined store '{Store}' yet; use another node"
         : $"node {Self} has faulted and no longer serves requests; use another node";
 
-    /// <summary>Who leads, with a token that is cancelled when that changes.</summary>
-    public LeaderView Leader => _leader;
+    /// <summary>Gets the reason why this node no longer votes or serves, or null while it does.</summary>
+    public Exception? Broken => _fault;
 
-    /// <summary>Whether this node has stopped applying changes because its disk does not keep up.</summary>
-    public bool IsBacklogged => _journal.IsBacklogged;
+    /// <summary>Gets whether this node is about to stop and must not lead.</summary>
+    public bool IsLeaving => _isLeaving;
 
-    /// <summary>For how long this node has known no leader.</summary>
-    public TimeSpan Leaderless => _leader is { Node.IsNone: true } view ? _time.GetElapsedTime(view.Since ?? _started) : TimeSpan.Zero;
+    /// <summary>Gets the leader, with a token that is canceled when the leader changes.</summary>
+    public LeaderView Leader => _publisher.Leader;
 
-    /// <summary>A view of the replica for status displays and the node agent, refreshed after each step.</summary>
-    public ReplicaStatus Status { get; private set; } = ReplicaStatus.Empty;
+    /// <summary>Gets whether this node has stopped applying changes because its disk does not keep up.</summary>
+    public bool IsBacklogged => _services.Journal.IsBacklogged;
 
-    /// <summary>What all members can read (<see cref="StoreFormat"/>).</summary>
+    /// <summary>Gets how long this node has known no leader.</summary>
+    public TimeSpan Leaderless => _publisher.Leaderless;
+
+    /// <summary>Gets the replica's progress and role as of the last step.</summary>
+    public ReplicaStatus Status => _publisher.Status;
+
+    /// <summary>Gets the <see cref="StoreFormat"/> that all members can read.</summary>
     public int Format => _replica.Format;
 
-    /// <summary>Completes when slots are applied after the call.</summary>
-    public Task NextApplied => _appliedSignal.Task;
+    /// <summary>Gets a task that completes when the next slots are applied.</summary>
+    public Task NextApplied => _publisher.NextApplied;
 
-    private long NowMs => (long)_time.GetElapsedTime(_started).TotalMilliseconds;
-
-    /// <summary>Answers from now on, and does nothing of its own accord.</summary>
+    /// <summary>Starts answering requests. The replica takes no initiative until <see cref="StartClock"/>.</summary>
     public void Start()
     {
-        _loop = Task.Run(RunAsync);
+        _runner.Start();
         Watches.Start();
     }
 
-    /// <summary>Stands for election from now on. A silo that is not active yet can ask the others for their votes, but they find no way to
-    /// it: as the leader it would keep all their writes waiting until it is.</summary>
-    public void StartClock()
-    {
-        _timer ??= _time.CreateTimer(_ => QueueTick(), null, TimeSpan.Zero, Timeout.InfiniteTimeSpan);
-        _wake ??= _time.CreateTimer(_ => QueueTick(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
-    }
+    /// <summary>
+    /// Lets the replica stand for election. A silo that is not active yet could win one, but its peers could not reach it, so all
+    /// their writes would wait.
+    /// </summary>
+    public void StartClock() => _runner.StartClock();
 
-    /// <summary>A request of a peer (or of this node's own replica): completes with the reply once what it rests on is durable.</summary>
+    /// <summary>Delivers a peer's request. The reply completes once the writes that it depends on are durable.</summary>
     public Task<Message> ReceiveAsync(NodeId from, PeerRequest request)
     {
-        // The replies to these wait for the disk. The sender treats a refusal as a lost message and sends it again.
-        if (request is Prepare or Accept or AppliedQuery && _journal.IsBacklogged)
-        {
-            throw new DoozerUnavailableException($"node {Self} is not voting because its disk has a backlog of writes");
-        }
-
-        var (share, bytes) = Peers.Enter(from, request is Accept { Entry.Batch: { } batch } ? batch.Length : 0);
-        var reply = new TaskCompletionSource<Message>(TaskCreationOptions.RunContinuationsAsynchronously);
-
-        // What the replica says to itself does not come this way, and is not looked at twice. So whoever claims to be this node is nobody.
-        Post(new MessageInput(from == Self ? NodeId.None : from, request, reply, share, bytes));
-        return reply.Task;
+        var input = Admit(from, request);
+        Post(input);
+        return input.Caller!.Task;
     }
 
-    /// <summary>Commands for this node as leader; completes when the fate of each is known here.</summary>
+    /// <summary>Delivers the proposals of one call to one step, so that they share a sync.</summary>
+    public async Task<Message[]> AcceptAsync(NodeId from, Accept[] accepts)
+    {
+        var inputs = new StoreInput[accepts.Length];
+        var replies = new Task<Message>[accepts.Length];
+        var admitted = 0;
+        try
+        {
+            for (; admitted < accepts.Length; admitted++)
+            {
+                var input = Admit(from, accepts[admitted]);
+                (inputs[admitted], replies[admitted]) = (input, input.Caller!.Task);
+            }
+        }
+        finally
+        {
+            // A call that exceeds the peer's limit still makes progress with its first proposals.
+            Post(inputs.AsSpan(0, admitted));
+        }
+
+        // The journal thread resumes a direct await in the grain's queue. WhenAll alone would add a hop through the thread pool.
+        foreach (Task reply in replies)
+        {
+            await reply.ConfigureAwait(ConfigureAwaitOptions.ContinueOnCapturedContext | ConfigureAwaitOptions.SuppressThrowing);
+        }
+
+        return await Task.WhenAll(replies);
+    }
+
+    /// <summary>Proposes commands with this node as the leader. Completes when the fate of each is known here.</summary>
     public Task<ProposeReply> ProposeAsync(ProposeRequest request)
     {
         if (request.Commands.Length == 0)
@@ -166,7 +160,7 @@ internal sealed partial class StoreHost : IReplicaHost, IAsyncDisposable
         return input.Task;
     }
 
-    /// <summary>A request about leases for this node as leader; null when it does not lead.</summary>
+    /// <summary>Renews or queries leases with this node as the leader. The result is null if it is not the leader.</summary>
     public Task<int[]?> AskLeasesAsync(LeaseRequest request)
     {
         var input = new LeaseInput(request);
@@ -174,130 +168,86 @@ internal sealed partial class StoreHost : IReplicaHost, IAsyncDisposable
         return input.Reply.Task;
     }
 
-    public void Post(StoreInput input)
+    /// <summary>Queues inputs together, and steps the replica on this thread unless a step is running.</summary>
+    public void Post(params ReadOnlySpan<StoreInput> inputs) => _runner.Post(inputs);
+
+    /// <summary>Queues an input without stepping the replica on this thread.</summary>
+    public void Schedule(StoreInput input) => _runner.Schedule(input);
+
+    /// <summary>
+    /// Gives up the leadership before the silo stops, and waits briefly for a successor, so that writes barely pause.
+    /// </summary>
+    public async Task LeaveAsync(CancellationToken cancellationToken)
     {
-        if (!_mailbox.Writer.TryWrite(input))
+        if (Status.Voters.Count <= 1)
         {
-            input.Abandon();
+            return;
+        }
+
+        // The tick may step down before it returns, so the role is read first.
+        var wasLeader = Leader.Node == Self;
+        _isLeaving = true;
+        _runner.Tick();
+        if (!wasLeader)
+        {
+            return;
+        }
+
+        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        timeout.CancelAfter(LeaveTimeout);
+        while (Leader is var leader && (leader.Node == Self || leader.Node.IsNone) && !timeout.IsCancellationRequested)
+        {
+            using var either = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, leader.Changed);
+            await Task.Delay(Timeout.Infinite, either.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+    }
+
+    /// <summary>Stops voting and serving at once, and fails the waiting callers so that they use another node.</summary>
+    public void Stop(Exception reason) => TryStop(reason);
+
+    /// <summary>Stops like <see cref="Stop"/> because of a fault in this store, and reports the fault to the node.</summary>
+    public void Fault(Exception exception)
+    {
+        if (TryStop(exception))
+        {
+            StoreLog.Faulted(_services.Logger, exception is ForgottenVotesException ? null : exception, Store, exception.Message);
+            _services.OnFault(exception);
         }
     }
 
     public async ValueTask DisposeAsync()
     {
-        _timer?.Dispose();
-        _wake?.Dispose();
-        _mailbox.Writer.TryComplete();
-        await _loop;
+        await _runner.DisposeAsync();
         await Snapshots.DisposeAsync();
-        await _journalReads.DisposeAsync();
         WatchStreams.Dispose();
         await Watches.DisposeAsync();
     }
 
-    private static TaskCompletionSource NewSignal() => new(TaskCreationOptions.RunContinuationsAsynchronously);
-
-    private void QueueTick()
+    private MessageInput Admit(NodeId from, PeerRequest request)
     {
-        // One tick in the mailbox is enough: a busy loop must not find a thousand of them.
-        if (Interlocked.Exchange(ref _tickQueued, 1) == 0)
+        // The replies to these wait for the disk. The sender treats a refusal as a lost message and sends it again.
+        if (request is Prepare or Accept or AppliedQuery && IsBacklogged)
         {
-            Post(TickInput.Instance);
+            throw new DoozerUnavailableException($"node {Self} is not voting because its disk has a backlog of writes");
         }
+
+        var (share, bytes) = Peers.Enter(from, request is Accept { Entry.Batch: { } batch } ? batch.Length : 0);
+        var reply = new TaskCompletionSource<Message>(TaskCreationOptions.RunContinuationsAsynchronously);
+
+        // The replica does not validate its own messages, and they never arrive here, so a peer must not use this node's id.
+        return new MessageInput(from == Self ? NodeId.None : from, request, reply, share, bytes);
     }
 
-    private async Task RunAsync()
+    private bool TryStop(Exception reason)
     {
-        try
+        if (Interlocked.CompareExchange(ref _fault, reason, null) is not null)
         {
-            for (var lastMs = NowMs; await _mailbox.Reader.WaitToReadAsync();)
-            {
-                // Nodes that were frozen together are still a majority, though the operator may have given them up: what they acknowledged now would be lost.
-                if (NowMs - lastMs > LongPauseMs && _timer is not null && _mayGoOn is not null && !await _mayGoOn())
-                {
-                    Stop(new DoozerUnavailableException("it was paused, and the other nodes continued without it"));
-                    break;
-                }
-
-                lastMs = NowMs;
-                _replica.WallMs = _time.GetUtcNow().ToUnixTimeMilliseconds();
-                for (var taken = 0; taken < InputsPerStep && _mailbox.Reader.TryRead(out var input); taken++)
-                {
-                    Take(input);
-                }
-
-                if (_fault is not null)
-                {
-                    break;
-                }
-
-                _driver.Finish(NowMs);
-                Publish();
-            }
+            return false;
         }
-        catch (Exception exception)
-        {
-            // As in a crash: what the step has not carried out yet is lost, and what has left needs none of it (ReplicaDriver).
-            Fault(exception);
-        }
-        finally
-        {
-            Abandon();
-        }
-    }
 
-    private void Take(StoreInput input)
-    {
-        var now = NowMs;
-        var effects = _driver.Effects;
-        switch (input)
-        {
-            case MessageInput { Message: Fetched { Entries.Length: > 0 } } fetched when _journal.IsBacklogged:
-                // Dropped like a lost reply, so that catching up proceeds at the speed of the disk.
-                fetched.Taken();
-                break;
-            case MessageInput message:
-                message.Taken();
-                var reply = _replica.Receive(message.From, message.Message, now, effects);
-                if (reply is not Untrue)
-                {
-                    Note(message.From, message.Message);
-                }
-
-                _driver.Answer(reply, message.From, message.Caller);
-                break;
-            case ProposeInput propose:
-                for (var i = 0; i < propose.Commands.Length; i++)
-                {
-                    _tokens.Add(++_nextToken, (propose, i));
-                    _replica.Propose(_nextToken, propose.Commands[i], effects);
-                }
-
-                break;
-            case LeaseInput leases:
-                _tokens.Add(++_nextToken, (leases, 0));
-                _replica.Leases(_nextToken, leases.Request, now, effects);
-                break;
-            case ReadInput { Token: 0 } read:
-                read.Close();
-                _tokens.Add(read.Token = ++_nextToken, (read, 0));
-                _replica.Read(read.Token);
-                break;
-            case ReadInput read:
-                _tokens.Remove(read.Token);
-                _replica.StopReading(read.Token);
-                break;
-            case TickInput:
-                Volatile.Write(ref _tickQueued, 0);
-                Tap.Expire();
-                _replica.MayLead = !_isLeaving && !_journal.IsFull && !_journal.IsBacklogged;
-                _replica.Tick(now, effects);
-                _timer?.Change(TimeSpan.FromMilliseconds(_replica.NextTickMs(now) - now), Timeout.InfiniteTimeSpan);
-                break;
-            case ActionInput action:
-                action.Run(_replica, now, effects);
-                break;
-            default:
-                throw new InvalidOperationException($"unknown input {input.GetType().Name}");
-        }
+        _runner.Close();
+        _publisher.WakeWaiters();
+        Watches.WakeAll();
+        return true;
     }
 }

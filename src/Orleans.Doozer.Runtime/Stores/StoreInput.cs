@@ -5,10 +5,10 @@ using Orleans.Doozer.Runtime.Grains;
 
 namespace Orleans.Doozer.Runtime.Stores;
 
-/// <summary>Something for the store's loop.</summary>
+/// <summary>An input for a step of the replica.</summary>
 internal abstract class StoreInput
 {
-    /// <summary>The loop has ended: whoever waits is told.</summary>
+    /// <summary>Notifies the waiting caller that no step will answer it.</summary>
     public virtual void Abandon()
     {
     }
@@ -84,16 +84,21 @@ internal sealed class LeaseInput(LeaseRequest request) : StoreInput
     public override void Abandon() => Reply.TrySetResult(null);
 }
 
-/// <summary>Readers that share a quorum round: posted when the first has come, and again when they gave up.</summary>
-internal sealed class ReadInput(Action close) : StoreInput
+/// <summary>Reads that share a quorum round. It is posted for the first read, and again if the reads time out.</summary>
+internal sealed class ReadInput : StoreInput
 {
+    private int _isClosed;
+
     public TaskCompletionSource Readers { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-    /// <summary>Under which the replica knows them; 0 before the loop has taken them.</summary>
+    /// <summary>Gets or sets the replica's token for these reads, which is 0 until a step takes the input.</summary>
     public long Token { get; set; }
 
-    /// <summary>The round begins: later readers wait for the one after.</summary>
-    public void Close() => close();
+    /// <summary>Gets whether a read may still join, because the round has not begun.</summary>
+    public bool IsOpen => Volatile.Read(ref _isClosed) == 0;
+
+    /// <summary>Excludes later reads. It is a full fence, so that every thread sees it before the round reads any vote.</summary>
+    public void Close() => Interlocked.Exchange(ref _isClosed, 1);
 
     public override void Abandon() => Readers.TrySetException(Stopped());
 }

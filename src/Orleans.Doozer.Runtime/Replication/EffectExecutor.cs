@@ -1,0 +1,182 @@
+using Orleans.Doozer.Consensus;
+using Orleans.Doozer.KeyStore;
+using Orleans.Doozer.Runtime.Journal;
+using Orleans.Doozer.Runtime.Stores;
+
+namespace Orleans.Doozer.Runtime.Replication;
+
+/// <summary>
+/// Executes the effects of a step in the order in which <see cref="ReplicaDriver"/> calls it: sends messages, appends to the
+/// journal and completes the waiting callers. Only <see cref="Reply"/> also runs outside a step.
+/// </summary>
+internal sealed class EffectExecutor(StoreHost host, StoreHostServices services, Acceptor acceptor, ReplicaClock clock)
+    : IReplicaHost, IAsyncDisposable
+{
+    // A peer that sends one invalid message may send thousands.
+    private const long InvalidMessageLogIntervalMs = 60_000;
+    private readonly PeerSender _peers = new(host, services);
+    private readonly JournalReads _journalReads = new(host.Store, services.Journal);
+    private readonly Dictionary<long, (StoreInput Input, int Index)> _waiters = [];
+    private long _lastToken;
+    private long? _invalidMessageLoggedMs;
+
+    /// <summary>Registers a caller that waits for an effect.</summary>
+    /// <param name="input">The caller's input.</param>
+    /// <param name="index">The position of the command, in an input that has several.</param>
+    /// <returns>The token with which the replica identifies the caller.</returns>
+    public long AddWaiter(StoreInput input, int index = 0)
+    {
+        _waiters.Add(++_lastToken, (input, index));
+        return _lastToken;
+    }
+
+    public void RemoveWaiter(long token) => _waiters.Remove(token);
+
+    /// <summary>Fails the callers that still wait after the last step.</summary>
+    public void AbandonWaiters()
+    {
+        foreach (var (input, _) in _waiters.Values)
+        {
+            input.Abandon();
+        }
+
+        _waiters.Clear();
+    }
+
+    public void Send(List<Outgoing> messages)
+    {
+        foreach (var outgoing in messages)
+        {
+            if (host.Tap.IsOn)
+            {
+                host.Tap.Sent(outgoing.To, outgoing.Message);
+            }
+
+            if (outgoing.To != host.Self)
+            {
+                _peers.Add(outgoing);
+            }
+        }
+
+        _peers.Flush();
+    }
+
+    public void Append(List<JournalWrite> writes, List<PendingReply> replies)
+    {
+        if (replies.Count > 0 || writes.Count > 0)
+        {
+            services.Journal.Append(host.Store, writes.ToArray(), replies.Count > 0 ? ReplyWhenDurable([.. replies]) : null);
+        }
+    }
+
+    public void Complete(CommandCompletion completion)
+    {
+        if (_waiters.Remove(completion.Token, out var waiter))
+        {
+            ((ProposeInput)waiter.Input).Complete(waiter.Index, completion);
+        }
+    }
+
+    public void Answer(LeaseAnswer answer)
+    {
+        if (_waiters.Remove(answer.Token, out var waiter))
+        {
+            ((LeaseInput)waiter.Input).Reply.TrySetResult(answer.RemainingMs);
+        }
+    }
+
+    public void Release(long reader)
+    {
+        if (_waiters.Remove(reader, out var waiter))
+        {
+            ((ReadInput)waiter.Input).Readers.TrySetResult();
+        }
+    }
+
+    public void FetchSnapshot(NodeId source) => host.Snapshots.BeginFetch(source);
+
+    public void SaveSnapshot(CapturedState state, IReadOnlyList<ConfigurationChange> configurations) =>
+        host.Snapshots.BeginSave(state, configurations);
+
+    public void WakeAt(long atMs) => clock.WakeAt(atMs);
+
+    public void Reply(PendingReply reply)
+    {
+        if (reply.Message is Accepted vote)
+        {
+            acceptor.VoteLeaves(vote.Slot);
+        }
+
+        if (reply.Message is Untrue invalid)
+        {
+            RejectInvalidMessage(reply, invalid.Reason);
+        }
+        else if (reply.Message is JournalRead wanted)
+        {
+            _ = ReplyFromJournalAsync(reply, wanted);
+        }
+        else if (reply.Caller is TaskCompletionSource<Message> caller)
+        {
+            if (host.Tap.IsOn)
+            {
+                host.Tap.Sent(reply.To, reply.Message);
+            }
+
+            caller.TrySetResult(reply.Message);
+        }
+        else
+        {
+            // This node's own vote arrives on the journal thread, which must return to the disk instead of stepping.
+            host.Schedule(new MessageInput(host.Self, reply.Message, null));
+        }
+    }
+
+    public ValueTask DisposeAsync() => _journalReads.DisposeAsync();
+
+    private Action<JournalException?> ReplyWhenDurable(PendingReply[] replies) => error =>
+    {
+        foreach (var reply in replies)
+        {
+            if (error is null)
+            {
+                Reply(reply);
+            }
+            else
+            {
+                // Paxos tolerates a missing reply, but not a reply whose write is missing.
+                Fail(reply, error);
+            }
+        }
+    };
+
+    private async Task ReplyFromJournalAsync(PendingReply reply, JournalRead wanted)
+    {
+        try
+        {
+            Reply(reply with { Message = await _journalReads.ReadAsync(wanted) });
+        }
+        catch (Exception error)
+        {
+            // A record is damaged, and this node's votes are on the same disk.
+            Fail(reply, error);
+        }
+    }
+
+    private void RejectInvalidMessage(PendingReply reply, string reason)
+    {
+        if (_invalidMessageLoggedMs is not { } loggedMs || clock.NowMs - loggedMs >= InvalidMessageLogIntervalMs)
+        {
+            _invalidMessageLoggedMs = clock.NowMs;
+            StoreLog.Refused(services.Logger, host.Store, reply.To, reason);
+        }
+
+        (reply.Caller as TaskCompletionSource<Message>)?.TrySetException(
+            new DoozerException(DoozerErrorCode.Other, $"node {host.Self} rejected an invalid message: {reason}"));
+    }
+
+    private void Fail(PendingReply reply, Exception error)
+    {
+        host.Fault(error);
+        (reply.Caller as TaskCompletionSource<Message>)?.TrySetException(error);
+    }
+}

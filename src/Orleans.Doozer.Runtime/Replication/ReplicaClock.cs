@@ -1,0 +1,64 @@
+namespace Orleans.Doozer.Runtime.Replication;
+
+/// <summary>A replica's monotonic time and the timers that deliver its ticks.</summary>
+internal sealed class ReplicaClock : IDisposable
+{
+    private readonly TimeProvider _time;
+    private readonly Action _postTick;
+    private readonly long _created;
+    private readonly ITimer _nextTick;
+    private readonly ITimer _extraTick;
+    private volatile bool _isStarted;
+    private int _isTickQueued;
+
+    /// <param name="time">The node's clock.</param>
+    /// <param name="postTick">Delivers a tick to the replica, whose step must call <see cref="TickTaken"/>.</param>
+    public ReplicaClock(TimeProvider time, Action postTick)
+    {
+        (_time, _postTick, _created) = (time, postTick, time.GetTimestamp());
+        _nextTick = time.CreateTimer(_ => Tick(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+        _extraTick = time.CreateTimer(_ => Tick(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+    }
+
+    public long NowMs => (long)_time.GetElapsedTime(_created).TotalMilliseconds;
+
+    /// <summary>Gets whether the timers run. Until then, setting one has no effect.</summary>
+    public bool IsStarted => _isStarted;
+
+    public void Start()
+    {
+        _isStarted = true;
+        SetNextTick(0);
+    }
+
+    /// <summary>Delivers a tick, unless one is still queued.</summary>
+    public void Tick()
+    {
+        if (Interlocked.Exchange(ref _isTickQueued, 1) == 0)
+        {
+            _postTick();
+        }
+    }
+
+    public void TickTaken() => Volatile.Write(ref _isTickQueued, 0);
+
+    /// <summary>Sets the regular tick.</summary>
+    public void SetNextTick(long delayMs) => Set(_nextTick, delayMs);
+
+    /// <summary>Requests one more tick, without moving the regular one.</summary>
+    public void WakeAt(long atMs) => Set(_extraTick, Math.Max(1, atMs - NowMs));
+
+    public void Dispose()
+    {
+        _nextTick.Dispose();
+        _extraTick.Dispose();
+    }
+
+    private void Set(ITimer timer, long delayMs)
+    {
+        if (_isStarted)
+        {
+            timer.Change(TimeSpan.FromMilliseconds(delayMs), Timeout.InfiniteTimeSpan);
+        }
+    }
+}

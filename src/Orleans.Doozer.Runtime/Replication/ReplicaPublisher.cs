@@ -1,0 +1,107 @@
+using Orleans.Doozer.Consensus;
+using Orleans.Doozer.KeyStore;
+using Orleans.Doozer.Runtime.Stores;
+
+namespace Orleans.Doozer.Runtime.Replication;
+
+/// <summary>
+/// Copies the replica's leader and progress after each step, so that any thread can read them, and reports their changes to
+/// waiting readers, watches, the log and the metrics.
+/// </summary>
+internal sealed class ReplicaPublisher(StoreHost host, StoreHostServices services, Replica replica)
+{
+    private readonly long _created = services.Time.GetTimestamp();
+
+    // An application's own silo has no client port for 'doozer status', so its log names the voters' addresses.
+    private readonly LeaderNews _leaderLog = new(
+        host.Store,
+        services.Logger,
+        services.Options.RefuseOtherGrains
+            ? null
+            : voter => host.Machine is { } machine ? ControlFiles.Address(machine.Current, voter) : null);
+
+    private volatile LeaderView _leader = new(NodeId.None, Ballot.Zero, new());
+    private volatile TaskCompletionSource _applied = NewSignal();
+    private VotingConfiguration? _voters;
+
+    public LeaderView Leader => _leader;
+
+    public TimeSpan Leaderless =>
+        _leader is { Node.IsNone: true } view ? services.Time.GetElapsedTime(view.Since ?? _created) : TimeSpan.Zero;
+
+    public ReplicaStatus Status { get; private set; } = ReplicaStatus.Empty;
+
+    public Task NextApplied => _applied.Task;
+
+    /// <summary>Publishes the replica's state. Only a step may call it.</summary>
+    public void Publish()
+    {
+        PublishLeader();
+        PublishVoters();
+        if (Status.Applied != replica.Applied)
+        {
+            Interlocked.Exchange(ref _applied, NewSignal()).TrySetResult();
+            host.Watches.Signal();
+            if (host.Tap.IsOn)
+            {
+                host.Tap.Decided(replica.Applied);
+            }
+        }
+
+        PublishStatus();
+    }
+
+    /// <summary>Completes <see cref="NextApplied"/> so that its waiters notice that the node has stopped.</summary>
+    public void WakeWaiters() => _applied.TrySetResult();
+
+    /// <summary>Publishes that no leader is known.</summary>
+    public void ForgetLeader() => SetLeader(NodeId.None, _leader.Ballot);
+
+    private static TaskCompletionSource NewSignal() => new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+    private void PublishLeader()
+    {
+        if (_leader.Node != replica.Leader || _leader.Ballot != replica.Ballot)
+        {
+            SetLeader(replica.Leader, replica.Ballot);
+            services.Metrics.LeaderChanged();
+            host.Tap.LeaderChanged(replica.Leader, replica.Ballot);
+        }
+
+        var nowMs = (long)services.Time.GetElapsedTime(_created).TotalMilliseconds;
+        _leaderLog.Look(replica.Leader, replica.Ballot, replica.Voters, nowMs);
+    }
+
+    private void SetLeader(NodeId node, Ballot ballot)
+    {
+        var previous = _leader;
+        _leader = new LeaderView(node, ballot, new CancellationTokenSource()) { Since = services.Time.GetTimestamp() };
+        _ = previous.Source.CancelAsync();
+    }
+
+    private void PublishVoters()
+    {
+        if (!Equals(_voters, replica.Voters))
+        {
+            _voters = replica.Voters;
+            StoreLog.VotersChanged(services.Logger, host.Store, _voters);
+            host.Tap.VotersChanged(_voters, replica.Applied.Next);
+        }
+    }
+
+    private void PublishStatus()
+    {
+        var status = Status;
+        var hasJoined = replica.Machine is not null;
+        var accepted = replica.Acceptor.Log.Highest;
+        var promised = replica.Acceptor.Promised;
+        var voters = replica.Voters?.Voters ?? [];
+        if (status.Decided != replica.Decided || status.Promised != promised || status.Applied != replica.Applied
+            || status.Accepted != accepted || status.IsVoter != replica.IsVoter || status.IsBehind != replica.IsBehind
+            || status.HasJoined != hasJoined || !ReferenceEquals(status.Voters, voters))
+        {
+            Status = new(
+                hasJoined, replica.Applied, replica.Decided, accepted, promised, voters, replica.IsVoter, replica.IsBehind);
+        }
+    }
+}

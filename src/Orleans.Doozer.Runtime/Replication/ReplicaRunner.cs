@@ -1,0 +1,215 @@
+using Orleans.Doozer.Consensus;
+using Orleans.Doozer.KeyStore;
+using Orleans.Doozer.Runtime.Stores;
+
+namespace Orleans.Doozer.Runtime.Replication;
+
+/// <summary>
+/// Steps one store's <see cref="Replica"/>: passes it the queued inputs and the time, lets <see cref="ReplicaDriver"/> order the
+/// effects, and publishes the new state. A step runs on the thread that delivers an input; see <see cref="Stepper{TInput}"/>.
+/// </summary>
+internal sealed class ReplicaRunner : IAsyncDisposable
+{
+    private const int InputsPerStep = 512;
+
+    // An operator cannot replace a cluster in less time.
+    private const long LongPauseMs = 5_000;
+    private readonly StoreHost _host;
+    private readonly StoreHostServices _services;
+    private readonly Replica _replica;
+    private readonly ReplicaPublisher _publisher;
+    private readonly Stepper<StoreInput> _stepper;
+    private readonly EffectExecutor _effects;
+    private readonly ReplicaDriver _driver;
+    private readonly ReplicaClock _clock;
+    private readonly Task _stopped;
+    private long _lastStepMs;
+
+    public ReplicaRunner(StoreHost host, StoreHostServices services, Replica replica, ReplicaPublisher publisher)
+    {
+        (_host, _services, _replica, _publisher) = (host, services, replica, publisher);
+        _stepper = new(StepAsync);
+        _clock = new(services.Time, () => Post(TickInput.Instance));
+        _effects = new(host, services, replica.Acceptor, _clock);
+        _driver = new(host.Self, replica, _effects);
+        _stopped = AbandonAfterLastStepAsync();
+    }
+
+    /// <summary>Starts taking inputs.</summary>
+    public void Start() => _stepper.Start();
+
+    /// <summary>Starts the ticks, which drive elections, heartbeats and retries.</summary>
+    public void StartClock() => _clock.Start();
+
+    /// <summary>Ticks now instead of at the next due time.</summary>
+    public void Tick() => _clock.Tick();
+
+    /// <inheritdoc cref="StoreHost.Post"/>
+    public void Post(params ReadOnlySpan<StoreInput> inputs)
+    {
+        if (!_stepper.Post(inputs))
+        {
+            foreach (var input in inputs)
+            {
+                input.Abandon();
+            }
+        }
+    }
+
+    /// <inheritdoc cref="StoreHost.Schedule"/>
+    public void Schedule(StoreInput input)
+    {
+        if (!_stepper.Schedule(input))
+        {
+            input.Abandon();
+        }
+    }
+
+    /// <summary>Rejects further inputs, and fails the callers that still wait after the last step.</summary>
+    public void Close() => _stepper.Close();
+
+    public async ValueTask DisposeAsync()
+    {
+        _clock.Dispose();
+        Close();
+        await _stopped;
+        await _effects.DisposeAsync();
+    }
+
+    private async Task StepAsync()
+    {
+        try
+        {
+            // Nodes that were paused together still form a majority. If the operator has replaced their cluster in the
+            // meantime, every write that they acknowledge is lost.
+            var wasPaused = _clock.IsStarted && _clock.NowMs - _lastStepMs > LongPauseMs;
+            if (wasPaused && _host.Broken is null && _services.MayGoOn is { } mayContinue && !await mayContinue())
+            {
+                _host.Stop(new DoozerUnavailableException("it was paused, and the other nodes continued without it"));
+            }
+
+            Step();
+        }
+        catch (Exception exception)
+        {
+            // As in a crash, the remaining effects of the step are lost. The effects so far do not depend on them
+            // (ReplicaDriver).
+            _host.Fault(exception);
+        }
+
+        if (_host.Broken is not null)
+        {
+            AbandonQueuedInputs();
+        }
+    }
+
+    private void Step()
+    {
+        _lastStepMs = _clock.NowMs;
+        _replica.WallMs = _services.Time.GetUtcNow().ToUnixTimeMilliseconds();
+        for (var taken = 0; taken < InputsPerStep && _host.Broken is null && _stepper.TryTake(out var input); taken++)
+        {
+            Take(input, _clock.NowMs, _driver.Effects);
+        }
+
+        if (_host.Broken is null)
+        {
+            _driver.Finish(_clock.NowMs);
+
+            // A waiting writer retries when the leader changes, so the results of this step must reach it first.
+            _publisher.Publish();
+        }
+    }
+
+    private void Take(StoreInput input, long nowMs, Effects effects)
+    {
+        switch (input)
+        {
+            case MessageInput { Message: Fetched { Entries.Length: > 0 } } fetched when _services.Journal.IsBacklogged:
+                // Dropped like a lost reply, so that catching up proceeds at the speed of the disk.
+                fetched.Taken();
+                break;
+            case MessageInput message:
+                Receive(message, nowMs, effects);
+                break;
+            case ProposeInput propose:
+                for (var i = 0; i < propose.Commands.Length; i++)
+                {
+                    _replica.Propose(_effects.AddWaiter(propose, i), propose.Commands[i], effects);
+                }
+
+                break;
+            case LeaseInput leases:
+                _replica.Leases(_effects.AddWaiter(leases), leases.Request, nowMs, effects);
+                break;
+            case ReadInput { Token: 0 } read:
+                read.Close();
+                read.Token = _effects.AddWaiter(read);
+                _replica.Read(read.Token);
+                break;
+            case ReadInput timedOut:
+                _effects.RemoveWaiter(timedOut.Token);
+                _replica.StopReading(timedOut.Token);
+                break;
+            case TickInput:
+                _clock.TickTaken();
+                _host.Tap.Expire();
+                _replica.MayLead = !_host.IsLeaving && !_services.Journal.IsFull && !_services.Journal.IsBacklogged;
+                _replica.Tick(nowMs, effects);
+                _clock.SetNextTick(_replica.NextTickMs(nowMs) - nowMs);
+                break;
+            case ActionInput action:
+                action.Run(_replica, nowMs, effects);
+                break;
+            default:
+                throw new InvalidOperationException($"unknown input {input.GetType().Name}");
+        }
+    }
+
+    private void Receive(MessageInput input, long nowMs, Effects effects)
+    {
+        input.Taken();
+        var reply = _replica.Receive(input.From, input.Message, nowMs, effects);
+        if (reply is not Untrue)
+        {
+            if (input.Message is Rejected)
+            {
+                _services.Metrics.Rejected();
+            }
+
+            if (_host.Tap.IsOn)
+            {
+                _host.Tap.Received(input.From, input.Message);
+            }
+        }
+
+        _driver.Answer(reply, input.From, input.Caller);
+    }
+
+    private async Task AbandonAfterLastStepAsync()
+    {
+        try
+        {
+            await _stepper.Completion.ConfigureAwait(false);
+        }
+        finally
+        {
+            if (_host.Broken is not null)
+            {
+                // A faulted node may have been the leader, so it names none.
+                _publisher.ForgetLeader();
+            }
+
+            AbandonQueuedInputs();
+            _effects.AbandonWaiters();
+        }
+    }
+
+    private void AbandonQueuedInputs()
+    {
+        while (_stepper.TryTake(out var input))
+        {
+            input.Abandon();
+        }
+    }
+}
