@@ -1,4 +1,5 @@
 using Orleans.Doozer.Clustering;
+using Orleans.Doozer.Consensus.Identity;
 using Orleans.Doozer.KeyStore;
 using Orleans.Doozer.Runtime;
 
@@ -15,7 +16,7 @@ internal static class NewCluster
     /// <summary>Delays a new node without a node list until a running cluster would have claimed its address.</summary>
     public static Task AwaitClaimAsync(SiloSettings settings, bool isNew, TimeProvider time,
         CancellationToken cancellationToken) =>
-        isNew && settings is { Attach.Count: 0, Boot: null }
+        IdentityRules.AwaitsClaim(isNew, hasSource: settings is not { Attach.Count: 0, Boot: null })
             ? Task.Delay(IdentityMonitor.Interval * 2, time, cancellationToken) : Task.CompletedTask;
 
     /// <summary>Determines the age of the cluster, or null if it is unknown.</summary>
@@ -23,9 +24,9 @@ internal static class NewCluster
     /// <param name="isNew">Whether this process created the cluster or found no data.</param>
     /// <param name="time">The clock.</param>
     public static TimeSpan? AgeOf(StoreView? store, bool isNew, TimeProvider time) =>
-        store is not null && FoundedAt(store) is { } founded ? time.GetUtcNow() - founded : isNew ? TimeSpan.Zero : null;
+        store is not null && BootstrappedAt(store) is { } start ? time.GetUtcNow() - start : isNew ? TimeSpan.Zero : null;
 
     // Bootstrap entries have no timestamp, but the first node writes this file once, right after them.
-    private static DateTimeOffset? FoundedAt(StoreView view) =>
-        ControlFiles.Voters(view) is [var founder] ? view.GetEntry(ControlFiles.NodeFile(founder, "writable"))?.Time : null;
+    private static DateTimeOffset? BootstrappedAt(StoreView view) =>
+        ControlFiles.Voters(view) is [var first] ? view.GetEntry(ControlFiles.NodeFile(first, "writable"))?.Time : null;
 }

@@ -1,5 +1,6 @@
 using System.Net;
 using Doozer.Silo.Web;
+using Orleans.Doozer.Consensus.Identity;
 using Orleans.Doozer.Protocol.Wire;
 using Orleans.Doozer.Runtime.Journal;
 using Orleans.Doozer.Runtime.Stores;
@@ -106,7 +107,8 @@ internal sealed record SiloSettings(
     /// <exception cref="SettingsException">It was told something that is not understood.</exception>
     public void RequireUnderstood()
     {
-        if (Doubts.Count > 0 && !HasCluster(DataDirectory))
+        // Only a node with warnings needs to open its data this early.
+        if (Doubts.Count > 0 && !IdentityRules.MayStartWithWarnings(HasCluster(DataDirectory)))
         {
             throw new SettingsException($"not started, because this node has no cluster yet and could bootstrap or join the wrong one: {string.Join("; ", Doubts)}");
         }

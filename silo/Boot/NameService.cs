@@ -1,13 +1,13 @@
-using Orleans.Doozer.Clustering;
 using Orleans.Doozer.Consensus;
+using Orleans.Doozer.Consensus.Identity;
 using Orleans.Doozer.Protocol.Wire;
 
 namespace Doozer.Silo.Boot;
 
 /// <summary>
 /// A cluster's name in another Doozer (Doozer, boot.go): <c>/ctl/boot/NAME</c> holds the node that was first to take the name, and alone
-/// may found the cluster (<see cref="IdentityRules.ClaimName"/>); <c>/ctl/ns/NAME/ID</c> holds the Doozer addresses of its voters. The first node's id is in its data directory
-/// before it takes the name, so one that crashes before it has founded the cluster goes on when it starts again.
+/// may bootstrap the cluster (<see cref="IdentityRules.ClaimName"/>); <c>/ctl/ns/NAME/ID</c> holds the Doozer addresses of its voters. The first node's id is in its data directory
+/// before it takes the name, so one that crashes before it has bootstrapped the cluster goes on when it starts again.
 /// </summary>
 internal sealed partial class NameService(DoozerUri uri, string name, TimeProvider time, ILogger<NameService> logger) : IDisposable
 {
@@ -26,7 +26,7 @@ internal sealed partial class NameService(DoozerUri uri, string name, TimeProvid
     /// <param name="self">The node.</param>
     /// <param name="address">Its Doozer address.</param>
     /// <param name="cancellationToken">Gives up.</param>
-    /// <returns>Whether this node is the first and founds the cluster.</returns>
+    /// <returns>Whether this node is the first and bootstraps the cluster.</returns>
     public async Task<bool> TakeAsync(NodeId self, string address, CancellationToken cancellationToken)
     {
         long? said = null;
@@ -34,9 +34,9 @@ internal sealed partial class NameService(DoozerUri uri, string name, TimeProvid
         {
             try
             {
-                if (await StepAsync(self.Value, address, cancellationToken) is (Naming.Found or Naming.Join) and var end)
+                if (await StepAsync(self.Value, address, cancellationToken) is (NamingStep.Bootstrap or NamingStep.Join) and var end)
                 {
-                    return end == Naming.Found;
+                    return end == NamingStep.Bootstrap;
                 }
             }
             catch (BootUnavailableException exception)
@@ -53,10 +53,10 @@ internal sealed partial class NameService(DoozerUri uri, string name, TimeProvid
     }
 
     /// <summary>The membership registers of the cluster's voters.</summary>
-    /// <param name="candidate">A node that waits for the cluster, and would found it if nobody else did; none for any other.</param>
+    /// <param name="candidate">A node that waits for the cluster, and would bootstrap it if nobody else did; none for any other.</param>
     /// <param name="cancellationToken">Gives up.</param>
     /// <exception cref="IOException">There is none, or the boot cluster does not answer.</exception>
-    /// <exception cref="NameIsFreeException">Nobody else founds the cluster any more.</exception>
+    /// <exception cref="NameIsFreeException">Nobody else bootstraps the cluster any more.</exception>
     public async Task<IReadOnlyList<string>> FindRegistersAsync(NodeId candidate, CancellationToken cancellationToken)
     {
         await _turn.WaitAsync(cancellationToken);
@@ -69,7 +69,9 @@ internal sealed partial class NameService(DoozerUri uri, string name, TimeProvid
             }
 
             var first = await _store.ReadAsync(BootPath, cancellationToken);
-            throw !candidate.IsNone && (!first.Exists || first.Text == candidate.Value) ? new NameIsFreeException()
+            var isFree = !candidate.IsNone
+                && IdentityRules.ClaimName(candidate.Value, [], first.Exists ? first.Text : null) != NamingStep.Join;
+            throw isFree ? new NameIsFreeException()
                 : new BootUnavailableException(first.Exists
                     ? $"node {first.Text} took the name '{name}' first, but has not published its address yet; "
                         + $"if that node is permanently lost, delete {BootPath} (revision {first.Revision}) in the boot cluster"
@@ -122,7 +124,7 @@ internal sealed partial class NameService(DoozerUri uri, string name, TimeProvid
     }
 
     /// <summary>One look at the boot cluster, and what follows from it. Whether a change was made or not, also when the answer is lost, the next look tells.</summary>
-    private async Task<Naming> StepAsync(string self, string address, CancellationToken cancellationToken)
+    private async Task<NamingStep> StepAsync(string self, string address, CancellationToken cancellationToken)
     {
         var entries = await _store.ListAsync(Directory, cancellationToken);
         var first = await _store.ReadAsync(BootPath, cancellationToken);
@@ -130,13 +132,13 @@ internal sealed partial class NameService(DoozerUri uri, string name, TimeProvid
         var step = IdentityRules.ClaimName(self, [.. entries.Keys], first.Exists ? first.Text : null);
         switch (step)
         {
-            case Naming.TakeName:
+            case NamingStep.TakeName:
                 await _store.TrySetAsync(BootPath, self, first.Revision, cancellationToken);
                 break;
-            case Naming.Publish:
+            case NamingStep.Publish:
                 await _store.TrySetAsync($"{Directory}/{self}", address, own.Revision, cancellationToken);
                 break;
-            case Naming.Withdraw:
+            case NamingStep.Withdraw:
                 await _store.TryDeleteAsync($"{Directory}/{self}", own.Revision, cancellationToken);
                 break;
         }
@@ -161,5 +163,5 @@ internal sealed partial class NameService(DoozerUri uri, string name, TimeProvid
     private partial void LogWaiting(string reason);
 }
 
-/// <summary>The node that a cluster's name was left to has given it up, or was given up: whoever waits for it may found the cluster.</summary>
+/// <summary>The node that a cluster's name was left to has given it up, or was given up: whoever waits for it may bootstrap the cluster.</summary>
 internal sealed class NameIsFreeException : Exception;

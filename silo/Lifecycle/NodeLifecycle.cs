@@ -2,6 +2,7 @@ using Doozer.Silo.Boot;
 using Doozer.Silo.Web;
 using Orleans.Doozer;
 using Orleans.Doozer.Clustering;
+using Orleans.Doozer.Consensus.Identity;
 using Orleans.Doozer.Runtime.Diagnostics;
 using Orleans.Doozer.Runtime.Journal;
 using Orleans.Doozer.Runtime.Stores;

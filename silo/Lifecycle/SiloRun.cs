@@ -4,7 +4,7 @@ using Microsoft.Extensions.Options;
 using Orleans.Configuration;
 using Orleans.Doozer;
 using Orleans.Doozer.Clustering;
-using Orleans.Doozer.Gateway;
+using Orleans.Doozer.Consensus.Identity;
 using Orleans.Doozer.Runtime;
 using Orleans.Doozer.Runtime.Diagnostics;
 using Orleans.Doozer.Runtime.Stores;
@@ -63,7 +63,7 @@ internal sealed class SiloRun(
             text => Console.Error.WriteLine($"doozerd: {text}"), register);
 
         var join = await MustJoinAsync(identity, names, stop);
-        await journal.FoundClusterAsync(join, stop);
+        await journal.BootstrapAsync(join, stop);
         options.ClusterId = identity.ClusterId;
         await register.StartAsync(stop);
         await identity.AdoptClusterAsync(register.ClusterId, CancellationToken.None);
@@ -145,9 +145,8 @@ internal sealed class SiloRun(
             {
                 settings.Apply(options);
                 options.Join = join;
-
-                // All that a recovered cluster has is on one disk already, and the other nodes may never come.
-                options.FirstVoters = ClusterIncarnation.Parse(register.ClusterId).IsRecovered ? 1 : null;
+                options.FirstVoters = IdentityRules.InitialVoters(
+                    ((ISiloList)register).Count, ClusterIncarnation.Parse(register.ClusterId).IsRecovered);
             })
             .Configure<EndpointOptions>(endpoints =>
             {
@@ -218,7 +217,7 @@ internal sealed class SiloRun(
             NameOf = address => HostAddress.Parse("-a", address, 0).Minus(SiloSettings.RegisterOffset).ToString(),
             CreateCluster = async cancellationToken =>
             {
-                await journal.FoundClusterAsync(join: false, cancellationToken);
+                await journal.BootstrapAsync(join: false, cancellationToken);
                 return identity.ClusterId!;
             },
             ClusterAge = () =>

@@ -1,4 +1,5 @@
 using Orleans.Doozer.Clustering;
+using Orleans.Doozer.Consensus.Identity;
 using Orleans.Doozer.Security;
 
 namespace Doozer.Silo;

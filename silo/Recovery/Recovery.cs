@@ -1,8 +1,8 @@
 using System.Globalization;
 using System.Text;
 using Orleans.Doozer;
-using Orleans.Doozer.Clustering;
 using Orleans.Doozer.Consensus;
+using Orleans.Doozer.Consensus.Identity;
 using Orleans.Doozer.KeyStore;
 using Orleans.Doozer.Runtime.Diagnostics;
 using Orleans.Doozer.Runtime.Journal;
@@ -48,14 +48,14 @@ internal static class Recovery
         var (decision, others) = await DecideAsync(store, cluster, identity.Self, settings, cancellationToken);
         if (decision.Outcome != IdentityOutcome.Continue)
         {
-            return decision.Reason == IdentityReason.ClusterIsRunning && cluster.IsRecovered
+            return decision.Reason == IdentityReason.AlreadyRecovered
                 ? DescribeDone(identity.Self) : throw new SettingsException(DescribeRefusal(decision));
         }
 
         var file = string.Create(CultureInfo.InvariantCulture, $"before-recovery-{DateTime.UtcNow:yyyyMMdd-HHmmss}.db");
         await Console.Error.WriteAsync(Describe(store, decided, others, Path.Combine(directory, file)));
         await RequireYesAsync(identity.Self, settings.Yes, answers, cancellationToken);
-        var (files, revision) = await Refounding.RunAsync(store, (identity.ClusterId!, file), AccessEntry.Directory, settings, loggers, cancellationToken);
+        var (files, revision) = await SuccessorCluster.RunAsync(store, (identity.ClusterId!, file), AccessEntry.Directory, settings, loggers, cancellationToken);
         var names = string.Join(", ", others.Select(other => other.Address));
         return string.Create(CultureInfo.InvariantCulture, $"a new cluster has the {files} files and continues at revision {revision}. ")
             + $"Now start every other node with an empty data directory and its usual options: {names}, and any non-voters. "

@@ -1,7 +1,7 @@
 using System.Globalization;
 using System.Text;
-using Orleans.Doozer.Clustering;
 using Orleans.Doozer.Consensus;
+using Orleans.Doozer.Consensus.Identity;
 using Orleans.Doozer.KeyStore;
 using Orleans.Doozer.Runtime.Diagnostics;
 using Orleans.Doozer.Runtime.Journal;
@@ -9,7 +9,7 @@ using Orleans.Doozer.Runtime.Stores;
 
 namespace Doozer.Silo;
 
-/// <summary>Founds a cluster with the files of a backup.</summary>
+/// <summary>Bootstraps a cluster with the files of a backup.</summary>
 internal static class Restoration
 {
     private const string MountedDirectory = "lost+found";
@@ -21,10 +21,11 @@ internal static class Restoration
     {
         var directory = Path.GetFullPath(settings.DataDirectory!);
         if (Directory.Exists(directory) && Directory.EnumerateFileSystemEntries(directory, "*", new EnumerationOptions { AttributesToSkip = 0 })
-            .Any(entry => Path.GetFileName(entry) is not (MountedDirectory or Refounding.Workplace)))
+            .Any(entry => Path.GetFileName(entry) is not (MountedDirectory or SuccessorCluster.Workplace)))
         {
             // A service has its options at every start.
-            if (JournalFile.Exists(directory) && await FindBackupAsync(directory, loggers) == Path.GetFullPath(file))
+            if (JournalFile.Exists(directory)
+                && IdentityRules.IsLeftoverRestore(await FindBackupAsync(directory, loggers), Path.GetFullPath(file)))
             {
                 return "--restore has no effect, because this node has restored that backup already and continues with its data; remove the option from its start command";
             }
@@ -35,18 +36,18 @@ internal static class Restoration
 
         var backup = Read(file);
         await RequireOldClusterStoppedAsync(settings, cancellationToken);
-        var (files, revision) = await Refounding.RunAsync(backup.View, null, null, settings, loggers, cancellationToken);
+        var (files, revision) = await SuccessorCluster.RunAsync(backup.View, null, null, settings, loggers, cancellationToken);
         return string.Create(CultureInfo.InvariantCulture,
             $"restored {files} files as they were at revision {backup.Revision} (/ctl is not restored: create the access tokens again); the new cluster continues at revision {revision}");
     }
 
-    /// <summary>The backup from which the cluster of a data directory was founded; null for none.</summary>
+    /// <summary>The backup from which the cluster of a data directory was restored; null for none.</summary>
     private static async Task<string?> FindBackupAsync(string directory, ILoggerFactory loggers)
     {
         using var metrics = DoozerMetrics.Unheard();
         using var identity = NodeIdentity.Open(new DoozerOptions { DataDirectory = directory });
         await using var journal = new NodeJournal(identity, new NodeFault(() => { }), metrics, loggers);
-        return journal.Journal.GetRecord(Refounding.BackupRecord) is { } name ? Encoding.UTF8.GetString(name) : null;
+        return journal.Journal.GetRecord(SuccessorCluster.BackupRecord) is { } name ? Encoding.UTF8.GetString(name) : null;
     }
 
     /// <summary>Else this node would find itself among nodes that have another cluster.</summary>

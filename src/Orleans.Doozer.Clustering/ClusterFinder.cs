@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using Microsoft.Extensions.Logging;
 using Orleans.Doozer.Consensus;
+using Orleans.Doozer.Consensus.Identity;
 
 namespace Orleans.Doozer.Clustering;
 
@@ -20,15 +21,15 @@ internal sealed class ClusterFinder(
     /// <summary>Drawn anew by each process: tells it from another that runs on a copy of its data.</summary>
     public long Instance { get; } = Random.Shared.NextInt64();
 
-    /// <summary>Whom this node lets found a cluster; itself, if it is the first on its list.</summary>
-    public FoundingPledge Pledge { get; } = new();
+    /// <summary>Gets the candidate that this node supports, which is itself if it is first on its list.</summary>
+    public BootstrapPromise Promise { get; } = new();
 
     /// <summary>What the node waits for before it has a cluster; null before it has looked for one.</summary>
     public string? Waits { get; private set; }
 
     private string ClusterId => acceptor.Votes.ClusterId;
 
-    /// <summary>A node of a cluster asked who is here. Where it is, there is a cluster to join, and none must be founded beside it.</summary>
+    /// <summary>A node of a cluster asked who is here. Where it is, there is a cluster to join, and none must be bootstrapped beside it.</summary>
     public void HeardOf(string address)
     {
         if (_members.Count < MostMembers)
@@ -37,60 +38,61 @@ internal sealed class ClusterFinder(
         }
     }
 
-    /// <summary>Records that a cluster expects a member at this address; see <see cref="IdentityRules.MayPledge"/>.</summary>
+    /// <summary>Records that a cluster expects a member at this address; see <see cref="IdentityRules.MayPromise"/>.</summary>
     public void HeardCall(string clusterId) => _caller = clusterId;
 
-    /// <summary>Another node asks whether it may found a cluster.</summary>
-    public void HeardAsk(RegisterPeer founder)
+    /// <summary>Handles a candidate's request for this node's promise.</summary>
+    public void HeardAsk(RegisterPeer candidate)
     {
-        if (IdentityRules.MayPledge(_caller))
+        if (IdentityRules.MayPromise(_caller))
         {
-            Pledge.Ask(founder);
+            Promise.TryGive(candidate);
         }
     }
 
     /// <summary>Joins, however long it takes: the cluster's id is taken from whoever answers, once, and is kept for ever.</summary>
-    /// <returns>Whether it joined; false when there is no cluster and this node is to found it.</returns>
+    /// <returns>Whether it joined; false when there is no cluster and this node is to bootstrap it.</returns>
     /// <exception cref="RegisterConfigurationException">It is another cluster than this node is configured to join.</exception>
     public async Task<bool> AttachAsync(CancellationToken cancellationToken)
     {
         var began = time.GetTimestamp();
         var notice = TimeSpan.Zero;
-        var isFounder = false;
+        var isCandidate = false;
         var answers = new Dictionary<string, WelcomeReply>();
         while (true)
         {
             var problems = new Problems();
-            Pledge.BeginRound();
-            string[] founders = Pledge.Founder is { } other && other.Node != peers.Self.Node ? [other.Address] : [];
-            var addresses = (await FindAddressesAsync(problems, cancellationToken)).Concat(_members.Keys).Concat(founders).Distinct(StringComparer.Ordinal).ToList();
-            var asksByName = isFounder && addresses.TrueForAll(answers.ContainsKey);
+            Promise.BeginRound();
+            string[] candidates = Promise.Candidate is { } other && other.Node != peers.Self.Node ? [other.Address] : [];
+            var addresses = (await FindAddressesAsync(problems, cancellationToken)).Concat(_members.Keys).Concat(candidates).Distinct(StringComparer.Ordinal).ToList();
+            var asksByName = isCandidate && addresses.TrueForAll(answers.ContainsKey);
             answers = await AskAllAsync(addresses, asksByName ? answers : [], problems, cancellationToken);
-            Pledge.Review(answers);
-            var (step, about) = IdentityRules.Bootstrap(addresses, peers.Self.Node, answers);
-            if (step == Founding.Join)
+            Promise.Review(answers);
+            var facts = RegisterFacts.Bootstrap(peers.Self.Node, answers);
+            var (step, about) = IdentityRules.Bootstrap(addresses, facts);
+            if (step == BootstrapStep.Join)
             {
                 var chosen = await ChooseAsync(about, answers, cancellationToken);
                 await JoinAsync(chosen, answers[chosen], cancellationToken);
                 return true;
             }
 
-            (isFounder, var founds) = options.CreateCluster is null
-                ? default : IdentityRules.Announce(step, peers.Self.Node, answers, isFounder, asksByName);
-            isFounder = isFounder && IdentityRules.MayPledge(_caller) && Pledge.Ask(peers.Self);
-            if (isFounder && founds)
+            (isCandidate, var bootstraps) = options.CreateCluster is null
+                ? default : IdentityRules.Announce(step, facts, isCandidate, asksByName);
+            isCandidate = isCandidate && IdentityRules.MayPromise(_caller) && Promise.TryGive(peers.Self);
+            if (isCandidate && bootstraps)
             {
                 return false;
             }
 
-            if (isFounder && step == Founding.Found)
+            if (isCandidate && step == BootstrapStep.Bootstrap)
             {
                 continue;
             }
 
-            if (!isFounder)
+            if (!isCandidate)
             {
-                Pledge.GiveUp(peers.Self.Node);
+                Promise.Withdraw(peers.Self.Node);
             }
 
             // Said at once, then ever less often: a node may wait for days.
@@ -174,14 +176,14 @@ internal sealed class ClusterFinder(
             members.Select(address =>
                 IdentityMonitor.InspectAsync(client, address, answers[address], cancellationToken)))).Address;
 
-    private string Explain(Founding step, string about, bool isAnswered) => step switch
+    private string Explain(BootstrapStep step, string about, bool isAnswered) => step switch
     {
         _ when _caller is { } caller =>
             $"cluster {caller} is still running and expects a member at this address, whose disk was replaced. To join it, name one "
             + "of its nodes with -a. To abandon it, stop it permanently and restart this node",
-        Founding.AwaitAnswers => $"no cluster is known yet, and bootstrapping one requires an answer from {about}",
-        Founding.AwaitFounder => $"there is no cluster yet; {about} will bootstrap it",
-        Founding.Found => "there is no cluster yet, and another node is about to bootstrap it",
+        BootstrapStep.AwaitAnswers => $"no cluster is known yet, and bootstrapping one requires an answer from {about}",
+        BootstrapStep.AwaitCandidate => $"there is no cluster yet; {about} will bootstrap it",
+        BootstrapStep.Bootstrap => "there is no cluster yet, and another node is about to bootstrap it",
         _ when about.Length == 0 => "no address of the cluster is known",
         _ when isAnswered =>
             $"no cluster could be joined at {about}, and this node does not bootstrap one because its own address, "
@@ -193,7 +195,7 @@ internal sealed class ClusterFinder(
         IReadOnlyList<string> addresses, Dictionary<string, WelcomeReply> known, Problems problems, CancellationToken cancellationToken)
     {
         // This node may not reach itself at the address by which the others know it.
-        var own = new WelcomeReply("", options.ClusterName, peers.Self.Node, 0, Pledge.Founder is { } founder ? [founder] : [], Instance);
+        var own = new WelcomeReply("", options.ClusterName, peers.Self.Node, 0, Promise.Candidate is { } candidate ? [candidate] : [], Instance);
         var answers = await Task.WhenAll(addresses.Select(async address =>
             address == peers.Self.Address ? own : await AskAsync(address, "", problems, cancellationToken, known.GetValueOrDefault(address)?.Node ?? default)));
         return addresses.Zip(answers).Where(pair => pair.Second is not null).ToDictionary(pair => pair.First, pair => pair.Second!, StringComparer.Ordinal);
@@ -247,7 +249,7 @@ internal sealed class ClusterFinder(
     private async Task<WelcomeReply?> GreetAsync(string address, string clusterId, Problems problems, CancellationToken cancellationToken) =>
         await AskAsync(address, clusterId, problems, cancellationToken) is { ClusterId.Length: > 0 } welcome ? welcome : null;
 
-    // Under the cluster's id the other notes where this node is. Without, it only says who it is; if it is asked by name, it stands by this node as a founder.
+    // Under the cluster's id the other notes where this node is. Without, it only says who it is; if it is asked by name, it gives this node its promise.
     private async Task<WelcomeReply?> AskAsync(string address, string clusterId, Problems problems, CancellationToken cancellationToken, NodeId name = default)
     {
         try

@@ -6,10 +6,10 @@ namespace Orleans.Doozer.Clustering;
 internal static partial class Log
 {
     [LoggerMessage(1, LogLevel.Information, "Bootstrapped cluster {ClusterId} ('{ClusterName}'); the membership register listens at {Address}.")]
-    public static partial void Founded(this ILogger logger, string clusterId, string clusterName, string address);
+    public static partial void Bootstrapped(this ILogger logger, string clusterId, string clusterName, string address);
 
     [LoggerMessage(16, LogLevel.Information, "This node is the only member of the new cluster. If the node belongs to another cluster, stop it now, and start it with an empty data directory and the list of all nodes.")]
-    public static partial void FoundedAlone(this ILogger logger);
+    public static partial void BootstrappedAlone(this ILogger logger);
 
     [LoggerMessage(2, LogLevel.Information, "Joined the membership register of cluster {ClusterId} ('{ClusterName}') through {Address}.")]
     public static partial void Attached(this ILogger logger, string clusterId, string clusterName, string address);

@@ -1,3 +1,5 @@
+using Orleans.Doozer.Consensus.Identity;
+
 namespace Orleans.Doozer.Clustering;
 
 /// <summary>Reports that no majority of the acceptors answered in time. The change may still take effect; retry.</summary>

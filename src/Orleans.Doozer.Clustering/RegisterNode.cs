@@ -2,6 +2,7 @@ using System.Net.Sockets;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 using Orleans.Doozer.Consensus;
+using Orleans.Doozer.Consensus.Identity;
 using Orleans.Doozer.Security;
 
 namespace Orleans.Doozer.Clustering;
@@ -88,9 +89,10 @@ public sealed class RegisterNode : ISiloList, IAsyncDisposable
         _acceptor.Load();
         RequireOwn(_acceptor.Votes);
         LearnFromVotes();
-        var isFounding = ClusterId.Length == 0 && _options.Attach.Count == 0
-            && (_options.Discover is null || !string.IsNullOrEmpty(_options.ClusterId));
-        if (isFounding && string.IsNullOrEmpty(_options.ClusterId))
+        var source = IdentityRules.ChooseSource(
+            !string.IsNullOrEmpty(_options.ClusterId), _options.Attach.Count > 0, _options.Discover is not null);
+        var bootstraps = ClusterId.Length == 0 && source == ClusterSource.Self;
+        if (bootstraps && string.IsNullOrEmpty(_options.ClusterId))
         {
             throw new RegisterConfigurationException(
                 "This node has no data and no Attach address, so it would bootstrap a cluster: give it a new ClusterId, or an address to attach to.");
@@ -99,7 +101,7 @@ public sealed class RegisterNode : ISiloList, IAsyncDisposable
         try
         {
             Listen();
-            await EnterAsync(isFounding, cancellationToken);
+            await EnterAsync(bootstraps, cancellationToken);
         }
         catch
         {
@@ -355,21 +357,21 @@ public sealed class RegisterNode : ISiloList, IAsyncDisposable
         _peers.Self = new RegisterPeer(Self, _options.AdvertisedAddress ?? _listener.LocalEndpoint.ToString());
     }
 
-    private async Task EnterAsync(bool isFounding, CancellationToken cancellationToken)
+    private async Task EnterAsync(bool bootstraps, CancellationToken cancellationToken)
     {
         if (ClusterId.Length > 0)
         {
             await _monitor.CheckStartAsync(cancellationToken);
             _logger.Restarted(ClusterId, ClusterName, Address, string.Join(", ", Acceptors.Select(peer => peer.Address)));
         }
-        else if (isFounding || !await _finder.AttachAsync(cancellationToken))
+        else if (bootstraps || !await _finder.AttachAsync(cancellationToken))
         {
-            var clusterId = isFounding ? _options.ClusterId! : await _options.CreateCluster!(cancellationToken);
-            await _acceptor.ChangeAsync(_ => RegisterVotes.Founding(_peers.Self, clusterId, ClusterName), cancellationToken);
-            _logger.Founded(ClusterId, ClusterName, Address);
+            var clusterId = bootstraps ? _options.ClusterId! : await _options.CreateCluster!(cancellationToken);
+            await _acceptor.ChangeAsync(_ => RegisterVotes.Bootstrap(_peers.Self, clusterId, ClusterName), cancellationToken);
+            _logger.Bootstrapped(ClusterId, ClusterName, Address);
             if (_options.Attach.Count == 0)
             {
-                _logger.FoundedAlone();
+                _logger.BootstrappedAlone();
             }
         }
 
@@ -381,7 +383,7 @@ public sealed class RegisterNode : ISiloList, IAsyncDisposable
 
     private WelcomeReply Introduce()
     {
-        var keepers = ClusterId.Length == 0 && _finder.Pledge.Founder is { } founder ? [founder] : _peers.Acceptors;
+        var keepers = ClusterId.Length == 0 && _finder.Promise.Candidate is { } candidate ? [candidate] : _peers.Acceptors;
         return new WelcomeReply(ClusterId, ClusterName, Self, _peers.Version, keepers, _finder.Instance);
     }
 

@@ -103,7 +103,7 @@ public sealed class ConfigurationTests : IDisposable
         using (var storage = SqliteRegisterStorage.Open(directory))
         {
             Assert.Null(storage.Load());
-            votes = RegisterVotes.Founding(new RegisterPeer(storage.Node, "a:1"), "C", "name");
+            votes = RegisterVotes.Bootstrap(new RegisterPeer(storage.Node, "a:1"), "C", "name");
             await storage.SaveAsync(RegisterVotes.Empty(storage.Node), default);
             await storage.SaveAsync(votes, default);
         }

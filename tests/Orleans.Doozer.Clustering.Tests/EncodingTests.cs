@@ -232,6 +232,6 @@ public sealed class EncodingTests
             Rows = RegisterState.Genesis(Peer).Rows.Add("S9", row).Add("S8", row with { Silo = "S8", RoleName = null, Suspects = null }),
             Recent = [1, -2],
         };
-        return RegisterVotes.Founding(Peer, "C", "name") with { Promised = new Ballot(7, Peer.Node), Accepted = state };
+        return RegisterVotes.Bootstrap(Peer, "C", "name") with { Promised = new Ballot(7, Peer.Node), Accepted = state };
     }
 }

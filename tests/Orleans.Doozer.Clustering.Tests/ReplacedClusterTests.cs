@@ -270,7 +270,7 @@ public sealed class ReplacedClusterTests
     private static async Task<RegisterNode> StartAloneAsync(IPEndPoint address, Action<string> displaces)
     {
         var options = new RegisterNodeOptions { Self = NodeId.Parse("ALONE"), ClusterId = "alone", ClusterName = "test", ListenEndpoint = address, Displaces = displaces };
-        await options.Storage.SaveAsync(RegisterVotes.Founding(new(options.Self, $"{address}"), "alone", "test"), default);
+        await options.Storage.SaveAsync(RegisterVotes.Bootstrap(new(options.Self, $"{address}"), "alone", "test"), default);
         var node = new RegisterNode(options);
         await node.StartAsync();
         return node;
@@ -285,7 +285,7 @@ public sealed class ReplacedClusterTests
         var options = new RegisterNodeOptions { Self = NodeId.Parse($"SURVIVOR{address.Port}"), ClusterName = "test", ListenEndpoint = address };
         Array.ForEach(attach, options.Attach.Add);
         configure(options);
-        await options.Storage.SaveAsync(RegisterVotes.Founding(new(options.Self, $"{address}"), clusterId, "test"), default);
+        await options.Storage.SaveAsync(RegisterVotes.Bootstrap(new(options.Self, $"{address}"), clusterId, "test"), default);
         var node = new RegisterNode(options);
         await node.StartAsync();
         return node;

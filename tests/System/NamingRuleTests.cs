@@ -1,4 +1,4 @@
-using Orleans.Doozer.Clustering;
+using Orleans.Doozer.Consensus.Identity;
 
 namespace Orleans.Doozer.SystemTests;
 
@@ -73,12 +73,12 @@ public sealed class NamingRuleTests
                 var seen = Enumerable.Range(0, Nodes).Where(other => (node.Seen & (1 << other)) != 0).Select(other => $"{other}").ToList();
                 return world.With(self, new(At.Acts, 0, IdentityRules.ClaimName($"{self}", seen, world.First < 0 ? null : $"{world.First}")));
             case At.Acts:
-                var next = world.With(self, new(node.Step switch { Naming.Found => At.HasFounded, Naming.Join => At.WaitsForAddress, _ => At.ListsAddresses }, 0, default));
+                var next = world.With(self, new(node.Step switch { NamingStep.Bootstrap => At.HasFounded, NamingStep.Join => At.WaitsForAddress, _ => At.ListsAddresses }, 0, default));
                 return node.Step switch
                 {
-                    Naming.TakeName => next with { First = world.First < 0 ? self : world.First },
-                    Naming.Publish => next with { Published = world.Published | (1 << self) },
-                    Naming.Withdraw => next with { Published = world.Published & ~(1 << self) },
+                    NamingStep.TakeName => next with { First = world.First < 0 ? self : world.First },
+                    NamingStep.Publish => next with { Published = world.Published | (1 << self) },
+                    NamingStep.Withdraw => next with { Published = world.Published & ~(1 << self) },
                     _ => next,
                 };
             case At.WaitsForAddress:
@@ -90,7 +90,7 @@ public sealed class NamingRuleTests
         }
     }
 
-    private readonly record struct Node(At At, int Seen, Naming Step);
+    private readonly record struct Node(At At, int Seen, NamingStep Step);
 
     /// <summary>The boot cluster's two entries, and where the nodes are.</summary>
     private sealed record World(int Published, int First, Node One, Node Two, Node Three)

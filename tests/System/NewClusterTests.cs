@@ -2,8 +2,8 @@ extern alias doozerd;
 
 using doozerd::Doozer.Silo;
 using Microsoft.Extensions.Time.Testing;
-using Orleans.Doozer.Clustering;
 using Orleans.Doozer.Consensus;
+using Orleans.Doozer.Consensus.Identity;
 using Orleans.Doozer.KeyStore;
 
 namespace Orleans.Doozer.SystemTests;
@@ -23,7 +23,7 @@ public sealed class NewClusterTests
         var store = StateMachine.CreateGenesis(
             [.. ControlFiles.Genesis("local", founder, "db1:8046", "host", ""), new(null, WriteKind.Set, ControlFiles.NodeFile(founder, "writable"), "true"u8.ToArray(), Revision.Clobber)], new(), timeMs: time.GetUtcNow().ToUnixTimeMilliseconds());
         time.Advance(TimeSpan.FromHours(hours ?? 0));
-        var self = new NodeFacts(new(ClusterIncarnation.Parse("own"), 1, IsSoleFounder: true, HasQuorum: true), "db1:23046", [])
+        var self = new NodeFacts(new(ClusterIncarnation.Parse("own"), 1, IsSoleAcceptor: true, HasQuorum: true), "db1:23046", [])
         {
             Age = NewCluster.AgeOf(hours is null ? null : store.Current, isNew, time),
         };

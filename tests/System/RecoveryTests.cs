@@ -112,8 +112,8 @@ public sealed class RecoveryTests : IDisposable
                     Set("/ctl/node/THIRD/addr", "third"), Set("/ctl/cal/2", "THIRD"),
                 ],
                 new());
-            await journal.FoundClusterAsync(clusterId, "default", state.CaptureAt(Slot.Zero), default);
-            await journal.FoundClusterAsync(join: true, default);
+            await journal.BootstrapAsync(clusterId, "default", state.CaptureAt(Slot.Zero), default);
+            await journal.BootstrapAsync(join: true, default);
         }
 
         return Identity();

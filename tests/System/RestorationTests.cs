@@ -78,7 +78,7 @@ public sealed class RestorationTests : IDisposable
         using var metrics = new DoozerMetrics();
         using var identity = NodeIdentity.Open(new DoozerOptions { DataDirectory = data });
         await using var journal = new NodeJournal(identity, new NodeFault(() => { }), metrics, NullLoggerFactory.Instance);
-        await journal.FoundClusterAsync(join: true, default);
+        await journal.BootstrapAsync(join: true, default);
         Assert.True(ClusterIncarnation.Parse(
             identity.ClusterId!).IsRestoredOver(ClusterIncarnation.Parse("old"), ["127.0.0.1:23047"]));
         Assert.False(

@@ -273,7 +273,7 @@ public sealed partial class SettingsTests : IDisposable
         {
             using var metrics = new Orleans.Doozer.Runtime.Diagnostics.DoozerMetrics();
             await using var journal = new NodeJournal(identity, new(() => { }), metrics, Microsoft.Extensions.Logging.Abstractions.NullLoggerFactory.Instance);
-            await journal.FoundClusterAsync(join: false, default);
+            await journal.BootstrapAsync(join: false, default);
         }
 
         settings.RequireUnderstood();

@@ -1,3 +1,5 @@
+using Orleans.Doozer.Consensus.Identity;
+
 namespace Orleans.Doozer.Clustering;
 
 /// <summary>Explains an <see cref="IdentityDecision"/> of a running or starting node to the operator.</summary>

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using Microsoft.Extensions.Logging;
 using Orleans.Doozer.Consensus;
+using Orleans.Doozer.Consensus.Identity;
 
 namespace Orleans.Doozer.Clustering;
 
@@ -47,12 +48,12 @@ internal sealed class IdentityMonitor(
         try
         {
             var reply = await client.CallAsync(address, "", new ReadRequest(), cancellationToken);
-            return PeerFacts.From(address, welcome, PeerRules.Refuse(reply) is null ? (reply as ReadReply)?.State : null);
+            return RegisterFacts.Peer(address, welcome, PeerRules.Refuse(reply) is null ? (reply as ReadReply)?.State : null);
         }
         catch (IOException)
         {
             // A node without a quorum does not answer in time.
-            return PeerFacts.From(address, welcome, null);
+            return RegisterFacts.Peer(address, welcome, null);
         }
     }
 
@@ -139,7 +140,8 @@ internal sealed class IdentityMonitor(
     public void OnForeignAnswer(string address, WelcomeReply welcome)
     {
         var self = OwnFacts(null);
-        if (IdentityRules.Decide(self, [PeerFacts.From(address, welcome, null)]) is { Reason: IdentityReason.Recovered } decision)
+        var decision = IdentityRules.Decide(self, [RegisterFacts.Peer(address, welcome, null)]);
+        if (decision.Reason == IdentityReason.Recovered)
         {
             Report(decision, self);
         }
@@ -203,7 +205,7 @@ internal sealed class IdentityMonitor(
     }
 
     private async Task<PeerFacts> GatherAsync(string address, WelcomeReply welcome, CancellationToken cancellationToken) =>
-        welcome.ClusterId == ClusterId ? PeerFacts.From(address, welcome, null)
+        welcome.ClusterId == ClusterId ? RegisterFacts.Peer(address, welcome, null)
         : await InspectAsync(client, address, welcome, cancellationToken) with
         {
             ProbesThisNode = _probedAt.TryGetValue(welcome.Node, out var probed) && time.GetElapsedTime(probed) < GracePeriod,
@@ -230,7 +232,8 @@ internal sealed class IdentityMonitor(
     {
         var votes = acceptor.Votes;
         var welcome = new WelcomeReply(votes.ClusterId, "", peers.Self.Node, votes.KnownVersion, votes.KnownAcceptors, 0);
-        return new(ClusterFacts.From(welcome, read ?? votes.Accepted, read is not null), peers.Self.Address, [.. options.Attach])
+        var cluster = RegisterFacts.Cluster(welcome, read ?? votes.Accepted, read is not null);
+        return new(cluster, peers.Self.Address, [.. options.Attach])
         {
             IsStarting = _isStarting,
             UsesDiscovery = options.Discover is not null,

@@ -1,5 +1,6 @@
 using System.Net.Sockets;
 using Microsoft.Extensions.Logging;
+using Orleans.Doozer.Consensus.Identity;
 
 namespace Orleans.Doozer.Clustering;
 

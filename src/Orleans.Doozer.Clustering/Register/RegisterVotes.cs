@@ -24,7 +24,7 @@ public sealed record RegisterVotes(
     /// <summary>
     /// The votes that found a cluster. The founder is the whole acceptor set, so what it accepts is decided: it needs no round.
     /// </summary>
-    public static RegisterVotes Founding(RegisterPeer founder, string clusterId, string clusterName)
+    public static RegisterVotes Bootstrap(RegisterPeer founder, string clusterId, string clusterName)
     {
         var ballot = Ballot.Zero.NextFor(founder.Node);
         var state = RegisterState.Genesis(founder);

@@ -1,16 +1,17 @@
 using System.Text;
 using Microsoft.Extensions.Logging;
 using Orleans.Doozer.Consensus;
+using Orleans.Doozer.Consensus.Identity;
 using Orleans.Doozer.KeyStore;
 using Orleans.Doozer.Runtime.Diagnostics;
 using Orleans.Doozer.Runtime.Journal;
 
 namespace Orleans.Doozer.Runtime.Stores;
 
-/// <summary>The node's journal, opened on its identity, and the founding of a cluster, which is its first record.</summary>
+/// <summary>The node's journal, opened on its identity, and the record that this node bootstrapped its cluster.</summary>
 public sealed class NodeJournal : INodeRecords, IAsyncDisposable
 {
-    private const string FounderRecord = "founder";
+    private const string BootstrapRecord = "founder";
     private readonly NodeIdentity _identity;
 
     /// <summary>Opens the journal in the node's data directory, or in memory.</summary>
@@ -30,53 +31,51 @@ public sealed class NodeJournal : INodeRecords, IAsyncDisposable
 
     bool INodeRecords.AreKept => _identity.Directory is not null;
 
-    /// <summary>
-    /// Founds a cluster if this node may and belongs to none. May be called more than once.
-    /// </summary>
+    /// <summary>Bootstraps a cluster if <see cref="IdentityRules.IsBootstrapNode"/> allows it. The call is idempotent.</summary>
     /// <param name="join">Whether the node may only join.</param>
-    /// <param name="cancellationToken">Gives up.</param>
-    /// <returns>Whether this node is the founder: only then may it make a first state where it has none. A node that crashed while it
-    /// was joining must never do so, even when it is started again without anybody to attach to.</returns>
-    /// <exception cref="JournalException">The node takes no part any more: see <see cref="BarAsync"/>.</exception>
-    public async Task<bool> FoundClusterAsync(bool join, CancellationToken cancellationToken)
+    /// <param name="cancellationToken">Cancels the write.</param>
+    /// <returns>Whether this node is the bootstrap node. No other node may create a first state despite a node list.</returns>
+    /// <exception cref="JournalException">The node is fenced; see <see cref="FenceAsync"/>.</exception>
+    public async Task<bool> BootstrapAsync(bool join, CancellationToken cancellationToken)
     {
         FenceMarkers.RequireNone(Journal);
-        var founder = Journal.GetRecord(FounderRecord);
-        if (founder is null && !join && _identity.ClusterId is null)
-        {
-            founder = Encoding.UTF8.GetBytes(DataDirectory.NewClusterId());
-            await Journal.PutRecordAsync(FounderRecord, founder, cancellationToken);
-        }
-
-        if (founder is null)
+        var record = Journal.GetRecord(BootstrapRecord);
+        if (!IdentityRules.IsBootstrapNode(record is not null, _identity.ClusterId is not null, join))
         {
             return false;
         }
 
-        await _identity.AdoptClusterAsync(Encoding.UTF8.GetString(founder), cancellationToken);
+        if (record is null)
+        {
+            record = Encoding.UTF8.GetBytes(DataDirectory.NewClusterId());
+            await Journal.PutRecordAsync(BootstrapRecord, record, cancellationToken);
+        }
+
+        await _identity.AdoptClusterAsync(Encoding.UTF8.GetString(record), cancellationToken);
         return true;
     }
 
-    /// <summary>Notes that this node founds a cluster; the cluster has agreed to that already.</summary>
-    internal async Task FoundClusterAsync(string clusterId, CancellationToken cancellationToken)
+    /// <summary>Records that this node bootstraps a cluster, after the membership table has accepted its row.</summary>
+    internal async Task BootstrapAsync(string clusterId, CancellationToken cancellationToken)
     {
         if (_identity.ClusterId is null)
         {
-            await Journal.PutRecordAsync(FounderRecord, Encoding.UTF8.GetBytes(clusterId), cancellationToken);
+            await Journal.PutRecordAsync(BootstrapRecord, Encoding.UTF8.GetBytes(clusterId), cancellationToken);
         }
 
         await _identity.AdoptClusterAsync(clusterId, cancellationToken);
     }
 
-    /// <summary>No node is started from this journal again, also when nobody is left who could say why. Its data can still be recovered.</summary>
-    /// <param name="reason">What whoever starts it is told.</param>
-    public Task BarAsync(string reason) => FenceMarkers.WriteAsync(Journal, reason);
+    /// <summary>Prevents every later start from this journal. Its data can still be recovered.</summary>
+    /// <param name="reason">The error that such a start reports.</param>
+    public Task FenceAsync(string reason) => FenceMarkers.WriteAsync(Journal, reason);
 
-    /// <summary>Founds a cluster that begins with a state that is not empty. The founder's record is the last: without it nobody goes on with a part.</summary>
-    public async Task FoundClusterAsync(string clusterId, string store, CapturedState state, CancellationToken cancellationToken)
+    /// <summary>Bootstraps a cluster from a state. The record is written last, so a partial state is never used.</summary>
+    public async Task BootstrapAsync(
+        string clusterId, string store, CapturedState state, CancellationToken cancellationToken)
     {
         await SaveFirstStateAsync(store, state, cancellationToken);
-        await Journal.PutRecordAsync(FounderRecord, Encoding.UTF8.GetBytes(clusterId), cancellationToken);
+        await Journal.PutRecordAsync(BootstrapRecord, Encoding.UTF8.GetBytes(clusterId), cancellationToken);
     }
 
     /// <summary>Writes what a store begins with; this node is its only voter.</summary>

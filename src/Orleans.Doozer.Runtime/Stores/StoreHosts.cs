@@ -3,6 +3,7 @@ using System.Security.Cryptography;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 using Orleans.Doozer.Consensus;
+using Orleans.Doozer.Consensus.Identity;
 using Orleans.Doozer.KeyStore;
 using Orleans.Doozer.Runtime.Access;
 using Orleans.Doozer.Runtime.Diagnostics;
@@ -38,7 +39,7 @@ internal sealed class StoreHosts : IStoreNodes, IStoreInspectors, ILifecyclePart
     private readonly ILogger _logger;
     private readonly ISiloList? _silos;
     private readonly NodeWords? _words;
-    private readonly StoreFounding _founding;
+    private readonly StoreBootstrap _founding;
 
     public StoreHosts(
         NodeIdentity identity, NodeJournal journal, IGrainFactory grains, NodeLocator locator, SiloConnections connections, IOptions<DoozerOptions> options,
@@ -60,7 +61,7 @@ internal sealed class StoreHosts : IStoreNodes, IStoreInspectors, ILifecyclePart
         _logger = logger;
         _silos = silos;
         _words = words;
-        _founding = new StoreFounding(table, identity, grains, locator, _options, time, logger);
+        _founding = new StoreBootstrap(table, identity, grains, locator, _options, time, logger);
     }
 
     public NodeId Self => _identity.Self;
@@ -95,7 +96,7 @@ internal sealed class StoreHosts : IStoreNodes, IStoreInspectors, ILifecyclePart
 
     private async Task OpenAsync(CancellationToken cancellationToken)
     {
-        var isFounder = await _journal.FoundClusterAsync(join: true, cancellationToken);
+        var isFounder = await _journal.BootstrapAsync(join: true, cancellationToken);
         foreach (var store in _options.Stores.Distinct(StringComparer.Ordinal))
         {
             var services = new StoreHostServices(
@@ -155,7 +156,8 @@ internal sealed class StoreHosts : IStoreNodes, IStoreInspectors, ILifecyclePart
             Voters = new VoterOptions
             {
                 Count = _options.Voters,
-                FirstCount = Math.Min(_options.FirstVoters ?? (_silos?.Count >= 3 ? 3 : 1), _options.Voters),
+                FirstCount = Math.Min(
+                    _options.FirstVoters ?? IdentityRules.InitialVoters(_silos?.Count ?? 0, isRecovered: false), _options.Voters),
                 SilenceMs = (long)_options.VoterTimeout.TotalMilliseconds,
                 ForgetMs = 10 * (long)_options.VoterTimeout.TotalMilliseconds,
             },
@@ -179,15 +181,15 @@ internal sealed class StoreHosts : IStoreNodes, IStoreInspectors, ILifecyclePart
 
         var persisted = _journal.Journal.Load(store);
         var entry = await _founding.DecideAsync(store, saved is not null, isFounder, cancellationToken);
-        var founds = entry is not null && entry.Founder == Self;
+        var founds = entry is not null && entry.BootstrapNode == Self;
         var isNew = saved is null && founds;
         if (isNew)
         {
-            await _journal.FoundClusterAsync(entry!.ClusterId, cancellationToken);
+            await _journal.BootstrapAsync(entry!.ClusterId, cancellationToken);
             await _journal.SaveFirstStateAsync(store, new StateMachine(options.State).CaptureAt(Slot.Zero), cancellationToken);
             saved = _journal.Journal.LoadSnapshot(store);
             StoreLog.Founded(_logger, store, ClusterId, Self);
-            _founding.TellIfAlone(store, _silos);
+            _founding.WarnIfAlone(store, _silos);
         }
 
         var snapshot = saved is { } found ? SnapshotCodec.Decode(found.Chunks) : null;
@@ -229,7 +231,7 @@ internal sealed class StoreHosts : IStoreNodes, IStoreInspectors, ILifecyclePart
         try
         {
             // Another start would find nobody who remembers, once this leader is gone.
-            await (reason is ForgottenVotesException ? _journal.BarAsync(reason.Message) : Task.CompletedTask);
+            await (reason is ForgottenVotesException ? _journal.FenceAsync(reason.Message) : Task.CompletedTask);
         }
         catch (JournalException exception)
         {

@@ -34,7 +34,7 @@ public sealed class IdentityFactsTests
     {
         var welcome = new WelcomeReply("id", "test", Founder.Node, 1, [Founder], 0);
 
-        Assert.Equal(expected, ClusterFacts.From(welcome, TableWith(name, "127.0.0.1:9@5"), hasQuorum: true).Members);
+        Assert.Equal(expected, RegisterFacts.Cluster(welcome, TableWith(name, "127.0.0.1:9@5"), hasQuorum: true).Members);
     }
 
     [Theory]
@@ -47,7 +47,7 @@ public sealed class IdentityFactsTests
 
         table = table with { Rows = table.Rows.AddRange(TableWith("NEW", silo).Rows) };
 
-        Assert.Equal(expected, ClusterFacts.From(welcome, table, hasQuorum: true).Members);
+        Assert.Equal(expected, RegisterFacts.Cluster(welcome, table, hasQuorum: true).Members);
     }
 
     [Theory]

@@ -1,4 +1,5 @@
 using Orleans.Doozer.Consensus;
+using Orleans.Doozer.Consensus.Identity;
 
 namespace Orleans.Doozer.Clustering.Tests.Identity;
 
@@ -73,8 +74,30 @@ public sealed class IdentityRulesTests
         Assert.Equal(expected, IdentityRules.MayRejoin(
             isDisplaced ? IdentityReason.Displaced : IdentityReason.Recovered, isInMemory: true, hasSource));
 
+    [Theory]
+    [InlineData(false, false, false, true)]
+    [InlineData(false, false, true, false)]
+    [InlineData(false, true, false, false)]
+    [InlineData(true, false, true, true)]
+    [InlineData(true, true, true, true)]
+    public void IsBootstrapNode_WithoutTheRecord_RequiresNoClusterAndNoSource(
+        bool hasRecord, bool hasCluster, bool mustJoin, bool expected) =>
+        Assert.Equal(expected, IdentityRules.IsBootstrapNode(hasRecord, hasCluster, mustJoin));
+
+    [Theory]
+    [InlineData("old", nameof(IdentityReason.ClusterIsRunning))]
+    [InlineData("old~7", nameof(IdentityReason.AlreadyRecovered))]
+    public void Recover_SurvivorIsAMajority_DoesNotRecover(string cluster, string reason)
+    {
+        var self = NodeId.Parse("A");
+
+        var decision = IdentityRules.Recover(new(ClusterIncarnation.Parse(cluster), self, [], [self]), []);
+
+        Assert.Equal((IdentityOutcome.Refuse, reason), (decision.Outcome, $"{decision.Reason}"));
+    }
+
     private static ClusterFacts Established(string id) => new(ClusterIncarnation.Parse(id), 3, false, HasQuorum: true);
 
     private static ClusterFacts Provisional(string[] list) =>
-        new(ClusterIncarnation.Restore("new", 7, list), 1, IsSoleFounder: true, HasQuorum: true);
+        new(ClusterIncarnation.Restore("new", 7, list), 1, IsSoleAcceptor: true, HasQuorum: true);
 }

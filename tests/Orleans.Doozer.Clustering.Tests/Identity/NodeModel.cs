@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Orleans.Doozer.Consensus.Identity;
 
 namespace Orleans.Doozer.Clustering.Tests.Identity;
 
@@ -110,10 +111,11 @@ internal sealed class NodeModel(InjectedBug bug)
         var answers = world.All.Where(other => world.Reaches(index, other)).ToDictionary(
             other => World.Addresses[other],
             other => new WelcomeReply(IdOf(world, other).Text, "", World.IdOf(world[other].Disk.Node), 0, [], 0));
-        var (step, about) = IdentityRules.Bootstrap(World.Addresses[..world.Size], World.IdOf(world[index].Disk.Node), answers);
-        if (step != Founding.Join)
+        var facts = RegisterFacts.Bootstrap(World.IdOf(world[index].Disk.Node), answers);
+        var (step, about) = IdentityRules.Bootstrap(World.Addresses[..world.Size], facts);
+        if (step != BootstrapStep.Join)
         {
-            return step == Founding.Found ? world.Create(index, World.Bootstrapped) : world;
+            return step == BootstrapStep.Bootstrap ? world.Create(index, World.Bootstrapped) : world;
         }
 
         var chosen = IdentityRules.ChooseCluster([.. Peers(world, index).Where(peer => about.Contains(peer.Address))]);
@@ -135,7 +137,7 @@ internal sealed class NodeModel(InjectedBug bug)
         List<World> next = [Apply(world, index, decision, decision.Peer is { } peer ? IndexOf(peer) : index)];
 
         // Requests for a voter reach whichever node has the voter's address now, and count as claims too.
-        var isSilent = bug == InjectedBug.VotersCountAsMembers && self.Cluster is { Members: 1, IsSoleFounder: true };
+        var isSilent = bug == InjectedBug.VotersCountAsMembers && self.Cluster is { Members: 1, IsSoleAcceptor: true };
         var claims = isSilent ? [] : IdentityRules.Claims(self, peers).ToList();
         var claimed = claims.Concat(peers.Where(other =>
             other.Cluster.Id.Text != self.Cluster.Id.Text && HasVoterAt(world[index].Disk, IndexOf(other))));

@@ -49,7 +49,7 @@ internal sealed class RegisterSimulation
         foreach (var node in _nodes)
         {
             node.Disk = node == _nodes[0]
-                ? RegisterVotes.Founding(node.Peer, Cluster, "sim")
+                ? RegisterVotes.Bootstrap(node.Peer, Cluster, "sim")
                 : RegisterVotes.Empty(node.Peer.Node) with { ClusterId = Cluster, KnownAcceptors = [_nodes[0].Peer], KnownVersion = 1 };
             node.Start();
         }

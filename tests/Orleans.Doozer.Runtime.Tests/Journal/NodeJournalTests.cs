@@ -17,17 +17,17 @@ public sealed class NodeJournalTests : IDisposable
     }
 
     [Fact]
-    public async Task FoundClusterAsync_NodeWasBarred_IsToldWhyAtEachStart()
+    public async Task BootstrapAsync_NodeWasBarred_IsToldWhyAtEachStart()
     {
         await OpenAsync(async journal =>
         {
-            Assert.True(await journal.FoundClusterAsync(join: false, default));
-            await journal.BarAsync("it has forgotten its votes");
+            Assert.True(await journal.BootstrapAsync(join: false, default));
+            await journal.FenceAsync("it has forgotten its votes");
         });
 
         await OpenAsync(async journal =>
         {
-            var refusal = await Assert.ThrowsAsync<JournalException>(() => journal.FoundClusterAsync(join: false, default));
+            var refusal = await Assert.ThrowsAsync<JournalException>(() => journal.BootstrapAsync(join: false, default));
             Assert.Equal("it has forgotten its votes", refusal.Message);
         });
     }

@@ -1,44 +1,45 @@
 using Orleans.Doozer.Consensus;
+using Orleans.Doozer.Consensus.Identity;
 
-namespace Orleans.Doozer.Clustering.Tests;
+namespace Orleans.Doozer.Clustering.Tests.Identity;
 
 /// <summary>
 /// Three nodes that find their cluster, in random order: each asks one address after the other, and the answers are old when it decides. Nodes are away for a while,
 /// their lists differ and need not name everybody, and once there is a cluster one disk after the other is lost. There must never be a second cluster, and with one list for all they are in it in the end.
 /// </summary>
-public sealed class FoundingModelTests
+public sealed class BootstrapModelTests
 {
     private const int Seeds = 2_000;
     private static readonly string[] All = ["a", "b", "c"];
 
     /// <summary>What could go wrong.</summary>
-    public enum Sabotage
+    public enum Bug
     {
         None,
         SilentNodesAreNotAwaited,
-        FoundsWithoutSayingSoFirst,
-        StandsByEverybody,
-        LostDiskFoundsAgain,
+        BootstrapsWithoutSayingSoFirst,
+        PromisesEveryCandidate,
+        LostDiskBootstrapsAgain,
     }
 
     [Fact]
     public void ThreeNodes_WhateverTheOrder_HaveOneCluster() =>
-        Assert.All(Enumerable.Range(1, Seeds), seed => Assert.Equal("one cluster", Run(seed, Sabotage.None)));
+        Assert.All(Enumerable.Range(1, Seeds), seed => Assert.Equal("one cluster", Run(seed, Bug.None)));
 
     [Theory]
-    [InlineData(Sabotage.SilentNodesAreNotAwaited)]
-    [InlineData(Sabotage.FoundsWithoutSayingSoFirst)]
-    [InlineData(Sabotage.StandsByEverybody)]
-    [InlineData(Sabotage.LostDiskFoundsAgain)]
-    public void ThreeNodes_Sabotaged_HaveTwoClusters(Sabotage sabotage) =>
-        Assert.Contains("two clusters", Enumerable.Range(1, Seeds).Select(seed => Run(seed, sabotage)));
+    [InlineData(Bug.SilentNodesAreNotAwaited)]
+    [InlineData(Bug.BootstrapsWithoutSayingSoFirst)]
+    [InlineData(Bug.PromisesEveryCandidate)]
+    [InlineData(Bug.LostDiskBootstrapsAgain)]
+    public void ThreeNodes_WithAnInjectedBug_HaveTwoClusters(Bug bug) =>
+        Assert.Contains("two clusters", Enumerable.Range(1, Seeds).Select(seed => Run(seed, bug)));
 
-    private static string Run(int seed, Sabotage sabotage)
+    private static string Run(int seed, Bug bug)
     {
         var random = new Random(seed);
         var isSame = random.Next(2) == 0;
 
-        // Without a node that all lists share nobody could tell two founders of each other.
+        // Without a node that all lists share nobody could tell two candidates of each other.
         var shared = All[random.Next(All.Length)];
         var known = All.First(name => name != shared);
         string[] ListOf(string name) => [.. All.Where(other => other == name || other == shared || (name == shared && other == known) || random.Next(2) == 0).OrderBy(_ => random.Next())];
@@ -52,11 +53,11 @@ public sealed class FoundingModelTests
             if (lost < 4 && nodes.TrueForAll(one => one.Cluster.Length > 0) && random.Next(10) == 0)
             {
                 // Another id: nobody knows the old one any more.
-                nodes[nodes.IndexOf(node)] = new(node.Address, node.List, $"{node.Address}{++lost}") { IsAlone = sabotage == Sabotage.LostDiskFoundsAgain };
+                nodes[nodes.IndexOf(node)] = new(node.Address, node.List, $"{node.Address}{++lost}") { IsAlone = bug == Bug.LostDiskBootstrapsAgain };
             }
             else if (!node.IsAway)
             {
-                node.Step(nodes, sabotage);
+                node.Step(nodes, bug);
             }
 
             if (nodes.Where(one => one.Cluster.Length > 0).Select(one => one.Cluster).Distinct().Count() > 1)
@@ -71,10 +72,10 @@ public sealed class FoundingModelTests
 
     private sealed class Node(string address, string[] list, string id)
     {
-        private readonly FoundingPledge _pledge = new();
+        private readonly BootstrapPromise _promise = new();
         private readonly Dictionary<string, WelcomeReply> _answers = [];
         private string[] _known = [];
-        private bool _isFounder;
+        private bool _isCandidate;
         private bool _asksByName;
         private int _asked;
 
@@ -90,7 +91,7 @@ public sealed class FoundingModelTests
         public bool IsAway { get; set; }
 
         /// <summary>Asks one address, or decides when it has asked all.</summary>
-        public void Step(List<Node> nodes, Sabotage sabotage)
+        public void Step(List<Node> nodes, Bug bug)
         {
             if (Cluster.Length > 0)
             {
@@ -100,10 +101,10 @@ public sealed class FoundingModelTests
             var self = NodeId.Parse(id);
             if (_asked == 0)
             {
-                _pledge.BeginRound();
-                string[] founders = _pledge.Founder is { } founder && founder.Node != self ? [founder.Address] : [];
-                string[] asked = [.. (IsAlone ? [address] : list).Concat(founders).Distinct()];
-                _asksByName = _isFounder && asked.All(_answers.ContainsKey);
+                _promise.BeginRound();
+                string[] candidates = _promise.Candidate is { } candidate && candidate.Node != self ? [candidate.Address] : [];
+                string[] asked = [.. (IsAlone ? [address] : list).Concat(candidates).Distinct()];
+                _asksByName = _isCandidate && asked.All(_answers.ContainsKey);
                 _known = asked;
                 _answers.Clear();
             }
@@ -114,35 +115,36 @@ public sealed class FoundingModelTests
                 _asked++;
                 if (asked == this || !asked.IsAway)
                 {
-                    _answers.Add(asked.Address, asked.Answer(_asksByName ? new(self, address) : null, sabotage));
+                    _answers.Add(asked.Address, asked.Answer(_asksByName ? new(self, address) : null, bug));
                 }
 
                 return;
             }
 
             _asked = 0;
-            _pledge.Review(_answers);
-            var addresses = sabotage == Sabotage.SilentNodesAreNotAwaited ? [.. _known.Where(_answers.ContainsKey)] : _known;
-            var (step, about) = IdentityRules.Bootstrap(addresses, self, _answers);
-            var isBold = sabotage == Sabotage.FoundsWithoutSayingSoFirst;
-            (_isFounder, var founds) = IdentityRules.Announce(step, self, _answers, _isFounder || isBold, _asksByName || isBold);
-            _isFounder = _isFounder && _pledge.Ask(new(self, address));
-            if (!_isFounder)
+            _promise.Review(_answers);
+            var addresses = bug == Bug.SilentNodesAreNotAwaited ? [.. _known.Where(_answers.ContainsKey)] : _known;
+            var facts = RegisterFacts.Bootstrap(self, _answers);
+            var (step, about) = IdentityRules.Bootstrap(addresses, facts);
+            var isBold = bug == Bug.BootstrapsWithoutSayingSoFirst;
+            (_isCandidate, var bootstraps) = IdentityRules.Announce(step, facts, _isCandidate || isBold, _asksByName || isBold);
+            _isCandidate = _isCandidate && _promise.TryGive(new(self, address));
+            if (!_isCandidate)
             {
-                _pledge.GiveUp(self);
+                _promise.Withdraw(self);
             }
 
-            Cluster = step == Founding.Join ? _answers[about[0]].ClusterId : _isFounder && founds ? $"{id}'s" : "";
+            Cluster = step == BootstrapStep.Join ? _answers[about[0]].ClusterId : _isCandidate && bootstraps ? $"{id}'s" : "";
         }
 
-        private WelcomeReply Answer(RegisterPeer? founder, Sabotage sabotage)
+        private WelcomeReply Answer(RegisterPeer? candidate, Bug bug)
         {
-            if (founder is { } asks && Cluster.Length == 0 && !_pledge.Ask(asks) && sabotage == Sabotage.StandsByEverybody)
+            if (candidate is { } asks && Cluster.Length == 0 && !_promise.TryGive(asks) && bug == Bug.PromisesEveryCandidate)
             {
                 return new("", "test", NodeId.Parse(id), 0, [asks], 1);
             }
 
-            return new(Cluster, "test", NodeId.Parse(id), 0, _pledge.Founder is { } other ? [other] : [], 1);
+            return new(Cluster, "test", NodeId.Parse(id), 0, _promise.Candidate is { } other ? [other] : [], 1);
         }
     }
 }

@@ -1,32 +1,33 @@
 using Orleans.Doozer.Consensus;
+using Orleans.Doozer.Consensus.Identity;
 
-namespace Orleans.Doozer.Clustering.Tests;
+namespace Orleans.Doozer.Clustering.Tests.Identity;
 
-/// <summary>Who founds a cluster. Each case is what is heard at the addresses a, b and c: a node without a cluster (-), one that is about to found one (!), one
+/// <summary>Which node bootstraps a cluster. Each case is what is heard at the addresses a, b and c: a node without a cluster (-), one that is about to bootstrap one (!), one
 /// of the cluster X, one of the cluster that took its place (Y), or nobody (.).</summary>
-public sealed class FoundingRuleTests
+public sealed class BootstrapRuleTests
 {
     private static readonly string[] All = ["a", "b", "c"];
 
     [Theory]
-    [InlineData("a", "---", "Found a b c")]
-    [InlineData("b", "---", "AwaitFounder a")]
-    [InlineData("c", "!--", "AwaitFounder a")]
+    [InlineData("a", "---", "Bootstrap a b c")]
+    [InlineData("b", "---", "AwaitCandidate a")]
+    [InlineData("c", "!--", "AwaitCandidate a")]
     [InlineData("a", "--.", "AwaitAnswers c")]
     [InlineData("a", "-..", "AwaitAnswers b c")]
     [InlineData("b", ".-.", "AwaitAnswers a c")]
     [InlineData("a", "-X.", "Join b")]
     [InlineData("a", "-XX", "Join b c")]
     [InlineData("c", "X.-", "Join a")]
-    [InlineData("a", "--!", "AwaitFounder c")]
+    [InlineData("a", "--!", "AwaitCandidate c")]
     [InlineData("stranger", "---", "AwaitCluster a b c")]
     [InlineData("stranger", "..X", "Join c")]
     [InlineData("a", "-XY", "Join c")]
-    public void Decide_ForEachSituation_FoundsOnlyWhatNobodyHas(string self, string heard, string expected)
+    public void Decide_ForEachSituation_BootstrapsOnlyIfNoNodeHasACluster(string self, string heard, string expected)
     {
         var answers = All.Zip(heard).Where(node => node.Second != '.').ToDictionary(node => node.First, node => Answer(node.First, node.Second));
 
-        var (step, about) = IdentityRules.Bootstrap(All, NodeId.Parse(self), answers);
+        var (step, about) = IdentityRules.Bootstrap(All, RegisterFacts.Bootstrap(NodeId.Parse(self), answers));
 
         Assert.Equal(expected, $"{step} {string.Join(' ', about)}");
     }

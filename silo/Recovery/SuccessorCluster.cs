@@ -9,18 +9,18 @@ using Orleans.Doozer.Runtime.Stores;
 namespace Doozer.Silo;
 
 /// <summary>
-/// Founds a cluster that begins with files. All of it is written beside the node's data and then takes its place in one step, so whoever is stopped before has changed nothing and
-/// may begin again. Afterwards the data directory is that of a founder that was stopped.
+/// Creates the cluster of a restore or a recovery. Its journal is written beside the node's data and replaces that in one step,
+/// so an interrupted attempt changes nothing. The result is the data directory of a stopped bootstrap node.
 /// </summary>
-internal static class Refounding
+internal static class SuccessorCluster
 {
     /// <summary>Where it is written. What a process that was stopped left there is nothing.</summary>
     public const string Workplace = "new-cluster";
 
-    /// <summary>The record that names the backup from which a cluster was founded.</summary>
+    /// <summary>The record that names the backup from which a cluster was restored.</summary>
     public const string BackupRecord = "backup";
 
-    /// <summary>Founds it.</summary>
+    /// <summary>Creates the cluster.</summary>
     /// <param name="files">What it begins with.</param>
     /// <param name="replaced">The cluster whose place it takes, and the name under which that one's journal stays; null for none.</param>
     /// <param name="kept">What is kept of <c>/ctl</c>; null for nothing.</param>
@@ -63,18 +63,18 @@ internal static class Refounding
             : ClusterIncarnation.Parse(replaced).Recover(epoch)).Text;
 
         // A node that has these asks nobody whether there is a cluster.
-        var votes = RegisterVotes.Founding(new(identity.Self, settings.RegisterAddress), clusterId, settings.ClusterName);
+        var votes = RegisterVotes.Bootstrap(new(identity.Self, settings.RegisterAddress), clusterId, settings.ClusterName);
         await new RecordedVotes(journal).SaveAsync(votes, cancellationToken);
         if (settings.Restore is { } backup)
         {
             await journal.Journal.PutRecordAsync(BackupRecord, Encoding.UTF8.GetBytes(Path.GetFullPath(backup)), cancellationToken);
         }
 
-        await journal.FoundClusterAsync(clusterId, "default", state, cancellationToken);
+        await journal.BootstrapAsync(clusterId, "default", state, cancellationToken);
         if (replaced is not null)
         {
             // A restored cluster first takes its name where others look for it (-b); this one has it.
-            await journal.FoundClusterAsync(join: true, cancellationToken);
+            await journal.BootstrapAsync(join: true, cancellationToken);
         }
 
         return (state.View.FileCount - genesis.Count, state.Revision);

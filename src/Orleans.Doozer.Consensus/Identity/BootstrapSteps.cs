@@ -1,4 +1,4 @@
-namespace Orleans.Doozer.Clustering;
+namespace Orleans.Doozer.Consensus.Identity;
 
 /// <summary>Where a starting node learns which cluster it belongs to.</summary>
 internal enum ClusterSource
@@ -14,7 +14,7 @@ internal enum ClusterSource
 }
 
 /// <summary>The next step of an empty node that looks up its cluster's name in a boot cluster.</summary>
-internal enum Naming
+internal enum NamingStep
 {
     /// <summary>The node records itself as the first, unless another node does so before it.</summary>
     TakeName,
@@ -23,11 +23,32 @@ internal enum Naming
     Publish,
 
     /// <summary>The node bootstraps the cluster.</summary>
-    Found,
+    Bootstrap,
 
     /// <summary>The node withdraws its address, because another node is first.</summary>
     Withdraw,
 
     /// <summary>The node waits for another node's cluster and joins it.</summary>
     Join,
+}
+
+/// <summary>What a node that belongs to no cluster does next.</summary>
+internal enum BootstrapStep
+{
+    /// <summary>It joins the cluster of a node that has one.</summary>
+    Join,
+
+    /// <summary>It bootstraps a cluster.</summary>
+    Bootstrap,
+
+    /// <summary>It waits for a cluster: its own address is not on its list, so it may only join.</summary>
+    AwaitCluster,
+
+    /// <summary>It waits until all others have answered: an unreachable node may belong to a cluster.</summary>
+    AwaitAnswers,
+
+    /// <summary>
+    /// It waits for the node that bootstraps: the first on the list, or one that is first on a list of its own.
+    /// </summary>
+    AwaitCandidate,
 }

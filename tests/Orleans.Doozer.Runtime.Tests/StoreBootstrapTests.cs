@@ -6,6 +6,7 @@ using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Time.Testing;
 using Orleans.Doozer.Consensus;
+using Orleans.Doozer.Consensus.Identity;
 using Orleans.Doozer.Runtime.Front;
 using Orleans.Doozer.Runtime.Grains;
 using Orleans.Doozer.Runtime.Journal;
@@ -14,36 +15,36 @@ using Orleans.Doozer.Runtime.Stores;
 
 namespace Orleans.Doozer.Runtime.Tests;
 
-/// <summary>Nodes with one membership table decide who founds the store. A node that says "has state" was part of it before.</summary>
-public sealed class StoreFoundingTests
+/// <summary>Nodes with one membership table decide which one bootstraps the store. A node that says "has state" was part of it before.</summary>
+public sealed class StoreBootstrapTests
 {
     private readonly Table _table = new();
     private readonly Dictionary<string, bool?> _active = [];
     private readonly HashSet<string> _silent = [];
 
     [Fact]
-    public async Task Decide_NodesWithEmptyDisksStartInAnyOrder_TheFirstFoundsAndTheOthersJoin()
+    public async Task Decide_NodesWithEmptyDisksStartInAnyOrder_TheFirstBootstrapsAndTheOthersJoin()
     {
         var (one, other) = (Node(), Node());
 
         // The other one comes between the look at the table and the entry.
-        _table.BeforeInsert = async () => Assert.Equal(other.Self, (await DecideAsync(other))!.Founder);
+        _table.BeforeInsert = async () => Assert.Equal(other.Self, (await DecideAsync(other))!.BootstrapNode);
 
-        Assert.Equal(other.Self, (await DecideAsync(one))!.Founder);
-        Assert.Equal(other.Self, (await DecideAsync(Node()))!.Founder);
-        Assert.Equal(other.Self, (await DecideAsync(other))!.Founder);
+        Assert.Equal(other.Self, (await DecideAsync(one))!.BootstrapNode);
+        Assert.Equal(other.Self, (await DecideAsync(Node()))!.BootstrapNode);
+        Assert.Equal(other.Self, (await DecideAsync(other))!.BootstrapNode);
     }
 
     [Fact]
     public async Task Decide_EachStore_HasAFounderOfItsOwnAndOneCluster()
     {
-        var first = await FoundAsync(Node());
+        var first = await BootstrapAsync(Node());
         var late = Node();
         await late.AdoptClusterAsync(first.ClusterId, default);
 
         var second = await DecideAsync(late, "second");
 
-        Assert.Equal(late.Self, second!.Founder);
+        Assert.Equal(late.Self, second!.BootstrapNode);
         Assert.Equal(first.ClusterId, second.ClusterId);
         Assert.Equal(first, await DecideAsync(Node()));
     }
@@ -52,7 +53,7 @@ public sealed class StoreFoundingTests
     [Fact]
     public async Task Decide_TheNodeHasTheStoreOfAnotherCluster_IsRefused()
     {
-        await FoundAsync(Node());
+        await BootstrapAsync(Node());
         var stranger = Node();
         await stranger.AdoptClusterAsync("another", default);
 
@@ -62,7 +63,7 @@ public sealed class StoreFoundingTests
     }
 
     [Fact]
-    public async Task Decide_TheStoreIsOlderThanTheEntries_WhoHasItEntersItAndNobodyFoundsAnother()
+    public async Task Decide_TheStoreIsOlderThanTheEntries_WhoHasItEntersItAndNobodyBootstrapsAnother()
     {
         var (old, empty) = (Node(), Node());
         await old.AdoptClusterAsync("old", default);
@@ -71,18 +72,18 @@ public sealed class StoreFoundingTests
         _active[old.Self.Value] = true;
         Assert.Null(await DecideAsync(empty));
 
-        Assert.Equal(new FoundingEntry("default", "old", NodeId.None, IsInMemory: false), await DecideAsync(old, hasState: true));
+        Assert.Equal(new StoreRow("old", NodeId.None, IsInMemory: false), await DecideAsync(old, hasState: true));
         Assert.Equal("old", (await DecideAsync(empty))!.ClusterId);
     }
 
     [Fact]
-    public async Task Decide_TheStoreIsAddedToSilosThatRun_OneOfThemFoundsIt()
+    public async Task Decide_TheStoreIsAddedToSilosThatRun_OneOfThemBootstrapsIt()
     {
         _active["WITHOUT"] = null;
         _active["EMPTY"] = false;
         var node = Node();
 
-        Assert.Equal(node.Self, (await DecideAsync(node))!.Founder);
+        Assert.Equal(node.Self, (await DecideAsync(node))!.BootstrapNode);
     }
 
     [Theory]
@@ -91,19 +92,19 @@ public sealed class StoreFoundingTests
     public async Task Decide_TheFounderKeptNothingAndIsGone_IsFoundedAnewUnlessAnotherNodeHasIt(bool otherHasIt)
     {
         var founder = Node();
-        await FoundAsync(founder, isInMemory: true);
+        await BootstrapAsync(founder, isInMemory: true);
         _table.Rows.Add(new() { SiloAddress = SiloAddress.New(IPAddress.Loopback, 1, 1), SiloName = founder.Self.Value, Status = SiloStatus.Dead });
         _active["OTHER"] = otherHasIt;
         var node = Node();
 
         var entry = await DecideAsync(node, options: new() { InMemory = true });
 
-        Assert.Equal(otherHasIt ? founder.Self : node.Self, entry!.Founder);
+        Assert.Equal(otherHasIt ? founder.Self : node.Self, entry!.BootstrapNode);
     }
 
     /// <summary>A silo that is only out of reach writes to the table. It may have the store, and entered nothing because it is older than such entries.</summary>
     [Fact]
-    public async Task Decide_ASilentSiloGivesSignsOfLife_FoundsNothingUntilTheyEnd()
+    public async Task Decide_ASilentSiloGivesSignsOfLife_BootstrapsNothingUntilTheyEnd()
     {
         var time = new FakeTimeProvider(DateTimeOffset.UnixEpoch);
         _silent.Add("OLD");
@@ -128,17 +129,17 @@ public sealed class StoreFoundingTests
 
         Assert.False(founding.IsCompleted);
         await time.PassUntilAsync(founding);
-        Assert.Equal(node.Self, (await founding)!.Founder);
+        Assert.Equal(node.Self, (await founding)!.BootstrapNode);
     }
 
     [Fact]
-    public async Task Decide_ToldToJoin_FoundsOnlyWhatItsClusterLacks()
+    public async Task Decide_ToldToJoin_BootstrapsOnlyWhatItsClusterLacks()
     {
         Assert.Null(await DecideAsync(Node(), options: new() { Join = true }));
         var founder = Node();
         await founder.AdoptClusterAsync("cluster", default);
 
-        Assert.Equal(founder.Self, (await DecideAsync(founder, options: new() { Join = true }, isFounder: true))!.Founder);
+        Assert.Equal(founder.Self, (await DecideAsync(founder, options: new() { Join = true }, isBootstrapNode: true))!.BootstrapNode);
     }
 
     [Theory]
@@ -146,30 +147,30 @@ public sealed class StoreFoundingTests
     [InlineData(1, true, false)]
     [InlineData(3, false, false)]
     [InlineData(null, false, false)]
-    public void TellIfAlone_ByTheListOfSilos_WarnsOfAStoreBesideOthers(int? silos, bool isDoozerd, bool warns)
+    public void WarnIfAlone_ByTheListOfSilos_WarnsOfAStoreBesideOthers(int? silos, bool isDoozerd, bool warns)
     {
         using var log = new LogLines();
-        Founding(_table, Node(), new() { RefuseOtherGrains = isDoozerd }, null, log.CreateLogger("log")).TellIfAlone("default", silos is { } count ? new SiloList(count) : null);
+        Create(_table, Node(), new() { RefuseOtherGrains = isDoozerd }, null, log.CreateLogger("log")).WarnIfAlone("default", silos is { } count ? new SiloList(count) : null);
 
         Assert.Equal(warns, log.Of("log").Any(line => line.Contains("the list of silos names only this one", StringComparison.Ordinal)));
     }
 
     private static NodeIdentity Node() => NodeIdentity.Open(new DoozerOptions { InMemory = true });
 
-    private async Task<FoundingEntry> FoundAsync(NodeIdentity node, bool isInMemory = false)
+    private async Task<StoreRow> BootstrapAsync(NodeIdentity node, bool isInMemory = false)
     {
         var entry = (await DecideAsync(node, options: new() { InMemory = isInMemory }))!;
-        Assert.Equal(node.Self, entry.Founder);
+        Assert.Equal(node.Self, entry.BootstrapNode);
         await node.AdoptClusterAsync(entry.ClusterId, default);
         return entry;
     }
 
-    private Task<FoundingEntry?> DecideAsync(
-        NodeIdentity node, string store = "default", bool hasState = false, DoozerOptions? options = null, bool isFounder = false,
+    private Task<StoreRow?> DecideAsync(
+        NodeIdentity node, string store = "default", bool hasState = false, DoozerOptions? options = null, bool isBootstrapNode = false,
         TimeProvider? time = null) =>
-        Founding(_table, node, options ?? new(), time, NullLogger.Instance).DecideAsync(store, hasState, isFounder, CancellationToken.None);
+        Create(_table, node, options ?? new(), time, NullLogger.Instance).DecideAsync(store, hasState, isBootstrapNode, CancellationToken.None);
 
-    private StoreFounding Founding(IMembershipTable table, NodeIdentity node, DoozerOptions options, TimeProvider? time, ILogger logger)
+    private StoreBootstrap Create(IMembershipTable table, NodeIdentity node, DoozerOptions options, TimeProvider? time, ILogger logger)
     {
         var silos = _active.Keys.Select((name, port) => new ClusterMember(SiloAddress.New(IPAddress.Loopback, port + 1, 1), SiloStatus.Active, name));
         var membership = DispatchProxy.Create<IClusterMembershipService, Others>();

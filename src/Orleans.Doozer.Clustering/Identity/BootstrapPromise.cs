@@ -1,0 +1,75 @@
+using Orleans.Doozer.Consensus;
+
+namespace Orleans.Doozer.Clustering;
+
+/// <summary>
+/// The one bootstrap candidate that a node without a cluster supports. A candidate needs the promise of every node on its list,
+/// so of two candidates whose lists share a node only one bootstraps, even if neither knows the other.
+/// </summary>
+internal sealed class BootstrapPromise
+{
+    private readonly Lock _lock = new();
+    private RegisterPeer? _candidate;
+    private long _round;
+    private long _askedIn;
+
+    public RegisterPeer? Candidate
+    {
+        get
+        {
+            lock (_lock)
+            {
+                return _candidate;
+            }
+        }
+    }
+
+    /// <summary>Records that the node starts a round of questions.</summary>
+    public void BeginRound()
+    {
+        lock (_lock)
+        {
+            _round++;
+        }
+    }
+
+    /// <summary>Gives the promise to a candidate, unless another one has it.</summary>
+    public bool TryGive(RegisterPeer candidate)
+    {
+        lock (_lock)
+        {
+            if (_candidate is { } other && other.Node != candidate.Node)
+            {
+                return false;
+            }
+
+            (_candidate, _askedIn) = (candidate, _round);
+            return true;
+        }
+    }
+
+    /// <summary>
+    /// Releases the promise if its candidate has withdrawn, or another node is at that address. Only a round that started after
+    /// the candidate's request counts.
+    /// </summary>
+    public void Review(IReadOnlyDictionary<string, WelcomeReply> answers)
+    {
+        lock (_lock)
+        {
+            if (_candidate is { } candidate && _askedIn < _round && answers.TryGetValue(candidate.Address, out var answer)
+                && !(answer.Node == candidate.Node && answer.KnownAcceptors.Any(peer => peer.Node == candidate.Node)))
+            {
+                _candidate = null;
+            }
+        }
+    }
+
+    /// <summary>Withdraws this node's own candidacy.</summary>
+    public void Withdraw(NodeId self)
+    {
+        lock (_lock)
+        {
+            _candidate = _candidate is { } candidate && candidate.Node == self ? null : _candidate;
+        }
+    }
+}

@@ -1,0 +1,43 @@
+namespace Orleans.Doozer.Consensus.Identity;
+
+/// <summary>What a silo knows about itself when it opens a store.</summary>
+/// <param name="Node">Its node.</param>
+/// <param name="ClusterId">The cluster of its data, if any.</param>
+/// <param name="HasState">Whether its journal has a state of the store.</param>
+/// <param name="MustJoin">Whether it was told to join, and is not the cluster's bootstrap node.</param>
+internal sealed record StoreFacts(NodeId Node, string? ClusterId, bool HasState, bool MustJoin);
+
+/// <summary>A store's row in Orleans' membership table.</summary>
+/// <param name="ClusterId">The cluster that the store belongs to.</param>
+/// <param name="BootstrapNode">The node that creates the first state; none if the store predates the row.</param>
+/// <param name="IsInMemory">Whether that node keeps nothing on disk, so that the store is lost with its last node.</param>
+internal sealed record StoreRow(string ClusterId, NodeId BootstrapNode, bool IsInMemory);
+
+/// <summary>What the other active silos answered about a store.</summary>
+/// <param name="HasStore">Whether one of them has the store.</param>
+/// <param name="IsAnySilent">Whether one of them did not answer. It may have the store on its disk.</param>
+/// <param name="IsBootstrapNodeAlive">Whether a row exists and its node is not declared dead. It may still be starting.</param>
+/// <param name="Silence">The time since the first question, or since the latest heartbeat of a silent silo.</param>
+internal sealed record StoreSurvey(bool HasStore, bool IsAnySilent, bool IsBootstrapNodeAlive, TimeSpan Silence);
+
+/// <summary>The next step of a silo that opens a store.</summary>
+internal enum StoreStep
+{
+    /// <summary>The silo opens the store. Without a state, it creates one if the row names it, and otherwise joins.</summary>
+    Open,
+
+    /// <summary>The silo inserts the row of the store that it already has.</summary>
+    Register,
+
+    /// <summary>The silo inserts a row that names it as the store's bootstrap node.</summary>
+    Bootstrap,
+
+    /// <summary>The silo asks the other silos, and decides again with their answers.</summary>
+    AskOthers,
+
+    /// <summary>The silo reads the table again after a pause.</summary>
+    Wait,
+
+    /// <summary>The silo does not start, because its store is not the one that the other silos serve.</summary>
+    Refuse,
+}

@@ -1,0 +1,58 @@
+using Orleans.Doozer.Consensus;
+using Orleans.Doozer.Consensus.Identity;
+
+namespace Orleans.Doozer.Clustering.Tests.Identity;
+
+/// <summary>Which silo creates a store, and what happens when two stores meet.</summary>
+public sealed class StoreRuleTests
+{
+    private static readonly StoreFacts Empty = new(NodeId.Parse("SELF"), null, HasState: false, MustJoin: false);
+    private static readonly StoreRow Row = new("cluster", NodeId.Parse("OTHER"), IsInMemory: false);
+    private static readonly StoreRow MemoryRow = Row with { IsInMemory = true };
+
+    [Theory]
+    [InlineData(null, nameof(StoreStep.Register))]
+    [InlineData("cluster", nameof(StoreStep.Open))]
+    [InlineData("another", nameof(StoreStep.Refuse))]
+    public void OpenStore_SiloWithState_OpensOnlyItsOwnClustersStore(string? rowCluster, string expected)
+    {
+        var self = Empty with { ClusterId = "cluster", HasState = true, MustJoin = true };
+        var row = rowCluster is null ? null : Row with { ClusterId = rowCluster };
+
+        Assert.Equal(expected, $"{IdentityRules.OpenStore(self, row)}");
+    }
+
+    [Fact]
+    public void OpenStore_DurableRowOwnRowOrJoinOnly_OpensWithoutAsking()
+    {
+        Assert.Equal(StoreStep.Open, IdentityRules.OpenStore(Empty, Row));
+        Assert.Equal(StoreStep.Open, IdentityRules.OpenStore(Empty, MemoryRow with { BootstrapNode = Empty.Node }));
+        Assert.Equal(StoreStep.Open, IdentityRules.OpenStore(Empty with { MustJoin = true }, null));
+    }
+
+    [Theory]
+    [InlineData(true, true, true, 46, nameof(StoreStep.Open))]
+    [InlineData(false, true, false, 45, nameof(StoreStep.Wait))]
+    [InlineData(false, false, true, 45, nameof(StoreStep.Wait))]
+    [InlineData(false, true, true, 46, nameof(StoreStep.Bootstrap))]
+    [InlineData(false, false, false, 0, nameof(StoreStep.Bootstrap))]
+    public void OpenStore_NoDurableRow_BootstrapsOnlyIfNoSiloCanHaveTheStore(
+        bool hasStore, bool isAnySilent, bool isAlive, int seconds, string expected)
+    {
+        var others = new StoreSurvey(hasStore, isAnySilent, isAlive, TimeSpan.FromSeconds(seconds));
+
+        Assert.All(new[] { null, MemoryRow }, row =>
+        {
+            Assert.Equal(StoreStep.AskOthers, IdentityRules.OpenStore(Empty, row));
+            Assert.Equal(expected, $"{IdentityRules.OpenStore(Empty, row, others)}");
+        });
+    }
+
+    [Theory]
+    [InlineData(2, false, 1)]
+    [InlineData(3, false, 3)]
+    [InlineData(5, false, 3)]
+    [InlineData(3, true, 1)]
+    public void InitialVoters_ThreeListedNodes_AreAwaitedExceptAfterARecovery(int listed, bool isRecovered, int expected) =>
+        Assert.Equal(expected, IdentityRules.InitialVoters(listed, isRecovered));
+}
