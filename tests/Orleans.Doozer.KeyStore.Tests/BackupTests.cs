@@ -61,6 +61,20 @@ public sealed class BackupTests
     }
 
     [Fact]
+    public void Refound_RestoreSoonAfterARecovery_DoesNotApplyARetryAgain()
+    {
+        var restored = Backup.Refound(Copy(Filled().Current), Microseconds, Genesis);
+        var recovered = Start(Backup.Refound(restored.View, Microseconds + Second, Genesis));
+        var append = Append(Request(1, since: recovered.Applied.Value));
+        Assert.Equal(DoozerErrorCode.None, recovered.ApplyOne(append).Error);
+
+        var machine = Start(Backup.Refound(Copy(recovered.Current), Microseconds + (2 * Second), Genesis));
+
+        Assert.Equal(DoozerErrorCode.OutcomeUnknown, machine.ApplyOne(append).Error);
+        Assert.Single(machine.Current.Walk(Glob.Parse("/orders/*")));
+    }
+
+    [Fact]
     public void Refound_ClockIsCenturiesAhead_LeavesRoomForTheLog() =>
         Assert.Equal(
             MessageRules.MostSlots / 2,

@@ -82,8 +82,15 @@ public static class Backup
     /// new cluster recognizes a retry whose effect may already be in the files and answers it with
     /// <see cref="DoozerErrorCode.OutcomeUnknown"/>. A backup has no position, so the clock supplies the bound.
     /// </summary>
-    private static Slot FirstSlot(Slot known, long microseconds) =>
-        Slot.Max(known + LostSlots, new(Math.Clamp((microseconds - SlotEpoch) / MicrosecondsPerSlot, 0, MaxClockSlot)));
+    /// <remarks>
+    /// A margin is added only if the clock cannot be right. It puts the log days ahead of the clock, where a later restore, which
+    /// has only the clock, would start below it.
+    /// </remarks>
+    private static Slot FirstSlot(Slot known, long microseconds)
+    {
+        var clock = new Slot(Math.Clamp((microseconds - SlotEpoch) / MicrosecondsPerSlot, 0, MaxClockSlot));
+        return clock > known ? clock : known + LostSlots;
+    }
 
     private static StoreView Build(
         IEnumerable<(string Path, StoredFile File)> files, Revision revision, Slot slot, AuthorTable authors)
