@@ -9,6 +9,7 @@ namespace Orleans.Doozer.Clustering;
 internal sealed class ClusterFinder(
     RegisterNodeOptions options, KnownPeers peers, DurableAcceptor acceptor, RegisterClient client, TimeProvider time, ILogger logger)
 {
+    private static readonly TimeSpan FirstPause = TimeSpan.FromMilliseconds(10);
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(250);
     private static readonly TimeSpan FirstNotice = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan LastNotice = TimeSpan.FromSeconds(30);
@@ -58,6 +59,8 @@ internal sealed class ClusterFinder(
         var began = time.GetTimestamp();
         var notice = TimeSpan.Zero;
         var isCandidate = false;
+        var pause = FirstPause;
+        BootstrapStep? lastStep = null;
         var answers = new Dictionary<string, WelcomeReply>();
         while (true)
         {
@@ -104,7 +107,10 @@ internal sealed class ClusterFinder(
                 logger.WaitingToAttach(reason, $"{problems}");
             }
 
-            await Task.Delay(Pause, time, cancellationToken);
+            // A new step shows that the other nodes are making progress, so the next one is probably near.
+            pause = step != lastStep ? FirstPause : pause * 2 < Pause ? pause * 2 : Pause;
+            lastStep = step;
+            await Task.Delay(pause, time, cancellationToken);
         }
     }
 
