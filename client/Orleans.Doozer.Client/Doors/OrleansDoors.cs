@@ -44,35 +44,69 @@ internal sealed class OrleansDoors(Func<IGrainFactory> grains, DoozerClientOptio
         }
     }
 
+    /// <summary>
+    /// Starts a call without the application's <see cref="RequestContext"/>, which a node does not use and may be unable to
+    /// read. Outgoing call filters run afterwards, so Orleans' trace propagation still works.
+    /// </summary>
+    private static T Send<T>(Func<T> call)
+    {
+        var context = RequestContext.Entries.ToArray();
+        if (context.Length == 0)
+        {
+            return call();
+        }
+
+        RequestContext.Clear();
+        try
+        {
+            return call();
+        }
+        finally
+        {
+            foreach (var (key, value) in context)
+            {
+                RequestContext.Set(key, value);
+            }
+        }
+    }
+
     private sealed class StoreDoor(IStoreGrain grain) : IStoreDoor
     {
-        public Task<WriteReply> Write(WriteRequest request, CancellationToken cancellationToken) => Here(() => grain.Write(request, cancellationToken));
+        public Task<WriteReply> Write(WriteRequest request, CancellationToken cancellationToken) =>
+            Here(() => Send(() => grain.Write(request, cancellationToken)));
 
-        public Task<WriteReply[]> WriteAll(WriteRequest[] requests) => Here(() => grain.WriteAll(requests));
+        public Task<WriteReply[]> WriteAll(WriteRequest[] requests) => Here(() => Send(() => grain.WriteAll(requests)));
 
-        public Task<LeaseReply> Leases(LeaseRequest request) => grain.Leases(request);
+        public Task<LeaseReply> Leases(LeaseRequest request) => Send(() => grain.Leases(request));
 
-        public Task<GetReply> Get(PathRequest request, CancellationToken cancellationToken) => grain.Get(request, cancellationToken);
+        public Task<GetReply> Get(PathRequest request, CancellationToken cancellationToken) =>
+            Send(() => grain.Get(request, cancellationToken));
 
-        public Task<GetReply?[]> GetAll(PathRequest[] requests) => grain.GetAll(requests);
+        public Task<GetReply?[]> GetAll(PathRequest[] requests) => Send(() => grain.GetAll(requests));
 
-        public Task<StatReply> Stat(PathRequest request, CancellationToken cancellationToken) => grain.Stat(request, cancellationToken);
+        public Task<StatReply> Stat(PathRequest request, CancellationToken cancellationToken) =>
+            Send(() => grain.Stat(request, cancellationToken));
 
-        public Task<ListReply> List(PathRequest request, CancellationToken cancellationToken) => grain.List(request, cancellationToken);
+        public Task<ListReply> List(PathRequest request, CancellationToken cancellationToken) =>
+            Send(() => grain.List(request, cancellationToken));
 
-        public Task<WalkReply> Walk(WalkRequest request, CancellationToken cancellationToken) => grain.Walk(request, cancellationToken);
+        public Task<WalkReply> Walk(WalkRequest request, CancellationToken cancellationToken) =>
+            Send(() => grain.Walk(request, cancellationToken));
 
-        public Task<ReadStatus> Position(DoozerRead read, CancellationToken cancellationToken) => grain.Position(read, cancellationToken);
+        public Task<ReadStatus> Position(DoozerRead read, CancellationToken cancellationToken) =>
+            Send(() => grain.Position(read, cancellationToken));
 
-        public Task<RouteReply> Route() => grain.Route();
+        public Task<RouteReply> Route() => Send(() => grain.Route());
     }
 
     private sealed class WatchDoor(IWatchGrain grain) : IWatchDoor
     {
-        public Task<WatchReply> Wait(WatchRequest request, CancellationToken cancellationToken) => grain.Wait(request, cancellationToken);
+        public Task<WatchReply> Wait(WatchRequest request, CancellationToken cancellationToken) =>
+            Send(() => grain.Wait(request, cancellationToken));
 
-        public Task<WatchStreamChanged> Change(WatchStreamChange change) => grain.Change(change);
+        public Task<WatchStreamChanged> Change(WatchStreamChange change) => Send(() => grain.Change(change));
 
-        public Task<WatchStreamReply> Follow(WatchStreamRequest request, CancellationToken cancellationToken) => grain.Follow(request, cancellationToken);
+        public Task<WatchStreamReply> Follow(WatchStreamRequest request, CancellationToken cancellationToken) =>
+            Send(() => grain.Follow(request, cancellationToken));
     }
 }
