@@ -20,6 +20,24 @@ public sealed class MembershipTableJoiningTests
     }
 
     [Fact]
+    public async Task InsertRow_AnotherSiloIsBecomingActive_DoesNotMakeItsUpdateFail()
+    {
+        await using var cluster = await RegisterCluster.StartAsync(1);
+        var (first, second, time) = (Entry("ONE"), Entry("TWO"), new PatientTime());
+        using var tableOfFirst = Table(cluster, first);
+        using var tableOfSecond = Table(cluster, second, time);
+        await JoinAsync(tableOfFirst, first);
+        var read = await tableOfFirst.ReadAllAsync(default);
+
+        var inserting = tableOfSecond.InsertRowAsync(second, read.Version.Next(), default);
+        await Task.WhenAny(inserting, time.FirstWait.Task);
+
+        first.Status = SiloStatus.Active;
+        Assert.True(await tableOfFirst.UpdateRowAsync(first, read.TryGet(first.SiloAddress)!.Item2, read.Version.Next(), default));
+        Assert.True(await inserting);
+    }
+
+    [Fact]
     public async Task ReadAll_AnotherSiloJoinsToo_WaitsUntilThatOneIsActive()
     {
         await using var cluster = await RegisterCluster.StartAsync(1);
@@ -27,7 +45,10 @@ public sealed class MembershipTableJoiningTests
         using var tableOfFirst = Table(cluster, first);
         using var tableOfSecond = Table(cluster, second, new PatientTime());
         await JoinAsync(tableOfFirst, first);
-        await JoinAsync(tableOfSecond, second);
+
+        // Both are joining if the second one's insert has waited in vain, or if it runs an earlier version.
+        using var tableThatDoesNotWait = new DoozerMembershipTable(cluster.Nodes[0]);
+        await JoinAsync(tableThatDoesNotWait, second);
 
         var waiting = tableOfSecond.ReadAllAsync(default);
         await BecomeActiveAsync(tableOfFirst, first);
@@ -72,7 +93,12 @@ public sealed class MembershipTableJoiningTests
     /// <summary>Its waits are 20 times as long: a busy machine must not end them.</summary>
     private sealed class PatientTime : TimeProvider
     {
-        public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period) =>
-            System.CreateTimer(callback, state, dueTime > TimeSpan.Zero ? dueTime * 20 : dueTime, period);
+        public TaskCompletionSource FirstWait { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+        public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period)
+        {
+            FirstWait.TrySetResult();
+            return System.CreateTimer(callback, state, dueTime > TimeSpan.Zero ? dueTime * 20 : dueTime, period);
+        }
     }
 }

@@ -26,6 +26,7 @@ public sealed class DoozerMembershipTable(
     private readonly CancellationTokenSource _stopping = new();
     private volatile RegisterState? _lastRead;
     private TimeSpan _patience = TimeSpan.FromSeconds(1);
+    private TimeSpan _insertWaitLeft = TimeSpan.FromSeconds(1);
 
     // Orleans has three things to say when a silo stops, each after a look at the table. If nobody heard the first, nobody will hear the next.
     private volatile bool _isAlone;
@@ -91,9 +92,25 @@ public sealed class DoozerMembershipTable(
         // Silos that start together, at first or after a power cut, change the table at once. Whoever lost would wait for seconds before it tried again. Its
         // row concerns no other, and before it becomes active it reads the table anew.
         var isOwnBeginning = entry.Status == SiloStatus.Joining && entry.SiloAddress.Equals(self?.Address);
-        var (_, inserted) = await register.UpdateAsync(
-            state => MembershipRows.Insert(state, entry, isOwnBeginning ? null : tableVersion, self?.Name), cancellationToken);
-        return inserted;
+        while (true)
+        {
+            var isBlocked = false;
+            var (_, inserted) = await register.UpdateAsync(
+                state => (isBlocked = BlocksInsert(state))
+                    ? null : MembershipRows.Insert(state, entry, isOwnBeginning ? null : tableVersion, self?.Name),
+                cancellationToken);
+            if (inserted || !isBlocked)
+            {
+                return inserted;
+            }
+
+            do
+            {
+                _insertWaitLeft -= Turn;
+                await Task.Delay(Turn, _time, cancellationToken);
+            }
+            while (BlocksInsert(await register.ReadAsync(cancellationToken)));
+        }
     }
 
     /// <inheritdoc/>
@@ -175,6 +192,11 @@ public sealed class DoozerMembershipTable(
 
         return state;
     }
+
+    // A row inserted between a joining silo's read and its update makes that update fail, and Orleans retries only after
+    // 2 to 4 s. The wait is bounded, because that silo may have died.
+    private bool BlocksInsert(RegisterState state) =>
+        self is not null && _insertWaitLeft > TimeSpan.Zero && MembershipRows.IsAnotherJoining(state, self.Address);
 
     // Also for a call that is under way when the silo begins to stop: without a majority it takes all its time, and the farewell waits for it.
     private CancellationTokenRegistration HurryWhenLeaving(CancellationTokenSource call) =>

@@ -41,6 +41,10 @@ internal static class MembershipRows
         return Step(state with { Rows = state.Rows.SetItem(key, ToRow(entry, etag)) }, etag);
     }
 
+    /// <summary>Whether another silo has entered the table and is about to become active.</summary>
+    public static bool IsAnotherJoining(RegisterState state, SiloAddress self) =>
+        state.Rows.Values.Any(row => row.Status == Joining && row.Silo != self.ToParsableString());
+
     /// <summary>Whether a silo that joins lets another one that joins too become active first.</summary>
     public static bool LetsOthersJoin(RegisterState state, SiloAddress joining)
     {
