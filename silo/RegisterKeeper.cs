@@ -21,6 +21,7 @@ internal sealed partial class RegisterKeeper(
     // Until the register has followed, a founder that fails takes it along: so it follows at once.
     private static readonly TimeSpan Busy = TimeSpan.FromMilliseconds(50);
     private static readonly TimeSpan Idle = TimeSpan.FromMilliseconds(250);
+    private static readonly TimeSpan Following = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(500);
     private const int FirstTurns = 200;
 
@@ -40,7 +41,8 @@ internal sealed partial class RegisterKeeper(
                 }
 
                 // Whoever leads and finds a voter without an address waits for it; and in its first seconds a founder for those who will vote beside it.
-                timer.Period = voters is { Count: 0 } || (voters is { Count: 1 } && turn < FirstTurns) ? Busy : Idle;
+                timer.Period = voters is { Count: 0 } || (voters is { Count: 1 } && turn < FirstTurns) ? Busy
+                    : node.Leader.IsNone || node.Leader == node.Self ? Idle : Following;
             }
             catch (RegisterUnavailableException exception)
             {
