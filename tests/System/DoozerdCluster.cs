@@ -28,6 +28,9 @@ internal sealed class DoozerdCluster : IAsyncDisposable
 {
     private readonly ClusterPlan _plan;
 
+    // Includes the processes that were replaced, whose logs must be checked too.
+    private readonly List<DoozerdProcess> _created = [];
+
     /// <summary>A cluster whose nodes are not started yet.</summary>
     public DoozerdCluster(ClusterPlan plan)
     {
@@ -117,10 +120,8 @@ internal sealed class DoozerdCluster : IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
-        foreach (var node in Nodes)
-        {
-            await node.DisposeAsync();
-        }
+        // Every process is killed even if the log of one fails its check.
+        await Task.WhenAll(_created.Union(Nodes).Select(node => node.DisposeAsync().AsTask()));
 
         if (!IsKept)
         {
@@ -142,11 +143,13 @@ internal sealed class DoozerdCluster : IAsyncDisposable
         var web = index == 0 && _plan.Web is { } port ? $"{address.Host}:{port}" : "false";
         var attach = _plan.Addresses.Count == 1 ? [] : _plan.Addresses.SelectMany(other => new[] { "-a", $"{other}" });
         string[] arguments = ["-l", $"{address}", "-w", web, "-d", DataOf(index), .. attach, .. _plan.Options, .. options];
-        return new DoozerdProcess(address.Host, address.Port, arguments)
+        var node = new DoozerdProcess(address.Host, address.Port, arguments)
         {
             Program = program,
             Wrapper = _plan.Wrapper(index),
             LogFile = Path.Combine(Root, $"n{index}.log"),
         };
+        _created.Add(node);
+        return node;
     }
 }

@@ -39,6 +39,9 @@ internal sealed class DoozerdProcess(string host, int port, IReadOnlyList<string
     /// <summary>Variables that it is started with. Networks that are made for a test have no strangers.</summary>
     public Dictionary<string, string> Environment { get; } = new() { ["DOOZER_INSECURE"] = "true" };
 
+    /// <summary>Parts of the names of types that the test sends although the node cannot read them.</summary>
+    public List<string> SkippedTypes { get; } = [];
+
     public bool IsRunning => _process is { HasExited: false };
 
     public string Uri => $"doozer:?ca={host}:{port}";
@@ -136,6 +139,7 @@ internal sealed class DoozerdProcess(string host, int port, IReadOnlyList<string
         }
 
         _process?.Dispose();
+        NativeCode.RequireComplete(Log, SkippedTypes);
     }
 
     private void Note(string line)

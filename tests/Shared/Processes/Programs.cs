@@ -11,8 +11,11 @@ internal static class Programs
     public static string Configuration { get; } =
         typeof(Programs).Assembly.GetCustomAttribute<AssemblyConfigurationAttribute>()!.Configuration;
 
+    /// <summary>The server in the build output, which always runs under the JIT.</summary>
+    public static string BuiltDoozerd { get; } = Find("silo", "doozerd");
+
     /// <summary>The server: the one in the environment, as it is published, or the one that was built.</summary>
-    public static string Doozerd { get; } = Environment.GetEnvironmentVariable("DOOZER_TEST_DOOZERD") ?? Find("silo", "doozerd");
+    public static string Doozerd { get; } = Environment.GetEnvironmentVariable("DOOZER_TEST_DOOZERD") ?? BuiltDoozerd;
 
     /// <summary>The command line client.</summary>
     public static string Doozer { get; } = Environment.GetEnvironmentVariable("DOOZER_TEST_DOOZER") ?? Find("client/Doozer.Cli", "doozer");
@@ -44,6 +47,11 @@ internal static class Programs
         {
             process.Kill();
             throw new TimeoutException($"{Path.GetFileName(program)} {string.Join(' ', arguments)} did not end within {seconds} s");
+        }
+
+        if (program == Doozerd)
+        {
+            NativeCode.RequireComplete(await error, []);
         }
 
         return new ProgramResult(process.ExitCode, await output, await error);

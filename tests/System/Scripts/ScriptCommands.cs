@@ -23,6 +23,7 @@ internal static class ScriptCommands
         CreateRunner(),
         CreateInstance(),
         CreateSoak(),
+        CreateFeatures(),
         CreateUpgrade(),
         CreateMigrate(),
         CreateKeep(),
@@ -189,6 +190,20 @@ internal static class ScriptCommands
         var command = new Command("soak", "Full load, watched for silos that live and are declared dead.") { minutes, callers, nodes, doozerd };
         command.SetAction((parsed, stop) => Soak.RunAsync(
             Plan(parsed.GetValue(nodes), parsed.GetValue(doozerd)), parsed.GetValue(minutes), parsed.GetValue(callers), stop));
+        return command;
+    }
+
+    private static Command CreateFeatures()
+    {
+        var (minutes, doozerd) = (Number("--minutes", "How long.", 30), Doozerd());
+        var other = new Option<string?>("--mixed-with") { Description = "A second doozerd, which the nodes run in turns." };
+        var command = new Command("features", "Every client feature under light load, while nodes are killed, stopped and wiped.")
+        {
+            minutes, doozerd, other,
+        };
+        command.SetAction((parsed, stop) => FeatureSoak.RunAsync(
+            [Program(parsed.GetValue(doozerd)), Program(parsed.GetValue(other) ?? parsed.GetValue(doozerd))],
+            TimeSpan.FromMinutes(parsed.GetValue(minutes)), stop));
         return command;
     }
 

@@ -99,7 +99,7 @@ internal sealed class ScriptRun
             Say("interrupted");
             return Interrupted;
         }
-        catch (Exception exception) when (exception is ScriptFailure or TimeoutException)
+        catch (Exception exception) when (exception is ScriptFailure or TimeoutException or MissingNativeCodeException)
         {
             Say($"FAILED: {exception.Message}");
             return Failed;

@@ -1,0 +1,102 @@
+using System.Collections.Concurrent;
+using System.Diagnostics;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
+using Orleans.Doozer.SystemTests.Scripts;
+
+namespace Orleans.Doozer.SystemTests;
+
+/// <summary>Covers what only a native doozerd can get wrong. CI names that file in DOOZER_TEST_DOOZERD.</summary>
+[Collection(ClusterTests.Name)]
+public sealed class NativeTests(SharedCluster shared)
+{
+    [Fact]
+    public async Task Call_ApplicationHasARequestContext_SendsOnlyTheTrace()
+    {
+        var cluster = await shared.StartAsync();
+        using var listener = new ActivityListener
+        {
+            ShouldListenTo = source => source.Name.StartsWith("Microsoft.Orleans", StringComparison.Ordinal),
+            Sample = (ref options) => ActivitySamplingResult.AllData,
+        };
+        ActivitySource.AddActivityListener(listener);
+        var sent = new ConcurrentQueue<string>();
+        using var host = await ConnectAsync(cluster, () => RequestContext.Keys.ToList().ForEach(sent.Enqueue));
+        var doozer = host.Services.GetRequiredService<IDoozer>();
+        using var trace = new Activity("request").Start();
+        RequestContext.Set("tenant", "acme");
+
+        await FeatureTour.UseLibraryAsync(doozer, "/context/new", CancellationToken.None);
+
+        Assert.Contains("traceparent", sent);
+        Assert.DoesNotContain("tenant", sent);
+        Assert.Equal("acme", RequestContext.Get("tenant"));
+        await host.StopAsync();
+    }
+
+    /// <summary>Released clients send the application's context. A call filter restores that behavior here.</summary>
+    [Fact]
+    public async Task Call_RequestContextHasUnreadableValues_Succeeds()
+    {
+        var cluster = await shared.StartAsync();
+        cluster.Nodes.ForEach(node => node.SkippedTypes.AddRange([nameof(Tenant), "System.Double"]));
+        var tenant = new Tenant("acme", [1.5]);
+        using var host = await ConnectAsync(cluster, () =>
+        {
+            RequestContext.Set("weights", new List<double> { 0.5, 1 });
+            RequestContext.Set("tenant", tenant);
+            RequestContext.Set("same tenant", tenant);
+            RequestContext.Set("part of the tenant", tenant.Name);
+            RequestContext.Set("tenants", new[] { tenant });
+            RequestContext.Set("mixed", new Dictionary<string, object> { ["kind"] = TenantKind.Trial, ["pair"] = (1.5, 'x') });
+        });
+
+        await FeatureTour.UseLibraryAsync(host.Services.GetRequiredService<IDoozer>(), "/context/old", CancellationToken.None);
+
+        await host.StopAsync();
+        Assert.Contains(cluster.Nodes, node => node.Log.Contains(nameof(Tenant), StringComparison.Ordinal));
+        Assert.All(cluster.Nodes, node => NativeCode.RequireComplete(node.Log, node.SkippedTypes));
+    }
+
+    [SkippableFact]
+    [Trait("Category", "Drill")]
+    public async Task MixedCluster_NodesSwitchBetweenNativeAndJit_KeepsDataAndFeatures()
+    {
+        Skip.If(Programs.Doozerd == Programs.BuiltDoozerd, "DOOZER_TEST_DOOZERD must name the native doozerd");
+
+        string[] programs = [Programs.Doozerd, Programs.BuiltDoozerd];
+
+        Assert.Equal(0, await FeatureSoak.RunAsync(programs, TimeSpan.Zero, CancellationToken.None));
+    }
+
+    [Theory]
+    [InlineData("fail: System.NotSupportedException: 'ListCodec`1[System.Double]' is missing native code or metadata.")]
+    [InlineData("fail: System.TypeLoadException: Unable to resolve type alias")]
+    [InlineData("info: skipping values of type Orleans.Doozer.Message, which is harmless")]
+    public void LogCheck_NodeLacksCode_Fails(string line) =>
+        Assert.Throws<MissingNativeCodeException>(() => NativeCode.RequireComplete($"started\n{line}\n", [nameof(Tenant)]));
+
+    private static async Task<IHost> ConnectAsync(DoozerdCluster cluster, Action beforeEachCall)
+    {
+        var builder = Host.CreateApplicationBuilder();
+        builder.Logging.ClearProviders();
+        builder.UseOrleansClient(client => client.UseDoozerClustering(cluster.Uri).UseDoozer().AddActivityPropagation()
+            .AddOutgoingGrainCallFilter(call =>
+            {
+                beforeEachCall();
+                return call.Invoke();
+            }));
+        var host = builder.Build();
+        await host.StartAsync().WaitAsync(TimeSpan.FromSeconds(30));
+        return host;
+    }
+}
+
+[GenerateSerializer]
+internal sealed record Tenant(string Name, List<double> Quotas);
+
+internal enum TenantKind
+{
+    Trial,
+}
