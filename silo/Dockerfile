@@ -5,7 +5,7 @@
 # VERSION and REVISION are optional. Both programs print them with -v.
 
 FROM mcr.microsoft.com/dotnet/sdk:10.0-noble AS build
-# doozer is compiled ahead of time, which needs a linker and the zlib headers.
+# Both programs are compiled ahead of time, which needs a linker and the zlib headers.
 RUN apt-get update \
     && apt-get install -y --no-install-recommends clang zlib1g-dev \
     && rm -rf /var/lib/apt/lists/*

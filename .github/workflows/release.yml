@@ -30,8 +30,9 @@ jobs:
     strategy:
       matrix:
         include:
-          - { name: linux-x64, os: ubuntu-24.04, steps: packages programs image }
-          - { name: linux-arm64, os: ubuntu-24.04-arm, steps: programs image }
+          # A native program needs the glibc that it was linked against, so Linux builds use the oldest runner.
+          - { name: linux-x64, os: ubuntu-22.04, steps: packages programs image }
+          - { name: linux-arm64, os: ubuntu-22.04-arm, steps: programs image }
           - { name: osx-arm64, os: macos-15, steps: programs }
           - { name: osx-x64, os: macos-15-intel, steps: programs }
           - { name: win-x64, os: windows-2025, steps: programs }

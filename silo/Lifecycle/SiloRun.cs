@@ -1,5 +1,7 @@
 using System.Net;
+using System.Runtime.CompilerServices;
 using Doozer.Silo.Boot;
+using Doozer.Silo.Native;
 using Microsoft.Extensions.Options;
 using Orleans.Configuration;
 using Orleans.Doozer;
@@ -9,6 +11,7 @@ using Orleans.Doozer.Runtime;
 using Orleans.Doozer.Runtime.Diagnostics;
 using Orleans.Doozer.Runtime.Stores;
 using Orleans.Doozer.Viewer;
+using Orleans.Serialization;
 
 namespace Doozer.Silo;
 
@@ -156,6 +159,14 @@ internal sealed class SiloRun(
                 endpoints.SiloListeningEndpoint = new IPEndPoint(settings.Listen.Address, settings.SiloPort);
                 endpoints.GatewayListeningEndpoint = new IPEndPoint(settings.Listen.Address, settings.GatewayPort);
             }));
+        builder.Services.AddKeyedSingleton<TimeProvider, LateTimers>(TimeProviderNames.Membership)
+            .AddKeyedSingleton<TimeProvider, LateTimers>(TimeProviderNames.SystemTimers);
+        builder.Services.AddSingleton<ITypeConverter, UnreadableTypes>();
+        if (!RuntimeFeature.IsDynamicCodeSupported)
+        {
+            CodecServices.Add(builder.Services);
+        }
+
         builder.Services.AddHostedService<RegisterKeeper>()
             .AddHostedService(services => ActivatorUtilities.CreateInstance<SecurityWatch>(services, settings));
         if (names is not null)

@@ -1,0 +1,37 @@
+using Orleans.Doozer.CodecCensus;
+
+// Writes silo/Native/Codecs.rd.xml. With --check it only compares, and exits with 1 if the file is stale.
+if (args is not ([] or ["--check"]))
+{
+    Console.Error.WriteLine("usage: dotnet run --project tests/CodecCensus -c Release [-- --check]");
+    return 2;
+}
+
+var root = new DirectoryInfo(AppContext.BaseDirectory);
+while (!File.Exists(Path.Combine(root.FullName, "Orleans.Doozer.sln")))
+{
+    root = root.Parent ?? throw new DirectoryNotFoundException("This tool must run from its build folder in the repository.");
+}
+
+var path = Path.Combine(root.FullName, "silo", "Native", "Codecs.rd.xml");
+var lines = RuntimeDirectives.Format(new Census().FindTypes()).ToList();
+if (args is [])
+{
+    File.WriteAllText(path, string.Join('\n', lines) + '\n');
+    Console.WriteLine($"wrote {lines.Count} lines to {path}");
+    return 0;
+}
+
+var committed = File.ReadAllLines(path);
+if (committed.SequenceEqual(lines))
+{
+    return 0;
+}
+
+foreach (var line in lines.Except(committed).Select(line => $"+{line}").Concat(committed.Except(lines).Select(line => $"-{line}")))
+{
+    Console.Error.WriteLine(line);
+}
+
+Console.Error.WriteLine($"{path} is stale: a message, a grain interface or Orleans has changed. Run: {RuntimeDirectives.Command}");
+return 1;
