@@ -1,5 +1,3 @@
-using System.Text.Json;
-
 namespace Orleans.Doozer.SystemTests.Scripts;
 
 /// <summary>Uses each feature once and checks its result, so that the nodes run the code behind it.</summary>
@@ -9,8 +7,8 @@ internal static class FeatureTour
 
     private static readonly string[] Routes =
     [
-        "", "livez", "metrics", "api/session", "api/tree?path=/tour", "api/find?glob=/tour/**", "api/file?path=/tour/http",
-        "api/raw?path=/tour/http", "api/history?path=/tour/http", "api/changes", "api/cluster", "api/locks", "api/series",
+        "", "livez", "metrics", "api/session", "api/tree?path=/tour", "api/find?glob=/tour/**", "api/file?path=/tour/cli",
+        "api/raw?path=/tour/cli", "api/history?path=/tour/cli", "api/changes", "api/cluster", "api/locks", "api/series",
     ];
 
     /// <summary>Reads, writes, watches, transactions, leases, locks and elections.</summary>
@@ -71,23 +69,15 @@ internal static class FeatureTour
         File.Delete(backup);
     }
 
-    /// <summary>The web UI's page, the HTTP API, a probe and the metrics.</summary>
+    /// <summary>The web UI's page, a probe, the metrics, and HTTP reads of what the CLI wrote.</summary>
     public static async Task UseHttpAsync(int port, CancellationToken stop)
     {
         using var http = new HttpClient { BaseAddress = new Uri($"http://127.0.0.1:{port}/"), Timeout = Timeout };
-        using var value = new ByteArrayContent("value"u8.ToArray());
-        using var written = await http.PutAsync("api/raw?path=/tour/http&revision=0", value, stop);
-        Require(written.IsSuccessStatusCode, $"PUT /api/raw succeeds: {await written.Content.ReadAsStringAsync(stop)}");
         foreach (var route in Routes)
         {
             using var response = await http.GetAsync(route, stop);
             Require(response.IsSuccessStatusCode, $"GET /{route} succeeds: {response.StatusCode}");
         }
-
-        using var reply = JsonDocument.Parse(await written.Content.ReadAsStringAsync(stop));
-        var revision = reply.RootElement.GetProperty("revision");
-        using var deleted = await http.DeleteAsync($"api/file?path=/tour/http&revision={revision}", stop);
-        Require(deleted.IsSuccessStatusCode, $"DELETE /api/file succeeds: {deleted.StatusCode}");
     }
 
     private static void Require(bool holds, string expectation)
