@@ -159,10 +159,15 @@ internal sealed class SingleNodeStore : IStoreNode, IStoreNodes
             {
                 var changed = Volatile.Read(ref _changed).Task;
                 var page = _machine.History.Read(request.From, int.MaxValue);
-                var events = page.Events.Where(change => glob.IsMatch(change.Path)).Take(request.Limit).ToArray();
+                var matches = page.Events.Where(change => glob.IsMatch(change.Path)).ToArray();
+
+                // As on a real node, a page ends between revisions, and the next one starts there.
+                var isPartial = request.Limit > 0 && matches.Length > request.Limit;
+                var next = isPartial ? matches[request.Limit - 1].Revision.Next : page.Next;
+                var events = Array.FindAll(matches, change => change.Revision < next);
                 if (page.TooLate || events.Length > 0 || request.MaxWait == TimeSpan.Zero)
                 {
-                    return new(StatusOf(page.TooLate ? DoozerErrorCode.TooLate : DoozerErrorCode.None), events, page.Next);
+                    return new(StatusOf(page.TooLate ? DoozerErrorCode.TooLate : DoozerErrorCode.None), events, next);
                 }
 
                 try

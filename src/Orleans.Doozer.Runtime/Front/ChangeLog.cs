@@ -1,35 +1,36 @@
+using System.Runtime.CompilerServices;
 using Orleans.Doozer.Grains;
 
 namespace Orleans.Doozer.Runtime.Front;
 
-/// <summary>The kept changes from the newest back: what people ask for, while watches go forward.</summary>
+/// <summary>Reads a node's history of changes without waiting for future ones.</summary>
 public static class ChangeLog
 {
     private const int PageEvents = 1000;
 
-    /// <summary>The newest changes before a revision.</summary>
+    /// <summary>Enumerates the matching changes in a range of revisions, oldest first, one page at a time.</summary>
     /// <param name="node">The store.</param>
-    /// <param name="glob">The files.</param>
-    /// <param name="before">Only older changes than this one.</param>
-    /// <param name="limit">How many at most.</param>
-    /// <param name="cancellationToken">Gives up.</param>
-    /// <returns>The newest first, and whether there are more.</returns>
-    /// <exception cref="DoozerException">This node cannot say.</exception>
-    public static async Task<(IReadOnlyList<DoozerEvent> Changes, bool More)> ReadAsync(
-        IStoreNode node, string glob, Revision before, int limit, CancellationToken cancellationToken)
+    /// <param name="glob">The pattern of the files.</param>
+    /// <param name="first">The first revision.</param>
+    /// <param name="last">The last revision, which the node must have applied.</param>
+    /// <param name="skipCompacted">Whether to skip revisions that have left the history, rather than fail.</param>
+    /// <param name="cancellationToken">Cancels the enumeration.</param>
+    /// <exception cref="DoozerTooLateException">A revision has left the history, and may not be skipped.</exception>
+    /// <exception cref="DoozerException">The node cannot serve the history.</exception>
+    public static async IAsyncEnumerable<DoozerEvent> ReadRangeAsync(
+        IStoreNode node, string glob, Revision first, Revision last, bool skipCompacted,
+        [EnumeratorCancellation] CancellationToken cancellationToken)
     {
         ArgumentNullException.ThrowIfNull(node);
-        var head = node.Current.Revision;
 
-        // One more than asked for: it tells whether there are more.
-        var kept = new Queue<DoozerEvent>();
-        for (var from = node.Status.OldestRevision; from <= head && from < before;)
+        // The first page has one change, so that a caller who wants only that one does not pay for a longer scan.
+        var limit = 1;
+        for (var next = first; next <= last;)
         {
-            var reply = await node.WatchAsync(new WatchRequest(glob, from, TimeSpan.Zero, PageEvents), cancellationToken).ConfigureAwait(false);
-            if (reply.Status.Error == DoozerErrorCode.TooLate)
+            var reply = await node.WatchAsync(new WatchRequest(glob, next, TimeSpan.Zero, limit), cancellationToken);
+            if (reply.Status.Error == DoozerErrorCode.TooLate && skipCompacted)
             {
-                // Others write so fast that the history has moved on.
-                from = Revision.Max(from.Next, node.Status.OldestRevision);
+                next = Revision.Max(next.Next, node.Status.OldestRevision);
                 continue;
             }
 
@@ -38,24 +39,26 @@ public static class ChangeLog
                 throw DoozerException.From(reply.Status.Error, reply.Status.Detail);
             }
 
-            foreach (var change in reply.Events.Where(change => change.Revision <= head && change.Revision < before))
+            foreach (var change in reply.Events.TakeWhile(change => change.Revision <= last))
             {
-                kept.Enqueue(change);
-                if (kept.Count > limit + 1)
-                {
-                    kept.Dequeue();
-                }
+                yield return change;
             }
 
-            from = reply.Next;
+            (next, limit) = (reply.Next, PageEvents);
         }
+    }
 
-        var more = kept.Count > limit;
-        if (more)
-        {
-            kept.Dequeue();
-        }
+    /// <summary>Returns the newest matching changes before a revision, newest first, and whether there are older ones.</summary>
+    /// <exception cref="DoozerException">The node cannot serve the history.</exception>
+    public static async Task<(IReadOnlyList<DoozerEvent> Changes, bool More)> ReadAsync(
+        IStoreNode node, string glob, Revision before, int limit, CancellationToken cancellationToken)
+    {
+        ArgumentNullException.ThrowIfNull(node);
+        var last = new Revision(Math.Min(node.Current.Revision.Value, Math.Max(before.Value, 0) - 1));
 
-        return ([.. kept.Reverse()], more);
+        // One extra change shows whether there are more.
+        var newest = await ReadRangeAsync(node, glob, node.Status.OldestRevision, last, skipCompacted: true, cancellationToken)
+            .TakeLast(limit + 1).Reverse().ToListAsync(cancellationToken);
+        return ([.. newest.Take(limit)], newest.Count > limit);
     }
 }

@@ -1,8 +1,8 @@
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;
-using Orleans.Doozer.Grains;
 using Orleans.Doozer.KeyStore;
+using Orleans.Doozer.Runtime.Front;
 using Orleans.Doozer.Viewer.Access;
 
 namespace Orleans.Doozer.Viewer.Api;
@@ -11,7 +11,6 @@ namespace Orleans.Doozer.Viewer.Api;
 internal sealed class CompareRoutes(ViewerNode node, ReadBarrier barrier)
 {
     private const int FilesMax = 500;
-    private const int PageEvents = 1000;
 
     public void Map(IEndpointRouteBuilder routes) =>
         routes.MapMethods("/api/compare", ApiRouting.ReadMethods, CompareAsync).WithMetadata(Needs.ReadFiles);
@@ -53,15 +52,11 @@ internal sealed class CompareRoutes(ViewerNode node, ReadBarrier barrier)
     {
         var oldest = serving.Store.Status.OldestRevision;
         Revision? first = from;
-        for (var next = from is { } given ? given.Next : oldest; next <= view.Revision;)
+        var changes = ChangeLog.ReadRangeAsync(
+            serving.Store, files.Pattern, from?.Next ?? oldest, view.Revision, skipCompacted: false, cancellationToken);
+        try
         {
-            var reply = await serving.Store.WatchAsync(new WatchRequest(files.Pattern, next, TimeSpan.Zero, PageEvents), cancellationToken);
-            if (reply.Status.Error != DoozerErrorCode.None)
-            {
-                throw reply.Status.Error == DoozerErrorCode.TooLate ? StoreReader.TooLate(serving, "the history was compacted during the request; retry") : ViewerException.From(reply.Status.Error, reply.Status.Detail);
-            }
-
-            foreach (var change in reply.Events.Where(change => change.Revision <= view.Revision && change.Kind != DoozerEventKind.Nop))
+            await foreach (var change in changes.Where(static change => change.Kind != DoozerEventKind.Nop))
             {
                 // Where a clock was corrected, what came after the first change counts as well.
                 if (first is not null || change.Time?.ToUnixTimeMilliseconds() > since)
@@ -70,8 +65,10 @@ internal sealed class CompareRoutes(ViewerNode node, ReadBarrier barrier)
                     changed.TryAdd(change.Path, change.Previous);
                 }
             }
-
-            next = reply.Next;
+        }
+        catch (DoozerTooLateException)
+        {
+            throw StoreReader.TooLate(serving, "the history was compacted during the request; retry");
         }
 
         // Nothing tells when the history began but its first change, of whatever file.
@@ -81,8 +78,10 @@ internal sealed class CompareRoutes(ViewerNode node, ReadBarrier barrier)
 
     private static async Task<long?> FirstTimeAsync(ServingNode serving, Revision oldest, CancellationToken cancellationToken)
     {
-        var reply = await serving.Store.WatchAsync(new WatchRequest(Glob.Everything.Pattern, oldest, TimeSpan.Zero, 1), cancellationToken);
-        return reply.Events.Length > 0 ? reply.Events[0].Time?.ToUnixTimeMilliseconds() : null;
+        var store = serving.Store;
+        var changes = ChangeLog.ReadRangeAsync(
+            store, Glob.Everything.Pattern, oldest, store.Current.Revision, skipCompacted: true, cancellationToken);
+        return (await changes.FirstOrDefaultAsync(cancellationToken))?.Time?.ToUnixTimeMilliseconds();
     }
 
     private static bool IsSame(DoozerEntry? left, DoozerEntry? right) =>

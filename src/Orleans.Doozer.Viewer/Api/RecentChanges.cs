@@ -1,4 +1,4 @@
-using Orleans.Doozer.Grains;
+using Orleans.Doozer.Runtime.Front;
 
 namespace Orleans.Doozer.Viewer.Api;
 
@@ -7,7 +7,7 @@ internal sealed class RecentChanges(TimeProvider time)
 {
     public const int Usual = 20;
     public const int Most = 200;
-    private const int PageEvents = 1000;
+    private const int FirstWidth = 1000;
     private const int Wider = 8;
 
     /// <summary>What is written all the time by the cluster, by locks and by jobs, and has pages of its own.</summary>
@@ -47,31 +47,15 @@ internal sealed class RecentChanges(TimeProvider time)
         var newest = new Dictionary<string, (DoozerEvent Change, int Count)>(StringComparer.Ordinal);
         var oldest = serving.Store.Status.OldestRevision;
         var end = head.Next;
-        for (long window = PageEvents; end > oldest && newest.Count < limit; window *= Wider)
+        for (long width = FirstWidth; end > oldest && newest.Count < limit; width *= Wider)
         {
-            var from = Revision.Max(oldest, new(end.Value - window));
+            var from = Revision.Max(oldest, new(end.Value - width));
             var found = new Dictionary<string, (DoozerEvent Change, int Count)>(StringComparer.Ordinal);
-            for (var next = from; next < end;)
+            var window = ChangeLog.ReadRangeAsync(
+                serving.Store, glob, from, new(end.Value - 1), skipCompacted: true, cancellationToken);
+            await foreach (var change in window.Where(change => change.Kind != DoozerEventKind.Nop && isWanted(change.Path)))
             {
-                var reply = await serving.Store.WatchAsync(new WatchRequest(glob, next, TimeSpan.Zero, PageEvents), cancellationToken);
-                if (reply.Status.Error == DoozerErrorCode.TooLate)
-                {
-                    // Others write so fast that the history has moved on.
-                    next = Revision.Max(next.Next, serving.Store.Status.OldestRevision);
-                    continue;
-                }
-
-                if (reply.Status.Error != DoozerErrorCode.None)
-                {
-                    throw DoozerException.From(reply.Status.Error, reply.Status.Detail);
-                }
-
-                foreach (var change in reply.Events.Where(change => change.Revision < end && change.Kind != DoozerEventKind.Nop && isWanted(change.Path)))
-                {
-                    found[change.Path] = (change, found.TryGetValue(change.Path, out var before) ? before.Count + 1 : 1);
-                }
-
-                next = reply.Next;
+                found[change.Path] = (change, found.TryGetValue(change.Path, out var before) ? before.Count + 1 : 1);
             }
 
             foreach (var (path, (change, count)) in found)

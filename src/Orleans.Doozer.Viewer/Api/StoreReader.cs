@@ -1,6 +1,6 @@
 using Microsoft.AspNetCore.Http;
-using Orleans.Doozer.Grains;
 using Orleans.Doozer.KeyStore;
+using Orleans.Doozer.Runtime.Front;
 
 namespace Orleans.Doozer.Viewer.Api;
 
@@ -48,8 +48,11 @@ internal static class StoreReader
         catch (ViewerException refusal) when (refusal.Status == StatusCodes.Status410Gone)
         {
             var oldest = serving.Store.Status.OldestRevision;
-            var first = await FindFirstChangeAsync(serving, path, oldest, cancellationToken);
-            var before = first is null ? serving.Store.Current.GetEntry(path) : first.Previous;
+            var current = serving.Store.Current;
+            var first = await ChangeLog
+                .ReadRangeAsync(serving.Store, path, oldest, current.Revision, skipCompacted: false, cancellationToken)
+                .FirstOrDefaultAsync(cancellationToken);
+            var before = first is null ? current.GetEntry(path) : first.Previous;
             if (before?.Revision.Value <= revision || (before is null && first is not null && revision == oldest.Value - 1))
             {
                 return (before, LeaseId.None);
@@ -57,22 +60,6 @@ internal static class StoreReader
 
             throw;
         }
-    }
-
-    private static async Task<DoozerEvent?> FindFirstChangeAsync(ServingNode serving, string path, Revision from, CancellationToken cancellationToken)
-    {
-        while (from <= serving.Store.Current.Revision)
-        {
-            var reply = await serving.Store.WatchAsync(new WatchRequest(path, from, TimeSpan.Zero, 1), cancellationToken);
-            if (reply.Status.Error != DoozerErrorCode.None || reply.Events.Length > 0)
-            {
-                return reply.Status.Error == DoozerErrorCode.None ? reply.Events[0] : throw ViewerException.From(reply.Status.Error, reply.Status.Detail);
-            }
-
-            from = reply.Next;
-        }
-
-        return null;
     }
 
     public static ViewerException TooLate(ServingNode serving, string message)
