@@ -149,8 +149,6 @@ public sealed class ViewerHost : IAsyncDisposable
         if (Environment.GetEnvironmentVariable("OTEL_METRICS_EXPORTER") != "none"
             && CollectorVariables.Any(static name => !string.IsNullOrEmpty(Environment.GetEnvironmentVariable(name))))
         {
-            services.AddHostedService<CollectorReport>();
-
             // Only UseOtlpExporter reads the OTEL_EXPORTER_OTLP_METRICS_* variables, but it also exports logs, which contain
             // client addresses. No traces are exported, because no activity source is registered.
             telemetry.UseOtlpExporter();
