@@ -71,8 +71,8 @@ internal sealed class ClusterState
     internal bool IsHealthy => HasQuorum && (IsQuorumConfirmed || LeaderAnswers);
 
     /// <summary>Gets whether the store exceeds the size limit of every serving node, so that only deletes succeed.</summary>
-    internal bool IsStoreFull =>
-        Nodes.Any(node => node.LacksMemory) && Nodes.All(node => node.LacksMemory || node.Report is not { Joined: true, Broken: "" });
+    internal bool IsStoreFull => Nodes.Any(node => node.LacksMemory)
+        && Nodes.All(node => node.LacksMemory || node.Report is not { Joined: true, Broken: "" });
 
     /// <summary>Gets whether all kinds of writes succeed.</summary>
     internal bool TakesWrites => IsHealthy && !IsStoreFull;

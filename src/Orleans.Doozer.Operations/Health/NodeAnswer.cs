@@ -16,5 +16,6 @@ internal sealed record NodeAnswer(ServerAddress Address, StatusReport? Report, s
     internal string OtherCluster { get; private init; } = "";
 
     /// <summary>What a node of another cluster says of itself tells nothing about this one.</summary>
-    internal static NodeAnswer OfOther(ServerAddress address, string clusterId) => new(address, null, $"it belongs to cluster {clusterId}") { OtherCluster = clusterId };
+    internal static NodeAnswer OfOther(ServerAddress address, string clusterId) =>
+        new(address, null, $"it belongs to cluster {clusterId}") { OtherCluster = clusterId };
 }

@@ -13,12 +13,15 @@ internal sealed class NodeStateBuilder(
         var node = new NodeState(id, address) { Entry = entry, Report = answer?.Report, Votes = votes };
         if (answer?.Report is not { } report)
         {
-            List<NodeAnswer> there = ServerAddress.TryParse(address, out ServerAddress place) ? [.. answers.Where(other => other.Address == place)] : [];
+            List<NodeAnswer> there = ServerAddress.TryParse(address, out ServerAddress place)
+                ? [.. answers.Where(other => other.Address == place)]
+                : [];
             return node with
             {
                 Role = RoleOf(id, votes, isGone: !votes, entry),
                 Reason = DescribeSilence(address),
-                IsReplaced = there.Exists(other => other.IsReplaced || (other.Report is { } stranger && !voters.Contains(stranger.Node))),
+                IsReplaced = there.Exists(other => other.IsReplaced
+                    || (other.Report is { } successor && !voters.Contains(successor.Node))),
                 IsRefusal = there.Exists(other => other.IsRefusal),
                 OtherCluster = there.Find(other => other.OtherCluster.Length > 0)?.OtherCluster ?? "",
             };

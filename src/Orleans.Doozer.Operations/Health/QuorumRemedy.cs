@@ -33,7 +33,7 @@ internal static class QuorumRemedy
             : $"{RestartVoters(state)}\n{Recover(state)}";
     }
 
-    /// <summary>Returns the remedy if so many disks were replaced that the other voters are no majority; otherwise null.</summary>
+    /// <summary>Returns the remedy if replaced disks leave too few voters for a majority; otherwise null.</summary>
     internal static string? ForLostDisks(ClusterState state) =>
         HasLostDisks(state) ? $"{LostDisks.Mend(Replaced(state), [AddressOf(Newest(state))])}." : null;
 

@@ -1,10 +1,9 @@
 namespace Orleans.Doozer.Operations.Health;
 
-/// <summary>Whether one more voter may fail or be stopped, and writes go on: the one answer for the last line of <c>status</c>, for its JSON document, and so
-/// for whoever restarts nodes one after the other.</summary>
-/// <param name="MayFail">Null when it cannot be seen from here.</param>
-/// <param name="Reason">Why none may; empty when one may.</param>
-/// <param name="Zones">While one may fail: the zones that may not, in order.</param>
+/// <summary>Whether writes continue if one more voter stops. Rolling restarts rely on this answer.</summary>
+/// <param name="MayFail">Null if the observer cannot tell.</param>
+/// <param name="Reason">Why no voter may fail, or an empty string if one may.</param>
+/// <param name="Zones">If a voter may fail, the sorted zones whose loss would stop writes.</param>
 internal sealed record VoterReserve(bool? MayFail, string Reason, IReadOnlyList<string> Zones)
 {
     private const string OnlyVoters = "no other voter may fail now";
@@ -31,7 +30,8 @@ internal sealed record VoterReserve(bool? MayFail, string Reason, IReadOnlyList<
         if (state.RegisterKeepers.Count > 0 && !state.RegisterKeepers.ToHashSet().SetEquals(state.Voters))
         {
             // A voter that fails before the register is kept by all of them could take it along.
-            return new(false, $"the membership register is still stored on {string.Join(' ', state.RegisterKeepers.Select(state.Short))}", [])
+            string hosts = string.Join(' ', state.RegisterKeepers.Select(state.Short));
+            return new(false, $"the membership register is still stored on {hosts}", [])
             {
                 Rule = "do not stop a node yet",
             };
@@ -48,7 +48,8 @@ internal sealed record VoterReserve(bool? MayFail, string Reason, IReadOnlyList<
         if (reliable.Count <= state.Quorum)
         {
             string problems = string.Join(", ", state.VoterNodes.Select(voter => ProblemOf(state, voter)).OfType<string>());
-            return new(false, problems.Length > 0 ? problems : state.Voters.Count == 1 ? "there is only 1 voter" : $"there are only {state.Voters.Count} voters", []);
+            string tooFew = state.Voters.Count == 1 ? "there is only 1 voter" : $"there are only {state.Voters.Count} voters";
+            return new(false, problems.Length > 0 ? problems : tooFew, []);
         }
 
         // The leader's memory says how large the store may be.
@@ -57,8 +58,9 @@ internal sealed record VoterReserve(bool? MayFail, string Reason, IReadOnlyList<
             return new(false, $"only {state.Short(roomy.Id)} has memory enough for the store", []);
         }
 
-        ILookup<string, NodeState> zones = reliable.ToLookup(voter => voter.Zone, StringComparer.Ordinal);
-        return new(true, "", [.. zones.Where(zone => zone.Key.Length > 0 && reliable.Count - zone.Count() < state.Quorum).Select(zone => zone.Key).Order(StringComparer.Ordinal)]);
+        IEnumerable<string> zones = reliable.CountBy(voter => voter.Zone)
+            .Where(zone => zone.Key.Length > 0 && reliable.Count - zone.Value < state.Quorum).Select(zone => zone.Key);
+        return new(true, "", [.. zones.Order(StringComparer.Ordinal)]);
     }
 
     /// <summary>Returns why the quorum could not rely on a voter if another one failed now, or null if it could.</summary>
