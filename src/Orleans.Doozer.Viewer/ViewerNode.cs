@@ -1,7 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Options;
-using Orleans.Doozer.Operations.Health;
 using Orleans.Doozer.Runtime;
 using Orleans.Doozer.Runtime.Diagnostics;
 
@@ -95,11 +94,12 @@ internal sealed record NodeState(string Name, string? Reason, ServingNode? Servi
 internal sealed class ServingNode(IStoreNode store, IStoreInspector inspector, DoozerMetrics metrics, DoozerOptions options)
 {
     private readonly CancellationTokenSource _stopped = new();
-    private volatile HealthSummary? _health;
 
     public IStoreNode Store => store;
 
     public IStoreInspector Inspector => inspector;
+
+    public ClusterHealthMonitor Health => inspector.Health;
 
     public DoozerMetrics Metrics => metrics;
 
@@ -107,17 +107,6 @@ internal sealed class ServingNode(IStoreNode store, IStoreInspector inspector, D
 
     /// <summary>Cancelled when it serves no more.</summary>
     public CancellationToken Stopped => _stopped.Token;
-
-    /// <summary>How the cluster stood when somebody last asked all nodes; null before.</summary>
-    public HealthSummary? Health
-    {
-        get => _health;
-        set
-        {
-            _health = value;
-            metrics.IsStopped = value is { Status: ClusterHealth.Stopped };
-        }
-    }
 
     public void Stop() => _ = _stopped.CancelAsync();
 }

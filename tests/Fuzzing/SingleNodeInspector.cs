@@ -1,3 +1,4 @@
+using Microsoft.Extensions.Logging.Abstractions;
 using Orleans.Doozer.Consensus;
 using Orleans.Doozer.Gateway.Tests.Support;
 using Orleans.Doozer.Runtime.Diagnostics;
@@ -9,6 +10,8 @@ namespace Orleans.Doozer.Fuzzing;
 internal sealed class SingleNodeInspector(SingleNodeStore store) : IStoreInspector, IStoreInspectors
 {
     public NodeId Self => store.Self;
+
+    public ClusterHealthMonitor Health => field ??= new(store, this, TimeProvider.System, NullLogger.Instance);
 
     public IReadOnlyList<NodeId> Nodes => [store.Self];
 

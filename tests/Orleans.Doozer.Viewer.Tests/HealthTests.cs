@@ -1,7 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
 using Microsoft.Extensions.Time.Testing;
-using Orleans.Doozer.Operations.Health;
 using Orleans.Doozer.Testing;
 using Orleans.Doozer.TestingHost;
 using Orleans.Doozer.Viewer.Tests.Support;
@@ -21,22 +20,6 @@ public sealed class HealthTests
             (HttpStatusCode.OK, "[+]silo ok\n[+]joined ok\n[+]leader ok\n[+]quorum ok\n[+]writes ok\n[+]disk ok\n[+]caught-up ok\n[+]certificate ok\nreadyz check passed\n"),
             await AskAsync(site, "/readyz?verbose"));
         Assert.Equal((HttpStatusCode.OK, "[+]loop ok\nlivez check passed\n"), await AskAsync(site, "/livez?verbose"));
-
-        // The node's own first look would come to another summary later: this waits for its end.
-        Assert.Equal(HttpStatusCode.OK, (await AskAsync(site, "/api/cluster")).Status);
-
-        // What the cluster's state is only all nodes together know: this one has room on its disk.
-        site.Shown.State.Serving!.Health = new(ClusterHealth.Stopped, "Writes are unavailable: the disks of db2 and db3 are full.", "Free space on db2 and db3.");
-        var (status, text) = await AskAsync(site, "/readyz");
-        Assert.Equal(HttpStatusCode.ServiceUnavailable, status);
-        Assert.Contains("[-]writes failed: Writes are unavailable: the disks of db2 and db3 are full. Free space on db2 and db3.\n", text, StringComparison.Ordinal);
-        Assert.Matches("""\ndoozer_writable\{[^}]*\} 0[ \n]""", (await AskAsync(site, "/metrics")).Text);
-
-        // Without its nodes nobody could delete anything.
-        site.Shown.State.Serving!.Health = new(ClusterHealth.Stopped, "Writes are unavailable: the store is full.", "Delete files.") { AcceptsDeletes = true };
-        Assert.Equal((HttpStatusCode.OK, "ok"), await AskAsync(site, "/readyz"));
-        (_, text) = await AskAsync(site, "/readyz?verbose");
-        Assert.Contains("[!]writes warns: Writes are unavailable: the store is full. Delete files.\n", text, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -136,7 +119,7 @@ public sealed class HealthTests
         var cluster = await site.GetJsonAsync("/api/cluster");
         Assert.Equal(("warning", "The cluster can write, and one more node may fail."), (cluster.GetProperty("standing").GetString(), cluster.GetProperty("sentence").GetString()));
         Assert.Matches(" has too little memory: the store has [0-9]+ bytes, and this node takes 1 ", cluster.GetProperty("nextStep").GetString());
-        Assert.False(site.Shown.State.Serving!.Metrics.IsStopped);
+        Assert.False(site.Shown.State.Serving!.Health.AreWritesUnavailable);
 
         // Nor does it matter to a client which node it came to.
         Assert.Equal(DoozerErrorCode.None, (await small.Store.WriteAsync(new(small.Store.NewRequestId(), WriteKind.Set, "/f", default, Revision.Clobber), default)).Error);

@@ -26,7 +26,7 @@ internal sealed class ClientRequest(Session session, IncomingRequest message, Fu
     public string? Path { get; } = message.HasPath ? Encoding.UTF8.GetString(message.Path.Span) : null;
 
     /// <summary>Whose change it is: what the access token proves, otherwise what the client says.</summary>
-    public string? Author => Session.Rights.Token is { } token ? AuthorName.OfToken(token)
+    public string? Author => Session.Principal.Token is { } token ? AuthorName.OfToken(token)
         : Message.HasAuthor ? AuthorName.Claimed(Encoding.UTF8.GetString(Message.Author.Span)) : null;
 
     /// <summary>

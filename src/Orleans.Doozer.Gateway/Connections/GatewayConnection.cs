@@ -169,8 +169,8 @@ internal sealed class GatewayConnection
 
                 var goesOn = status == FrameStatus.Complete
                     ? await StartAsync(frame)
-                    : Protest(_session.Rights is { Token: not null, CanWrite: false } rights
-                        ? rights.RefuseAnyWrite()!.ErrDetail : FrameReader.DescribeLength(length, limit));
+                    : Protest(_session.Principal is { Token: not null, CanWrite: false } reader
+                        ? reader.AuthorizeAnyWrite()!.Message : FrameReader.DescribeLength(length, limit));
                 if (!goesOn)
                 {
                     input.AdvanceTo(buffer.Start);
@@ -216,14 +216,14 @@ internal sealed class GatewayConnection
             _session.Guards.Audit.Refused(_session.Who, "a wrong secret");
         }
 
-        return _session.Rights.Failures < _options.MaxFailedAccess;
+        return _session.Credentials.Failures < _options.MaxFailedAccess;
     }
 
     private async ValueTask<bool> TryAccessAsync(IncomingRequest request)
     {
-        var failures = _session.Rights.Failures;
+        var failures = _session.Credentials.Failures;
         await _runner.StartAsync(request);
-        return _session.Rights.Failures == failures;
+        return _session.Credentials.Failures == failures;
     }
 
     private bool Protest(string reason)

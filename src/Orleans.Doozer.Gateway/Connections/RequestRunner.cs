@@ -146,7 +146,7 @@ internal sealed class RequestRunner(
 
     private void TellRefusal(ClientRequest request, Response response)
     {
-        if (VerbTable.IsWrite(request.Message.Verb) && Refusals.IsAccessDenied(response))
+        if (VerbTable.IsWrite(request.Message.Verb) && response.Reason == (int)DoozerErrorCode.AccessDenied)
         {
             session.Guards.Audit.Refused(session.Who, DoozerPath.IsValid(request.Path) ? $"a write to {request.Path}" : "a write");
         }

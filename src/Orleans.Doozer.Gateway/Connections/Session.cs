@@ -4,6 +4,7 @@ using Orleans.Doozer.Consensus;
 using Orleans.Doozer.Grains;
 using Orleans.Doozer.KeyStore;
 using Orleans.Doozer.Runtime;
+using Orleans.Doozer.Runtime.Access;
 using Orleans.Doozer.Runtime.Front;
 
 namespace Orleans.Doozer.Gateway.Connections;
@@ -76,11 +77,15 @@ internal sealed class Session(
     /// <summary>Who the client is, for the audit trail: his address, and his name where there is one.</summary>
     public string Who { get; set; } = $"{(client as IPEndPoint)?.Address}";
 
-    /// <summary>What the client may do.</summary>
-    public AccessRights Rights { get; } = new(options.ReadWriteSecret, options.ReadOnlySecret);
+    /// <summary>Gets the secrets or the access token that the client has presented.</summary>
+    public Credentials Credentials { get; } = new(options.ReadWriteSecret, options.ReadOnlySecret);
+
+    /// <summary>Gets the client's permissions.</summary>
+    public Principal Principal => Credentials.Principal;
 
     /// <summary>The longest frame that it may send. Whoever may not write has nothing large to say, and could have the node keep it.</summary>
-    public int FrameBytesMax => Rights.CanWrite ? Options.MaxFrameBytes : Math.Min(Options.MaxFrameBytes, DoozerGatewayOptions.FrameOverheadBytes);
+    public int FrameBytesMax =>
+        Principal.CanWrite ? Options.MaxFrameBytes : Math.Min(Options.MaxFrameBytes, DoozerGatewayOptions.FrameOverheadBytes);
 
     /// <summary>Judges each request while no majority has confirmed the client's access token; else null.</summary>
     public TokenHolder? Unconfirmed { get; set; }
@@ -108,7 +113,7 @@ internal sealed class Session(
             return $"this port serves the store '{string.Join("' and '", served)}' only; to serve another one, name it in the nodes' DoozerGatewayOptions.OtherStores";
         }
 
-        if (Rights.Token is not null || Unconfirmed is not null)
+        if (Principal.Token is not null || Unconfirmed is not null)
         {
             return $"access tokens are valid in the store '{Options.Store}' only; to use the store '{store}', give this program the cluster's secret";
         }

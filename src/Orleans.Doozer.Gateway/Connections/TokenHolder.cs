@@ -2,6 +2,7 @@ using System.Security.Cryptography.X509Certificates;
 using Orleans.Doozer.Gateway.Verbs;
 using Orleans.Doozer.KeyStore;
 using Orleans.Doozer.Protocol;
+using Orleans.Doozer.Runtime.Access;
 using Orleans.Doozer.Security;
 
 namespace Orleans.Doozer.Gateway.Connections;
@@ -38,7 +39,7 @@ internal sealed class TokenHolder(Session session, X509Certificate2 certificate,
         }
 
         (_path, _entry, _seen) = (found.Path, found.Revision, view.Revision);
-        session.Rights.LimitTo(name, found.Entry);
+        session.Credentials.UseToken(found);
         session.Who += $" with the access token '{name}'";
         session.Unconfirmed = isSure ? null : this;
         return true;
@@ -67,7 +68,7 @@ internal sealed class TokenHolder(Session session, X509Certificate2 certificate,
             throw new DoozerUnavailableException("cannot verify the access token: this node had no data when the connection opened; reconnect, or use another node");
         }
 
-        if (!VerbTable.IsOfCopy(request))
+        if (!VerbTable.IsLocal(request))
         {
             await ConfirmAsync();
         }
@@ -103,16 +104,5 @@ internal sealed class TokenHolder(Session session, X509Certificate2 certificate,
     private async Task<bool> IsSameAsync() =>
         Find(await session.Node.ReadAsync(DoozerRead.Linearizable, session.Aborted)) is { } found && found.Revision == _entry;
 
-    private (AccessEntry Entry, Revision Revision, string Path)? Find(StoreView view)
-    {
-        foreach (var path in AccessEntry.PathsOf(name))
-        {
-            if (view.GetEntry(path) is { } file && AccessEntry.Parse(file.Text) is { } entry && entry.Key == _key)
-            {
-                return (entry, file.Revision, path);
-            }
-        }
-
-        return null;
-    }
+    private StoredToken? Find(StoreView view) => Principal.FindToken(view, name, _key);
 }

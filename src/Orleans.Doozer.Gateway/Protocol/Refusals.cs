@@ -1,4 +1,5 @@
 using Orleans.Doozer.Protocol;
+using Orleans.Doozer.Runtime.Access;
 
 namespace Orleans.Doozer.Gateway.Protocol;
 
@@ -6,19 +7,15 @@ namespace Orleans.Doozer.Gateway.Protocol;
 /// other codes go without; what has no code of Doozer's goes as OTHER.</summary>
 internal static class Refusals
 {
-    /// <summary>What Doozer's server said: the text of EACCES.</summary>
-    private const string PermissionDenied = "permission denied";
-
     private const int LastCodeOfDoozer = (int)DoozerErrorCode.Other;
 
-    /// <summary>The secret does not allow it.</summary>
-    public static Response AccessDenied() => WithReason(Other(PermissionDenied), DoozerErrorCode.AccessDenied);
+    /// <summary>The caller lacks a permission.</summary>
+    public static Response AccessDenied(string? reason = null) => Denial.Forbidden(reason).ToResponse();
 
-    /// <summary>The access token does not allow it.</summary>
-    public static Response AccessDenied(string reason) => WithReason(Other($"{PermissionDenied}: {reason}"), DoozerErrorCode.AccessDenied);
-
-    /// <summary>Whether an answer is one of these two.</summary>
-    public static bool IsAccessDenied(Response response) => response.ErrDetail.StartsWith(PermissionDenied, StringComparison.Ordinal);
+    /// <summary>Translates a decision of <see cref="Authorizer"/>.</summary>
+    public static Response ToResponse(this Denial denial) => denial.Code == DoozerErrorCode.AccessDenied
+        ? WithReason(Other(denial.Message), denial.Code)
+        : Of(denial.Code, denial.Detail);
 
     /// <summary>A required field is absent.</summary>
     public static Response MissingArgument() => Of(DoozerErrorCode.MissingArgument);

@@ -2,6 +2,7 @@ using System.Diagnostics.CodeAnalysis;
 using Orleans.Doozer.Gateway.Connections;
 using Orleans.Doozer.Gateway.Protocol;
 using Orleans.Doozer.Protocol;
+using Orleans.Doozer.Runtime.Access;
 
 namespace Orleans.Doozer.Gateway.Verbs;
 
@@ -25,7 +26,9 @@ internal static class GlobArgument
             return false;
         }
 
-        refusal = isPast ? Refusals.Of(DoozerErrorCode.Range) : request.Session.Rights.RefuseRead(glob);
+        refusal = isPast
+            ? Refusals.Of(DoozerErrorCode.Range)
+            : request.Session.Principal.AuthorizeRead(glob)?.ToResponse();
         return refusal is null;
     }
 

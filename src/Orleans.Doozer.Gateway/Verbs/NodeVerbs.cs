@@ -4,6 +4,7 @@ using Orleans.Doozer.Gateway.Connections;
 using Orleans.Doozer.Gateway.Protocol;
 using Orleans.Doozer.KeyStore;
 using Orleans.Doozer.Protocol;
+using Orleans.Doozer.Runtime.Diagnostics;
 
 namespace Orleans.Doozer.Gateway.Verbs;
 
@@ -25,7 +26,8 @@ internal static class NodeVerbs
 
     /// <summary>Adds the rights of a secret. It takes effect for all requests that come after it, answered or not.</summary>
     public static Task<Response> AccessAsync(ClientRequest request) =>
-        Task.FromResult(request.Session.Rights.TryGrant(request.Message.Value.Span) ? new Response() : Refusals.AccessDenied());
+        Task.FromResult(
+            request.Session.Credentials.TryAddSecret(request.Message.Value.Span) ? new Response() : Refusals.AccessDenied());
 
     /// <summary>How this node stands, by its own word: without a quorum, and before it has joined.</summary>
     public static Task<Response> StatusAsync(ClientRequest request)

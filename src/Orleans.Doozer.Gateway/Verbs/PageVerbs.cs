@@ -4,6 +4,7 @@ using Orleans.Doozer.Gateway.Protocol;
 using Orleans.Doozer.Grains;
 using Orleans.Doozer.Protocol;
 using Orleans.Doozer.Protocol.Wire;
+using Orleans.Doozer.Runtime.Access;
 
 namespace Orleans.Doozer.Gateway.Verbs;
 
@@ -11,7 +12,7 @@ namespace Orleans.Doozer.Gateway.Verbs;
 internal static class PageVerbs
 {
     /// <summary>Whether a READ is answered out of the node's own copy of the store.</summary>
-    public static bool IsOfCopy(ClientRequest request) =>
+    public static bool IsLocal(ClientRequest request) =>
         CallBody.TryRead(request, ReadCall.Parser, out var call, out _) && (ReadConsistency)call.Consistency is ReadConsistency.Local or ReadConsistency.At;
 
     /// <summary>Reads files, names, or what is at a path.</summary>
@@ -24,8 +25,11 @@ internal static class PageVerbs
         }
 
         // Whoever may not see all leases may see the own ones.
-        var owner = call is { Kind: ReadKind.Files, Path: LeaseOwners.All } && session.Rights.RefuseRead(Glob.Parse(call.Path)) is not null ? session.Rights.Token : null;
-        if (Judge(call, session.Rights, owner) is { } problem)
+        var listsLeases = call is { Kind: ReadKind.Files, Path: LeaseOwners.All };
+        var owner = listsLeases && session.Principal.AuthorizeRead(Glob.Parse(call.Path)) is not null
+            ? session.Principal.Token
+            : null;
+        if (Judge(call, session.Principal, owner) is { } problem)
         {
             return problem;
         }
@@ -57,7 +61,9 @@ internal static class PageVerbs
                 return Answer(names.Status, new() { Names = { names.Names }, More = names.More });
             case ReadKind.Files:
                 var walk = new WalkRequest(call.Path, read, path.After, call.Limit);
-                var files = owner is null ? await session.Reads.WalkAsync(walk, session.Aborted) : await LeaseOwners.ListAsync(session, walk, owner);
+                var files = owner is null
+                    ? await session.Reads.WalkAsync(walk, session.Aborted)
+                    : await LeaseOwners.ListAsync(session.Reads, walk, owner, session.Aborted);
                 return Answer(files.Status, ToAnswer(files.Entries, files.More));
             default:
                 return Answer(await session.Reads.PositionAsync(read, session.Aborted), new());
@@ -65,13 +71,15 @@ internal static class PageVerbs
     }
 
     /// <summary>Why the client may not read that; null when it may.</summary>
-    private static Response? Judge(ReadCall call, AccessRights rights, string? owner) => call.Kind switch
+    private static Response? Judge(ReadCall call, Principal principal, string? owner) => call.Kind switch
     {
         _ when !Enum.IsDefined((ReadConsistency)call.Consistency) => Unknown(),
-        ReadKind.File or ReadKind.Stat => rights.RefuseRead(call.Path),
-        ReadKind.Names => rights.RefuseList(call.Path),
+        ReadKind.File or ReadKind.Stat => principal.AuthorizeRead(call.Path)?.ToResponse(),
+        ReadKind.Names => principal.AuthorizeList(call.Path)?.ToResponse(),
         ReadKind.Files when owner is not null => null,
-        ReadKind.Files => GlobArgument.TryParse(call.Path, out var files, out var refusal) ? rights.RefuseRead(files) : refusal,
+        ReadKind.Files => GlobArgument.TryParse(call.Path, out var files, out var refusal)
+            ? principal.AuthorizeRead(files)?.ToResponse()
+            : refusal,
         ReadKind.Position => null,
         _ => Unknown(),
     };

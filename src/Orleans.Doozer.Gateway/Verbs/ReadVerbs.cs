@@ -4,6 +4,7 @@ using Orleans.Doozer.Gateway.Connections;
 using Orleans.Doozer.Gateway.Protocol;
 using Orleans.Doozer.Protocol;
 using Orleans.Doozer.Protocol.Wire;
+using Orleans.Doozer.Runtime.Access;
 
 namespace Orleans.Doozer.Gateway.Verbs;
 
@@ -18,7 +19,7 @@ internal static class ReadVerbs
             return Refusals.MissingArgument();
         }
 
-        if (request.Session.Rights.RefuseRead(path) is { } refusal)
+        if (request.Session.Principal.AuthorizeRead(path)?.ToResponse() is { } refusal)
         {
             return refusal;
         }
@@ -33,7 +34,7 @@ internal static class ReadVerbs
     public static async Task<Response> StatAsync(ClientRequest request)
     {
         var path = request.Path ?? "";
-        if (request.Session.Rights.RefuseRead(path) is { } refusal)
+        if (request.Session.Principal.AuthorizeRead(path)?.ToResponse() is { } refusal)
         {
             return refusal;
         }
@@ -50,7 +51,7 @@ internal static class ReadVerbs
             return Refusals.MissingArgument();
         }
 
-        if (request.Session.Rights.RefuseList(path) is { } refusal)
+        if (request.Session.Principal.AuthorizeList(path)?.ToResponse() is { } refusal)
         {
             return refusal;
         }

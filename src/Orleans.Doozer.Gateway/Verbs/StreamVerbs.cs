@@ -3,6 +3,7 @@ using Orleans.Doozer.Gateway.Connections;
 using Orleans.Doozer.Gateway.Protocol;
 using Orleans.Doozer.Grains;
 using Orleans.Doozer.Protocol;
+using Orleans.Doozer.Runtime.Access;
 using Orleans.Doozer.Runtime.Front;
 
 namespace Orleans.Doozer.Gateway.Verbs;
@@ -95,7 +96,8 @@ internal static class StreamVerbs
             return Answer(next.Status, next.Events, next.Next, next.Changes);
         }
 
-        if (!GlobArgument.TryParse(alone.Glob, out var glob, out refusal) || (refusal = session.Rights.RefuseRead(glob)) is not null)
+        if (!GlobArgument.TryParse(alone.Glob, out var glob, out refusal)
+            || (refusal = session.Principal.AuthorizeRead(glob)?.ToResponse()) is not null)
         {
             return refusal;
         }
@@ -113,7 +115,7 @@ internal static class StreamVerbs
             return refusal;
         }
 
-        return session.Rights.RefuseRead(glob) ?? (session.Watches.TryAdd(pattern) ? null
+        return session.Principal.AuthorizeRead(glob)?.ToResponse() ?? (session.Watches.TryAdd(pattern) ? null
             : Refusals.LimitExceeded($"too many watches for this address or access token; each pattern counts as one, plus one per {ClientRequest.PatternPart} characters"));
     }
 

@@ -4,6 +4,8 @@ using Orleans.Doozer.Gateway.Connections;
 using Orleans.Doozer.Gateway.Protocol;
 using Orleans.Doozer.Grains;
 using Orleans.Doozer.Protocol;
+using Orleans.Doozer.Runtime.Access;
+using Orleans.Doozer.Runtime.Front;
 
 namespace Orleans.Doozer.Gateway.Verbs;
 
@@ -21,12 +23,14 @@ internal static class TransactionVerbs
     /// <summary>Carries out a transaction. That its conditions do not hold is an answer, not an error.</summary>
     public static async Task<Response> CommitAsync(ClientRequest request)
     {
-        var rights = request.Session.Rights;
+        var session = request.Session;
         if (WriteVerbs.CheckRights(request) is { } denied)
         {
-            // Whoever has a token is told which file it does not allow.
-            return rights is { Token: not null, CanWrite: false } && CallBody.TryRead(request, TransactionCall.Parser, out var refused, out _)
-                ? Judge(refused, rights) ?? denied : denied;
+            // The denial of a read-only token names the file that it may not write.
+            return session.Principal is { Token: not null, CanWrite: false } reader
+                && CallBody.TryRead(request, TransactionCall.Parser, out var refused, out _)
+                    ? reader.Authorize(ToTransaction(refused), refused.Reads)?.ToResponse() ?? denied
+                    : denied;
         }
 
         if (!CallBody.TryRead(request, TransactionCall.Parser, out var call, out var refusal))
@@ -34,19 +38,19 @@ internal static class TransactionVerbs
             return refusal;
         }
 
-        if ((Describe(call, request.Session.Options.MaxValueBytes) ?? Judge(call, rights)
-            ?? await LeaseOwners.ClaimAsync(request.Session, call.Then.Concat(call.Otherwise))) is { } problem)
+        if (Describe(call, session.Options.MaxValueBytes) is { } problem)
         {
             return problem;
         }
 
-        var node = request.Session.Node;
-        var id = call.Id is { } given ? new RequestId(new Guid(given.Client.Span), given.Sequence, given.Since) : node.NewRequestId();
-        var transaction = new DoozerTransaction([.. call.Compares.Select(ToCompare)], ToWrites(call.Then), ToWrites(call.Otherwise));
-        var reply = await node.WriteAsync(new WriteRequest(id, transaction, [.. call.Reads], request.Session.Who) { Author = request.Author }, CancellationToken.None);
-        return reply.Error is DoozerErrorCode.None or DoozerErrorCode.RevisionMismatch
-            ? ToResponse(reply, call.Reads.Count, request.Session.Options.MaxValueBytes)
-            : Explain(reply.Error, reply.Detail);
+        var id = call.Id is { } given
+            ? new RequestId(new Guid(given.Client.Span), given.Sequence, given.Since)
+            : session.Node.NewRequestId();
+        var write = new WriteRequest(id, ToTransaction(call), [.. call.Reads], session.Who) { Author = request.Author };
+        return await WriteVerbs.SubmitAsync(request, write, reply =>
+            reply.Error is DoozerErrorCode.None or DoozerErrorCode.RevisionMismatch
+                ? ToResponse(reply, call.Reads.Count, session.Options.MaxValueBytes)
+                : Explain(reply.Error, reply.Detail));
     }
 
     /// <summary>Prolongs leases, which needs the right to write, or looks at them.</summary>
@@ -57,7 +61,7 @@ internal static class TransactionVerbs
             return refusal;
         }
 
-        if (call.Prolong && request.Session.Rights.RefuseAnyWrite() is { } readOnly)
+        if (call.Prolong && request.Session.Principal.AuthorizeAnyWrite()?.ToResponse() is { } readOnly)
         {
             return readOnly;
         }
@@ -88,20 +92,13 @@ internal static class TransactionVerbs
         }
 
         var bytes = call.Then.Concat(call.Otherwise).Sum(write => (long)write.Value.Length);
-        return bytes <= maxValueBytes ? null : Refusals.LimitExceeded($"the values total {bytes} bytes; at most {maxValueBytes} are allowed (MaxValueBytes)");
+        return WriteLimits.DescribeValueSize(bytes, call.Then.Count + call.Otherwise.Count, maxValueBytes) is { } excess
+            ? Refusals.LimitExceeded(excess)
+            : null;
     }
 
-    /// <summary>Why the client may not do all of it; null when it may. A condition tells what a file holds, so it counts as a read. Writes come first: whoever may
-    /// write may read too. Leases come after what they were taken for.</summary>
-    private static Response? Judge(TransactionCall call, AccessRights rights) =>
-        call.Then.Concat(call.Otherwise).OrderBy(static write => LeaseId.TryParsePath(write.Path, out _)).Select(write => write.Kind switch
-            {
-                Nop => null,
-                (int)WriteKind.Append => rights.RefuseAppend(write.Path),
-                _ => rights.RefuseWrite(write.Path),
-            })
-            .Concat(call.Compares.Select(compare => compare.Path).Concat(call.Reads).Select(rights.RefuseRead))
-            .FirstOrDefault(static refusal => refusal is not null);
+    private static DoozerTransaction ToTransaction(TransactionCall call) =>
+        new([.. call.Compares.Select(ToCompare)], ToWrites(call.Then), ToWrites(call.Otherwise));
 
     private static DoozerCompare ToCompare(TransactionCompare compare) =>
         new(compare.Path, compare.Kind == NotNewer ? CompareKind.NotNewer : (CompareKind)compare.Kind, new(compare.Revision), compare.Value.Memory, new(compare.Lease));

@@ -3,60 +3,81 @@ using Orleans.Doozer.Gateway.Connections;
 using Orleans.Doozer.Gateway.Protocol;
 using Orleans.Doozer.Protocol;
 using Orleans.Doozer.Protocol.Wire;
+using Orleans.Doozer.Runtime.Access;
 
 namespace Orleans.Doozer.Gateway.Verbs;
 
-/// <summary>Doozer's verbs, those of ours, and who carries them out.</summary>
+/// <summary>All protocol verbs. To add one, give it a number in <see cref="DoozerVerb"/> and a row here.</summary>
 internal static class VerbTable
 {
-    private static readonly FrozenDictionary<int, Func<ClientRequest, Task<Response>>> Handlers =
-        new Dictionary<int, Func<ClientRequest, Task<Response>>>
-        {
-            [DoozerVerb.Get] = ReadVerbs.GetAsync,
-            [DoozerVerb.Set] = WriteVerbs.SetAsync,
-            [DoozerVerb.Delete] = WriteVerbs.DeleteAsync,
-            [DoozerVerb.Revision] = NodeVerbs.RevAsync,
-            [DoozerVerb.Wait] = WatchVerbs.WaitAsync,
-            [DoozerVerb.Nop] = WriteVerbs.NopAsync,
-            [DoozerVerb.Walk] = ReadVerbs.WalkAsync,
-            [DoozerVerb.GetDirectory] = ReadVerbs.GetDirAsync,
-            [DoozerVerb.Stat] = ReadVerbs.StatAsync,
-            [DoozerVerb.Self] = NodeVerbs.SelfAsync,
-            [DoozerVerb.Access] = NodeVerbs.AccessAsync,
-            [DoozerVerb.Status] = NodeVerbs.StatusAsync,
-            [DoozerVerb.Transaction] = TransactionVerbs.CommitAsync,
-            [DoozerVerb.Lease] = TransactionVerbs.AskLeasesAsync,
-            [DoozerVerb.Snapshot] = ReadVerbs.SnapshotAsync,
-            [DoozerVerb.Route] = NodeVerbs.RouteAsync,
-            [DoozerVerb.Read] = PageVerbs.ReadAsync,
-            [DoozerVerb.Watch] = StreamVerbs.ChangeAsync,
-            [DoozerVerb.Follow] = StreamVerbs.FollowAsync,
-            [DoozerVerb.History] = HistoryVerb.RunAsync,
-        }.ToFrozenDictionary();
-
-    /// <summary>Whether a verb changes the store.</summary>
-    public static bool IsWrite(int verb) => verb is DoozerVerb.Set or DoozerVerb.Delete or DoozerVerb.Nop or DoozerVerb.Transaction;
-
-    /// <summary>Whether the node answers a request out of its own copy of the store, and asks nobody.</summary>
-    public static bool IsOfCopy(ClientRequest request) => request.Message switch
+    private static readonly FrozenDictionary<int, Verb> Verbs = new Dictionary<int, Verb>
     {
-        { Verb: DoozerVerb.Status or DoozerVerb.Self or DoozerVerb.Wait or DoozerVerb.Route or DoozerVerb.Watch or DoozerVerb.Follow } => true,
-        { Verb: DoozerVerb.Read } => PageVerbs.IsOfCopy(request),
-        var message => message.HasRev
-            && message.Verb is DoozerVerb.Get or DoozerVerb.Stat or DoozerVerb.GetDirectory or DoozerVerb.Walk or DoozerVerb.Snapshot or DoozerVerb.History,
-    };
+        [DoozerVerb.Revision] = new(VerbAccess.Anonymous, NodeVerbs.RevAsync),
+        [DoozerVerb.Self] = new(VerbAccess.Anonymous, NodeVerbs.SelfAsync) { IsLocal = Always, PinsStore = false },
+        [DoozerVerb.Access] = new(VerbAccess.Anonymous, NodeVerbs.AccessAsync) { PinsStore = false },
+        [DoozerVerb.Route] = new(VerbAccess.Read, NodeVerbs.RouteAsync) { IsLocal = Always, PinsStore = false },
+        [DoozerVerb.Status] = new(VerbAccess.Read, NodeVerbs.StatusAsync) { IsLocal = Always },
+        [DoozerVerb.Get] = new(VerbAccess.Read, ReadVerbs.GetAsync) { IsLocal = HasRevision },
+        [DoozerVerb.Stat] = new(VerbAccess.Read, ReadVerbs.StatAsync) { IsLocal = HasRevision },
+        [DoozerVerb.GetDirectory] = new(VerbAccess.Read, ReadVerbs.GetDirAsync) { IsLocal = HasRevision },
+        [DoozerVerb.Walk] = new(VerbAccess.Read, ReadVerbs.WalkAsync) { IsLocal = HasRevision },
+        [DoozerVerb.Snapshot] = new(VerbAccess.Read, ReadVerbs.SnapshotAsync) { IsLocal = HasRevision },
+        [DoozerVerb.History] = new(VerbAccess.Read, HistoryVerb.RunAsync) { IsLocal = HasRevision },
+        [DoozerVerb.Read] = new(VerbAccess.Read, PageVerbs.ReadAsync) { IsLocal = PageVerbs.IsLocal },
+        [DoozerVerb.Wait] = new(VerbAccess.Read, WatchVerbs.WaitAsync) { IsLocal = Always },
+        [DoozerVerb.Watch] = new(VerbAccess.Read, StreamVerbs.ChangeAsync) { IsLocal = Always },
+        [DoozerVerb.Follow] = new(VerbAccess.Read, StreamVerbs.FollowAsync) { IsLocal = Always },
+        [DoozerVerb.Lease] = new(VerbAccess.Read, TransactionVerbs.AskLeasesAsync),
+        [DoozerVerb.Set] = new(VerbAccess.Write, WriteVerbs.SetAsync),
+        [DoozerVerb.Delete] = new(VerbAccess.Write, WriteVerbs.DeleteAsync),
+        [DoozerVerb.Nop] = new(VerbAccess.Write, WriteVerbs.NopAsync),
+        [DoozerVerb.Transaction] = new(VerbAccess.Write, TransactionVerbs.CommitAsync),
+    }.ToFrozenDictionary();
 
-    /// <summary>Carries out a request. An absent verb reads as 0, which is none.</summary>
+    private enum VerbAccess
+    {
+        /// <summary>Needs no permission.</summary>
+        Anonymous,
+
+        /// <summary>Needs permission to read something. The handler authorizes each path with <see cref="Authorizer"/>.</summary>
+        Read,
+
+        /// <summary>Changes the store. The handler calls <see cref="WriteVerbs.SubmitAsync"/>, which authorizes.</summary>
+        Write,
+    }
+
+    /// <summary>Returns whether a verb changes the store.</summary>
+    public static bool IsWrite(int verb) => Verbs.GetValueOrDefault(verb)?.Access == VerbAccess.Write;
+
+    /// <summary>Returns whether the node answers a request from its own copy of the store, without a quorum.</summary>
+    public static bool IsLocal(ClientRequest request) =>
+        Verbs.GetValueOrDefault(request.Message.Verb)?.IsLocal?.Invoke(request) == true;
+
+    /// <summary>Runs a request. An absent verb reads as 0, which is unknown.</summary>
     public static Task<Response> RunAsync(ClientRequest request)
     {
-        request.Session.HasBegun |= request.Message.Verb is not (DoozerVerb.Route or DoozerVerb.Access or DoozerVerb.Self);
-        if (!Handlers.TryGetValue(request.Message.Verb, out var handler))
+        var verb = Verbs.GetValueOrDefault(request.Message.Verb);
+        request.Session.HasBegun |= verb is not { PinsStore: false };
+        if (verb is null)
         {
             return Task.FromResult(Refusals.Of(DoozerErrorCode.UnknownVerb));
         }
 
-        // Everybody may ask for REV and SELF, and show a secret. Writes have rights of their own.
-        var isRead = request.Message.Verb is not (DoozerVerb.Revision or DoozerVerb.Self or DoozerVerb.Access) && !IsWrite(request.Message.Verb);
-        return isRead && request.Session.Rights.RefuseAnyRead(request.Path) is { } denied ? Task.FromResult(denied) : handler(request);
+        return verb.Access == VerbAccess.Read && request.Session.Principal.AuthorizeAnyRead(request.Path) is { } denial
+            ? Task.FromResult(denial.ToResponse())
+            : verb.RunAsync(request);
+    }
+
+    private static bool Always(ClientRequest request) => true;
+
+    private static bool HasRevision(ClientRequest request) => request.Message.HasRev;
+
+    private sealed record Verb(VerbAccess Access, Func<ClientRequest, Task<Response>> RunAsync)
+    {
+        /// <summary>Gets the test for requests that need no quorum. Null means that every request needs one.</summary>
+        public Func<ClientRequest, bool>? IsLocal { get; init; }
+
+        /// <summary>Gets whether the connection must stay with its current store after this verb.</summary>
+        public bool PinsStore { get; init; } = true;
     }
 }

@@ -2,6 +2,8 @@ using Orleans.Doozer.Gateway.Connections;
 using Orleans.Doozer.Gateway.Protocol;
 using Orleans.Doozer.Grains;
 using Orleans.Doozer.Protocol;
+using Orleans.Doozer.Runtime.Access;
+using Orleans.Doozer.Runtime.Front;
 
 namespace Orleans.Doozer.Gateway.Verbs;
 
@@ -10,62 +12,32 @@ namespace Orleans.Doozer.Gateway.Verbs;
 internal static class WriteVerbs
 {
     /// <summary>Writes a file; answers with the revision.</summary>
-    public static async Task<Response> SetAsync(ClientRequest request)
-    {
-        if (CheckFile(request) is { } refusal)
-        {
-            return refusal;
-        }
-
-        var value = request.Message.Value;
-        var limit = request.Session.Options.MaxValueBytes;
-        if (value.Length > limit)
-        {
-            return Refusals.LimitExceeded($"the value has {value.Length} bytes; at most {limit} are allowed");
-        }
-
-        var write = new TransactionWrite { Kind = (int)WriteKind.Set, Path = request.Path, Value = request.Message.Value };
-        if (await LeaseOwners.ClaimAsync(request.Session, [write]) is { } foreign)
-        {
-            return foreign;
-        }
-
-        var reply = await WriteAsync(request, WriteKind.Set, request.Path!, write.Value.Memory);
-        return reply.Error == DoozerErrorCode.None ? new() { Rev = reply.Revision.Value } : Refusals.Of(reply.Error, reply.Detail);
-    }
+    public static Task<Response> SetAsync(ClientRequest request) => (CheckFile(request) ?? CheckSize(request)) is { } refusal
+        ? Task.FromResult(refusal)
+        : SubmitAsync(request, CreateWrite(request, WriteKind.Set, request.Path!, request.Message.Value.Memory), WithRevision);
 
     /// <summary>Deletes a file; answers with nothing.</summary>
-    public static async Task<Response> DeleteAsync(ClientRequest request)
-    {
-        if (CheckFile(request) is { } refusal)
-        {
-            return refusal;
-        }
-
-        if (await LeaseOwners.ClaimAsync(request.Session, [new() { Kind = (int)WriteKind.Delete, Path = request.Path }]) is { } foreign)
-        {
-            return foreign;
-        }
-
-        var reply = await WriteAsync(request, WriteKind.Delete, request.Path!, default);
-        return reply.Error == DoozerErrorCode.None ? new() : Refusals.Of(reply.Error, reply.Detail);
-    }
+    public static Task<Response> DeleteAsync(ClientRequest request) => CheckFile(request) is { } refusal
+        ? Task.FromResult(refusal)
+        : SubmitAsync(request, CreateWrite(request, WriteKind.Delete, request.Path!, default), Empty);
 
     /// <summary>Takes a revision; answers with nothing.</summary>
-    public static async Task<Response> NopAsync(ClientRequest request)
-    {
-        if (CheckRights(request) is { } refusal)
-        {
-            return refusal;
-        }
+    public static Task<Response> NopAsync(ClientRequest request) => CheckRights(request) is { } refusal
+        ? Task.FromResult(refusal)
+        : SubmitAsync(request, CreateWrite(request, WriteKind.Nop, DoozerPath.Root, default), Empty);
 
-        var reply = await WriteAsync(request, WriteKind.Nop, DoozerPath.Root, default);
-        return reply.Error == DoozerErrorCode.None ? new() : Refusals.Of(reply.Error, reply.Detail);
+    /// <summary>Authorizes a write and submits it to the store. Every write of the gateway goes through this method.</summary>
+    public static async Task<Response> SubmitAsync(ClientRequest request, WriteRequest write, Func<WriteReply, Response> respond)
+    {
+        var session = request.Session;
+        var (authorized, denial) = await session.Principal.AuthorizeAsync(write, session.Node, session.Aborted);
+        return denial?.ToResponse() ?? respond(await session.Node.WriteAsync(authorized, CancellationToken.None));
     }
 
     /// <summary>Whether the client may write at all, and the node can; null when both hold.</summary>
     public static Response? CheckRights(ClientRequest request) =>
-        request.Session.Rights.RefuseAnyWrite(request.Path) ?? (request.Session.HasJoined ? null : Refusals.Of(DoozerErrorCode.ReadOnly));
+        request.Session.Principal.AuthorizeAnyWrite(request.Path)?.ToResponse()
+            ?? (request.Session.HasJoined ? null : Refusals.Of(DoozerErrorCode.ReadOnly));
 
     private static Response? CheckFile(ClientRequest request)
     {
@@ -79,14 +51,26 @@ internal static class WriteVerbs
             return Refusals.MissingArgument();
         }
 
-        return DoozerPath.IsValid(request.Path) ? request.Session.Rights.RefuseWrite(request.Path) : Refusals.Of(DoozerErrorCode.BadPath);
+        return DoozerPath.IsValid(request.Path)
+            ? request.Session.Principal.AuthorizeWrite(request.Path)?.ToResponse()
+            : Refusals.Of(DoozerErrorCode.BadPath);
     }
 
-    private static Task<WriteReply> WriteAsync(
-        ClientRequest request, WriteKind kind, string path, ReadOnlyMemory<byte> value)
-    {
-        var node = request.Session.Node;
-        return node.WriteAsync(
-            new(node.NewRequestId(), kind, path, value, new(request.Message.Rev)) { By = request.Session.Who, Author = request.Author }, CancellationToken.None);
-    }
+    private static Response? CheckSize(ClientRequest request) =>
+        WriteLimits.DescribeValueSize(request.Message.Value.Length, 1, request.Session.Options.MaxValueBytes) is { } excess
+            ? Refusals.LimitExceeded(excess)
+            : null;
+
+    private static WriteRequest CreateWrite(ClientRequest request, WriteKind kind, string path, ReadOnlyMemory<byte> value) =>
+        new(request.Session.Node.NewRequestId(), kind, path, value, new(request.Message.Rev))
+        {
+            By = request.Session.Who,
+            Author = request.Author,
+        };
+
+    private static Response WithRevision(WriteReply reply) =>
+        reply.Error == DoozerErrorCode.None ? new() { Rev = reply.Revision.Value } : Refusals.Of(reply.Error, reply.Detail);
+
+    private static Response Empty(WriteReply reply) =>
+        reply.Error == DoozerErrorCode.None ? new() : Refusals.Of(reply.Error, reply.Detail);
 }

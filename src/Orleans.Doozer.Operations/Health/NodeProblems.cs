@@ -1,3 +1,4 @@
+using Orleans.Doozer.Protocol;
 using Orleans.Doozer.Protocol.Wire;
 
 namespace Orleans.Doozer.Operations.Health;
@@ -145,6 +146,14 @@ internal static class NodeProblems
     /// <summary>Returns the node's STATE column.</summary>
     public static string ColumnOf(NodeState node) =>
         node.Problem?.Column(node) ?? (node.Lag > 0 ? BehindColumn(node) : "healthy");
+
+    /// <summary>Explains the first of the given problems that a node reports about itself. Returns null if it has none.</summary>
+    public static string? ExplainOwn(StatusReport report, params NodeProblem[] problems)
+    {
+        var cluster = ClusterState.From(MemberFiles.None, [new(default, report, "")], reference: 0);
+        NodeState self = cluster.Nodes.First(node => node.IsReachable);
+        return Array.Find(problems, problem => problem.Affects(self))?.Explain(new(cluster, self, ["this node"]));
+    }
 
     private static string BehindColumn(NodeState node) => $"behind by {node.Lag} revision{(node.Lag == 1 ? "" : "s")}";
 

@@ -49,7 +49,6 @@ public sealed class DoozerMetrics : IDisposable
     private readonly Counter<long> _rejected;
     private volatile Func<IEnumerable<NodeStatus>>? _stores;
     private volatile Func<long?>? _freeBytes;
-    private volatile bool _isStopped;
 
     /// <summary>Makes the meter.</summary>
     public DoozerMetrics()
@@ -93,7 +92,7 @@ public sealed class DoozerMetrics : IDisposable
             "doozer.writable",
             "1 if the node accepts writes: there is a leader, a majority has free disk space, and this node has free disk space, "
                 + "is below its store size limit and has not faulted.",
-            status => status.CanWrite && !status.IsStoreFull && !status.Leader.IsNone && !IsStopped);
+            IsWritable);
         Gauge("doozer.disk.healthy", "0 if the node's disk is slow or reports errors.",
             status => status.DiskProblem is null && status.CanWrite ? 1 : 0);
         Meter.CreateObservableGauge(
@@ -110,13 +109,6 @@ public sealed class DoozerMetrics : IDisposable
     /// <summary>The meter: whoever listens to one of several nodes in a process tells them apart by it.</summary>
     public Meter Meter { get; }
 
-    /// <summary>Whether the nodes together take no writes, as somebody concluded who asked all of them: one node does not know that the disks of the others are full.</summary>
-    public bool IsStopped
-    {
-        get => _isStopped;
-        set => _isStopped = value;
-    }
-
     /// <inheritdoc/>
     public void Dispose() => Meter.Dispose();
 
@@ -125,6 +117,9 @@ public sealed class DoozerMetrics : IDisposable
 
     /// <summary>Whether a node is not among those that run.</summary>
     internal Func<NodeId, bool> IsMissing { get; set; } = _ => false;
+
+    /// <summary>Gets or sets the function that returns a store's health monitor.</summary>
+    internal Func<string, ClusterHealthMonitor>? HealthOf { get; set; }
 
     /// <summary>The stores whose gauges are shown; null while none is open.</summary>
     internal void Show(Func<IEnumerable<NodeStatus>>? stores) => _stores = stores;
@@ -146,6 +141,14 @@ public sealed class DoozerMetrics : IDisposable
 
     private static KeyValuePair<string, object?> Outcome(DoozerErrorCode error) =>
         new(OutcomeTag, error == DoozerErrorCode.None ? OutcomeOk : error.ToString());
+
+    private bool IsWritable(NodeStatus status)
+    {
+        // A collection must not wait for other nodes, so the poll's result counts from the next collection on.
+        var health = HealthOf?.Invoke(status.Store);
+        _ = health?.PollAsync();
+        return status.CanWrite && !status.IsStoreFull && !status.Leader.IsNone && health is not { AreWritesUnavailable: true };
+    }
 
     private void Gauge(string name, string description, Func<NodeStatus, long> read) => Meter.CreateObservableGauge(
         name,

@@ -11,6 +11,9 @@ public interface IStoreInspector
     /// <summary>This node.</summary>
     NodeId Self { get; }
 
+    /// <summary>Gets the store's health monitor.</summary>
+    internal ClusterHealthMonitor Health { get; }
+
     /// <summary>The nodes there are: those that wrote about themselves below <c>/ctl/node</c>, and those whose silos are active.
     /// </summary>
     IReadOnlyList<NodeId> Nodes { get; }

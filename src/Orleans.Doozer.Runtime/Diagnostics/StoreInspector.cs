@@ -12,7 +12,12 @@ internal sealed class StoreInspector(StoreHost host, StoreNode node, StoreHostSe
 {
     private const int EventsMax = 1000;
 
+    private ClusterHealthMonitor? _health;
+
     public NodeId Self => host.Self;
+
+    public ClusterHealthMonitor Health =>
+        LazyInitializer.EnsureInitialized(ref _health, () => new(node, this, services.Time, services.Logger));
 
     public IReadOnlyList<NodeId> Nodes
     {

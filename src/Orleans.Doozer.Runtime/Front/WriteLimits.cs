@@ -47,6 +47,11 @@ internal static class WriteLimits
     public static bool Adds(WriteRequest request) =>
         request.Transaction.Then.Concat(request.Transaction.Else).Any(write => write.Kind is WriteKind.Set or WriteKind.Append);
 
+    /// <summary>Returns an error message if the total size of some values exceeds a limit; otherwise null.</summary>
+    public static string? DescribeValueSize(long bytes, int values, long limit) => bytes <= limit
+        ? null
+        : $"the {(values == 1 ? "value has" : "values total")} {bytes} bytes; at most {limit} are allowed (MaxValueBytes)";
+
     private static (DoozerErrorCode Error, string Detail)? Describe(DoozerWrite[] writes, DoozerOptions options)
     {
         long bytes = 0;
@@ -67,9 +72,8 @@ internal static class WriteLimits
             bytes += write.Value.Length;
         }
 
-        return bytes <= options.MaxValueBytes ? null
-            : (DoozerErrorCode.LimitExceeded,
-                $"the {(writes.Length == 1 ? "value has" : "values total")} {bytes} bytes; at most {options.MaxValueBytes} are "
-                    + $"allowed (MaxValueBytes)");
+        return DescribeValueSize(bytes, writes.Length, options.MaxValueBytes) is { } excess
+            ? (DoozerErrorCode.LimitExceeded, excess)
+            : null;
     }
 }

@@ -128,6 +128,7 @@ internal sealed class StoreHosts : IStoreNodes, IStoreInspectors, ILifecyclePart
         }
 
         _metrics.IsMissing = voter => voter != Self && (_locator.Find(voter.Value) is null || _words?.IsSilent(voter) == true);
+        _metrics.HealthOf = store => GetInspector(store).Health;
         _metrics.Show(() => _nodes.Values.Select(node => node.Status));
     }
 

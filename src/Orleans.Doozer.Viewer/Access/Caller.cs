@@ -1,4 +1,4 @@
-using Orleans.Doozer.Gateway.Connections;
+using Orleans.Doozer.Runtime.Access;
 
 namespace Orleans.Doozer.Viewer.Access;
 
@@ -24,7 +24,7 @@ internal sealed record Caller(AccessLevel Level, string? Session)
     public string? Secret { get; init; }
 
     /// <summary>What his access token allows; null for whoever has none.</summary>
-    public AccessRights? Token { get; init; }
+    public Principal? Token { get; init; }
 }
 
 /// <summary>On a route: what it needs.</summary>

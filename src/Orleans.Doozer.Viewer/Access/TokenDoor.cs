@@ -1,7 +1,7 @@
 using System.Collections.Concurrent;
 using Microsoft.AspNetCore.Http;
-using Orleans.Doozer.Gateway.Connections;
 using Orleans.Doozer.KeyStore;
+using Orleans.Doozer.Runtime.Access;
 using Orleans.Doozer.Security;
 using Orleans.Doozer.Viewer.Api;
 
@@ -17,7 +17,7 @@ internal sealed class TokenDoor(ViewerNode node, ReadBarrier barrier)
 
     /// <summary>Returns the rights of a request's token, or null if the cluster does not know the token.</summary>
     /// <exception cref="DoozerUnavailableException">The check needs a quorum, and none responds.</exception>
-    public async Task<AccessRights?> FindAsync(HttpContext context, string text)
+    public async Task<Principal?> FindAsync(HttpContext context, string text)
     {
         if (TryParse(text) is not { } token)
         {
@@ -41,23 +41,9 @@ internal sealed class TokenDoor(ViewerNode node, ReadBarrier barrier)
     }
 
     /// <summary>Returns the rights that a token has in the given state, or null if that state does not know the token.</summary>
-    public AccessRights? Find(string text, StoreView view) => TryParse(text) is { } token ? Find(token, view) : null;
+    public Principal? Find(string text, StoreView view) => TryParse(text) is { } token ? Find(token, view) : null;
 
-    private AccessRights? Find(AccessToken token, StoreView view)
-    {
-        var key = KeyOf(token);
-        foreach (var path in AccessEntry.PathsOf(token.Name))
-        {
-            if (view.GetEntry(path) is { } file && AccessEntry.Parse(file.Text) is { } entry && entry.Key == key)
-            {
-                var rights = new AccessRights(null, null);
-                rights.LimitTo(token.Name, entry);
-                return rights;
-            }
-        }
-
-        return null;
-    }
+    private Principal? Find(AccessToken token, StoreView view) => Principal.FindToken(view, token.Name, KeyOf(token))?.Principal;
 
     private string KeyOf(AccessToken token)
     {

@@ -1,6 +1,6 @@
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
-using Orleans.Doozer.Protocol;
+using Orleans.Doozer.Runtime.Access;
 
 namespace Orleans.Doozer.Viewer.Access;
 
@@ -8,26 +8,25 @@ namespace Orleans.Doozer.Viewer.Access;
 internal static class TokenLimits
 {
     /// <exception cref="ViewerException">The token does not allow to read the file.</exception>
-    public static void RequireRead(this HttpContext context, string path) => Require(CallerOf(context).Token?.RefuseRead(path));
+    public static void RequireRead(this HttpContext context, string path) =>
+        Require(CallerOf(context).Token?.AuthorizeRead(path));
 
     /// <exception cref="ViewerException">It does not allow to read all files of the pattern.</exception>
-    public static void RequireRead(this HttpContext context, Glob files) => Require(CallerOf(context).Token?.RefuseRead(files));
+    public static void RequireRead(this HttpContext context, Glob files) =>
+        Require(CallerOf(context).Token?.AuthorizeRead(files));
 
     /// <exception cref="ViewerException">The token does not allow listing the directory.</exception>
     public static void RequireList(this HttpContext context, string directory) =>
-        Require(CallerOf(context).Token?.RefuseList(directory));
-
-    /// <exception cref="ViewerException">It does not allow to write the file.</exception>
-    public static void RequireWrite(this HttpContext context, string path) => Require(CallerOf(context).Token?.RefuseWrite(path));
+        Require(CallerOf(context).Token?.AuthorizeList(directory));
 
     public static Caller CallerOf(HttpContext context) => context.Features.GetRequiredFeature<Caller>();
 
-    /// <exception cref="ViewerException">There is a refusal.</exception>
-    public static void Require(Response? refusal)
+    /// <exception cref="ViewerException">The request was denied.</exception>
+    public static void Require(Denial? denial)
     {
-        if (refusal is not null)
+        if (denial is not null)
         {
-            throw ViewerException.Forbidden("token", refusal.ErrDetail);
+            throw ViewerException.Forbidden("token", denial.Message);
         }
     }
 }

@@ -3,6 +3,7 @@ using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;
 using Orleans.Doozer.Grains;
 using Orleans.Doozer.KeyStore;
+using Orleans.Doozer.Runtime.Access;
 using Orleans.Doozer.Runtime.Front;
 using Orleans.Doozer.Security;
 using Orleans.Doozer.Viewer.Access;
@@ -100,7 +101,7 @@ internal sealed class HistoryRoutes(
         {
             // The token may have been revoked meanwhile. The local state is at least as new as every event in the reply.
             var rights = tokens.Find(token, serving.Store.Current) ?? throw ViewerException.Forbidden("token", AccessToken.Unknown);
-            TokenLimits.Require(rights.RefuseRead(pattern));
+            TokenLimits.Require(rights.AuthorizeRead(pattern));
         }
 
         var room = BytesMax;

@@ -1,8 +1,6 @@
-using Google.Protobuf;
 using Microsoft.AspNetCore.Http;
-using Orleans.Doozer.Gateway.Verbs;
 using Orleans.Doozer.Grains;
-using Orleans.Doozer.Protocol;
+using Orleans.Doozer.Runtime.Access;
 using Orleans.Doozer.Viewer.Access;
 
 namespace Orleans.Doozer.Viewer.Api;
@@ -27,32 +25,14 @@ internal static class StoreWriter
     public static async Task<long?> WriteAsync(
         HttpContext context, ServingNode serving, IReadOnlyList<FileChange> changes, IReadOnlyList<(string Path, long Revision)> checks)
     {
-        var caller = TokenLimits.CallerOf(context);
-        List<TransactionWrite> writes =
-        [
-            .. changes.Select(static change => new TransactionWrite
-            {
-                Kind = (int)(change.Value is null ? WriteKind.Delete : WriteKind.Set),
-                Path = change.Path,
-                Value = ByteString.CopyFrom((change.Value ?? default).Span),
-                Lease = change.Lease.Value,
-            }),
-        ];
-        if (caller.Token is { } token)
+        var token = TokenLimits.CallerOf(context).Token;
+        var request = CreateRequest(context, serving, token?.Token, ToTransaction(changes, checks));
+        if (token is not null)
         {
-            changes.Select(static change => change.Path).ToList().ForEach(context.RequireWrite);
-            checks.Select(static check => check.Path).ToList().ForEach(context.RequireRead);
-            TokenLimits.Require(await LeaseOwners.ClaimAsync(token, serving.Store, writes, context.RequestAborted));
+            (request, var denial) = await token.AuthorizeAsync(request, serving.Store, context.RequestAborted);
+            TokenLimits.Require(denial);
         }
 
-        DoozerCompare[] compares = [.. changes.Select(static change => (change.Path, change.Revision)).Concat(checks).Select(static seen => new DoozerCompare(seen.Path, CompareKind.At, new(seen.Revision)))];
-        var transaction = new DoozerTransaction(
-            compares, [.. writes.Select(static write => new DoozerWrite((WriteKind)write.Kind, write.Path, write.Value.Memory, new(write.Lease)))], []);
-        var address = $"{context.Connection.RemoteIpAddress}";
-        var request = new WriteRequest(serving.Store.NewRequestId(), transaction, By: caller.Token is { Token: var name } ? $"{address} with the access token '{name}'" : $"{address} in the web UI")
-        {
-            Author = caller.Token is { Token: { } holder } ? AuthorName.OfToken(holder) : AuthorName.OfWebView(address),
-        };
         var reply = await serving.Store.WriteAsync(request, CancellationToken.None);
         return reply.Error switch
         {
@@ -62,13 +42,24 @@ internal static class StoreWriter
         };
     }
 
-    /// <exception cref="ViewerException">The value is too large.</exception>
-    public static void RequireSize(ServingNode serving, long bytes)
+    private static DoozerTransaction ToTransaction(
+        IReadOnlyList<FileChange> changes, IEnumerable<(string Path, long Revision)> checks)
     {
-        if (bytes > serving.Options.MaxValueBytes)
+        var compares = changes.Select(static change => (change.Path, change.Revision)).Concat(checks)
+            .Select(static seen => new DoozerCompare(seen.Path, CompareKind.At, new(seen.Revision)));
+        var writes = changes.Select(static change => new DoozerWrite(
+            change.Value is null ? WriteKind.Delete : WriteKind.Set, change.Path, change.Value ?? default, change.Lease));
+        return new([.. compares], [.. writes], []);
+    }
+
+    private static WriteRequest CreateRequest(
+        HttpContext context, ServingNode serving, string? token, DoozerTransaction transaction)
+    {
+        var address = $"{context.Connection.RemoteIpAddress}";
+        return new(serving.Store.NewRequestId(), transaction)
         {
-            throw new ViewerException(
-                StatusCodes.Status413PayloadTooLarge, "limit", $"the write is too large: its values total {bytes} bytes, and the limit is {serving.Options.MaxValueBytes}");
-        }
+            By = token is null ? $"{address} in the web UI" : $"{address} with the access token '{token}'",
+            Author = token is null ? AuthorName.OfWebView(address) : AuthorName.OfToken(token),
+        };
     }
 }

@@ -61,7 +61,6 @@ internal sealed class WriteRoutes(ViewerNode node)
     private static async Task WriteAsync(HttpContext context, ServingNode serving, FileChange change)
     {
         RequireSeen(change.Revision);
-        StoreWriter.RequireSize(serving, change.Value?.Length ?? 0);
         if (await StoreWriter.WriteAsync(context, serving, [change], []) is { } revision)
         {
             await AnswerAsync(context, revision);
@@ -144,7 +143,6 @@ internal sealed class WriteRoutes(ViewerNode node)
 
     private static async Task WriteAllAsync(HttpContext context, ServingNode serving, List<FileChange> changes, List<(string Path, long Revision)> checks)
     {
-        StoreWriter.RequireSize(serving, changes.Sum(static change => (long)(change.Value?.Length ?? 0)));
         if (await StoreWriter.WriteAsync(context, serving, changes, checks) is { } revision)
         {
             await AnswerAsync(context, revision);

@@ -1,155 +1,66 @@
 using Orleans.Doozer.Consensus;
-using Orleans.Doozer.Gateway.Verbs;
 using Orleans.Doozer.KeyStore;
 using Orleans.Doozer.Operations.Health;
-using Orleans.Doozer.Protocol.Wire;
 using Orleans.Doozer.Runtime.Diagnostics;
 using Orleans.Doozer.Runtime.Front;
 
 namespace Orleans.Doozer.Viewer.Feeds;
 
-/// <summary>How the cluster stands: each node's own word, beside what its files say. What is concluded from that is concluded by <see cref="ClusterState"/>, as for
-/// <c>doozer status</c>.</summary>
+/// <summary>Presents the observations of <see cref="ClusterHealthMonitor"/> to the web UI and <c>/api/cluster</c>.</summary>
 internal sealed class ClusterFeed(TimeProvider time)
 {
     private const int TextMax = 256;
-    private static readonly TimeSpan MajorityPatience = TimeSpan.FromMilliseconds(700);
-
-    // As long as the nodes may take for their answers.
-    private static readonly TimeSpan RegisterPatience = TimeSpan.FromSeconds(1);
-    private static readonly TimeSpan LookInterval = TimeSpan.FromSeconds(5);
-    private static readonly Glob Slots = Glob.Parse(MemberFiles.SlotsGlob);
-    private static readonly Glob Entries = Glob.Parse(MemberFiles.NodesGlob);
     private readonly SharedAsk<ClusterFrame> _shared = new(TimeSpan.FromMilliseconds(900), time);
-    private readonly Absences _absences = new(time);
-    private Task _look = Task.CompletedTask;
-    private long? _lookedAt;
-    private Slot _decided;
 
     public Task<ClusterFrame> ReadAsync(ServingNode serving) => _shared.GetAsync(serving, () => AskAsync(serving));
 
-    /// <summary>Looks by itself while something is wrong, so that whoever comes later learns since when, and health checks and metrics learn it at all; called each second.
-    /// </summary>
-    public async Task MindAsync(ServingNode serving)
-    {
-        var isStopped = serving.Health is { Status: ClusterHealth.Stopped };
-        if (!_look.IsCompleted || (!isStopped && _lookedAt is { } at && time.GetElapsedTime(at) < LookInterval))
-        {
-            return;
-        }
-
-        var look = _look;
-        _look = Task.CompletedTask;
-        await look;
-        var isFirst = _lookedAt is null && serving.Store.HasJoined;
-        if (isFirst || isStopped || _absences.Any || serving.Store.Leader.IsNone || HasBadDisk(serving) || serving.Inspector.Nodes.Any(node => !serving.Inspector.IsActive(node)))
-        {
-            _lookedAt = time.GetTimestamp();
-            _look = ReadAsync(serving);
-        }
-    }
-
-    /// <summary>Whether a node said that its disk is full, or writes wait, as when the disks of most nodes fill up at once.</summary>
-    private bool HasBadDisk(ServingNode serving)
-    {
-        var (status, before) = (serving.Store.Status, _decided);
-        _decided = status.Decided;
-        return (status.Accepted > status.Decided && status.Decided == before)
-            || (serving.Store.HasJoined && serving.Inspector.Nodes.Any(node => ControlFiles.IsDiskBad(serving.Store.Current, node)));
-    }
-
     private async Task<ClusterFrame> AskAsync(ServingNode serving)
     {
-        var inspector = serving.Inspector;
-        var view = serving.Store.HasJoined ? serving.Store.Current : null;
-        var reference = view?.Revision.Value ?? 0;
-
-        // Beside the question to all: whoever looks at night has waited long enough when nodes do not answer.
-        var finding = _absences.Any || inspector.Nodes.Any(node => !inspector.IsActive(node)) ? FindReplacedAsync(inspector) : Task.FromResult<IReadOnlyList<string>>([]);
-        var answers = await NodeQuestion.AskAllAsync(inspector.Nodes, inspector.AskStatusAsync, time);
-        var replaced = answers.All(answer => answer.Answer is not null) ? [] : await finding;
-        var state = await JudgeAsync(serving, view, answers, reference, replaced);
-        var summary = serving.Health = HealthSummary.Of(state);
-        var (away, since) = _absences.Look([.. answers.Where(answer => answer.Answer is null).Select(answer => answer.Node.Value)], summary.StatusName);
-        var slots = view is null ? [] : ControlFiles.VoterSlots(view);
-        var applied = answers.Max(answer => answer.Answer?.Applied.Value) ?? 0;
+        var seen = await serving.Health.ObserveAsync();
+        var slots = seen.View is null ? [] : ControlFiles.VoterSlots(seen.View);
+        var applied = seen.Replies.Max(reply => reply.Answer?.Applied.Value) ?? 0;
         var own = serving.Store.Status;
-        var nodes = answers.Select(answer =>
+        var nodes = seen.Replies.Select(reply =>
         {
-            var slot = slots.Where(held => held.Voter == answer.Node).Select(held => held.Path).FirstOrDefault();
-            var known = Describe(view, answer.Node, slot) with { Self = answer.Node == inspector.Self };
-            var node = answer.Answer is { } status ? Describe(known, status, applied) : known with { Problem = answer.Problem };
-            var judged = state.Find(answer.Node.Value);
-            var isAway = away.TryGetValue(answer.Node.Value, out var absence) && judged is not { IsReplaced: true };
-            return node with
-            {
-                Name = judged is null ? null : state.NameOf(judged),
-                State = judged?.HealthName,
-                Problem = judged is { IsReplaced: true } ? "its disk was replaced by an empty one" : judged is { OtherCluster.Length: > 0 } ? judged.Reason : node.Problem ?? (judged is { Reason.Length: > 0 } ill ? ill.Reason : null),
-                AwaySince = isAway ? absence.Since : null,
-                AwayLonger = isAway && absence.IsLonger ? true : null,
-                Notices = judged is not null && ClusterNotices.Of(state, judged).ToList() is { Count: > 0 } notices ? notices : null,
-            };
+            var slot = slots.Where(held => held.Voter == reply.Node).Select(held => held.Path).FirstOrDefault();
+            var known = Describe(seen.View, reply.Node, slot) with { Self = reply.Node == serving.Inspector.Self };
+            var node = reply.Answer is { } status ? Describe(known, status, applied) : known with { Problem = reply.Problem };
+            return AddHealth(node, seen);
         });
         return new(
             "cluster", time.GetUtcNow().ToUnixTimeMilliseconds(), own.ClusterName, own.ClusterId, own.Store, own.Node.Value,
-            NodeQuestion.NameOf(own.Leader), [.. nodes])
+            JsonNames.Of(own.Leader), [.. nodes])
         {
-            Standing = summary.StatusName,
-            Sentence = summary.Description,
-            NextStep = summary.Remedy.Length > 0 ? summary.Remedy : null,
-            Summary = state.Summary,
-            Remedy = state.Remedy,
-            Since = since,
+            Standing = seen.Summary.StatusName,
+            Sentence = seen.Summary.Description,
+            NextStep = seen.Summary.Remedy.Length > 0 ? seen.Summary.Remedy : null,
+            Summary = seen.State.Summary,
+            Remedy = seen.State.Remedy,
+            Since = seen.Since,
         };
     }
 
-    /// <summary>A node with a new disk cannot be asked before a majority has let it in; without one it never is.</summary>
-    private async Task<IReadOnlyList<string>> FindReplacedAsync(IStoreInspector inspector)
+    private static ClusterNode AddHealth(ClusterNode node, ClusterObservation seen)
     {
-        using var patience = new CancellationTokenSource(RegisterPatience, time);
-        try
+        var health = seen.State.Find(node.Node);
+        if (seen.Unreachable.TryGetValue(node.Node, out var absence) && health is not { IsReplaced: true })
         {
-            return await inspector.FindReplacedAsync(patience.Token);
+            node = node with { AwaySince = absence.Since, AwayLonger = absence.IsLonger ? true : null };
         }
-        catch (OperationCanceledException)
-        {
-            return [];
-        }
-    }
 
-    private async Task<ClusterState> JudgeAsync(
-        ServingNode serving, StoreView? view, NodeAnswer<NodeStatus>[] answers, long reference, IReadOnlyList<string> replaced)
-    {
-        var members = view is null ? MemberFiles.None
-            : new(view.Revision.Value, MemberFiles.ReadSlots(Read(view, Slots)), MemberFiles.ReadNodes(Read(view, Entries)));
-        var told = answers.Select(answer => (answer, Address: answer.Answer?.Address ?? (view is null ? null : ControlFiles.Address(view, answer.Node))))
-            .Select(asked => !ServerAddress.TryParse(asked.Address ?? "", out var address) ? null
-                : asked.answer.Answer is null && serving.Inspector.FindOtherCluster(asked.answer.Node) is { } other ? NodeAnswer.OfOther(address, other)
-                : new NodeAnswer(address, asked.answer.Answer is { } status ? StatusReports.Of(status) : null, asked.answer.Problem ?? "") { IsReplaced = replaced.Contains(asked.Address), IsRefusal = asked.answer.IsRefusal })
-            .OfType<NodeAnswer>().ToList();
-        var witness = view is null || serving.Store.Leader.IsNone ? null : new LocalProbe(serving, time);
-        return await ClusterState.EvaluateAsync(members, told, reference, witness, CancellationToken.None);
-    }
-
-    private sealed class LocalProbe(ServingNode serving, TimeProvider time) : INodeProbe
-    {
-        public async Task<bool> ReachesQuorumAsync(CancellationToken cancellationToken)
+        return health is null ? node : node with
         {
-            using var timeout = new CancellationTokenSource(MajorityPatience, time);
-            try
+            Name = seen.State.NameOf(health),
+            State = health.HealthName,
+            Problem = health switch
             {
-                await serving.Store.ReadAsync(DoozerRead.Linearizable, timeout.Token);
-                return true;
-            }
-            catch (Exception exception) when (exception is OperationCanceledException or DoozerException)
-            {
-                return false;
-            }
-        }
+                { IsReplaced: true } => NodeProblems.DiskReplaced.Description(AffectedNodes.ByAddress(seen.State, [health])),
+                { OtherCluster.Length: > 0 } => health.Reason,
+                _ => node.Problem ?? (health.Reason.Length > 0 ? health.Reason : null),
+            },
+            Notices = ClusterNotices.Of(seen.State, health).ToList() is { Count: > 0 } notices ? notices : null,
+        };
     }
-
-    private static IEnumerable<ControlFile> Read(StoreView view, Glob glob) => view.Walk(glob).Select(file => new ControlFile(file.Path, file.Text, file.Revision.Value));
 
     /// <summary>What the store's files say of a node.</summary>
     private static ClusterNode Describe(StoreView? view, NodeId node, string? slot) => new()
@@ -176,9 +87,9 @@ internal sealed class ClusterFeed(TimeProvider time)
         Joined = status.HasJoined,
         Voter = status.IsVoter,
         IsBehind = status.IsBehind,
-        Leader = NodeQuestion.NameOf(status.Leader),
-        Ballot = NodeQuestion.NameOf(status.Ballot),
-        Promised = NodeQuestion.NameOf(status.Promised),
+        Leader = JsonNames.Of(status.Leader),
+        Ballot = JsonNames.Of(status.Ballot),
+        Promised = JsonNames.Of(status.Promised),
         Decided = status.Decided.Value,
         Applied = status.Applied.Value,
         Accepted = status.Accepted.Value,

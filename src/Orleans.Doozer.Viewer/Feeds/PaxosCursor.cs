@@ -46,9 +46,9 @@ internal sealed class PaxosCursor
         _told[account.Node] = (account.Last, account.Counts);
         return node with
         {
-            Leader = NodeQuestion.NameOf(status.Leader),
-            Ballot = NodeQuestion.NameOf(status.Ballot),
-            Promised = NodeQuestion.NameOf(status.Promised),
+            Leader = JsonNames.Of(status.Leader),
+            Ballot = JsonNames.Of(status.Ballot),
+            Promised = JsonNames.Of(status.Promised),
             Accepted = status.Accepted.Value,
             Decided = status.Decided.Value,
             Applied = status.Applied.Value,
@@ -81,10 +81,10 @@ internal sealed class PaxosCursor
         // A newer version may know kinds that this one does not.
         (int)happened.Kind < Names.Length ? Names[(int)happened.Kind] : "unknown",
         happened.IsIncoming is { } incoming ? incoming ? "in" : "out" : null,
-        NodeQuestion.NameOf(happened.Peer),
-        NodeQuestion.NameOf(happened.Ballot),
+        JsonNames.Of(happened.Peer),
+        JsonNames.Of(happened.Ballot),
         happened.Slot == Slot.Zero ? null : happened.Slot.Value,
-        NodeQuestion.NameOf(happened.Promised),
+        JsonNames.Of(happened.Promised),
         happened.Bytes,
         happened.Entries,
         happened.IsGranted,

@@ -26,7 +26,7 @@ internal sealed class PaxosFeed(TimeProvider time)
         // One question at a time is under way, so nobody else changes the accounts meanwhile.
         var known = time.GetElapsedTime(_askedAt) < Memory ? _accounts.ToDictionary(account => account.Node) : [];
         _askedAt = time.GetTimestamp();
-        var answers = await NodeQuestion.AskAllAsync(
+        var answers = await NodeQuery.AskAllAsync(
             serving.Inspector.Nodes,
             (node, cancellationToken) => serving.Inspector.AskProtocolAsync(
                 node, known.GetValueOrDefault(node)?.Last ?? 0, EventsPerRead, cancellationToken),
@@ -34,7 +34,7 @@ internal sealed class PaxosFeed(TimeProvider time)
         return _accounts = [.. answers.Select(answer => Continue(known.GetValueOrDefault(answer.Node), answer, serving.Inspector.Self))];
     }
 
-    private static PaxosAccount Continue(PaxosAccount? before, NodeAnswer<ProtocolPage> answer, NodeId self)
+    private static PaxosAccount Continue(PaxosAccount? before, NodeReply<ProtocolPage> answer, NodeId self)
     {
         if (answer.Answer is not { } page)
         {

@@ -1,10 +1,9 @@
 using Microsoft.Extensions.Hosting;
-using Microsoft.Extensions.Logging;
 
 namespace Orleans.Doozer.Viewer.Feeds;
 
-/// <summary>Ends a second of the series each second, and has somebody look while the cluster is not well.</summary>
-internal sealed partial class SeriesClock(Series series, ClusterFeed cluster, ViewerNode node, TimeProvider time, ILogger<SeriesClock> logger) : BackgroundService
+/// <summary>Advances the charts and polls the cluster's health once a second.</summary>
+internal sealed class SeriesClock(Series series, ViewerNode node, TimeProvider time) : BackgroundService
 {
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
@@ -12,29 +11,9 @@ internal sealed partial class SeriesClock(Series series, ClusterFeed cluster, Vi
         while (await timer.WaitForNextTickAsync(stoppingToken))
         {
             series.Advance(node.State.Serving, time.GetUtcNow());
-            if (node.State.Serving is { } serving)
-            {
-                await MindAsync(serving);
-            }
+
+            // Not awaited: a poll can take longer than a tick.
+            _ = node.State.Serving?.Health.PollAsync();
         }
     }
-
-    private async Task MindAsync(ServingNode serving)
-    {
-        try
-        {
-            await cluster.MindAsync(serving);
-        }
-        catch (Exception exception)
-        {
-            // The web view outlives its silo, which takes away what is asked when it stops.
-            if (!serving.Stopped.IsCancellationRequested)
-            {
-                LogFailed(exception);
-            }
-        }
-    }
-
-    [LoggerMessage(1, LogLevel.Error, "Unexpected error while the web UI polled the cluster status; please report it.")]
-    private partial void LogFailed(Exception exception);
 }

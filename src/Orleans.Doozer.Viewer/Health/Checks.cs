@@ -1,7 +1,7 @@
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
-using Orleans.Doozer.Gateway.Verbs;
 using Orleans.Doozer.Operations.Health;
+using Orleans.Doozer.Runtime.Diagnostics;
 
 namespace Orleans.Doozer.Viewer.Health;
 
@@ -56,33 +56,40 @@ internal sealed class Checks(ViewerNode node, DoozerViewerOptions options, TimeP
         })
         : Task.FromResult(HealthCheckResult.Healthy());
 
-    private HealthCheckResult Silo() => node.State is { Serving: null, Reason: var reason }
-        ? Bad(reason ?? "the node is not ready")
-        : node.State.Serving?.Store.Status.Broken is { } broken ? Bad($"the node is broken: {broken}")
-        : HealthCheckResult.Healthy();
+    /// <summary>Fails if this node has one of the given problems.</summary>
+    private static HealthCheckResult HasNone(ServingNode serving, params NodeProblem[] problems) =>
+        NodeProblems.ExplainOwn(StatusReports.Of(serving.Store.Status), problems) is { } problem
+            ? Bad(problem)
+            : HealthCheckResult.Healthy();
 
-    private HealthCheckResult Joined() => node.State.Serving is not { } serving ? NotReady
-        : serving.Store.HasJoined ? HealthCheckResult.Healthy() : Bad("this node has not copied the data yet");
+    private HealthCheckResult Silo() => node.State switch
+    {
+        { Serving: { } serving } => HasNone(serving, NodeProblems.Broken),
+        var state => state.Reason is { } reason ? Bad(reason) : NotReady,
+    };
+
+    private HealthCheckResult Joined() => node.State.Serving is { } serving ? HasNone(serving, NodeProblems.Joining) : NotReady;
 
     private HealthCheckResult Leader() => node.State.Serving?.Store.Leader.IsNone == false
         ? HealthCheckResult.Healthy() : Bad("this node knows no leader");
 
-    /// <summary>What the first page and <c>doozer status</c> say too. A node whose store is full is ready all the same: if all are, nobody could delete anything without them.</summary>
-    private HealthCheckResult Writes() => node.State.Serving is not { } serving ? NotReady
-        : serving.Health is { Status: ClusterHealth.Stopped } stopped ? new(stopped.AcceptsDeletes ? HealthStatus.Degraded : HealthStatus.Unhealthy, $"{stopped.Description} {stopped.Remedy}")
-        : serving.Store.Status is { IsStoreFull: true } status ? HealthCheckResult.Degraded(ClusterNotices.DescribeLowMemory(StatusReports.Of(status)))
-        : HealthCheckResult.Healthy();
-
-    private HealthCheckResult Disk() => node.State.Serving?.Store.Status switch
+    /// <summary>A full store only degrades readiness: if no node were ready, no client could delete files.</summary>
+    private HealthCheckResult Writes() => node.State.Serving switch
     {
-        { IsDiskFull: true } => Bad("the data directory's disk is full; free up space"),
-        { DiskProblem: { } problem } => Bad(problem),
+        null => NotReady,
+        { Health.Summary: { Status: ClusterHealth.Stopped } summary } => new(
+            summary.AcceptsDeletes ? HealthStatus.Degraded : HealthStatus.Unhealthy,
+            $"{summary.Description} {summary.Remedy}"),
+        { Store.Status: { IsStoreFull: true } status } =>
+            HealthCheckResult.Degraded(ClusterNotices.DescribeLowMemory(StatusReports.Of(status))),
         _ => HealthCheckResult.Healthy(),
     };
 
-    private HealthCheckResult CaughtUp() => node.State.Serving is not { } serving ? NotReady
-        : serving.Store.Status is not { HasJoined: true } status
-        ? Bad("this node has not copied the data yet")
+    private HealthCheckResult Disk() => node.State.Serving is { } serving
+        ? HasNone(serving, NodeProblems.DiskFull, NodeProblems.DiskFailing)
+        : HealthCheckResult.Healthy();
+
+    private HealthCheckResult CaughtUp() => node.State.Serving?.Store.Status is not { HasJoined: true } status ? Joined()
         : status.Decided - status.Applied is var lag && lag > LagSlots ? Bad($"this node is {lag} slots behind")
         : HealthCheckResult.Healthy();
 

@@ -1,7 +1,7 @@
 using Orleans.Doozer.Protocol;
 using Orleans.Doozer.Runtime.Front;
 
-namespace Orleans.Doozer.Gateway.Verbs;
+namespace Orleans.Doozer.Runtime.Diagnostics;
 
 /// <summary>A node's status as the cluster's state is judged by it (<c>ClusterState</c>).</summary>
 internal static class StatusReports

@@ -1,4 +1,4 @@
-namespace Orleans.Doozer.Viewer.Feeds;
+namespace Orleans.Doozer.Runtime.Diagnostics;
 
 /// <summary>Since when nodes have not answered, and since when the cluster stands as it does, as far as this node has looked.</summary>
 internal sealed class Absences(TimeProvider time)

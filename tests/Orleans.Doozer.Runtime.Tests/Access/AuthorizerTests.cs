@@ -1,0 +1,85 @@
+using Orleans.Doozer.Runtime.Access;
+
+namespace Orleans.Doozer.Runtime.Tests.Access;
+
+public sealed class AuthorizerTests
+{
+    private const string Lease = "/ctl/lease/00000000000000aa";
+
+    private static readonly Dictionary<string, Principal> Principals = new()
+    {
+        ["no secret"] = Principal.OfSecret(default),
+        ["read secret"] = Principal.OfSecret(new(CanRead: true, CanWrite: false)),
+        ["write secret"] = Principal.OfSecret(new(CanRead: true, CanWrite: true)),
+        ["reader"] = Principal.OfToken("reader", new("key", ["/shop/**"], [], Operates: false)),
+        ["shop"] = Principal.OfToken("shop", new("key", ["/shared/*"], ["/shop/**", "/queue/1*"], Operates: false)),
+        ["all"] = Principal.OfToken("all", new("key", [], ["/**"], Operates: false)),
+        ["operator"] = Principal.OfToken("operator", new("key", [], [], Operates: true)),
+        ["invalid"] = Principal.OfToken("invalid", new("key", ["no glob"], ["no glob"], Operates: false)),
+    };
+
+    /// <summary>Each row lists every principal that is allowed; all others must be denied.</summary>
+    [Theory]
+    [InlineData("any read", "", "read secret, write secret, reader, shop, all, operator")]
+    [InlineData("any write", "", "write secret, shop, all, operator")]
+    [InlineData("read", "/shop/a", "read secret, write secret, reader, shop, all")]
+    [InlineData("read", "/shop", "read secret, write secret, reader, shop, all")]
+    [InlineData("read", "/shopping", "read secret, write secret, all")]
+    [InlineData("read", "/ctl/access/shop", "read secret, write secret, shop, all, operator")]
+    [InlineData("read", "/ctl/access/shop~new", "read secret, write secret, shop, all, operator")]
+    [InlineData("read", Lease, "read secret, write secret, shop, all, operator")]
+    [InlineData("glob", "/shared/*", "read secret, write secret, shop, all")]
+    [InlineData("glob", "/shared/**", "read secret, write secret, all")]
+    [InlineData("glob", "/ctl/lease/*", "read secret, write secret, all, operator")]
+    [InlineData("list", "/shop", "read secret, write secret, reader, shop, all")]
+    [InlineData("list", "/", "read secret, write secret, all")]
+    [InlineData("list", "no path", "read secret, write secret")]
+    [InlineData("set", "/shop/a", "write secret, shop, all")]
+    [InlineData("set", "/shared/a", "write secret, all")]
+    [InlineData("set", "/ctl/cal/0", "write secret, operator")]
+    [InlineData("set", "/ctl/access/shop", "write secret, operator")]
+    [InlineData("set", Lease, "write secret, shop, all, operator")]
+    [InlineData("delete in else", "/shared/a", "write secret, all")]
+    [InlineData("append", "/shop", "write secret, shop, all")]
+    [InlineData("append", "/queue", "write secret, all")]
+    [InlineData("append", "/ctl", "write secret, operator")]
+    [InlineData("append", "/ctl/lease", "write secret, operator")]
+    [InlineData("nop", "/", "write secret, shop, all, operator")]
+    [InlineData("compare", "/shared/a", "write secret, shop, all")]
+    [InlineData("compare", "/private", "write secret, all")]
+    [InlineData("read afterward", "/private", "write secret, all")]
+    public void Authorize_ByRequest_AllowsOnlyThePermittedPrincipals(string action, string path, string allowed)
+    {
+        var denials = Principals.ToDictionary(entry => entry.Key, entry => Authorize(entry.Value, action, path));
+
+        Assert.Equal(allowed, string.Join(", ", denials.Where(entry => entry.Value is null).Select(entry => entry.Key)));
+        Assert.All(denials.Values.OfType<Denial>(), denial => Assert.Equal(DoozerErrorCode.AccessDenied, denial.Code));
+    }
+
+    [Theory]
+    [InlineData("read secret", "permission denied")]
+    [InlineData("reader", "permission denied: the access token 'reader' lacks permission to write /lock/a")]
+    [InlineData("shop", "permission denied: the access token 'shop' lacks permission to write /lock/a")]
+    public void Denial_OfALeaseWithALock_NamesTheLock(string principal, string message)
+    {
+        var transaction = new DoozerTransaction([], [new(WriteKind.Set, Lease), new(WriteKind.Set, "/lock/a")], []);
+
+        Assert.Equal(message, Principals[principal].Authorize(transaction, [])?.Message);
+    }
+
+    private static Denial? Authorize(Principal principal, string action, string path) => action switch
+    {
+        "any read" => principal.AuthorizeAnyRead(),
+        "any write" => principal.AuthorizeAnyWrite(),
+        "read" => principal.AuthorizeRead(path),
+        "glob" => principal.AuthorizeRead(Glob.Parse(path)),
+        "list" => principal.AuthorizeList(path),
+        "set" => principal.Authorize(new([], [new(WriteKind.Set, path)], []), []),
+        "delete in else" => principal.Authorize(new([], [], [new(WriteKind.Delete, path)]), []),
+        "append" => principal.Authorize(new([], [new(WriteKind.Append, path)], []), []),
+        "nop" => principal.Authorize(new([], [new(WriteKind.Nop, path)], []), []),
+        "compare" => principal.Authorize(new([new(path, CompareKind.At, new(1))], [], []), []),
+        "read afterward" => principal.Authorize(new([], [], []), [path]),
+        _ => throw new ArgumentOutOfRangeException(nameof(action)),
+    };
+}

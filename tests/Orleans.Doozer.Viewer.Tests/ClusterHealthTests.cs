@@ -1,0 +1,126 @@
+using System.Diagnostics.Metrics;
+using System.Net;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging.Abstractions;
+using Microsoft.Extensions.Time.Testing;
+using Orleans.Doozer.Consensus;
+using Orleans.Doozer.Gateway.Tests.Support;
+using Orleans.Doozer.Runtime;
+using Orleans.Doozer.Runtime.Diagnostics;
+using Orleans.Doozer.Runtime.Front;
+
+namespace Orleans.Doozer.Viewer.Tests;
+
+/// <summary>How the statuses of three nodes reach the readiness check and the metrics of the first.</summary>
+public sealed class ClusterHealthTests : IDisposable
+{
+    private readonly ThreeNodes _nodes = new();
+    private readonly DoozerMetrics _metrics = new();
+
+    public void Dispose() => _metrics.Dispose();
+
+    [Theory]
+    [InlineData("other disks full", HttpStatusCode.ServiceUnavailable,
+        "[-]writes failed: Writes are unavailable: the disks of db2:8046 and db3:8046 are full. Free space on db2:8046")]
+    [InlineData("store full", HttpStatusCode.OK,
+        "[!]writes warns: Writes are unavailable: the store is full and accepts only deletes. Delete files")]
+    [InlineData("own disk full", HttpStatusCode.ServiceUnavailable,
+        "[-]disk failed: the disk of this node is full. Free space on this node;")]
+    [InlineData("own disk failing", HttpStatusCode.ServiceUnavailable,
+        "[-]disk failed: the disk of this node is failing. Check the disk of this node: a sync took 9 s.")]
+    [InlineData("broken", HttpStatusCode.ServiceUnavailable,
+        "[-]silo failed: this node is broken (two leaders). Restart this node.")]
+    [InlineData("joining", HttpStatusCode.ServiceUnavailable, "[-]joined failed: this node has not copied the data yet.")]
+    public async Task Readiness_ByProblem_ReportsItsDescriptionAndRemedy(string problem, HttpStatusCode status, string line)
+    {
+        _nodes.Report(problem);
+        using var node = new ViewerNode();
+        await using var services = new ServiceCollection().AddSingleton<IStoreNodes>(_nodes.Store)
+            .AddSingleton<IStoreInspectors>(_nodes).AddSingleton(_metrics).AddOptions().BuildServiceProvider();
+        node.Serve(services);
+        await using var host = await ViewerHost.StartAsync(
+            node, new() { Address = new(IPAddress.Loopback, 0) }, time: new FakeTimeProvider());
+        using var client = new HttpClient { BaseAddress = host.Address };
+        await _nodes.Health.PollAsync();
+
+        using var response = await client.GetAsync(new Uri("/readyz?verbose", UriKind.Relative));
+
+        Assert.Equal(status, response.StatusCode);
+        Assert.Contains(line, await response.Content.ReadAsStringAsync(), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task WritableMetric_OtherDisksAreFull_FallsToZeroWithoutAWebUi()
+    {
+        _nodes.Report("other disks full");
+        _metrics.HealthOf = _ => _nodes.Health;
+        _metrics.Show(() => [_nodes.Store.Status]);
+        long writable = -1;
+        using var listener = new MeterListener();
+        listener.InstrumentPublished = (instrument, _) =>
+        {
+            if (instrument.Meter == _metrics.Meter && instrument.Name == "doozer.writable")
+            {
+                listener.EnableMeasurementEvents(instrument);
+            }
+        };
+        listener.SetMeasurementEventCallback<long>((_, value, _, _) => writable = value);
+        listener.Start();
+
+        listener.RecordObservableInstruments();
+        await _nodes.Asked.Task.WaitAsync(TimeSpan.FromSeconds(30));
+        await _nodes.Health.ObserveAsync();
+        listener.RecordObservableInstruments();
+
+        Assert.Equal(0, writable);
+    }
+
+    private sealed class ThreeNodes : IStoreInspector, IStoreInspectors
+    {
+        private readonly Dictionary<NodeId, NodeStatus> _statuses = [];
+
+        public SingleNodeStore Store { get; } = new();
+
+        public TaskCompletionSource Asked { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+        public NodeId Self => Store.Self;
+
+        public IReadOnlyList<NodeId> Nodes => [Self, NodeId.Parse("NODE2"), NodeId.Parse("NODE3")];
+
+        public ClusterHealthMonitor Health => field ??= new(Store, this, TimeProvider.System, NullLogger.Instance);
+
+        public void Report(string problem)
+        {
+            var template = Store.Status with { Leader = Self, Voters = Nodes, MaxBytes = problem == "store full" ? 1 : 0 };
+            foreach (var (index, node) in Nodes.Index())
+            {
+                var status = template with { Node = node, Address = $"db{index + 1}:8046" };
+                _statuses[node] = (problem, node == Self) switch
+                {
+                    ("other disks full", false) or ("own disk full", true) => status with { IsDiskFull = true },
+                    ("own disk failing", true) => status with { DiskProblem = "a sync took 9 s" },
+                    ("broken", true) => status with { Broken = "two leaders" },
+                    ("joining", true) => status with { HasJoined = false },
+                    _ => status,
+                };
+            }
+
+            Store.Status = _statuses[Self];
+        }
+
+        public IStoreInspector Inspect(string store) => this;
+
+        public bool IsActive(NodeId node) => true;
+
+        public Task<NodeStatus> AskStatusAsync(NodeId node, CancellationToken cancellationToken)
+        {
+            Asked.TrySetResult();
+            return Task.FromResult(_statuses[node]);
+        }
+
+        public Task<ProtocolPage> AskProtocolAsync(NodeId node, long after, int limit, CancellationToken cancellationToken) =>
+            throw new NotSupportedException();
+
+        public Task PingAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+    }
+}
