@@ -5,7 +5,7 @@ using Orleans.Doozer.Benchmarks.CommandLine;
 const int WrongUse = 1;
 
 var root = new RootCommand("Load for Orleans.Doozer, named as in etcd's own benchmark tool, and comparisons with its peers on this machine.");
-foreach (var command in LoadCommands.Create().Concat(HelperCommands.Create()))
+foreach (var command in LoadCommands.Create().Concat(HelperCommands.Create()).Concat(PlacementCommand.Create()))
 {
     root.Subcommands.Add(command);
 }
@@ -14,6 +14,7 @@ root.Subcommands.Add(CompareCommand.Create());
 root.Subcommands.Add(PageCommand.Create());
 root.Subcommands.Add(StoresCommand.Create());
 root.Subcommands.Add(ScaleCommand.Create());
+root.Subcommands.Add(GrowthCommand.Create());
 root.Subcommands.Add(ProvidersCommand.Create());
 root.Subcommands.Add(MicroCommand.Create());
 var parsed = root.Parse(args);

@@ -24,13 +24,12 @@ public sealed class SamplesTests
     }
 
     [Fact]
-    public void Median_OnlyFailures_IsNoneAndTheyAreCounted()
+    public void Median_OnlyFailures_IsNull()
     {
         var samples = new Samples();
         samples.Add(new Sample("doozer", "m", 0, Failure: "no"));
 
         Assert.Null(samples.Median("doozer", "m"));
-        Assert.Equal(1, samples.Failures("doozer", "m"));
     }
 
     [Fact]
@@ -40,7 +39,7 @@ public sealed class SamplesTests
         try
         {
             var samples = new Samples();
-            samples.Add(new Sample("doozer", "m", 1.5, 0.25));
+            samples.Add(new Sample("doozer", "m", 1.5));
             samples.Add(new Sample("etcd", "m", 0, Failure: "no"));
             samples.Write(path);
 

@@ -4,111 +4,127 @@ using Orleans.Doozer.Benchmarks.Servers;
 
 namespace Orleans.Doozer.Benchmarks.CommandLine;
 
-/// <summary>The command that compares doozerd with its peers.</summary>
+/// <summary>The command that compares builds of doozerd with each other and with etcd and ZooKeeper.</summary>
 internal static class CompareCommand
 {
+    private static readonly TimeSpan JvmWarmUp = TimeSpan.FromSeconds(9);
+
+    private static readonly Option<string> Systems = new("--systems")
+    {
+        Description = "The columns: etcd, zookeeper, NAME=PATH for a doozerd, or doozer for this checkout's Release build. "
+            + "Ratios refer to etcd, or else to the first system",
+        HelpName = "system,...",
+        DefaultValueFactory = _ => "doozer,etcd,zookeeper",
+    };
+
     private static readonly Option<string?> Only = new("--only")
     {
-        Description = $"Only these groups: {string.Join(',', Comparison.GroupNames)}",
-        HelpName = "group,...",
+        Description = $"The phases to run. Default: {NamesOf(isOptional: false)}. Optional: {NamesOf(isOptional: true)}",
+        HelpName = "phase,...",
     };
 
-    private static readonly Option<string?> Systems = new("--systems")
+    private static readonly Option<string[]> Variables = new("--env")
     {
-        Description = "Only these: doozer,etcd,zookeeper,silo; the last is an empty one of Orleans', only for rest",
-        HelpName = "name,...",
+        Description = "An environment variable for the nodes of one system; may be repeated",
+        HelpName = "system:NAME=value",
     };
 
-    private static readonly Option<int?> Rounds = new("--rounds") { Description = "Rounds (default 3, for failover 5)" };
-    private static readonly Option<string?> Seconds = new("--seconds") { Description = "How long each measurement is (default 5)" };
-    private static readonly Option<string?> WarmUp = new("--warm-up") { Description = "How long a load runs after each start (default 15)" };
-    private static readonly Option<string?> LoadWarmUp = new("--load-warm-up")
+    private static readonly Option<string?> WarmUps = new("--warm-up")
     {
-        Description = "How long each load runs before it is measured, on every system; those in .NET are compiled meanwhile (default 20)",
+        Description = $"Unmeasured load after the cold phases, for a JIT (default zookeeper={JvmWarmUp.TotalSeconds})",
+        HelpName = "system=seconds,...",
     };
 
-    private static readonly Option<int> Connections = new("--conns") { Description = "Orleans clients", DefaultValueFactory = _ => 1 };
-    private static readonly Option<string?> Doozerd = new("--doozerd") { Description = "The doozerd to start; default the Release build", HelpName = "path" };
-    private static readonly Option<string?> Data = new("--data") { Description = "Where all nodes keep their data; default the temporary directory" };
+    private static readonly Option<int> Rounds = new("--rounds") { Description = "Rounds", DefaultValueFactory = _ => 3 };
+
+    private static readonly Option<string?> Seconds = new("--seconds")
+    {
+        Description = "The duration of a short phase; the others last up to three times as long (default 2)",
+    };
+
+    private static readonly Option<string?> Doozer = new("--doozer") { Description = Programs.DoozerHelp, HelpName = "path" };
+    private static readonly Option<string?> Data = new("--data") { Description = "Where the nodes keep their data" };
+
     private static readonly Option<string?> Json = new("--json")
     {
-        Description = "A file for all samples; those that it holds already are kept and counted, so rounds can be run one by one",
+        Description = "A file for all samples. Samples that it already has count too, so rounds can run separately",
         HelpName = "file",
     };
 
-    private static readonly Option<bool> Report = new("--report") { Description = "Measure nothing; print the tables of the --json file" };
+    private static readonly Option<bool> Report = new("--report") { Description = "Only print the table of the --json file" };
 
     public static Command Create()
     {
-        var command = new Command("compare", "Compare doozerd, etcd and ZooKeeper on this machine, one after the other, round by round")
+        var command = new Command("compare", "Compare builds of doozerd, etcd and ZooKeeper in alternating rounds")
         {
-            Only, Systems, Rounds, Seconds, WarmUp, LoadWarmUp, Connections, Doozerd, Data, Json, Report,
+            Systems, Only, Variables, WarmUps, Rounds, Seconds, Doozer, Data, Json, Report,
         };
         command.SetAction(RunAsync);
         return command;
     }
 
-    private static async Task RunAsync(ParseResult parsed, CancellationToken cancellationToken)
+    private static async Task<int> RunAsync(ParseResult parsed, CancellationToken cancellationToken)
     {
         var file = parsed.GetValue(Json);
         var samples = file is null ? new Samples() : Samples.Read(file);
         if (!parsed.GetValue(Report))
         {
+            var choices = SystemChoice.Parse(
+                parsed.GetValue(Systems)!, parsed.GetValue(Variables) ?? [], parsed.GetValue(WarmUps));
             var settings = new ComparisonSettings(
-                Choose("--only", parsed.GetValue(Only), [.. Comparison.GroupNames]),
-                parsed.GetValue(Rounds) is { } rounds ? LoadOptions.AtLeast(1, "--rounds", rounds) : null,
-                LoadOptions.ParseSeconds("--seconds", parsed.GetValue(Seconds)) ?? TimeSpan.FromSeconds(5),
-                LoadOptions.ParseSeconds("--warm-up", parsed.GetValue(WarmUp)) ?? TimeSpan.FromSeconds(15),
-                LoadOptions.ParseSeconds("--load-warm-up", parsed.GetValue(LoadWarmUp)) ?? TimeSpan.FromSeconds(20));
-            var data = parsed.GetValue(Data) ?? Path.GetTempPath();
-            var programs = await PeerPrograms.FindAsync(Path.Combine(Path.GetTempPath(), "doozer-benchmark-peers"), cancellationToken);
-            ISystem[] all =
-            [
-                new DoozerSystem(
-                    DoozerdProgram.Find(parsed.GetValue(Doozerd)), data, LoadOptions.AtLeast(1, "--conns", parsed.GetValue(Connections))),
-                new EtcdSystem(programs, data),
-                new ZooKeeperSystem(programs, data),
-                new SiloSystem(data),
-            ];
-            var systems = FindPresent(all, Choose("--systems", parsed.GetValue(Systems), [.. all.Select(system => system.Name)]));
-            await new Comparison(settings, systems, samples, Console.Error.WriteLine)
-                .RunAsync(() => Save(samples, file), cancellationToken);
-        }
-
-        ComparisonReport.Print(samples);
-    }
-
-    private static void Save(Samples samples, string? file)
-    {
-        if (file is not null)
-        {
-            samples.Write(file);
-        }
-    }
-
-    private static List<ISystem> FindPresent(IEnumerable<ISystem> systems, IReadOnlyList<string> chosen)
-    {
-        var present = new List<ISystem>();
-        foreach (var system in systems.Where(system => chosen.Contains(system.Name)))
-        {
-            if (system.Absence is { } reason)
+                ChoosePhases(parsed.GetValue(Only)),
+                LoadOptions.AtLeast(1, "--rounds", parsed.GetValue(Rounds)),
+                LoadOptions.ParseSeconds("--seconds", parsed.GetValue(Seconds)) ?? TimeSpan.FromSeconds(2),
+                choices.ToDictionary(choice => choice.Name, WarmUpOf));
+            var systems = new List<ISystem>();
+            foreach (var choice in choices)
             {
-                Console.Error.WriteLine($"{system.Name} is left out: {reason}");
-                continue;
+                systems.Add(await CreateSystemAsync(choice, parsed, cancellationToken));
             }
 
-            present.Add(system);
+            await new Comparison(settings, systems, Record, Console.Error).RunAsync(cancellationToken);
         }
 
-        return present;
+        Console.Write(ComparisonReport.Format(samples));
+        return samples.All.Any(sample => sample.Failure is not null) ? 1 : 0;
+
+        void Record(Sample sample)
+        {
+            Console.Error.WriteLine($"  {sample}");
+            samples.Add(sample);
+            if (file is not null)
+            {
+                samples.Write(file);
+            }
+        }
     }
 
-    private static string[] Choose(string option, string? text, string[] known)
+    private static TimeSpan WarmUpOf(SystemChoice choice) =>
+        choice.WarmUp ?? (choice.Name == ZooKeeperSystem.SystemName ? JvmWarmUp : TimeSpan.Zero);
+
+    private static async Task<ISystem> CreateSystemAsync(
+        SystemChoice choice, ParseResult parsed, CancellationToken cancellationToken)
     {
-        var chosen = LoadOptions.Split(text);
-        return chosen.Length == 0 ? known
-            : chosen.FirstOrDefault(name => !known.Contains(name)) is { } unknown
-                ? throw new UsageException($"{option}: '{unknown}' is none of {string.Join(", ", known)}")
-                : chosen;
+        var data = parsed.GetValue(Data) ?? Path.GetTempPath();
+        if (!choice.IsPeer)
+        {
+            var cluster = new ClusterSettings(DoozerdProgram.Find(choice.Doozerd), data) { Variables = choice.Variables };
+            return new DoozerSystem(choice.Name, cluster, Programs.FindDoozer(parsed.GetValue(Doozer)));
+        }
+
+        var settings = new PeerSettings(await PeerLoad.BuildAsync(cancellationToken), data, choice.Variables);
+        return choice.Name == EtcdSystem.SystemName ? new EtcdSystem(settings) : new ZooKeeperSystem(settings);
     }
+
+    private static Phase[] ChoosePhases(string? text)
+    {
+        var names = LoadOptions.Split(text);
+        var known = Phase.All.Select(phase => phase.Name);
+        return names.Except(known).FirstOrDefault() is { } unknown
+            ? throw new UsageException($"--only: unknown phase '{unknown}'; use {string.Join(", ", known)}")
+            : [.. Phase.All.Where(phase => names.Length == 0 ? !phase.IsOptional : names.Contains(phase.Name))];
+    }
+
+    private static string NamesOf(bool isOptional) =>
+        string.Join(", ", Phase.All.Where(phase => phase.IsOptional == isOptional).Select(phase => phase.Name));
 }

@@ -1,6 +1,7 @@
 using System.CommandLine;
 using Orleans.Doozer.Benchmarks.Providers;
 using Orleans.Doozer.Benchmarks.Servers;
+using Orleans.Doozer.Benchmarks.Sessions;
 using StackExchange.Redis;
 
 namespace Orleans.Doozer.Benchmarks.CommandLine;
@@ -26,7 +27,7 @@ internal static class ProvidersCommand
         var settings = new ClusterSettings(DoozerdProgram.Find(parsed.GetValue(Doozerd)), Path.GetTempPath());
         await using (var cluster = await DoozerdCluster.StartAsync(settings, cancellationToken))
         {
-            var uri = $"doozer:?{string.Join('&', cluster.Endpoints.Select(endpoint => $"ca={endpoint}"))}";
+            var uri = Endpoint.ToUri(cluster.Endpoints);
             await new ProviderRun(
                 "doozer",
                 silo => silo.UseDoozerReminderService(uri).AddDoozerGrainStorage(ProviderRun.Storage, uri),

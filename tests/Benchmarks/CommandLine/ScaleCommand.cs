@@ -11,11 +11,10 @@ internal static class ScaleCommand
     {
         ["voters"] = (run, token) => run.MeasureVotersAsync(token),
         ["values"] = (run, token) => run.MeasureValuesAsync(token),
-        ["watches"] = (run, token) => run.MeasureWatchesAsync(token),
         ["leases"] = (run, token) => run.MeasureLeasesAsync(token),
-        ["start"] = (run, token) => run.MeasureStartAsync(token),
         ["join"] = (run, token) => run.MeasureJoinAsync(token),
         ["memory"] = (_, token) => MemoryRun.MeasureAsync(token),
+        ["directories"] = (_, token) => DirectoryMemoryRun.MeasureAsync(token),
     };
 
     private static readonly Option<string?> Only = new("--only") { Description = $"Which parts: {string.Join(',', Parts.Keys)}; default all" };
@@ -26,7 +25,7 @@ internal static class ScaleCommand
 
     public static Command Create()
     {
-        var command = new Command("scale", "Voters, value sizes, idle watches, leases; starts from a full journal; a node that joins under load; memory")
+        var command = new Command("scale", "Voter counts, value sizes, leases, a join under load, and memory costs")
         {
             Only, Seconds, WarmUp, Doozerd, Data,
         };

@@ -2,13 +2,15 @@ using System.Text.Json;
 
 namespace Orleans.Doozer.Benchmarks.Compare;
 
-/// <summary>One measured number.</summary>
-/// <param name="System">Whose.</param>
-/// <param name="Measure">What: one of <see cref="Measures"/>.</param>
-/// <param name="Value">In the measure's unit.</param>
-/// <param name="OtherCores">What everything else on the machine took meanwhile, where known.</param>
-/// <param name="Failure">Why there is no value; null when there is one.</param>
-internal sealed record Sample(string System, string Measure, double Value, double? OtherCores = null, string? Failure = null);
+/// <summary>One measured number, or a failure.</summary>
+/// <param name="System">The table's column.</param>
+/// <param name="Measure">The table's row, or the step that failed.</param>
+/// <param name="Value">The number, in the row's unit.</param>
+/// <param name="Failure">The reason why there is no number.</param>
+internal sealed record Sample(string System, string Measure, double Value, string? Failure = null)
+{
+    public override string ToString() => $"{Measure}: {(Failure is null ? MarkdownTable.Number(Value) : $"FAILED: {Failure}")}";
+}
 
 /// <summary>All that was measured, over all rounds.</summary>
 internal sealed class Samples
@@ -45,9 +47,6 @@ internal sealed class Samples
     /// <summary>The values of a measure, smallest first.</summary>
     public double[] Values(string system, string measure) =>
         [.. Of(system, measure).Where(sample => sample.Failure is null).Select(sample => sample.Value).Order()];
-
-    /// <summary>How often it was tried in vain.</summary>
-    public int Failures(string system, string measure) => Of(system, measure).Count(sample => sample.Failure is not null);
 
     /// <summary>Their median; null when it was not measured.</summary>
     public double? Median(string system, string measure) =>

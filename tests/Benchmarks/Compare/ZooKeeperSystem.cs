@@ -1,96 +1,34 @@
-using System.Globalization;
-using System.Net.Sockets;
-using System.Text;
+using Orleans.Doozer.Benchmarks.Servers;
 
 namespace Orleans.Doozer.Benchmarks.Compare;
 
-/// <summary>Three ZooKeeper with the documented configuration, loaded by the Go program under Peers.</summary>
-internal sealed class ZooKeeperSystem(PeerPrograms programs, string data) : ISystem
+/// <summary>Debian's ZooKeeper with the timing of its sample configuration.</summary>
+internal sealed class ZooKeeperSystem(PeerSettings settings) : PeerSystem(SystemName, settings)
 {
     public const string SystemName = "zookeeper";
 
-    public string Name => SystemName;
+    // Its manifest lists the other libraries.
+    private const string Jar = "/usr/share/java/zookeeper.jar";
 
-    public string? Absence => programs.WhyNoZooKeeper;
+    private readonly string _java = (File.Exists(Jar) ? Programs.FindOnPath("java") : null)
+        ?? throw new UsageException($"{Jar} or java is missing; install Debian's zookeeper, or omit zookeeper from --systems");
 
-    public Task<IRunningSystem> StartAsync(CancellationToken cancellationToken) =>
-        new Running(programs.ZooKeeperLoad, data).StartAsync(cancellationToken);
-
-    private sealed class Running(string load, string data) : RunningServers(SystemName, data)
+    protected override string[] Prepare(int node, int[] clientPorts, string home)
     {
-        private const int Connections = 16;
-        private readonly int[] _ports = TestPorts.Take(Nodes, 10_000, 20_000);
+        var data = Directory.CreateDirectory(Path.Combine(home, $"n{node}")).FullName;
+        var configuration = Path.Combine(home, $"n{node}.cfg");
+        var servers = clientPorts.Select(
+            (port, index) => $"server.{index + 1}=127.0.0.1:{port + PortOffset}:{port + (2 * PortOffset)}");
+        File.WriteAllText(Path.Combine(data, "myid"), $"{node + 1}");
+        File.WriteAllLines(
+            configuration,
+            [
+                "tickTime=2000", "initLimit=10", "syncLimit=5", $"dataDir={data}", $"clientPort={clientPorts[node]}",
+                "clientPortAddress=127.0.0.1", "admin.enableServer=false", "maxClientCnxns=0", "4lw.commands.whitelist=srvr",
+                .. servers,
+            ]);
 
-        public override IReadOnlyList<string> Protocols => ["zookeeper"];
-
-        protected override async Task StartNodesAsync(CancellationToken cancellationToken)
-        {
-            var servers = string.Join('\n', _ports.Select((port, index) => $"server.{index + 1}=127.0.0.1:{port + 10_000}:{port + 20_000}"));
-            for (var i = 0; i < Nodes; i++)
-            {
-                var home = Directory.CreateDirectory(Path.Combine(Home, $"d{i}")).FullName;
-                var configuration = Path.Combine(Home, $"c{i}.cfg");
-                await File.WriteAllTextAsync(Path.Combine(home, "myid"), Text(i + 1), cancellationToken);
-                await File.WriteAllTextAsync(
-                    configuration,
-                    $"tickTime=2000\ninitLimit=10\nsyncLimit=5\ndataDir={home}\nclientPort={_ports[i]}\nclientPortAddress=127.0.0.1\n"
-                    + $"admin.enableServer=false\nmaxClientCnxns=0\n4lw.commands.whitelist=srvr\n{servers}\n",
-                    cancellationToken);
-                string[] arguments =
-                [
-                    "-Xmx1g", "-Dzookeeper.admin.enableServer=false", "-cp", PeerPrograms.ZooKeeperClassPath,
-                    "org.apache.zookeeper.server.quorum.QuorumPeerMain", configuration,
-                ];
-                Start(i, "java", arguments);
-            }
-
-            foreach (var port in _ports)
-            {
-                while (!await ServesAsync(port, cancellationToken))
-                {
-                    await Task.Delay(200, cancellationToken);
-                }
-            }
-        }
-
-        public override async Task<LoadResult?> RunAsync(
-            string protocol, LoadPlan plan, TimeSpan warmUp, TimeSpan duration, CancellationToken cancellationToken)
-        {
-            var operation = plan.Workload switch { Workload.Put when plan.Rate == 0 => "put", Workload.LocalGet => "get", _ => null };
-            if (operation is null)
-            {
-                return null;
-            }
-
-            var meter = new PeerMeter(Processes);
-            var result = await LoadProgram.MeasureAsync(
-                load,
-                [
-                    "-op", operation, "-endpoints", string.Join(',', _ports.Select(port => $"127.0.0.1:{port}")), "-clients", Text(plan.Clients),
-                    "-conns", Text(Math.Min(plan.Clients, Connections)), "-keys", Text(plan.Keys), "-val-size", Text(Comparison.ValueSize),
-                    "-warm-up", $"{Text(warmUp.TotalSeconds)}s", "-duration", $"{Text(duration.TotalSeconds)}s",
-                ],
-                cancellationToken);
-            return meter.Stop(result);
-        }
-
-        private static async Task<bool> ServesAsync(int port, CancellationToken cancellationToken)
-        {
-            try
-            {
-                using var client = new TcpClient();
-                await client.ConnectAsync("127.0.0.1", port, cancellationToken);
-                await client.GetStream().WriteAsync("srvr"u8.ToArray(), cancellationToken);
-                using var reader = new StreamReader(client.GetStream(), Encoding.ASCII);
-                return (await reader.ReadToEndAsync(cancellationToken)).Contains("Mode:", StringComparison.Ordinal);
-            }
-            catch (Exception exception) when (exception is SocketException or IOException)
-            {
-                // Not up yet.
-                return false;
-            }
-        }
-
-        private static string Text(double number) => number.ToString(CultureInfo.InvariantCulture);
+        // zkServer.sh limits the heap to the same size.
+        return [_java, "-Xmx1000m", "-cp", Jar, "org.apache.zookeeper.server.quorum.QuorumPeerMain", configuration];
     }
 }

@@ -2,14 +2,13 @@ using System.Diagnostics;
 
 namespace Orleans.Doozer.Benchmarks.Load;
 
-/// <summary>
-/// Writers that show how long no write is acknowledged. Over TCP an attempt is given up after a while and made anew, out of step
-/// with the other writers, as the program for etcd does; over Orleans the library's own retries are part of what is measured.
-/// </summary>
+/// <summary>Writes continuously and measures the longest time between two acknowledgments, as gap.go does.</summary>
 internal sealed class GapWriters : IAsyncDisposable
 {
-    private static readonly TimeSpan Attempt = TimeSpan.FromMilliseconds(100);
-    private static readonly TimeSpan AfterError = TimeSpan.FromMilliseconds(5);
+    private const int SteadyWrites = 100;
+    private static readonly TimeSpan AttemptTimeout = TimeSpan.FromMilliseconds(50);
+    private static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(5);
+    private static readonly TimeSpan SteadyTime = TimeSpan.FromMilliseconds(500);
     private readonly CancellationTokenSource _stop = new();
     private readonly Lock _lock = new();
     private readonly Task[] _writers;
@@ -20,30 +19,26 @@ internal sealed class GapWriters : IAsyncDisposable
     public GapWriters(LoadSettings settings, SessionPool sessions)
     {
         var keys = new KeySpace(settings);
-        _writers = new Task[settings.Clients];
-        for (var i = 0; i < _writers.Length; i++)
-        {
-            var writer = i;
-            _writers[i] = Task.Run(() => WriteAsync(
-                sessions[writer], keys[writer], settings.Protocol == WireProtocol.Tcp ? Attempt : null, Attempt * writer / _writers.Length));
-        }
+
+        // Different timeouts keep the writers out of step, so that one of them notices the recovery within milliseconds.
+        _writers =
+        [
+            .. Enumerable.Range(0, settings.Clients).Select(writer => Task.Run(
+                () => WriteAsync(sessions[writer], keys[writer], AttemptTimeout + (AttemptTimeout * writer / settings.Clients)))),
+        ];
     }
 
-    /// <summary>Forgets what was.</summary>
-    public void Reset()
+    /// <summary>Waits until writes succeed steadily, and returns the longest gap since the previous call.</summary>
+    public async Task<TimeSpan> TakeLongestAsync(CancellationToken cancellationToken)
     {
+        // The pause between the two series lets a second outage right after the first count.
+        await WaitForWritesAsync(cancellationToken);
+        await Task.Delay(SteadyTime, cancellationToken);
+        await WaitForWritesAsync(cancellationToken);
         lock (_lock)
         {
-            (_longest, _acknowledged, _last) = (TimeSpan.Zero, 0, Stopwatch.GetTimestamp());
-        }
-    }
-
-    /// <summary>The longest time between two acknowledged writes since <see cref="Reset"/>, and how many there were.</summary>
-    public (TimeSpan Longest, long Acknowledged) Read()
-    {
-        lock (_lock)
-        {
-            return (_longest, _acknowledged);
+            (var longest, _longest) = (_longest, TimeSpan.Zero);
+            return longest;
         }
     }
 
@@ -54,21 +49,29 @@ internal sealed class GapWriters : IAsyncDisposable
         _stop.Dispose();
     }
 
-    private async Task WriteAsync(ISession session, string path, TimeSpan? attempt, TimeSpan offset)
+    private async Task WaitForWritesAsync(CancellationToken cancellationToken)
     {
-        await Task.Delay(offset);
+        var target = Interlocked.Read(ref _acknowledged) + SteadyWrites;
+        while (Interlocked.Read(ref _acknowledged) < target)
+        {
+            await Task.Delay(AttemptTimeout, cancellationToken);
+        }
+    }
+
+    private async Task WriteAsync(ISession session, string path, TimeSpan timeout)
+    {
         while (!_stop.IsCancellationRequested)
         {
-            try
+            // Failures are expected while there is no leader. Not rethrowing them keeps the writers cheap during the election.
+            Task attempt = session.PutAsync(path, "x"u8.ToArray()).WaitAsync(timeout, _stop.Token);
+            await attempt.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            if (attempt.IsCompletedSuccessfully)
             {
-                var put = session.PutAsync(path, "x"u8.ToArray());
-                await (attempt is { } patience ? put.WaitAsync(patience, _stop.Token) : put.WaitAsync(_stop.Token));
                 Acknowledged();
             }
-            catch (Exception exception) when (exception is not OutOfMemoryException)
+            else
             {
-                // While there is no leader that is what is measured; the writer tries again.
-                await Task.Delay(AfterError, CancellationToken.None);
+                await Task.Delay(RetryDelay, CancellationToken.None);
             }
         }
     }

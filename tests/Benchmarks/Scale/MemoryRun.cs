@@ -138,7 +138,7 @@ internal static class MemoryRun
         return bytes;
     }
 
-    private static long LiveBytes()
+    public static long LiveBytes()
     {
         GC.Collect();
         GC.WaitForPendingFinalizers();

@@ -14,12 +14,10 @@ internal sealed class ScaleRun(ClusterSettings settings, TimeSpan warmUp, TimeSp
     private const int Clients = 256;
     private const int FewKeys = 1000;
     private const int ManyKeys = 1_000_000;
-    private const int History = 100_000;
     private const int Leases = 100_000;
     private const int EndingLeases = 10_000;
     private const int RateBesideEnds = 1000;
     private static readonly int[] Voters = [1, 3, 5, 7];
-    private static readonly int[] Watches = [1, 1000, 100_000];
 
     // Of large values fewer at once: 64 MiB may be under way at a node.
     private static readonly (int Bytes, int Clients, int Keys)[] Values =
@@ -42,22 +40,6 @@ internal sealed class ScaleRun(ClusterSettings settings, TimeSpan warmUp, TimeSp
             await using var cluster = await DoozerdCluster.StartAsync(settings, cancellationToken);
             var result = await PutAsync(cluster, clients, keys, bytes, cancellationToken);
             Show($"values of {bytes} bytes, {clients} clients", result, $", {result.OperationsPerSecond * bytes / (1 << 20):0.0} MiB/s");
-        }
-    }
-
-    public async Task MeasureWatchesAsync(CancellationToken cancellationToken)
-    {
-        await using var cluster = await DoozerdCluster.StartAsync(settings, cancellationToken);
-        Show("no watches", await PutAsync(cluster, Clients, FewKeys, Comparison.ValueSize, cancellationToken));
-        foreach (var watches in Watches)
-        {
-            await using var sessions = await OpenAsync(cluster, cancellationToken);
-            var load = new LoadSettings { WarmUp = TimeSpan.Zero };
-            var held = new WatchRun(load, new WatchSettings { Streams = 1, WatchesPerStream = watches }, sessions, Meter(cluster), new SilentView());
-            await held.HoldAsync(async () =>
-            {
-                Show($"{watches} idle watches", await PutAsync(cluster, Clients, FewKeys, Comparison.ValueSize, cancellationToken));
-            });
         }
     }
 
@@ -84,35 +66,6 @@ internal sealed class ScaleRun(ClusterSettings settings, TimeSpan warmUp, TimeSp
         Show($"{EndingLeases} of them end in one moment", writes, $", slowest {writes.Latency.Max:0} ms");
         await stopOthers.CancelAsync();
         Show($"{lost + await keepingOthers} were lost before; {await held.ProlongAsync(some)} have ended");
-    }
-
-    public async Task MeasureStartAsync(CancellationToken cancellationToken)
-    {
-        foreach (var keys in new[] { FewKeys, ManyKeys })
-        {
-            await using var cluster = await DoozerdCluster.StartAsync(settings, cancellationToken);
-            await FillAsync(cluster, keys, cancellationToken);
-            await FillAsync(cluster, FewKeys, cancellationToken, writes: 2 * History);
-            foreach (var process in cluster.Processes)
-            {
-                process.Kill();
-            }
-
-            var started = Stopwatch.GetTimestamp();
-            for (var node = 0; node < cluster.Processes.Count; node++)
-            {
-                cluster.Restart(node);
-            }
-
-            for (var node = 0; node < cluster.Processes.Count; node++)
-            {
-                await cluster.WaitAsync(node, status => status.Joined && status.Leader.Length > 0, cancellationToken);
-                await using var session = await TcpSession.OpenAsync(cluster.Endpoints[node].Address, cancellationToken);
-                await session.RevisionAsync();
-            }
-
-            Show($"{keys} keys, a history of {History}, all three killed: serving again {Stopwatch.GetElapsedTime(started).TotalSeconds:0.0} s after their start");
-        }
     }
 
     public async Task MeasureJoinAsync(CancellationToken cancellationToken)
@@ -166,12 +119,12 @@ internal sealed class ScaleRun(ClusterSettings settings, TimeSpan warmUp, TimeSp
 
     private static Metering Meter(DoozerdCluster cluster) => new([.. cluster.Processes.Select(process => (process.Name, process.Id))]);
 
-    private static async Task FillAsync(DoozerdCluster cluster, int keys, CancellationToken cancellationToken, long? writes = null)
+    private static async Task FillAsync(DoozerdCluster cluster, int keys, CancellationToken cancellationToken)
     {
         await using var sessions = await OpenAsync(cluster, cancellationToken);
-        var load = Load(Clients, keys, Comparison.ValueSize) with { Total = writes ?? 0, WarmUp = TimeSpan.Zero };
+        var load = Load(Clients, keys, Comparison.ValueSize) with { WarmUp = TimeSpan.Zero };
         var run = new LoadRun(load, sessions, Meter(cluster), new SilentView());
-        await (writes is null ? run.FillAsync(cancellationToken) : run.PutAsync(cancellationToken));
+        await run.FillAsync(cancellationToken);
     }
 
     private static LoadSettings Load(int clients, int keys, int bytes) => new() { Clients = clients, KeySpaceSize = keys, ValueSize = bytes };

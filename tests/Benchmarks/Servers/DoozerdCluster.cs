@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using System.Net.Sockets;
 using Orleans.Doozer.Benchmarks.Sessions;
 using Orleans.Doozer.Protocol;
@@ -18,21 +19,24 @@ internal sealed record ClusterSettings(string Doozerd, string Root)
 
     /// <summary>More options of each.</summary>
     public IReadOnlyList<string> Options { get; init; } = [];
+
+    /// <summary>Gets additional environment variables of each node.</summary>
+    public IReadOnlyDictionary<string, string>? Variables { get; init; }
 }
 
 /// <summary>doozerd on loopback with data directories of their own, all of them voting.</summary>
 internal sealed class DoozerdCluster : IAsyncDisposable
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(10);
     private readonly ClusterSettings _settings;
-    private readonly string _directory;
     private readonly List<ServerProcess> _processes = [];
     private readonly List<Endpoint> _endpoints;
 
     private DoozerdCluster(ClusterSettings settings)
     {
         _settings = settings;
-        _directory = Directory.CreateDirectory(Path.Combine(settings.Root, $"doozerd-{Guid.NewGuid():N}")).FullName;
+        Home = Directory.CreateDirectory(Path.Combine(settings.Root, $"doozerd-{Guid.NewGuid():N}")).FullName;
         _endpoints = FindEndpoints(settings.Nodes);
     }
 
@@ -40,19 +44,27 @@ internal sealed class DoozerdCluster : IAsyncDisposable
 
     public IReadOnlyList<Endpoint> Endpoints => _endpoints;
 
-    /// <summary>Starts them and waits until all vote.</summary>
+    /// <summary>Gets the directory with the nodes' data and logs, which is deleted with the cluster.</summary>
+    public string Home { get; }
+
+    /// <summary>Gets the time from starting the processes until the first acknowledged write.</summary>
+    public TimeSpan StartupTime { get; private set; }
+
+    /// <summary>Starts all nodes at once with the same node list, and waits until all vote.</summary>
     /// <exception cref="UsageException">They do not start.</exception>
     public static async Task<DoozerdCluster> StartAsync(ClusterSettings settings, CancellationToken cancellationToken)
     {
         var cluster = new DoozerdCluster(settings);
         try
         {
+            var started = Stopwatch.GetTimestamp();
             for (var i = 0; i < settings.Nodes; i++)
             {
                 cluster._processes.Add(cluster.Start(i));
-                await cluster.WaitAsync(i, status => status.Joined, cancellationToken);
             }
 
+            await cluster.WaitForWriteAsync(cancellationToken);
+            cluster.StartupTime = Stopwatch.GetElapsedTime(started);
             for (var i = 0; i < settings.Nodes; i++)
             {
                 await cluster.WaitAsync(i, status => status.Votes && status.Leader.Length > 0, cancellationToken);
@@ -67,18 +79,17 @@ internal sealed class DoozerdCluster : IAsyncDisposable
         }
     }
 
-    /// <summary>Which of them leads, as they say themselves.</summary>
+    /// <summary>Waits for a leader and returns its index.</summary>
     public async Task<int> FindLeaderAsync(CancellationToken cancellationToken)
     {
-        var statuses = new List<StatusReport>();
-        foreach (var endpoint in Endpoints)
+        var statuses = new StatusReport[Endpoints.Count];
+        for (var node = 0; node < statuses.Length; node++)
         {
-            await using var session = await TcpSession.OpenAsync(endpoint.Address, cancellationToken);
-            statuses.Add(await session.StatusAsync());
+            await WaitAsync(node, status => (statuses[node] = status).Leader.Length > 0, cancellationToken);
         }
 
         var newest = statuses.MaxBy(status => status.BallotRound)!;
-        return statuses.FindIndex(status => status.Node == newest.Leader);
+        return Array.FindIndex(statuses, status => status.Node == newest.Leader);
     }
 
     /// <summary>Starts one that ended, again.</summary>
@@ -97,27 +108,18 @@ internal sealed class DoozerdCluster : IAsyncDisposable
 
     /// <summary>Waits until a node says so of itself.</summary>
     /// <exception cref="UsageException">It has ended, or a minute is over.</exception>
-    public async Task WaitAsync(int node, Func<StatusReport, bool> holds, CancellationToken cancellationToken)
-    {
-        using var patience = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        patience.CancelAfter(Patience);
-        while (!await HoldsAsync(node, holds, patience.Token))
-        {
-            var process = _processes[node];
-            if (process.HasExited || patience.IsCancellationRequested)
-            {
-                cancellationToken.ThrowIfCancellationRequested();
-                throw new UsageException($"{process.Name} {(process.HasExited ? "has ended" : "is not ready after a minute")}: {process.LogTail()}");
-            }
+    public Task WaitAsync(int node, Func<StatusReport, bool> holds, CancellationToken cancellationToken) =>
+        PollAsync(node, async session => holds(await session.StatusAsync()), cancellationToken);
 
-            await Task.Delay(50, cancellationToken);
-        }
-    }
+    /// <summary>Waits until the first node acknowledges a write.</summary>
+    /// <exception cref="UsageException">The node has exited, or a minute has passed.</exception>
+    public Task WaitForWriteAsync(CancellationToken cancellationToken) =>
+        PollAsync(0, async session => await session.PutAsync("/started", ReadOnlyMemory<byte>.Empty) > 0, cancellationToken);
 
     public ValueTask DisposeAsync()
     {
         _processes.ForEach(process => process.Dispose());
-        Directory.Delete(_directory, recursive: true);
+        Directory.Delete(Home, recursive: true);
         return ValueTask.CompletedTask;
     }
 
@@ -128,18 +130,36 @@ internal sealed class DoozerdCluster : IAsyncDisposable
     {
         string[] arguments =
         [
-            "-l", $"{Endpoints[node]}", "-w", node == 0 && _settings.Web is { } web ? web : "false", "-d", Path.Combine(_directory, $"n{node}"),
-            .. node == 0 ? Array.Empty<string>() : ["-a", $"{Endpoints[0]}"], .. _settings.Options,
+            "-l", $"{Endpoints[node]}", "-w", node == 0 && _settings.Web is { } web ? web : "false",
+            "-d", Path.Combine(Home, $"n{node}"), "-a", string.Join(',', Endpoints.Take(_settings.Nodes)), .. _settings.Options,
         ];
-        return new ServerProcess($"doozerd-{node}", _settings.Doozerd, arguments, _directory);
+        return new ServerProcess($"doozerd-{node}", _settings.Doozerd, arguments, Home, _settings.Variables);
     }
 
-    private async Task<bool> HoldsAsync(int node, Func<StatusReport, bool> holds, CancellationToken cancellationToken)
+    private async Task PollAsync(int node, Func<TcpSession, Task<bool>> probeAsync, CancellationToken cancellationToken)
+    {
+        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        timeout.CancelAfter(Patience);
+        while (!await TryAsync(node, probeAsync, timeout.Token))
+        {
+            var process = _processes[node];
+            if (process.HasExited || timeout.IsCancellationRequested)
+            {
+                cancellationToken.ThrowIfCancellationRequested();
+                var state = process.HasExited ? "has exited" : "is not ready after a minute";
+                throw new UsageException($"{process.Name} {state}: {process.LogTail()}");
+            }
+
+            await Task.Delay(PollInterval, cancellationToken);
+        }
+    }
+
+    private async Task<bool> TryAsync(int node, Func<TcpSession, Task<bool>> probeAsync, CancellationToken cancellationToken)
     {
         try
         {
             await using var session = await TcpSession.OpenAsync(Endpoints[node].Address, cancellationToken);
-            return holds(await session.StatusAsync().WaitAsync(cancellationToken));
+            return await probeAsync(session).WaitAsync(cancellationToken);
         }
         catch (Exception exception) when (exception is SocketException or ConnectionLostException or ServerErrorException or OperationCanceledException)
         {

@@ -9,7 +9,7 @@ internal static class DoozerdProgram
     {
         if (path is not null)
         {
-            return File.Exists(path) ? Path.GetFullPath(path) : throw new UsageException($"--doozerd: there is no file '{path}'");
+            return File.Exists(path) ? Path.GetFullPath(path) : throw new UsageException($"there is no doozerd at '{path}'");
         }
 
         var built = Path.Combine(Repository.Root, "silo", "bin", "Release", "net10.0", "doozerd");

@@ -1,17 +1,16 @@
 using System.Globalization;
+using System.Runtime.InteropServices;
 
 namespace Orleans.Doozer.Benchmarks.Servers;
 
 /// <summary>Measures processes by what Linux tells under /proc.</summary>
 internal sealed class UsageMeter
 {
-    // USER_HZ: 100 on every Linux architecture that .NET runs on.
-    private const double TicksPerSecond = 100;
     private readonly List<(string Name, int ProcessId, double CpuSeconds)> _start;
 
     /// <summary>Begins to measure.</summary>
     public UsageMeter(IEnumerable<(string Name, int ProcessId)> processes) =>
-        _start = [.. processes.Select(process => (process.Name, process.ProcessId, ReadCpuSeconds(process.ProcessId)))];
+        _start = [.. processes.Select(process => (process.Name, process.ProcessId, ReadCpuTime(process.ProcessId).TotalSeconds))];
 
     /// <summary>What was used since; a process that has ended is left out.</summary>
     public IReadOnlyList<ProcessUsage> Stop(TimeSpan elapsed) =>
@@ -19,7 +18,7 @@ internal sealed class UsageMeter
         .. _start.Where(process => IsAlive(process.ProcessId)).Select(process => new ProcessUsage(
             process.Name,
             process.ProcessId,
-            (ReadCpuSeconds(process.ProcessId) - process.CpuSeconds) / elapsed.TotalSeconds,
+            (ReadCpuTime(process.ProcessId).TotalSeconds - process.CpuSeconds) / elapsed.TotalSeconds,
             ReadMemoryMb(process.ProcessId, "VmRSS:"),
             ReadMemoryMb(process.ProcessId, "VmHWM:"))),
     ];
@@ -33,30 +32,38 @@ internal sealed class UsageMeter
     /// <summary>Memory of its own in MiB, without files mapped into it.</summary>
     public static double ReadOwnMemoryMb(int processId) => ReadMemoryMb(processId, "RssAnon:");
 
-    /// <summary>Resident memory in MiB, of which a page that several processes use counts only in part.</summary>
-    public static double ReadShareOfMemoryMb(int processId) => ReadMemoryMb(processId, "Pss:", "smaps_rollup");
+    /// <summary>Reads a process's CPU clock. The 10 ms steps of /proc are too coarse for an idle node.</summary>
+    /// <exception cref="UsageException">The process has exited.</exception>
+    public static TimeSpan ReadCpuTime(int processId) =>
+        GetCpuClock(processId, out var clock) == 0 && GetTime(clock, out var time) == 0
+            ? TimeSpan.FromSeconds(time.Seconds) + TimeSpan.FromTicks(time.Nanoseconds / TimeSpan.NanosecondsPerTick)
+            : throw Exited(processId);
 
-    private static double ReadCpuSeconds(int processId)
+    [DllImport("libc", EntryPoint = "clock_getcpuclockid")]
+    private static extern int GetCpuClock(int processId, out int clock);
+
+    [DllImport("libc", EntryPoint = "clock_gettime")]
+    private static extern int GetTime(int clock, out TimeSpec time);
+
+    private static UsageException Exited(int processId) => new($"process {processId} has exited");
+
+    private static double ReadMemoryMb(int processId, string field)
     {
-        var stat = File.ReadAllText($"/proc/{processId}/stat");
-
-        // The name, in parentheses, may hold blanks: the fields are counted behind it, where the state is the third.
-        var fields = stat[(stat.LastIndexOf(')') + 2)..].Split(' ');
-        return (Parse(fields[11]) + Parse(fields[12])) / TicksPerSecond;
-    }
-
-    private static double ReadMemoryMb(int processId, string field, string file = "status")
-    {
-        var line = File.ReadLines($"/proc/{processId}/{file}").First(line => line.StartsWith(field, StringComparison.Ordinal));
+        var lines = IsAlive(processId) ? File.ReadLines($"/proc/{processId}/status") : [];
+        var line = lines.FirstOrDefault(line => line.StartsWith(field, StringComparison.Ordinal)) ?? throw Exited(processId);
         return Parse(line[field.Length..].Replace("kB", "", StringComparison.Ordinal).Trim()) / 1024;
     }
 
     private static double Parse(string number) => double.Parse(number, CultureInfo.InvariantCulture);
+
+    [StructLayout(LayoutKind.Sequential)]
+    private readonly record struct TimeSpec(nint Seconds, nint Nanoseconds);
 }
 
 /// <summary>Measures how busy the whole machine is.</summary>
 internal sealed class MachineMeter
 {
+    // USER_HZ is 100 on every Linux architecture that .NET supports.
     private const double TicksPerSecond = 100;
     private readonly double _start = ReadBusySeconds();
 

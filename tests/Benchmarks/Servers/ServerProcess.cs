@@ -8,7 +8,12 @@ internal sealed class ServerProcess : IDisposable
     private readonly Process _process;
 
     /// <summary>Starts it.</summary>
-    public ServerProcess(string name, string program, IEnumerable<string> arguments, string directory)
+    public ServerProcess(
+        string name,
+        string program,
+        IEnumerable<string> arguments,
+        string directory,
+        IEnumerable<KeyValuePair<string, string>>? variables = null)
     {
         Name = name;
         LogFile = Path.Combine(directory, $"{name}.log");
@@ -19,6 +24,11 @@ internal sealed class ServerProcess : IDisposable
         foreach (var argument in all)
         {
             start.ArgumentList.Add(argument);
+        }
+
+        foreach (var (variable, value) in variables ?? [])
+        {
+            start.Environment[variable] = value;
         }
 
         start.Environment["BENCHMARK_LOG"] = LogFile;

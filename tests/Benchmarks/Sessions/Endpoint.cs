@@ -14,5 +14,9 @@ internal readonly record struct Endpoint(string Host, int Port)
     /// <summary>For a connection with Doozer's protocol.</summary>
     public ServerAddress Address => new(Host, Port);
 
+    /// <summary>Formats the URI of a cluster.</summary>
+    public static string ToUri(IEnumerable<Endpoint> endpoints) =>
+        "doozer:?" + string.Join('&', endpoints.Select(endpoint => $"ca={endpoint}"));
+
     public override string ToString() => $"{Host}:{Port}";
 }

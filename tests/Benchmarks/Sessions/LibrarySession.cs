@@ -34,6 +34,4 @@ internal abstract class LibrarySession(IDoozer doozer) : ISession
     }
 
     public abstract ValueTask DisposeAsync();
-
-    protected static string UriOf(IEnumerable<Endpoint> endpoints) => "doozer:?" + string.Join('&', endpoints.Select(endpoint => $"ca={endpoint}"));
 }

@@ -29,7 +29,7 @@ internal sealed class OrleansSession : LibrarySession
     {
         var builder = Host.CreateEmptyApplicationBuilder(null);
         builder.Logging.ClearProviders();
-        builder.UseOrleansClient(client => client.UseDoozerClustering(UriOf(endpoints), clusterName).UseDoozer());
+        builder.UseOrleansClient(client => client.UseDoozerClustering(Endpoint.ToUri(endpoints), clusterName).UseDoozer());
         var host = builder.Build();
         try
         {

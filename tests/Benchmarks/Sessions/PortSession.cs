@@ -6,7 +6,7 @@ internal sealed class PortSession(DoozerClient client) : LibrarySession(client)
     /// <summary>Connects; fails when no node answers.</summary>
     public static async Task<PortSession> OpenAsync(IReadOnlyList<Endpoint> endpoints, CancellationToken cancellationToken)
     {
-        var session = new PortSession(DoozerClient.Connect(UriOf(endpoints), new() { SinglePort = true }));
+        var session = new PortSession(DoozerClient.Connect(Endpoint.ToUri(endpoints), new() { SinglePort = true }));
         try
         {
             await session.NullAsync().WaitAsync(cancellationToken);

@@ -1,0 +1,94 @@
+using System.Diagnostics;
+using System.Globalization;
+using Orleans.Doozer.Benchmarks.Servers;
+
+namespace Orleans.Doozer.Benchmarks.Compare;
+
+/// <summary>A system that Doozer is compared with. The Go program in the folder Peers generates its load.</summary>
+internal abstract class PeerSystem(string name, PeerSettings settings) : ISystem
+{
+    /// <summary>A node's other ports are its client port plus multiples of this offset.</summary>
+    protected const int PortOffset = 10_000;
+
+    private const int Nodes = 3;
+
+    public string Name => name;
+
+    public async Task<ICluster> StartAsync(CancellationToken cancellationToken)
+    {
+        var home = Directory.CreateDirectory(Path.Combine(settings.Root, $"{name}-{Guid.NewGuid():N}")).FullName;
+        var ports = TestPorts.Take(Nodes, PortOffset, 2 * PortOffset);
+        var cluster = new Cluster(new LoadProgram(settings.PeerLoad, name), ports, home);
+        try
+        {
+            var commands = Enumerable.Range(0, Nodes).Select(node => Prepare(node, ports, home)).ToList();
+            var started = Stopwatch.GetTimestamp();
+            foreach (var (node, command) in commands.Index())
+            {
+                cluster.Nodes.Add(new ServerProcess($"{name}-{node}", command[0], command[1..], home, settings.Variables));
+            }
+
+            await cluster.GetProgram("first-write", [0]).RunAsync(cancellationToken);
+            cluster.StartupTime = Stopwatch.GetElapsedTime(started);
+            await cluster.GetProgram("fill", [await cluster.FindLeaderAsync(cancellationToken)])
+                .With("--key-space-size", Round.Keys, "--val-size", Comparison.ValueSize, "--clients", Round.FillClients)
+                .RunAsync(cancellationToken);
+            return cluster;
+        }
+        catch (Exception exception)
+        {
+            var log = cluster.Nodes.FirstOrDefault()?.LogTail();
+            await cluster.DisposeAsync();
+            if (exception is UsageException)
+            {
+                throw new UsageException($"{name} did not start: {exception.Message}\n{log}");
+            }
+
+            throw;
+        }
+    }
+
+    /// <summary>Writes a node's configuration below <paramref name="home"/> and returns its program and arguments.</summary>
+    protected abstract string[] Prepare(int node, int[] clientPorts, string home);
+
+    private sealed class Cluster(LoadProgram peerLoad, int[] ports, string home) : ICluster
+    {
+        public List<ServerProcess> Nodes { get; } = [];
+
+        public IReadOnlyList<ServerProcess> Processes => Nodes;
+
+        public TimeSpan StartupTime { get; set; }
+
+        public async Task<int> FindLeaderAsync(CancellationToken cancellationToken)
+        {
+            var program = GetProgram("leader", Enumerable.Range(0, ports.Length)).With("--conns", ports.Length);
+            return int.Parse(await program.RunAsync(cancellationToken), CultureInfo.InvariantCulture);
+        }
+
+        public LoadProgram? GetLoadProgram(Workload workload, IEnumerable<int> nodes) => workload switch
+        {
+            Workload.Write => GetProgram("put", nodes),
+            Workload.Read => GetProgram("range", nodes),
+            Workload.WatchLatency => GetProgram("watch-latency", nodes),
+            Workload.Lock => GetProgram("lock", nodes),
+            Workload.Gap => GetProgram("gap", nodes),
+            _ => null,
+        };
+
+        public LoadProgram GetProgram(string workload, IEnumerable<int> nodes) =>
+            peerLoad.With(workload, "--endpoints", string.Join(',', nodes.Select(node => $"127.0.0.1:{ports[node]}")));
+
+        public ValueTask DisposeAsync()
+        {
+            Nodes.ForEach(process => process.Dispose());
+            Directory.Delete(home, recursive: true);
+            return ValueTask.CompletedTask;
+        }
+    }
+}
+
+/// <summary>Specifies how to run a peer.</summary>
+/// <param name="PeerLoad">The compiled load generator.</param>
+/// <param name="Root">The directory for the nodes' data.</param>
+/// <param name="Variables">Additional environment variables of the nodes.</param>
+internal sealed record PeerSettings(string PeerLoad, string Root, IReadOnlyDictionary<string, string> Variables);
