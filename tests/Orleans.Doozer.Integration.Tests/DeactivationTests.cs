@@ -50,7 +50,8 @@ public sealed class DeactivationTests
         await cluster.Client.CreateAsync("/load/end", default, timeout.Token);
 
         Assert.Superset(
-            new HashSet<string> { "acceptor", "keystore", "store", "watch" }, deactivated.Select(type => $"{type}").ToHashSet());
+            new HashSet<string> { "acceptor", "directory", "keystore", "store", "watch" },
+            deactivated.Select(type => $"{type}").ToHashSet());
         var expected = acknowledged.OrderBy(write => write.Value).Select(write => (write.Key, write.Value)).ToList();
         foreach (var watch in watches)
         {

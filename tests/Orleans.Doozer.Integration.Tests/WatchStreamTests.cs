@@ -202,11 +202,8 @@ public sealed class WatchStreamTests(SharedCluster shared)
         Streams.Change(new(_stream, number, added, removed));
 
     /// <summary>The watchers of the first node were told up to a revision.</summary>
-    private Task CaughtUpAsync(Revision revision)
-    {
-        var probe = new Watcher();
-        return shared.Cluster.UntilAsync(() => Host.Watches.Take(probe).Seen >= revision, $"the node has not seen {revision}");
-    }
+    private Task CaughtUpAsync(Revision revision) =>
+        shared.Cluster.UntilAsync(() => Host.Watches.Coverage.Covered >= revision, $"the node has not seen {revision}");
 
     /// <summary>A watch and what it has seen; a slow one asks the store for something after each change.</summary>
     private sealed class RunningWatch

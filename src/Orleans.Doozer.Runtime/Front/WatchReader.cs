@@ -1,5 +1,6 @@
 using Orleans.Doozer.Grains;
 using Orleans.Doozer.Runtime.Stores;
+using Orleans.Doozer.Runtime.Watches;
 
 namespace Orleans.Doozer.Runtime.Front;
 
@@ -23,61 +24,57 @@ internal sealed class WatchReader(StoreHost host, TimeProvider time)
             return Refusal(DoozerErrorCode.Unavailable, host.WhyNotServed);
         }
 
-        var watcher = new Watcher();
+        var from = Revision.Max(request.From, new(1));
+        var subscriber = new Subscriber(from);
+        Subscription? subscription = null;
         try
         {
-            host.Watches.Add(watcher, glob);
+            if (request.MaxWait > TimeSpan.Zero)
+            {
+                subscription = host.Watches.Subscribe(subscriber, glob, from);
+            }
+            else
+            {
+                // A request that does not wait only reads the history, so it needs no directory.
+                subscriber.Rewind(from);
+            }
+
+            return await ReadAsync(subscriber, glob, request, cancellationToken);
         }
         catch (DoozerException exception)
         {
             return Refusal(exception.Code, exception.Message);
         }
-
-        try
-        {
-            return await ReadAsync(watcher, glob, request, cancellationToken);
-        }
-        catch (DoozerUnavailableException exception)
-        {
-            return Refusal(exception.Code, exception.Message);
-        }
         finally
         {
-            host.Watches.Remove(watcher, glob);
+            if (subscription is not null)
+            {
+                host.Watches.Unsubscribe(subscription);
+            }
         }
     }
 
-    /// <summary>The watcher stands before the history is read: a change in between wakes it instead of being missed.</summary>
-    private async Task<WatchReply> ReadAsync(Watcher watcher, Glob glob, WatchRequest request, CancellationToken cancellationToken)
+    private async Task<WatchReply> ReadAsync(
+        Subscriber subscriber, Glob glob, WatchRequest request, CancellationToken cancellationToken)
     {
         var started = time.GetTimestamp();
-        var from = request.From < new Revision(1) ? new Revision(1) : request.From;
         var limit = Math.Clamp(request.Limit, 1, EventsMax);
-        while (true)
+        Func<DoozerEvent, bool> matches = change => glob.IsMatch(change.Path);
+        for (var isLast = request.MaxWait <= TimeSpan.Zero; ;)
         {
+            var (from, through, woken) = host.Watches.Take(subscriber);
             var machine = host.Served;
-            var page = await HistoryRange.ReadAsync(
-                machine, from, machine.History.Head, limit, change => glob.IsMatch(change.Path), time, cancellationToken);
-            var reply = new WatchReply(page.StatusOf(machine, from), [.. page.Events], page.Next);
-            var isWaiting = !page.TooLate && page.Events.Count == 0;
-            var watched = host.Watches.Take(watcher);
-            if (isWaiting && request.MaxWait > TimeSpan.Zero && watched.First is null)
+            var page = await HistoryRange.ReadAsync(machine, from, through, limit, matches, time, cancellationToken);
+            if (isLast || page.TooLate || page.Events.Count > 0)
             {
-                // A linked source for each would be five objects more, and a hundred thousand may wait.
-                var rest = TimeSpan.FromTicks(Math.Max(0, (request.MaxWait - time.GetElapsedTime(started)).Ticks));
-                await watched.Woken.WaitAsync(rest, time, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-                cancellationToken.ThrowIfCancellationRequested();
-                watched = host.Watches.Take(watcher);
+                return new(page.StatusOf(machine, from), [.. page.Events], page.Next);
             }
 
-            if (isWaiting && watched.First is { } first)
-            {
-                from = Revision.Max(page.Next, first);
-                continue;
-            }
-
-            // Nothing has matched up to what the hub has seen.
-            return isWaiting ? reply with { Next = Revision.Max(page.Next, watched.Seen.Next) } : reply;
+            // A linked source for each would be five objects more, and a hundred thousand may wait.
+            var rest = TimeSpan.FromTicks(Math.Max(0, (request.MaxWait - time.GetElapsedTime(started)).Ticks));
+            await woken.WaitAsync(rest, time, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            cancellationToken.ThrowIfCancellationRequested();
+            isLast = rest == TimeSpan.Zero || !woken.IsCompleted;
         }
     }
 

@@ -1,5 +1,7 @@
 using Orleans.Doozer.Grains;
+using Orleans.Doozer.KeyStore;
 using Orleans.Doozer.Runtime.Stores;
+using Orleans.Doozer.Runtime.Watches;
 
 namespace Orleans.Doozer.Runtime.Front;
 
@@ -11,8 +13,9 @@ internal sealed class WatchStream(StoreHost host, TimeProvider time)
     // An election takes less, so a healthy change of leader moves no stream.
     private static readonly TimeSpan LeaderlessMax = TimeSpan.FromSeconds(2);
     private readonly Lock _lock = new();
-    private readonly Dictionary<string, Glob> _globs = new(StringComparer.Ordinal);
-    private readonly Watcher _watcher = new();
+    private readonly Dictionary<string, Subscription> _subscriptions = new(StringComparer.Ordinal);
+    private readonly GlobMap<bool> _wildcards = new();
+    private readonly Subscriber _subscriber = new(host.Machine?.History.Head.Next ?? default);
     private bool _isClosed;
     private long _changes;
     private int _asking;
@@ -33,9 +36,9 @@ internal sealed class WatchStream(StoreHost host, TimeProvider time)
 
             foreach (var pattern in change.Removed)
             {
-                if (_globs.Remove(pattern, out var glob))
+                if (_subscriptions.Remove(pattern, out var subscription))
                 {
-                    host.Watches.Remove(_watcher, glob);
+                    Unsubscribe(subscription);
                 }
             }
 
@@ -58,29 +61,31 @@ internal sealed class WatchStream(StoreHost host, TimeProvider time)
             var limit = Math.Clamp(request.Limit, 1, EventsMax);
             while (true)
             {
-                var (watched, changes) = Take();
-                if (watched.First is { } first)
+                var (unread, changes) = Take();
+                var machine = host.Served;
+                if (unread.From <= unread.Through)
                 {
-                    var reply = await ReadAsync(first, watched.Seen, limit, changes, cancellationToken).ConfigureAwait(false);
+                    var reply = await ReadAsync(machine, unread, limit, changes, cancellationToken).ConfigureAwait(false);
                     if (reply.Events.Length > 0 || reply.Status.Error != DoozerErrorCode.None)
                     {
                         return reply;
                     }
                 }
-                else if (host.Leaderless >= LeaderlessMax || host.IsBacklogged)
+
+                if (host.Leaderless >= LeaderlessMax || host.IsBacklogged)
                 {
                     // This node cannot know that nothing has changed. The client reopens the stream at another node.
                     var detail = $"node {host.Self} may be missing changes: it has no leader, or its disk is stalled; use another node";
-                    return new(HistoryRange.StatusOf(host.Served, DoozerErrorCode.Unavailable, detail), [], default, 0);
+                    return new(HistoryRange.StatusOf(machine, DoozerErrorCode.Unavailable, detail), [], default, 0);
                 }
                 else if (patience.IsCancellationRequested)
                 {
                     cancellationToken.ThrowIfCancellationRequested();
-                    return new(HistoryRange.StatusOf(host.Served), [], watched.Seen.Next, changes);
+                    return new(HistoryRange.StatusOf(machine), [], unread.Through.Next, changes);
                 }
                 else
                 {
-                    await watched.Woken.WaitAsync(patience.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                    await unread.Woken.WaitAsync(patience.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
                 }
             }
         }
@@ -93,11 +98,11 @@ internal sealed class WatchStream(StoreHost host, TimeProvider time)
 
     /// <summary>What is to be read, and the changes that it covers. Not while a change is made: what a reply holds for globs of a change that it
     /// does not name is left out by the client, and would not be read again.</summary>
-    private (Watched Watched, long Changes) Take()
+    private (UnreadRange Unread, long Changes) Take()
     {
         lock (_lock)
         {
-            return (host.Watches.Take(_watcher), _changes);
+            return (host.Watches.Take(_subscriber), _changes);
         }
     }
 
@@ -107,12 +112,12 @@ internal sealed class WatchStream(StoreHost host, TimeProvider time)
         lock (_lock)
         {
             _isClosed = true;
-            foreach (var glob in _globs.Values)
+            foreach (var subscription in _subscriptions.Values)
             {
-                host.Watches.Remove(_watcher, glob);
+                Unsubscribe(subscription);
             }
 
-            _globs.Clear();
+            _subscriptions.Clear();
         }
     }
 
@@ -130,34 +135,53 @@ internal sealed class WatchStream(StoreHost host, TimeProvider time)
             return new(added.Glob, DoozerErrorCode.TooLate, HistoryRange.TooLateDetail(machine, from));
         }
 
+        if (_subscriptions.ContainsKey(added.Glob))
+        {
+            host.Watches.Rewind(_subscriber, from);
+            return null;
+        }
+
         try
         {
-            if (_globs.TryAdd(added.Glob, glob))
+            _subscriptions[added.Glob] = host.Watches.Subscribe(_subscriber, glob, from);
+            if (!glob.IsLiteral)
             {
-                host.Watches.Add(_watcher, glob);
+                _wildcards.Add(glob, true);
             }
+
+            return null;
         }
         catch (DoozerException exception)
         {
-            _globs.Remove(added.Glob);
             return new(added.Glob, exception.Code, exception.Message);
         }
+    }
 
-        host.Watches.Rewind(_watcher, from);
-        return null;
+    private void Unsubscribe(Subscription subscription)
+    {
+        _wildcards.Remove(subscription.Glob, true);
+        host.Watches.Unsubscribe(subscription);
+    }
+
+    private bool IsWatched(DoozerEvent change)
+    {
+        lock (_lock)
+        {
+            // A literal glob is its own path.
+            return _subscriptions.ContainsKey(change.Path) || _wildcards.Contains(change.Path, true);
+        }
     }
 
     private async ValueTask<WatchStreamReply> ReadAsync(
-        Revision from, Revision seen, int limit, long changes, CancellationToken cancellationToken)
+        StateMachine machine, UnreadRange unread, int limit, long changes, CancellationToken cancellationToken)
     {
-        var machine = host.Served;
-        var range = await HistoryRange.ReadAsync(
-            machine, from, seen, limit, change => host.Watches.IsWatched(_watcher, change.Path), time, cancellationToken).ConfigureAwait(false);
-        if (range.Next <= seen && !range.TooLate)
+        var range = await HistoryRange.ReadAsync(machine, unread.From, unread.Through, limit, IsWatched, time, cancellationToken)
+            .ConfigureAwait(false);
+        if (range.Next <= unread.Through && !range.TooLate)
         {
-            host.Watches.Rewind(_watcher, range.Next);
+            _subscriber.Rewind(range.Next);
         }
 
-        return new(range.StatusOf(machine, from), [.. range.Events], range.Next, changes);
+        return new(range.StatusOf(machine, unread.From), [.. range.Events], range.Next, changes);
     }
 }

@@ -76,7 +76,9 @@ internal sealed class WatchStreams : IDisposable
         return reply;
     }
 
-    private static async Task<WatchStreamReply> FollowAsync(WatchStream stream, WatchStreamRequest request, CancellationToken cancellationToken)
+    /// <summary>Reads the next changes of a stream, and reports a node that has stopped serving in the status.</summary>
+    public static async Task<WatchStreamReply> FollowAsync(
+        WatchStream stream, WatchStreamRequest request, CancellationToken cancellationToken)
     {
         try
         {

@@ -16,7 +16,7 @@ public sealed class NodeLocator(IClusterMembershipService membership)
     public SiloAddress Locate(GrainId grain)
     {
         var key = grain.Key.ToString() ?? "";
-        if (!NodeGrainKeys.TryParse(key, out _, out var node))
+        if (!DirectoryGrainKeys.TryParse(key, out _, out var node, out _) && !NodeGrainKeys.TryParse(key, out _, out node))
         {
             throw new DoozerException(DoozerErrorCode.Other, $"the grain key '{key}' does not contain a node id");
         }

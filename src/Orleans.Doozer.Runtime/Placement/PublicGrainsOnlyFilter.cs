@@ -18,7 +18,8 @@ internal sealed class PublicGrainsOnlyFilter(IOptions<DoozerOptions> options) : 
         {
             throw new DoozerException(
                 DoozerErrorCode.AccessDenied,
-                $"{context.InterfaceMethod.DeclaringType?.Name} is not for clients; call {nameof(IStoreGrain)} or {nameof(IWatchGrain)}");
+                $"{context.InterfaceMethod.DeclaringType?.Name} is not for clients; "
+                    + $"call {nameof(IStoreGrain)}, {nameof(IWatchGrain)} or {nameof(IDirectoryGrain)}");
         }
 
         return context.Invoke();
@@ -33,7 +34,7 @@ internal sealed class PublicGrainsOnlyFilter(IOptions<DoozerOptions> options) : 
     private bool IsPublic(IIncomingGrainCallContext context)
     {
         var contract = context.InterfaceMethod.DeclaringType;
-        return contract == typeof(IStoreGrain) || contract == typeof(IWatchGrain)
-            || (!_storeOnly && context.TargetContext?.GrainInstance is not NodeGrain);
+        return contract == typeof(IStoreGrain) || contract == typeof(IWatchGrain) || contract == typeof(IDirectoryGrain)
+            || (!_storeOnly && context.TargetContext?.GrainInstance is not (NodeGrain or DirectoryGrain));
     }
 }

@@ -5,6 +5,7 @@ using Orleans.Doozer.Runtime.Diagnostics;
 using Orleans.Doozer.Runtime.Front;
 using Orleans.Doozer.Runtime.Grains;
 using Orleans.Doozer.Runtime.Replication;
+using Orleans.Doozer.Runtime.Watches;
 
 namespace Orleans.Doozer.Runtime.Stores;
 
@@ -35,7 +36,8 @@ internal sealed class StoreHost : IAsyncDisposable
         Tap = new ProtocolTap(services.Time);
         Snapshots = new SnapshotTransfer(this, services);
         Reads = new ReadGate(this, services);
-        Watches = new WatchHub(this, services);
+        Watches = new DirectoryTree(store, () => Machine?.History, services);
+        Observers = new ObserverSubscriptions(this, services);
         WatchStreams = new WatchStreams(this, services);
         _publisher.Publish();
     }
@@ -54,7 +56,9 @@ internal sealed class StoreHost : IAsyncDisposable
     /// <summary>Gets the recent protocol events, for the web UI.</summary>
     public ProtocolTap Tap { get; }
 
-    public WatchHub Watches { get; }
+    public DirectoryTree Watches { get; }
+
+    public ObserverSubscriptions Observers { get; }
 
     public WatchStreams WatchStreams { get; }
 
@@ -98,11 +102,7 @@ internal sealed class StoreHost : IAsyncDisposable
     public Task NextApplied => _publisher.NextApplied;
 
     /// <summary>Starts answering requests. The replica takes no initiative until <see cref="StartClock"/>.</summary>
-    public void Start()
-    {
-        _runner.Start();
-        Watches.Start();
-    }
+    public void Start() => _runner.Start();
 
     /// <summary>
     /// Lets the replica stand for election. A silo that is not active yet could win one, but its peers could not reach it, so all
@@ -220,7 +220,8 @@ internal sealed class StoreHost : IAsyncDisposable
         await _runner.DisposeAsync();
         await Snapshots.DisposeAsync();
         WatchStreams.Dispose();
-        await Watches.DisposeAsync();
+        Observers.Dispose();
+        Watches.Dispose();
     }
 
     private MessageInput Admit(NodeId from, PeerRequest request)

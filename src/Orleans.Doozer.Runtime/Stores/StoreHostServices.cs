@@ -4,6 +4,7 @@ using Orleans.Doozer.Runtime.Diagnostics;
 using Orleans.Doozer.Runtime.Grains;
 using Orleans.Doozer.Runtime.Journal;
 using Orleans.Doozer.Runtime.Placement;
+using Orleans.Doozer.Runtime.Watches;
 
 namespace Orleans.Doozer.Runtime.Stores;
 
@@ -26,6 +27,9 @@ internal sealed class StoreHostServices(
 
     /// <summary>Whether a node that stood still may go on; null where no other cluster can take the place of its own.</summary>
     public Func<Task<bool>>? MayGoOn { get; init; }
+
+    /// <summary>Gets the store's directory grains. Without them, watches read the history after every write.</summary>
+    public IDirectoryGrains? Directories { get; init; }
 
     public IGrainFactory Grains => grains;
 

@@ -10,6 +10,7 @@ using Orleans.Doozer.Runtime.Diagnostics;
 using Orleans.Doozer.Runtime.Front;
 using Orleans.Doozer.Runtime.Journal;
 using Orleans.Doozer.Runtime.Placement;
+using Orleans.Doozer.Runtime.Watches;
 
 namespace Orleans.Doozer.Runtime.Stores;
 
@@ -30,6 +31,7 @@ internal sealed class StoreHosts : IStoreNodes, IStoreInspectors, ILifecyclePart
     private readonly NodeJournal _journal;
     private readonly IGrainFactory _grains;
     private readonly NodeLocator _locator;
+    private readonly SiloAddress _address;
     private readonly SiloConnections _connections;
     private readonly DoozerOptions _options;
     private readonly TimeProvider _time;
@@ -50,6 +52,7 @@ internal sealed class StoreHosts : IStoreNodes, IStoreInspectors, ILifecyclePart
         _journal = journal;
         _grains = grains;
         _locator = locator;
+        _address = silo.SiloAddress;
         _connections = connections;
         _options = options.Value;
         _options.SiloEndpoint = silo.SiloAddress.Endpoint.ToString();
@@ -103,6 +106,7 @@ internal sealed class StoreHosts : IStoreNodes, IStoreInspectors, ILifecyclePart
                 _identity, _grains, _locator, _journal.Journal, _options, _time, _logger, _metrics, NewSeed(), Fault)
             {
                 MayGoOn = _words?.MayGoOn,
+                Directories = new DirectoryGrains(_grains, _locator, _address, store, Self),
             };
             var (host, founds) = await OpenWithinMemoryAsync(store, services, isFounder, cancellationToken);
             var node = new StoreNode(host, services, _audit);

@@ -28,7 +28,7 @@ internal sealed class Nemesis(World world)
         var (node, client) = (world.Pick<Node>(world.Nodes), world.Deployment.PickProcess());
         var time = world.Seconds(0.1, world.Pick(1, 4, 4, 20));
         world.Count("faults");
-        switch (world.Random.Next(12))
+        switch (world.Random.Next(14))
         {
             case 0:
                 For(time, $"pause {node.Id}");
@@ -68,6 +68,14 @@ internal sealed class Nemesis(World world)
                 world.Note($"an operator deletes {entry}");
                 world.Locks.Breaks(entry);
                 _ = store.WriteAsync(new(store.NewRequestId(), WriteKind.Delete, entry, default, Revision.Clobber), default);
+                break;
+            case 11:
+                world.Note($"deactivate the directory grains of {node.Id}");
+                node.Process.Directories.DeactivateAll();
+                break;
+            case 12:
+                For(time, $"disturb the directory grains of {node.Id}");
+                node.Process.Directories.Disturb(time);
                 break;
             default:
                 node.Process.Machine.WallClockOffset = world.Seconds(-5, 5);

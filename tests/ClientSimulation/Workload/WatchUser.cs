@@ -8,7 +8,7 @@ internal sealed class WatchUser(World world, AppProcess process)
         var transaction = process.Client.Transaction();
         for (var writes = world.Random.Next(1, 4); writes > 0; writes--)
         {
-            var path = world.Pick("/data/x", "/data/y");
+            var path = world.Pick("/data/x", "/data/y", "/data/a/x", "/data/a/b/c/x");
             transaction = world.Chance(0.8) ? transaction.Set(path, new byte[1]) : transaction.Delete(path);
         }
 
@@ -28,7 +28,8 @@ internal sealed class WatchUser(World world, AppProcess process)
     private async Task WatchAsync(int back, TimeSpan time)
     {
         var from = new Revision(Math.Max(1, world.Log.State.Revision.Next.Value - back));
-        var watch = world.Watches.Open(process.Machine, world.Pick("/data/*", "/data/*", "/data/x"), from);
+        var glob = world.Pick("/data/*", "/data/**", "/data/x", "/data/a/**", "/data/a/b/c/x", "/d*/a/x");
+        var watch = world.Watches.Open(process.Machine, glob, from);
         using var timeout = new CancellationTokenSource(time, process.Machine);
         using var end = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, process.Stopping);
         try

@@ -13,7 +13,8 @@ using Orleans.Doozer.Runtime.Stores;
 namespace Orleans.Doozer.ClientSimulation;
 
 /// <summary>One run of a node's process.</summary>
-internal sealed record NodeProcess(Machine Machine, StoreHost Host, StoreNode Store, ReadRequests Reads);
+internal sealed record NodeProcess(
+    Machine Machine, StoreHost Host, StoreNode Store, ReadRequests Reads, Directories Directories);
 
 /// <summary>A node: the real store host, replica and request handlers, on a simulated disk and network.</summary>
 internal sealed class Node(World world, NodeId id) : IPeers
@@ -34,12 +35,14 @@ internal sealed class Node(World world, NodeId id) : IPeers
         var machine = _disk.Machine = new Machine(world, $"node {id}");
         var identity = NewIdentity(id, null);
         identity.AdoptClusterAsync("simulation", default).GetAwaiter().GetResult();
+        var directories = new Directories(world, machine);
         var services = new StoreHostServices(
             identity, grains: null!, locator: null!, _disk, new DoozerOptions { InMemory = true },
             machine, NullLogger.Instance, Metrics,
             (ulong)world.Random.NextInt64(), exception => world.Fail($"{machine.Name} stopped: {exception}"))
         {
             Peers = this,
+            Directories = directories,
         };
         var options = new ReplicaOptions
         {
@@ -50,7 +53,8 @@ internal sealed class Node(World world, NodeId id) : IPeers
         };
         var host = new StoreHost(StoreName, services, options, _disk.Load(StoreName), SnapshotCodec.Decode(world.Log.Genesis));
         var store = new StoreNode(host, services, new AuditTrail(NullLoggerFactory.Instance));
-        Process = new(machine, host, store, new(store, machine));
+        directories.Start(host.Watches);
+        Process = new(machine, host, store, new(store, machine), directories);
         host.Start();
         host.StartClock();
     }

@@ -1,0 +1,80 @@
+using Orleans.Concurrency;
+using Orleans.Doozer.Grains;
+using Orleans.Doozer.Runtime.Front;
+using Orleans.Doozer.Runtime.Placement;
+using Orleans.Doozer.Runtime.Stores;
+using Orleans.Doozer.Runtime.Watches;
+using Orleans.GrainDirectory;
+
+namespace Orleans.Doozer.Runtime.Grains;
+
+/// <summary>
+/// One directory of a node's replica. It applies the changes of its subtree in log order, matches them against the subscriptions
+/// rooted at the directory, and passes them on to its watched children (<see cref="DirectoryActivation"/>).
+/// </summary>
+[AcceptorQuorumPlacement, GrainDirectory(NodeGrainDirectory.Name), Orleans.Placement.Immovable, Reentrant]
+internal sealed class DirectoryGrain(StoreHosts stores, TimeProvider time) : Grain, IDirectoryGrain, IDirectoryLogGrain
+{
+    private string _path = null!;
+    private StoreHost _host = null!;
+    private DirectoryActivation? _state;
+    private ReadRequests? _reads;
+
+    private ReadRequests Reads
+    {
+        get
+        {
+            // Loading counts as use, so the activation stays while it is being read.
+            _state!.Load();
+            return _reads ??= new(stores.Get(_host.Store), time);
+        }
+    }
+
+    public override Task OnActivateAsync(CancellationToken cancellationToken)
+    {
+        var key = this.GetPrimaryKeyString();
+        if (!DirectoryGrainKeys.TryParse(key, out var store, out var node, out _path) || node != stores.Self.Value)
+        {
+            throw new DoozerException(
+                DoozerErrorCode.BadPath,
+                $"'{DoozerPath.Shorten(key)}' is not the key of a directory on node {stores.Self}; use GetDirectoryAsync");
+        }
+
+        _host = stores.GetHost(store);
+        _state = new(_host.Watches, _path, Deactivate);
+        _state.Load();
+        return Task.CompletedTask;
+    }
+
+    public override Task OnDeactivateAsync(DeactivationReason reason, CancellationToken cancellationToken)
+    {
+        _state?.Unload();
+        return Task.CompletedTask;
+    }
+
+    public Task<Revision> Apply(ChangeBatch batch) => Task.FromResult(_state!.Apply(batch));
+
+    public Task<GetReply> Get(string name, DoozerRead read) =>
+        Reads.GetAsync(new(DoozerPath.Combine(_path, name), read), CancellationToken.None);
+
+    public Task<ListReply> List(DoozerRead read, string? after) =>
+        Reads.ListAsync(new(_path, read, after), CancellationToken.None);
+
+    public Task<WalkReply> Walk(DoozerRead read, string? after) =>
+        Reads.WalkAsync(new(DoozerPath.Combine(_path, "**"), read, after, Limit: 0), CancellationToken.None);
+
+    public Task<ReadStatus> Subscribe(SubscribeRequest request, IDirectoryObserver observer) => Task.FromResult(
+        request is null || observer is null
+            ? HistoryRange.StatusOf(_host.Machine, DoozerErrorCode.MissingArgument, "Subscribe needs a request and an observer")
+            : _host.Observers.Subscribe(_path, request, observer));
+
+    public Task Unsubscribe(Guid id)
+    {
+        _host.Observers.Unsubscribe(id);
+        return Task.CompletedTask;
+    }
+
+    // Unlike DeactivateOnIdle, the context's method may be called from outside a turn.
+    private void Deactivate() =>
+        GrainContext.Deactivate(new(DeactivationReasonCode.ApplicationRequested, "The directory is no longer watched."));
+}
