@@ -19,6 +19,22 @@ if (builder.Configuration.GetValue<bool>("memory"))
 
 var app = builder.Build();
 app.MapPost("/orders/{shop}", (string shop, IGrainFactory grains) => grains.GetGrain<IShopGrain>(shop).OrderAsync());
+
+// The directory as a grain: list it, then follow its changes from the revision of the list.
+app.MapGet("/orders", async (IGrainFactory grains) =>
+{
+    var orders = await grains.GetDirectoryAsync("/orders");
+    var page = await orders.List();
+    return page.Status.Error is DoozerErrorCode.None or DoozerErrorCode.NoEntry
+        ? Results.Ok(new { Shops = page.Names, Next = page.Status.Revision.Next.Value })
+        : Results.Problem(page.Status.Detail);
+});
+
+app.MapGet("/orders/from/{revision}", (long revision, IGrainFactory grains, HttpResponse response, CancellationToken aborted) =>
+    new DirectorySubscriber(grains, "/orders", new Revision(revision)).RunAsync(
+        changes => response.WriteAsync(string.Concat(changes.Select(change => $"{change.Path} {change.Text}\n")), aborted),
+        aborted));
+
 app.Run($"http://127.0.0.1:{7200 + number}");
 
 internal interface IShopGrain : IGrainWithStringKey
