@@ -1,9 +1,10 @@
 using Orleans.Doozer.CodecCensus;
 
 // Writes silo/Native/Codecs.rd.xml. With --check it only compares, and exits with 1 if the file is stale.
+const string Command = "dotnet run --project tests/CodecCensus -c Release";
 if (args is not ([] or ["--check"]))
 {
-    Console.Error.WriteLine("usage: dotnet run --project tests/CodecCensus -c Release [-- --check]");
+    Console.Error.WriteLine($"usage: {Command} [-- --check]");
     return 2;
 }
 
@@ -28,10 +29,7 @@ if (committed.SequenceEqual(lines))
     return 0;
 }
 
-foreach (var line in lines.Except(committed).Select(line => $"+{line}").Concat(committed.Except(lines).Select(line => $"-{line}")))
-{
-    Console.Error.WriteLine(line);
-}
-
-Console.Error.WriteLine($"{path} is stale: a message, a grain interface or Orleans has changed. Run: {RuntimeDirectives.Command}");
+lines.Except(committed).ToList().ForEach(line => Console.Error.WriteLine($"+{line}"));
+committed.Except(lines).ToList().ForEach(line => Console.Error.WriteLine($"-{line}"));
+Console.Error.WriteLine($"{path} is stale: a message, a grain interface or Orleans has changed. Run: {Command}");
 return 1;

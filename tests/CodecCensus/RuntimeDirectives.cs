@@ -7,8 +7,6 @@ namespace Orleans.Doozer.CodecCensus;
 /// <summary>Formats types as an rd.xml file for the native compiler: sorted, one type per line.</summary>
 internal static class RuntimeDirectives
 {
-    public const string Command = "dotnet run --project tests/CodecCensus -c Release";
-
     public static IEnumerable<string> Format(IEnumerable<Type> types)
     {
         // Orleans loads these assemblies by name, so they need metadata even if none of their types is listed.

@@ -33,7 +33,8 @@ public sealed class MembershipTableJoiningTests
         await Task.WhenAny(inserting, time.FirstWait.Task);
 
         first.Status = SiloStatus.Active;
-        Assert.True(await tableOfFirst.UpdateRowAsync(first, read.TryGet(first.SiloAddress)!.Item2, read.Version.Next(), default));
+        var etag = read.TryGet(first.SiloAddress)!.Item2;
+        Assert.True(await tableOfFirst.UpdateRowAsync(first, etag, read.Version.Next(), default));
         Assert.True(await inserting);
     }
 

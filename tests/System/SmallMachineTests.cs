@@ -36,7 +36,7 @@ public sealed class SmallMachineTests
     [InlineData("prlimit --nofile=64", "may have 64 files and connections open")]
     [InlineData("prlimit --as=4000000000", "may use 3814 MiB of virtual memory, and .NET reserves 4500 at least: lift that limit, with 'ulimit -v unlimited'")]
     [InlineData("env DOTNET_GCHeapHardLimit=0x1800000", "may use 24 MiB of memory")]
-    [InlineData("env DOTNET_GCTotalPhysicalMemory=0x4800000", "less than 80 MiB of memory")]
+    [InlineData("env DOTNET_GCTotalPhysicalMemory=4800000", "less than 80 MiB of memory")]
     public async Task Doozerd_ThereIsTooLittleToStartWith_SaysOfWhat(string limited, string problem)
     {
         Skip.IfNot(OperatingSystem.IsLinux());

@@ -23,7 +23,7 @@ internal static class NativeCode
             && !(line.Contains(Skipped, StringComparison.Ordinal) && skippedTypes.Any(line.Contains)));
         if (found is not null)
         {
-            throw new MissingNativeCodeException($"doozerd lacks code; see \"Native build\" in silo/README.md. It logged: {found}");
+            throw new MissingNativeCodeException($"doozerd lacks code; see silo/README.md. It logged: {found}");
         }
     }
 }
