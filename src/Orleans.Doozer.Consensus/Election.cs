@@ -59,6 +59,7 @@ public sealed class Election(ConsensusTimes times, DeterministicRandom random)
     private long _deadline = long.MinValue;
     private long _lastHeard = long.MinValue / 2;
     private readonly SortedSet<NodeId> _granted = [];
+    private (long Round, long SinceMs) _succession = (-1, 0);
     private NodeId _preferred;
     private long _preferredMs = long.MinValue / 2;
 
@@ -161,6 +162,20 @@ public sealed class Election(ConsensusTimes times, DeterministicRandom random)
         }
 
         return new PreVote(Round, applied);
+    }
+
+    /// <summary>Begins or continues the pre-vote of a node that was offered leadership. Every heartbeat interrupts a pre-vote, so
+    /// a repeated offer continues the same round, and a heartbeat without the offer cancels it.</summary>
+    public PreVote AskAsSuccessor(Ballot leader, Slot applied, long nowMs)
+    {
+        if (Round != _succession.Round || nowMs - _succession.SinceMs > times.ElectionMaxMs)
+        {
+            _succession = (++Round, nowMs);
+            _granted.Clear();
+        }
+
+        IsAsking = true;
+        return new PreVote(Round, applied, leader);
     }
 
     /// <summary>Counts an answer.</summary>

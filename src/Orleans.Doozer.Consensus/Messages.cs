@@ -85,6 +85,8 @@ public sealed record HighestAccepted([property: Id(0)] long Round, [property: Id
 /// <param name="Confirmed">The last slot in which the receiver has accepted a batch under this ballot, 0 if it has only promised; null if its leader
 /// has heard neither. A receiver that knows less was started with an old copy of its disk.</param>
 /// <param name="RestMs">After how long the leader speaks again if nothing happens; 0 for as soon as usual. Only where all members can read it.</param>
+/// <param name="OffersLeadership">The receiver should take over once it has applied <paramref name="DecidedTo"/>. Set only where
+/// all members can read it.</param>
 [GenerateSerializer, Immutable, Alias("doozer.Heartbeat")]
 public sealed record Heartbeat(
     [property: Id(0)] Ballot Ballot,
@@ -94,7 +96,8 @@ public sealed record Heartbeat(
     [property: Id(4)] long Round,
     [property: Id(5)] bool IsLast = false,
     [property: Id(6)] Slot? Confirmed = null,
-    [property: Id(7)] long RestMs = 0) : PeerRequest;
+    [property: Id(7)] long RestMs = 0,
+    [property: Id(8)] bool OffersLeadership = false) : PeerRequest;
 
 /// <summary>Sender: a replica that follows. Receiver (leader): knows that it is heard and how far the follower is; fills the slots up
 /// to the follower's highest accepted one, in which a dead leader's entry may linger.</summary>
@@ -120,8 +123,11 @@ public sealed record AppliedReply([property: Id(0)] Slot Applied) : Message
 /// cannot unseat a healthy leader.</summary>
 /// <param name="Round">Which of the sender's attempts.</param>
 /// <param name="Applied">How far the sender is.</param>
+/// <param name="OfferedBy">The ballot of the leader that offered leadership to the sender, or zero. That leader's followers grant
+/// the pre-vote although they still hear it.</param>
 [GenerateSerializer, Immutable, Alias("doozer.PreVote")]
-public sealed record PreVote([property: Id(0)] long Round, [property: Id(1)] Slot Applied) : PeerRequest;
+public sealed record PreVote(
+    [property: Id(0)] long Round, [property: Id(1)] Slot Applied, [property: Id(2)] Ballot OfferedBy = default) : PeerRequest;
 
 /// <summary>Sender: a replica. Receiver (would-be candidate): goes on with a majority.</summary>
 /// <param name="Round">The attempt.</param>

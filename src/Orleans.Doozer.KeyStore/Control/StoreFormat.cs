@@ -26,8 +26,12 @@ public static class StoreFormat
     /// <summary>From here on a leader to whom nothing happens may speak less often (<see cref="Heartbeat.RestMs"/>). It came with the same version.</summary>
     public const int Rests = Stamps;
 
+    /// <summary>From here on a leader may rebalance votes and transfer leadership
+    /// (<see cref="Heartbeat.OffersLeadership"/>).</summary>
+    public const int Placement = 4;
+
     /// <summary>What this version reads.</summary>
-    public const int Newest = Stamps;
+    public const int Newest = Placement;
 
     /// <summary>The name of the file below <c>/ctl/node/ID</c>.</summary>
     public const string FileName = "format";

@@ -144,9 +144,10 @@ internal sealed class Leadership(ConsensusTimes times)
     /// <param name="heartbeat">What to say.</param>
     /// <param name="proposer">Knows what each has confirmed.</param>
     /// <param name="mayRest">Whether all understand that the next word comes later.</param>
+    /// <param name="successor">The follower that is offered leadership, or none.</param>
     /// <param name="nowMs">The time.</param>
     /// <param name="outbox">Where to.</param>
-    public void Send(Heartbeat heartbeat, Proposer proposer, bool mayRest, long nowMs, List<Outgoing> outbox)
+    public void Send(Heartbeat heartbeat, Proposer proposer, bool mayRest, NodeId successor, long nowMs, List<Outgoing> outbox)
     {
         // Of whom a message or an answer was lost may be gone, or may not know yet who leads.
         var rests = mayRest && nowMs - _proposedMs > times.LeaderSilenceMs && _followers.TrueForAll(follower => _heardMs.GetValueOrDefault(follower, long.MinValue) >= _sentMs);
@@ -155,7 +156,12 @@ internal sealed class Leadership(ConsensusTimes times)
         Announced(heartbeat.DecidedTo);
         foreach (var follower in _followers)
         {
-            outbox.Add(new(follower, heartbeat with { Confirmed = proposer.ConfirmedBy(follower), RestMs = RestMs }));
+            outbox.Add(new(follower, heartbeat with
+            {
+                Confirmed = proposer.ConfirmedBy(follower),
+                RestMs = RestMs,
+                OffersLeadership = follower == successor,
+            }));
         }
     }
 

@@ -46,6 +46,18 @@ internal sealed class PendingCommands(ReplicaOptions options)
         return true;
     }
 
+    /// <summary>Adds commands of the replica itself directly after the command that was added last, in the same batch.</summary>
+    public void AppendOwn(IReadOnlyList<Command> commands)
+    {
+        for (var i = 0; i < commands.Count; i++)
+        {
+            var encoded = CommandCodec.Encode(commands[i]);
+            _waiting.Enqueue((Own, encoded, null));
+            _waitingBytes += encoded.Length;
+            OwnCount++;
+        }
+    }
+
     /// <summary>What is in the batch that was taken last; null when not all of it was decoded already.</summary>
     public Command[]? Taken => _decoded.Count == _batch.Count ? [.. _decoded] : null;
 
@@ -61,10 +73,10 @@ internal sealed class PendingCommands(ReplicaOptions options)
         _batch.AddRange(_own);
         tokens.AddRange(_own.Select(_ => Own));
         _own.Clear();
-        while (_waiting.TryPeek(out var next) && tokens.Count < options.BatchCommands)
+        while (_waiting.TryPeek(out var next) && (next.Token == Own || tokens.Count < options.BatchCommands))
         {
             bytes += next.Command.Length;
-            if (tokens.Count > 0 && bytes > options.BatchBytes)
+            if (next.Token != Own && tokens.Count > 0 && bytes > options.BatchBytes)
             {
                 break;
             }
@@ -112,7 +124,7 @@ internal sealed class PendingCommands(ReplicaOptions options)
     {
         OwnCount = 0;
         _own.Clear();
-        foreach (var (token, _, _) in _waiting)
+        foreach (var (token, _, _) in _waiting.Where(waiting => waiting.Token != Own))
         {
             completions.Add(new(token, CommandFate.NotProposed, default, default));
         }

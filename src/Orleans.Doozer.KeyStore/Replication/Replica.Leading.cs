@@ -28,7 +28,22 @@ public sealed partial class Replica
             _leadership.Forget();
         }
 
-        var question = _election.Ask(Applied, nowMs);
+        SendToVoters(_election.Ask(Applied, nowMs), effects);
+    }
+
+    /// <summary>Accepts an offer of leadership once this node has caught up. The pre-vote comes first, so a successor that cannot
+    /// reach a majority does not unseat the leader.</summary>
+    private void OnLeadershipOffered(Heartbeat offer, long nowMs, Effects effects)
+    {
+        if (IsVoter && MayLead && _proposer.Phase == ProposerPhase.Idle && Applied >= offer.DecidedTo
+            && _leadership.Leader == offer.Ballot.Node && _leadership.Ballot == offer.Ballot)
+        {
+            SendToVoters(_election.AskAsSuccessor(offer.Ballot, Applied, nowMs), effects);
+        }
+    }
+
+    private void SendToVoters(PreVote question, Effects effects)
+    {
         foreach (var voter in _schedule!.For(Applied.Next).Voters)
         {
             effects.Messages.Add(new(voter, question));
@@ -54,6 +69,7 @@ public sealed partial class Replica
         }
         else if (_proposer.IsLeading)
         {
+            _transfer.Tick(nowMs);
             if (_leadership.IsRefreshDue(nowMs))
             {
                 RefreshFollowers();
@@ -71,9 +87,13 @@ public sealed partial class Replica
     /// <summary>One change at a time: the next is planned when the last is applied and its voters are in force.</summary>
     private void KeepVoters(long nowMs)
     {
-        if (_keeper.IsDue(nowMs) && _commands.OwnCount == 0 && _schedule!.Latest.From <= Applied.Next)
+        if (_keeper.IsDue(nowMs) && _commands.OwnCount == 0 && _schedule!.Latest.From <= Applied.Next && !_transfer.IsActive)
         {
             _commands.AddOwn(_keeper.Plan(_machine!.Current, _self, nowMs));
+            if (!_keeper.Successor.IsNone)
+            {
+                _transfer.TryBegin(_keeper.Successor, nowMs);
+            }
         }
     }
 
@@ -100,7 +120,8 @@ public sealed partial class Replica
 
     private void SendHeartbeat(long nowMs, Effects effects, bool isLast = false) => _leadership.Send(
         new Heartbeat(_proposer.Ballot, Applied, _schedule!.Latest.From, _machine!.ChainHash, _leases.Round, isLast), _proposer,
-        mayRest: !isLast && _format >= StoreFormat.Rests, nowMs, effects.Messages);
+        mayRest: !isLast && _format >= StoreFormat.Rests && !_transfer.IsActive,
+        successor: _transfer.IsOffered ? _transfer.Successor : NodeId.None, nowMs, effects.Messages);
 
     /// <summary>Asks whether this node still leads, for those who wait to prolong leases.</summary>
     private void PumpLeases(long nowMs, Effects effects)
@@ -145,6 +166,7 @@ public sealed partial class Replica
     private void StepDown(long nowMs, Effects effects)
     {
         _proposer.Stop();
+        _transfer.Reset();
         _pace.Forget();
         _leadership.Forget();
         _commands.GiveUp(effects.Completions);

@@ -101,6 +101,10 @@ public sealed partial class Replica
             _leadership.Left(heartbeat.Ballot);
             LeaderLeft(nowMs, effects);
         }
+        else if (heartbeat.OffersLeadership)
+        {
+            OnLeadershipOffered(heartbeat, nowMs, effects);
+        }
 
         return new HeartbeatReply(heartbeat.Ballot, Applied, _acceptor.Log.Highest, heartbeat.Round);
     }
@@ -139,9 +143,15 @@ public sealed partial class Replica
 
     private PreVoteReply OnPreVote(NodeId from, PreVote preVote, long nowMs) => new(
         preVote.Round,
-        !IsLeading && _election.MissesLeader(nowMs) && preVote.Applied + _options.CandidateLagSlots >= Applied && !GoesFirst(from, preVote, nowMs)
-            && (from == _self || _election.Prefers(from, nowMs)),
+        IsSuccessor(from, preVote)
+            || (!IsLeading && _election.MissesLeader(nowMs) && preVote.Applied + _options.CandidateLagSlots >= Applied
+                && !GoesFirst(from, preVote, nowMs) && (from == _self || _election.Prefers(from, nowMs))),
         _acceptor.Promised);
+
+    /// <summary>Returns whether this node's leader offered leadership to the candidate. The leader itself also knows whether the
+    /// offer still stands.</summary>
+    private bool IsSuccessor(NodeId from, PreVote preVote) =>
+        preVote.OfferedBy != Ballot.Zero && preVote.OfferedBy == Ballot && (!IsLeading || from == _transfer.Successor);
 
     /// <summary>When the leader left, all want to lead at the same moment. Of two that ask each other one gives way, or both would draw a ballot, and the
     /// lower one's leader would be unseated at once. It ends with the hurry: the other may not be heard by anybody.</summary>

@@ -33,6 +33,7 @@ public sealed partial class Replica
     private readonly VoterKeeper _keeper;
     private readonly LeaseKeeper _leases;
     private readonly Handover _handover;
+    private readonly LeadershipTransfer _transfer;
     private readonly Learner _learner;
     private readonly SnapshotPace _snapshots;
     private readonly ReadBatches _batches;
@@ -65,6 +66,7 @@ public sealed partial class Replica
         _keeper = new VoterKeeper(options.Voters, options.Times);
         _leases = new LeaseKeeper(self);
         _handover = new Handover(options.Times);
+        _transfer = new LeadershipTransfer(options.Times);
         _learner = new Learner(Slot.Zero);
         _isRemembered = persisted.Promised == Ballot.Zero;
         _batches = new ReadBatches(options.State.Format);
@@ -91,6 +93,9 @@ public sealed partial class Replica
 
     /// <summary>Who leads, as far as this node knows; none when nobody has been heard of.</summary>
     public NodeId Leader => IsLeading ? _self : _leadership.Leader;
+
+    /// <summary>Gets the voter to which this leader is transferring leadership, or none.</summary>
+    public NodeId Successor => _transfer.Successor;
 
     /// <summary>The ballot of the leader, or the highest ballot seen.</summary>
     public Ballot Ballot => _proposer.IsLeading ? _proposer.Ballot : _leadership.Ballot;
@@ -152,9 +157,11 @@ public sealed partial class Replica
     public void Propose(long token, byte[] command, Effects effects)
     {
         // It comes from another node, of another version perhaps. Once it was decided, every member that cannot read it would stop at it for ever.
+        Command? decoded = null;
         CommandFate? refusal = !IsLeading || !MayLead ? CommandFate.NotProposed
             // Until it has applied what leaders before it proposed, the store may have come further than it knows.
-            : !CommandCodec.TryDecode(command, out var decoded, _format) ? (Applied < _proposer.FillTo ? CommandFate.NotProposed : CommandFate.Unreadable)
+            : !CommandCodec.TryDecode(command, out decoded, _format)
+                ? (Applied < _proposer.FillTo ? CommandFate.NotProposed : CommandFate.Unreadable)
             // Old votes may hold such a command, but a new one would bypass the rules for /ctl.
             : decoded.IsLegacy ? CommandFate.Unreadable
             : _keeper.AwaitsVoters(_machine!, Voters!, decoded) ? CommandFate.NotProposed
@@ -164,6 +171,10 @@ public sealed partial class Replica
         if (refusal is { } fate)
         {
             effects.Completions.Add(new(token, fate, default, default));
+        }
+        else if (_options.Voters.Placement is not null)
+        {
+            _commands.AppendOwn(PlacementFiles.Pin(decoded!));
         }
     }
 
@@ -199,7 +210,8 @@ public sealed partial class Replica
             {
                 SendBatch(BatchCodec.Empty, nowMs, effects);
             }
-            else if (_commands.Waiting > 0 && _proposer.InFlight < _options.PipelinedBatches && IsBatchDue(nowMs, effects))
+            else if (_commands.Waiting > 0 && !_transfer.IsActive && _proposer.InFlight < _options.PipelinedBatches
+                && IsBatchDue(nowMs, effects))
             {
                 var waiting = _commands.Waiting;
                 var batch = _commands.TakeBatch(_proposer.Next, _format >= StoreFormat.Stamps ? Math.Clamp(WallMs, 0, StoreTime.LastMs) : 0);
@@ -243,7 +255,9 @@ public sealed partial class Replica
             return;
         }
 
-        if (_leadership.IsAnnouncementDue(Applied, _proposer.InFlight == 0, nowMs))
+        var isIdle = _proposer.InFlight == 0;
+        var offers = isIdle && _transfer.TryOffer();
+        if (_leadership.IsAnnouncementDue(Applied, isIdle, nowMs) || offers)
         {
             SendHeartbeat(nowMs, effects);
         }
@@ -270,7 +284,8 @@ public sealed partial class Replica
         var dueMs = _proposer.Phase switch
         {
             ProposerPhase.Idle => _election.DueMs,
-            ProposerPhase.Leading when _proposer.InFlight == 0 && _commands.OwnCount == 0 => _leadership.HeartbeatDueMs,
+            ProposerPhase.Leading when _proposer.InFlight == 0 && _commands.OwnCount == 0 && !_transfer.IsActive =>
+                _leadership.HeartbeatDueMs,
             _ => nowMs,
         };
         var shortestMs = _election.IsHurried(nowMs) && IsVoter && MayLead ? 1 : TickMs;

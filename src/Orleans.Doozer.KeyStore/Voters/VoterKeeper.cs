@@ -8,9 +8,12 @@ namespace Orleans.Doozer.KeyStore;
 /// votes to nodes that have caught up, and takes those of nodes that fell silent (design, section 6; Doozer's member.go and
 /// peer/peer.go). It only writes files: what they mean for the votes is the log's business.
 /// </summary>
-internal sealed class VoterKeeper(VoterOptions options, ConsensusTimes times)
+internal sealed partial class VoterKeeper(VoterOptions options, ConsensusTimes times)
 {
     private const long IntervalMs = 250;
+
+    // An idle leader plans just before its next heartbeat, when the last replies are a full interval old, plus its timer's delay.
+    private const long TimerSlackMs = 100;
     private readonly SortedDictionary<NodeId, Seen> _seen = [];
     private readonly SortedSet<NodeId> _unseated = [];
     private readonly SortedDictionary<NodeId, long> _unwellMs = [];     // voters whose disk is bad, and since when
@@ -75,7 +78,7 @@ internal sealed class VoterKeeper(VoterOptions options, ConsensusTimes times)
     /// are in force.</summary>
     public List<Command> Plan(StoreView view, NodeId self, long nowMs)
     {
-        _plannedMs = nowMs;
+        (_plannedMs, Successor) = (nowMs, NodeId.None);
         var slots = ControlFiles.VoterSlots(view);
         var voters = ControlFiles.Voters(view);
 
@@ -94,11 +97,12 @@ internal sealed class VoterKeeper(VoterOptions options, ConsensusTimes times)
         var candidates = registered.Where(node => node != self && !voters.Contains(node) && IsCandidate(view, node, silent, SteadyMs(voters.Count), nowMs)).ToList();
         var stay = voters.Except(silent).ToList();
         var planner = new QuorumPlanner(view);
-        var writes = VoterPlan.Make(slots, answering, silent, planner.Order(stay, candidates), options.Count);
-        if (writes.Count == 0 && candidates.Count > 0 && _unwellMs.Count == 0 && MayMove(voters, self, nowMs))
+        var ordered = planner.Choose(stay, candidates, candidates.Count, _ => 0);
+        var writes = VoterPlan.Make(slots, answering, silent, ordered, options.Count);
+        writes.AddRange(UpdatePlacementFiles(view, self, nowMs));
+        if (writes.Count == 0 && Rebalance(view, planner, candidates, self, nowMs) is var (from, to))
         {
-            var movable = voters.Where(voter => voter != self && slots.Count(slot => slot.Voter == voter) == 1).ToList();
-            writes.AddRange(planner.FindMove(voters, movable, candidates) is var (from, to) ? [VoterPlan.Hold(slots.First(slot => slot.Voter == from), to)] : []);
+            writes.Add(VoterPlan.Move(slots, from, to));
         }
 
         _unseated.UnionWith(slots.Where(slot => silent.Contains(slot.Voter) && writes.Exists(write => write.Write.Path == slot.Path))
@@ -128,7 +132,10 @@ internal sealed class VoterKeeper(VoterOptions options, ConsensusTimes times)
 
     /// <summary>Whether all is well, and stays so if the node that would get the vote has died a moment ago.</summary>
     private bool MayMove(IReadOnlyList<NodeId> voters, NodeId self, long nowMs) => voters.Count > 2 && voters.All(voter => voter == self
-        || (_seen.TryGetValue(voter, out var seen) && seen.IsCaughtUp && nowMs - seen.HeardMs <= Math.Max(IntervalMs, times.RestMs) && nowMs - seen.SteadySinceMs >= options.SteadyMs));
+        || IsSteady(voter, options.SteadyMs, nowMs));
+
+    private bool IsSteady(NodeId node, long forMs, long nowMs) => _seen.TryGetValue(node, out var seen) && seen.IsCaughtUp
+        && nowMs - seen.HeardMs <= Math.Max(IntervalMs, times.RestMs + TimerSlackMs) && nowMs - seen.SteadySinceMs >= forMs;
 
     // While the only voter has the only copy, a node that dies just as it gets its vote costs less than each moment that passes.
     private long SteadyMs(int voters) => voters == 1 && options.FirstCount > 1 ? Math.Min(options.SteadyMs, IntervalMs) : options.SteadyMs;

@@ -25,4 +25,15 @@ public sealed record VoterOptions
 
     /// <summary>After so long it takes them all the same: the others may never come. Default 10,000.</summary>
     public long FirstPatienceMs { get; init; } = 10_000;
+
+    /// <summary>Gets the placement toward which the leader rebalances its store. With null, the default, it moves a vote only to
+    /// improve the spread across zones and hosts, and never transfers leadership.</summary>
+    public ClusterPlacement? Placement { get; init; }
+
+    /// <summary>Gets the name of this store in <see cref="Placement"/>.</summary>
+    public string Store { get; init; } = "";
+
+    /// <summary>Gets how long a voter must answer without a pause before it is offered leadership. A node that has just started
+    /// is slow, and may be in a crash loop.</summary>
+    public long SuccessorSteadyMs => 5 * SteadyMs;
 }

@@ -64,6 +64,14 @@ internal static class VoterPlan
     public static Command Hold(VoterSlot slot, NodeId node) =>
         new(null, WriteKind.Set, slot.Path, node.IsNone ? default : Encoding.UTF8.GetBytes(node.Value), slot.Revision);
 
+    /// <summary>Moves one vote, provided that no voter changed since the move was planned. A move by an earlier leader or by a
+    /// client may still be undecided, and the two together could replace a majority or give one node two slots.</summary>
+    public static Command Move(IReadOnlyList<VoterSlot> slots, NodeId from, NodeId to) => new(null, new(
+        [.. slots.OrderBy(slot => slot.Voter != from).ThenBy(slot => slot.Voter.IsNone).Take(DoozerTransaction.MaxParts - 1)
+            .Select(slot => new DoozerCompare(slot.Path, CompareKind.At, slot.Revision))],
+        [new(WriteKind.Set, slots.First(slot => slot.Voter == from).Path, Encoding.UTF8.GetBytes(to.Value))],
+        []));
+
     /// <summary>How many empty slots to fill and how many slots to add.</summary>
     /// <param name="voters">How many voters there are, the newcomers that replace one included.</param>
     /// <param name="empty">How many slots are empty.</param>

@@ -1,0 +1,38 @@
+using System.IO.Hashing;
+using System.Text;
+using Orleans.Doozer.Consensus;
+using Orleans.Doozer.KeyStore;
+
+namespace Orleans.Doozer;
+
+/// <summary>The default policy. It spreads each store's acceptors across zones, then across hosts, and then prefers the nodes
+/// with the fewest votes so far. The acceptor that leads the fewest stores so far becomes the preferred leader.</summary>
+public sealed class BalancedPlacementPolicy : IQuorumPlacementPolicy
+{
+    /// <inheritdoc/>
+    public string Name => "balanced";
+
+    /// <inheritdoc/>
+    public IReadOnlyList<StorePlacement> Place(PlacementRequest request)
+    {
+        ArgumentNullException.ThrowIfNull(request);
+        var planner = new QuorumPlanner(request.Nodes);
+        var nodes = request.Nodes.Select(node => node.Id).ToList();
+        var votes = nodes.ToDictionary(node => node, _ => 0);
+        var leads = nodes.ToDictionary(node => node, _ => 0);
+        var placements = new List<StorePlacement>();
+        foreach (var store in request.Stores)
+        {
+            var acceptors = planner.Choose([], nodes, request.AcceptorCount, node => (votes[node], Affinity(store, node)));
+            var leader = acceptors.MinBy(node => (leads[node], Affinity(store, node)));
+            acceptors.ForEach(node => votes[node]++);
+            leads[leader]++;
+            placements.Add(new(acceptors, leader));
+        }
+
+        return placements;
+    }
+
+    // Breaking ties by a hash of the pair, as in rendezvous hashing, keeps more votes in place when a node joins or leaves.
+    private static ulong Affinity(string store, NodeId node) => XxHash3.HashToUInt64(Encoding.UTF8.GetBytes($"{store}/{node}"));
+}
