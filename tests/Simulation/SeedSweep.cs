@@ -14,6 +14,8 @@ internal sealed class SeedSweep(ulong first, ulong seeds, TimeSpan limit, int th
     private ulong _ran;
     private long _failed;
     private long _events;
+    private long _moves;
+    private long _transfers;
     private TimeSpan _reported;
     private Exception? _broken;
 
@@ -68,6 +70,8 @@ internal sealed class SeedSweep(ulong first, ulong seeds, TimeSpan limit, int th
         {
             _ran++;
             _events += result.Events;
+            _moves += result.Moves;
+            _transfers += result.Transfers;
             if (result.Failure is not null)
             {
                 _failed++;
@@ -84,5 +88,8 @@ internal sealed class SeedSweep(ulong first, ulong seeds, TimeSpan limit, int th
 
     private string Figures() => string.Create(
         CultureInfo.InvariantCulture,
-        $"seeds {first} to {first + Math.Max(_taken, 1) - 1}: {_ran} run, {_failed} failed, {_events} events, {_clock.Elapsed.TotalSeconds:F0} s, {_ran / _clock.Elapsed.TotalMinutes:F0} seeds per minute with {threads} at a time");
+        $"seeds {first} to {first + Math.Max(_taken, 1) - 1}: {_ran} run, {_failed} failed, {_events} events, "
+        + $"{_moves} vote moves, {_transfers} leadership transfers, "
+        + $"{_clock.Elapsed.TotalSeconds:F0} s, "
+        + $"{_ran / _clock.Elapsed.TotalMinutes:F0} seeds per minute with {threads} at a time");
 }

@@ -25,12 +25,18 @@ internal sealed class Checker
         Model = new Model(snapshot.View, world.Options.Requests);
         _kept = new(world.Options.State, snapshot.Revision.Value);
         Loyalty = new(world);
+        Rebalancing = new(world);
         _slots.Add(new([], snapshot.ChainHash, snapshot.Revision.Value, new Slot(1)));
     }
 
     public Model Model { get; }
 
     public Loyalty Loyalty { get; }
+
+    public Rebalancing Rebalancing { get; }
+
+    /// <summary>Gets the state after the last decided slot.</summary>
+    public StoreView Current => _machine.Current;
 
     /// <summary>The last slot for which a change of voters was ever proposed: above <see cref="Applied"/> it may still be decided.</summary>
     public Slot LastVoterChange { get; private set; }
@@ -66,6 +72,7 @@ internal sealed class Checker
     {
         _votes.Started(node);
         Loyalty.Forget(node);
+        Rebalancing.Started(node);
         _seen[node.Index] = Slot.Zero;
         CheckApplied(node);
     }
@@ -80,6 +87,8 @@ internal sealed class Checker
     /// <summary>A node sends a message to another, or to itself.</summary>
     public void Sent(SimNode node, Outgoing message)
     {
+        Rebalancing.Sent(node, message);
+
         // A promise that was drawn must be on the own disk before anybody else hears of it; Votes.Started checks it at the restart.
         if (message is { Message: Prepare prepare } && message.To != node.Id)
         {
@@ -219,6 +228,11 @@ internal sealed class Checker
             _votes.IsDecided(entry, configuration),
             "decided", $"node {node.Index} applied slot {entry.Slot} without a majority of {configuration} behind it");
         var outcomes = _machine.Apply(entry.Slot, entry.Batch);
+        if (IsVoterChange(entry.Batch))
+        {
+            Rebalancing.Decided(entry, outcomes);
+        }
+
         _machine.ForgetBelow(entry.Slot);
         var changes = Model.Events.Count;
         _stamps.Decided(entry.Batch);

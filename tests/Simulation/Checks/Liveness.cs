@@ -47,10 +47,57 @@ internal sealed class Liveness(World world, Operator @operator)
 
         // A clock may still stand still.
         world.Queue.RunUntil(world.Queue.NowUs + Nemesis.LongestStallUs);
+        if (world.Options.Stores > 1)
+        {
+            AwaitPlacement(3 * boundUs);
+        }
+
         Await(boundUs, "somebody leads", () => Lead() != Ballot.Zero);
-        var lead = Lead();
+        var (lead, moves) = (Lead(), world.Checker.Rebalancing.Moves);
         world.Queue.RunUntil(world.Queue.NowUs + (1_000 * ((3 * times.LeaderSilenceMs) + (5 * times.ElectionMaxMs))));
         SimFailure.Require(Lead() == lead, "steady lead", $"{lead} led, then {Lead()}, though nothing had happened. {Describe()}");
+        SimFailure.Require(
+            world.Options.Stores == 1 || world.Checker.Rebalancing.Moves == moves,
+            "placement", $"a vote moved after the store had reached its placement. {Describe()}");
+    }
+
+    /// <summary>Waits until the store has reached its placement and stayed there for longer than any timer of the
+    /// leader.</summary>
+    private void AwaitPlacement(long boundUs)
+    {
+        var quietUs = 1_500 * (world.Options.VoterSilenceMs + world.Options.VoterSteadyMs + world.Options.Times.LeaderSilenceMs);
+        var (state, sinceUs) = ((Lead(), world.Checker.LatestConfiguration), world.Queue.NowUs);
+        Await(boundUs, "the store reaches its placement and stays there", () =>
+        {
+            if (state != (Lead(), world.Checker.LatestConfiguration) || !IsPlaced())
+            {
+                (state, sinceUs) = ((Lead(), world.Checker.LatestConfiguration), world.Queue.NowUs);
+            }
+
+            return world.Queue.NowUs - sinceUs >= quietUs;
+        });
+    }
+
+    private bool IsPlaced()
+    {
+        var view = world.Checker.Current;
+        if (StoreFormat.Of(view) < StoreFormat.Placement)
+        {
+            return true;
+        }
+
+        if (world.Find(Lead().Node)?.Placement?.FindTarget(SimNode.StoreName, view, out _) is not { } target
+            || !PlacementFiles.PresentMembers(view).SequenceEqual(Live().Select(node => node.Id).Order()))
+        {
+            return false;
+        }
+
+        // Votes move only while there are at least three voters and all of them are healthy, and never out of a double slot.
+        var voters = world.Checker.LatestConfiguration.Voters;
+        var canMove = voters.Count >= 3 && voters.All(voter => world.Find(voter)!.IsUp)
+            && ControlFiles.VoterSlots(view).Count(slot => !slot.Voter.IsNone) == voters.Count;
+        return (!canMove || voters.SequenceEqual(target.Voters.Order()))
+            && (!voters.Contains(target.Leader) || Lead().Node == target.Leader);
     }
 
     private Ballot Lead() => Live().Select(node => node.Replica!).Where(replica => replica.IsLeading).Select(replica => replica.Ballot).DefaultIfEmpty().Max();

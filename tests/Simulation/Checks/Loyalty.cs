@@ -28,8 +28,11 @@ internal sealed class Loyalty(World world)
             _heard[node.Index] = (ballot, nowMs);
         }
 
+        // Rebalancing checks that a successor really has an offer from this leader.
+        var isSuccessor = message is PreVote preVote && preVote.OfferedBy != Ballot.Zero
+            && preVote.OfferedBy == node.Replica!.Ballot;
         SimFailure.Require(
-            reply is not PreVoteReply { Granted: true } || !_heard.TryGetValue(node.Index, out var heard)
+            isSuccessor || reply is not PreVoteReply { Granted: true } || !_heard.TryGetValue(node.Index, out var heard)
                 || nowMs - heard.Ms >= world.Options.Times.ElectionMinMs || node.Replica!.Acceptor.Promised > heard.Ballot,
             "loyalty", $"node {node.Index} would vote for {from}, though it hears its leader");
     }

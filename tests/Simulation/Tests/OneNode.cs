@@ -12,10 +12,14 @@ internal sealed class OneNode
     public static readonly NodeId A = NodeId.Parse("A");
     public static readonly NodeId B = NodeId.Parse("B");
 
-    public OneNode(IEnumerable<NodeId> voters, PersistedState? persisted = null, int slots = 0, long alpha = Alpha, long logMemoryBytes = 16 << 20, NodeId[]? others = null, bool areNew = false)
+    public OneNode(IEnumerable<NodeId> voters, PersistedState? persisted = null, int slots = 0, long alpha = Alpha,
+        long logMemoryBytes = 16 << 20, NodeId[]? others = null, bool areNew = false, ClusterPlacement? placement = null)
     {
         var genesis = voters.Concat(others ?? []).Select(Registered).Concat(voters.Select((voter, i) => Cal(i, voter.Value)))
             .Concat(areNew ? voters.Select(ControlFiles.Reads) : []).ToList();
+        genesis.AddRange(placement is null ? [] : voters.Select(voter => new Command(
+            null, WriteKind.Set, ControlFiles.NodeFile(voter, PlacementFiles.Fingerprint),
+            Encoding.UTF8.GetBytes(placement.Fingerprint), Revision.Missing)));
         var machine = StateMachine.CreateGenesis(genesis, new() { History = 10 });
         for (var slot = 1; slot <= slots; slot++)
         {
@@ -25,7 +29,13 @@ internal sealed class OneNode
         Hash = machine.ChainHash;
         var first = new ConfigurationChange(new(1), new(voters));
         var snapshot = SnapshotCodec.Decode(SnapshotCodec.Encode(machine.CaptureAt(new(slots)), [first]));
-        Replica = new(Self, new() { Alpha = alpha, LogMemoryBytes = logMemoryBytes }, persisted ?? PersistedState.Empty, snapshot, 1);
+        var options = new ReplicaOptions
+        {
+            Alpha = alpha,
+            LogMemoryBytes = logMemoryBytes,
+            Voters = new() { Placement = placement, Store = "default" },
+        };
+        Replica = new(Self, options, persisted ?? PersistedState.Empty, snapshot, 1);
     }
 
     public Replica Replica { get; }

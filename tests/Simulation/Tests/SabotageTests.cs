@@ -47,6 +47,8 @@ public class SabotageTests
     [InlineData((int)Sabotage.GrantsWhoeverAsks, 20)]
     [InlineData((int)Sabotage.CountsOnTheSilence, 800)]
     [InlineData((int)Sabotage.RestsWithoutAWord, 20)]
+    [InlineData((int)Sabotage.PolicyDiffersByNode, 5)]
+    [InlineData((int)Sabotage.TakesOverWithoutOffer, 5)]
     public void Checkers_Sabotage_CaughtWithinSeeds(int sabotage, int seeds) =>
         Assert.NotNull(SabotageTable.FirstCatch((Sabotage)sabotage, seeds));
 

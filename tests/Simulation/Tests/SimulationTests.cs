@@ -26,6 +26,16 @@ public class SimulationTests
     public void Leases_UnreliableTenants_AreLostBeforeTheyExpire() => Assert.All(
         Enumerable.Range(1, 10), seed => Assert.Null(SimRun.Run((ulong)seed, options: SimOptions.UnreliableTenants).Failure));
 
+    /// <summary>The workload that exposes <see cref="Sabotage.PolicyDiffersByNode"/> must pass without that bug.</summary>
+    [Fact]
+    public void Placement_HealthyCluster_MovesVotesAndLeadershipAndConverges()
+    {
+        var results = Enumerable.Range(1, 5).Select(seed => SimRun.Run((ulong)seed, options: SimOptions.Rebalancing)).ToList();
+
+        Assert.All(results, result => Assert.Null(result.Failure));
+        Assert.Contains(results, result => result is { Moves: > 0, Transfers: > 0 });
+    }
+
     // Regression seeds: each one once exposed a bug.
     [Fact]
     public void Replica_SeedsOfFormerFaults_SafeAndLive()

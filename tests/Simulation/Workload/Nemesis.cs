@@ -31,6 +31,8 @@ internal sealed class Nemesis
         Enable(options.FlippedBits, FlipBit);
         Enable(options.Upgrades, Upgrade);
         Enable(options.HangUps, world.HangUps.Mistake);
+        Enable(options.Reconfigurations, Reconfigure);
+        world.Checker.Rebalancing.Offered = _faults.Count > 0 ? DisturbTransfer : null;
         world.Checker.VotersReplaced = options.Wipes ? LoseFormerVoter : null;
         world.Checker.LeaseProposed = options is { Crashes: true, Tenants: > 0 } ? FailSoon : null;
         if (_faults.Count > 0)
@@ -54,6 +56,12 @@ internal sealed class Nemesis
             if (node.Frozen)
             {
                 node.Thaw();
+            }
+
+            if (node.HasExtraStore)
+            {
+                node.Crash();
+                node.HasExtraStore = false;
             }
 
             node.Restart();
@@ -262,11 +270,34 @@ internal sealed class Nemesis
         }
     }
 
+    /// <summary>Aims one of the run's faults at a party to a leadership transfer.</summary>
+    private void DisturbTransfer(SimNode leader, SimNode successor)
+    {
+        if (!Stopped && _random.Chance(300))
+        {
+            _world.Queue.After(_random.Between(0, _world.Options.DelayMaxUs), () =>
+            {
+                if (!Stopped)
+                {
+                    _random.Pick(_faults)(_random.Chance(300) ? leader : successor);
+                }
+            });
+        }
+    }
+
+    /// <summary>Restarts a node with a different store list, or with the common one again.</summary>
+    private void Reconfigure(SimNode node)
+    {
+        _world.Trace.Add("reconfigure", node.Index);
+        CrashOne(node);
+        node.HasExtraStore = !node.HasExtraStore;
+    }
+
     private void Upgrade(SimNode node)
     {
         _world.Trace.Add("upgrade", node.Index);
         CrashOne(node);
-        node.Format = (int)_random.Of(World.Newer, World.Newer, StoreFormat.Newest, StoreFormat.First);
+        node.Format = (int)_random.Of(World.Newer, World.Newer, StoreFormat.Newest, StoreFormat.Stamps, StoreFormat.First);
     }
 
     private bool CanLoseDisk(SimNode node) =>

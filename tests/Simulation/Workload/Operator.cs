@@ -81,6 +81,13 @@ internal sealed class Operator
             {
                 Write(zone, $"{node.Index / 2}", Revision.Clobber, byNode: true);
             }
+
+            var recorded = ControlFiles.NodeFile(node.Id, PlacementFiles.Fingerprint);
+            if (node is { Registered: true, HasState: true, Placement.Fingerprint: var fingerprint } && IsIdle
+                && _world.Checker.Model.Get(recorded)?.Value != fingerprint)
+            {
+                Write(recorded, fingerprint, new(_world.Checker.Model.Get(recorded)?.Revision ?? 0), byNode: true);
+            }
         }
 
         if (_world.Options.AutomaticVoters == 0)

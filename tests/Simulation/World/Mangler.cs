@@ -32,6 +32,7 @@ internal sealed class Mangler(World world)
         {
             (Sabotage.AcceptAnnouncesItself, Accept accept) => accept with { DecidedTo = accept.Entry.Slot },
             (Sabotage.RestsWithoutAWord, Heartbeat beat) => beat with { RestMs = 0 },
+            (Sabotage.TakesOverWithoutOffer, Heartbeat beat) => beat with { OffersLeadership = true },
             _ => message,
         };
     }

@@ -134,4 +134,10 @@ internal enum Sabotage
 
     /// <summary>A leader takes those who followed it a moment ago for followers still: they had to wait for its silence before they vote for another.</summary>
     CountsOnTheSilence,
+
+    /// <summary>The placement policy has the same name on all nodes, but a different result on each.</summary>
+    PolicyDiffersByNode,
+
+    /// <summary>A follower takes every heartbeat for an offer of leadership.</summary>
+    TakesOverWithoutOffer,
 }

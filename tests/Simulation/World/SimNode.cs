@@ -95,7 +95,8 @@ internal sealed partial class SimNode
 
         try
         {
-            Replica = new Replica(Id, _world.Options.ForReplica(AlphaError(), Format), persisted, snapshot, _random.Next());
+            var options = _world.Options.ForReplica(AlphaError(), Format, ConfigurePlacement());
+            Replica = new Replica(Id, options, persisted, snapshot, _random.Next());
         }
         catch (NewerStoreException problem)
         {
@@ -408,7 +409,13 @@ internal sealed partial class SimNode
     {
         Replica!.MayLead = MayLead;
         _mangler.Ticks(Replica!, NowMs, _driver!.Effects);
+        var life = Life;
         Step(static (replica, nowMs, effects) => replica.Tick(nowMs, effects));
+        if (life == Life)
+        {
+            _world.Checker.Rebalancing.Ticked(this, NowMs);
+        }
+
         ScheduleTick();
     }
 }

@@ -36,6 +36,18 @@ internal sealed record SimOptions
     public static SimOptions UnreliableTenants { get; } =
         IdleCluster with { InitialVoters = 3, DurationUs = 15_000_000, Tenants = 60, HoldUs = 6_000_000, ClientFaults = true };
 
+    /// <summary>Five healthy nodes whose store is rebalanced while a client writes.</summary>
+    public static SimOptions Rebalancing { get; } = IdleCluster with
+    {
+        InitialVoters = 3,
+        Spares = 2,
+        Clients = 1,
+        DurationUs = 4_000_000,
+        AutomaticVoters = 3,
+        VoterSteadyMs = 100,
+        Stores = 7,
+    };
+
     public int InitialVoters { get; init; }
 
     public int Spares { get; init; }
@@ -153,6 +165,12 @@ internal sealed record SimOptions
     /// <summary>Up to how many votes the leader gives; 0: the operator alone does.</summary>
     public int AutomaticVoters { get; init; }
 
+    /// <summary>Gets the number of stores that the placement policy assigns. The run simulates the last of them.</summary>
+    public int Stores { get; init; } = 1;
+
+    /// <summary>Gets whether nodes restart with a different store list for a while.</summary>
+    public bool Reconfigurations { get; init; }
+
     public long VoterSilenceMs { get; init; }
 
     public long VoterSteadyMs { get; init; }
@@ -240,8 +258,13 @@ internal sealed record SimOptions
             LogMemoryBytes = random.Of(long.MaxValue, 0, 300, 3_000),
             BusyUs = random.Of(0, 300, 5_000, 20_000),
         };
-        return WithTimes(WithLeases(options, random), random) with { HangUps = random.Chance(600) };
+        return WithPlacement(WithTimes(WithLeases(options, random), random) with { HangUps = random.Chance(600) }, random);
     }
+
+    private static SimOptions WithPlacement(SimOptions options, DeterministicRandom random) =>
+        options.AutomaticVoters > 0 && random.Chance(500)
+            ? options with { Stores = (int)random.Between(2, 20), Reconfigurations = random.Chance(300) }
+            : options;
 
     /// <summary>Adds what came later still. What is allowed must work. Only to the network the times have to be fitted, as by an operator.</summary>
     private static SimOptions WithTimes(SimOptions options, DeterministicRandom random)
@@ -296,7 +319,7 @@ internal sealed record SimOptions
         };
     }
 
-    public ReplicaOptions ForReplica(long alphaError, int format = StoreFormat.First) => new()
+    public ReplicaOptions ForReplica(long alphaError, int format = StoreFormat.First, ClusterPlacement? placement = null) => new()
     {
         Alpha = Math.Max(Alpha + alphaError, 1),
         Times = Times,
@@ -309,6 +332,14 @@ internal sealed record SimOptions
         SnapshotBytes = SnapshotBytes,
         LogMemoryBytes = LogMemoryBytes,
         State = State with { Format = format },
-        Voters = new() { Count = AutomaticVoters, SilenceMs = VoterSilenceMs, SteadyMs = VoterSteadyMs, ForgetMs = ForgetMs },
+        Voters = new()
+        {
+            Count = AutomaticVoters,
+            SilenceMs = VoterSilenceMs,
+            SteadyMs = VoterSteadyMs,
+            ForgetMs = ForgetMs,
+            Placement = placement,
+            Store = SimNode.StoreName,
+        },
     };
 }

@@ -6,7 +6,14 @@ namespace Orleans.Doozer.Simulation;
 /// <summary>How a run ended.</summary>
 internal sealed record SimResult(
     ulong Seed, SimOptions Options, ulong Hash, long Events, long Slots, long Writes, string? Check, string? Failure,
-    IReadOnlyList<string> LastEvents);
+    IReadOnlyList<string> LastEvents)
+{
+    /// <summary>Gets the number of votes that were moved.</summary>
+    public int Moves { get; init; }
+
+    /// <summary>Gets the number of leadership transfers that were offered.</summary>
+    public int Transfers { get; init; }
+}
 
 /// <summary>A run: faults and safety first, then everything heals and must go on.</summary>
 internal static class SimRun
@@ -24,6 +31,7 @@ internal static class SimRun
         {
             Sabotage.RestsWithoutAWord => SimOptions.IdleCluster,
             Sabotage.CountsFromTheAnswer => SimOptions.UnreliableTenants,
+            Sabotage.PolicyDiffersByNode => SimOptions.Rebalancing,
             _ => null,
         };
         World? world = null;
@@ -49,7 +57,12 @@ internal static class SimRun
 
         return new(
             seed, world?.Options ?? new(), world?.Trace.Hash ?? 0, world?.Queue.Executed ?? 0, world?.Checker.Applied.Value ?? 0,
-            clients.Sum(client => client.Done), failure?.Check, failure?.Message, failure is null ? [] : [.. world?.Trace.Last() ?? []]);
+            clients.Sum(client => client.Done), failure?.Check, failure?.Message,
+            failure is null ? [] : [.. world?.Trace.Last() ?? []])
+        {
+            Moves = world?.Checker.Rebalancing.Moves ?? 0,
+            Transfers = world?.Checker.Rebalancing.Offers ?? 0,
+        };
     }
 
     private static void RunPhases(World world, List<Client> clients)
