@@ -1,5 +1,6 @@
 using Orleans.Doozer;
 using Orleans.Doozer.Consensus;
+using Orleans.Doozer.KeyStore;
 
 namespace Orleans.Hosting;
 
@@ -24,7 +25,8 @@ public sealed class DoozerOptions
     /// <summary>Gets or sets the cluster name, which is stored in <c>/ctl/name</c>. The default is <c>local</c>.</summary>
     public string ClusterName { get; set; } = "local";
 
-    /// <summary>Gets the names of the stores. The default is one store named <c>default</c>.</summary>
+    /// <summary>Gets the names of the stores. The default is one store named <c>default</c>. The votes and leaders
+    /// of several stores are spread over the silos while all silos have the same list.</summary>
     public IList<string> Stores { get; } = ["default"];
 
     /// <summary>Gets or sets the address that the node publishes in <c>/ctl/node/ID/addr</c>: its TCP endpoint, if it has one. It
@@ -38,6 +40,10 @@ public sealed class DoozerOptions
 
     /// <summary>Where the silo is, once that is known.</summary>
     internal string? SiloEndpoint { get; set; }
+
+    /// <summary>Gets or sets the registered placement policy with <see cref="Stores"/>; null if there is nothing to
+    /// balance.</summary>
+    internal ClusterPlacement? Placement { get; set; }
 
     /// <summary>Gets the names and contents of additional files that the node maintains under <c>/ctl/node/ID</c>.</summary>
     public IDictionary<string, string> NodeFiles { get; } = new SortedDictionary<string, string>(StringComparer.Ordinal);

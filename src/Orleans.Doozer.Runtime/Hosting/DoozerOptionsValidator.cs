@@ -53,6 +53,8 @@ internal sealed class DoozerOptionsValidator(IOptions<DoozerOptions> options) : 
         { VoterTimeout: var timeout } when timeout != TimeSpan.Zero && timeout < TimeSpan.FromSeconds(1) =>
             "VoterTimeout must be at least one second, or zero to disable it (doozerd: --timeout)",
         { Zone.Length: > 256 } => "Zone must be at most 256 characters (doozerd: --zone)",
+        { Placement.PolicyName: not { Length: > 0 and <= 256 } } =>
+            "the Name of the placement policy must have 1 to 256 characters",
         { Pulse.Ticks: < 0 } => "Pulse must not be negative; zero disables it (doozerd: --pulse)",
         { VoterTimeout: var timeout, Times.HeartbeatMs: var beat } when timeout != TimeSpan.Zero && timeout.TotalMilliseconds < 1.5 * beat =>
             "VoterTimeout must be at least one and a half times Times.HeartbeatMs, or healthy voters lose their votes",

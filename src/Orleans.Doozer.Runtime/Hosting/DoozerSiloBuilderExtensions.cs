@@ -1,9 +1,11 @@
+using System.Diagnostics.CodeAnalysis;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Options;
 using Orleans.Configuration;
 using Orleans.Doozer;
+using Orleans.Doozer.KeyStore;
 using Orleans.Doozer.Runtime;
 using Orleans.Doozer.Runtime.Access;
 using Orleans.Doozer.Runtime.Diagnostics;
@@ -51,6 +53,20 @@ public static class DoozerSiloBuilderExtensions
         builder.AddGrainDirectory<NodeGrainDirectory>(
             NodeGrainDirectory.Name, (provider, _) => new NodeGrainDirectory(provider.GetRequiredService<NodeLocator>()));
         builder.AddPlacementDirector<AcceptorQuorumPlacement, AcceptorQuorumPlacementDirector>();
+        services.TryAddSingleton<IQuorumPlacementPolicy, BalancedPlacementPolicy>();
+        services.AddOptions<DoozerOptions>().PostConfigure<IQuorumPlacementPolicy>(
+            (options, policy) => options.Placement = ClusterPlacement.Create(policy, options.Stores));
+        return builder;
+    }
+
+    /// <summary>Replaces <see cref="BalancedPlacementPolicy"/>, which chooses the voters and the preferred leader of each store.
+    /// Use the same policy on every silo; rebalancing pauses while they differ.</summary>
+    public static ISiloBuilder UseDoozerPlacementPolicy<
+        [DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.PublicConstructors)] TPolicy>(this ISiloBuilder builder)
+        where TPolicy : class, IQuorumPlacementPolicy
+    {
+        ArgumentNullException.ThrowIfNull(builder);
+        builder.Services.Replace(ServiceDescriptor.Singleton<IQuorumPlacementPolicy, TPolicy>());
         return builder;
     }
 

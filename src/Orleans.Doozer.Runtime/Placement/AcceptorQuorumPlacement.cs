@@ -4,8 +4,9 @@ using Orleans.Runtime.Placement;
 namespace Orleans.Doozer.Runtime.Placement;
 
 /// <summary>
-/// A store's Paxos roles live on the nodes whose votes they cast: the key <c>store/node</c> names the node, and the grain is placed on
-/// the active silo of that name, or nowhere.
+/// Places a store's Paxos grains in two steps. The <see cref="IQuorumPlacementPolicy"/> chooses the nodes that form the store's
+/// quorum and its preferred leader, and the store's log puts that choice into effect. Each grain is then activated on the silo of
+/// the node in its key, <c>store/node</c>, or nowhere: its votes are in that silo's journal, so it cannot run elsewhere.
 /// </summary>
 [Serializable, GenerateSerializer, Immutable, SuppressReferenceTracking, Alias("doozer.AcceptorQuorumPlacement")]
 public sealed class AcceptorQuorumPlacement : PlacementStrategy;

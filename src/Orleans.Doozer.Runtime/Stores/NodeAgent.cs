@@ -3,6 +3,7 @@ using System.Text;
 using Orleans.Doozer.Consensus;
 using Orleans.Doozer.KeyStore;
 using Orleans.Doozer.Runtime.Front;
+using Orleans.Doozer.Runtime.Placement;
 
 namespace Orleans.Doozer.Runtime.Stores;
 
@@ -26,6 +27,7 @@ internal sealed class NodeAgent(StoreHost host, StoreNode node, StoreHostService
     private static readonly TimeSpan HeirPause = TimeSpan.FromMilliseconds(50);
 
     private readonly CancellationTokenSource _stop = new();
+    private readonly PlacementMonitor _placement = new(host.Store, services.Options.Placement, services.Time, services.Logger);
     private Task _loop = Task.CompletedTask;
     private long _pulsed = services.Time.GetTimestamp();
     private int _turn;
@@ -193,6 +195,11 @@ internal sealed class NodeAgent(StoreHost host, StoreNode node, StoreHostService
             return;
         }
 
+        if (host.Leader.Node == host.Self)
+        {
+            _placement.Check(node.Current);
+        }
+
         await RegisterAsync(status.IsVoter, cancellationToken);
         await PulseAsync(cancellationToken);
     }
@@ -228,6 +235,14 @@ internal sealed class NodeAgent(StoreHost host, StoreNode node, StoreHostService
         if (services.Options.Zone is { Length: > 0 } zone)
         {
             await WriteOwnAsync("zone", zone, cancellationToken);
+        }
+
+        // This follows the zone and the host, because rebalancing waits for it and must not see an incomplete member.
+        var fingerprint = services.Options.Placement?.Fingerprint;
+        if (fingerprint is not null
+            || node.Current.Get(ControlFiles.NodeFile(host.Self, PlacementFiles.Fingerprint)).Revision.IsFile)
+        {
+            await WriteOwnAsync(PlacementFiles.Fingerprint, fingerprint ?? "", cancellationToken);
         }
 
         foreach (var (name, text) in services.Options.NodeFiles)

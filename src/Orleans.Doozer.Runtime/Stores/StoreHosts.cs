@@ -165,6 +165,8 @@ internal sealed class StoreHosts : IStoreNodes, IStoreInspectors, ILifecyclePart
                     _options.FirstVoters ?? IdentityRules.InitialVoters(_silos?.Count ?? 0, isRecovered: false), _options.Voters),
                 SilenceMs = (long)_options.VoterTimeout.TotalMilliseconds,
                 ForgetMs = 10 * (long)_options.VoterTimeout.TotalMilliseconds,
+                Placement = _options.Placement,
+                Store = store,
             },
             State = new StateMachineOptions { History = _options.History, HistoryBytes = historyBytes },
             SnapshotSlots = Math.Max(1000, _options.History / 4),

@@ -11,6 +11,7 @@ public sealed partial class PageTests
         var sources = Directory.GetDirectories(Manual.PathOf("client/Samples"))
             .SelectMany(sample => Directory.GetFiles(sample, "*.cs"))
             .Concat(Manual.Find("Snippets.cs"))
+            .Append("tests/Orleans.Doozer.Integration.Tests/PlacementTests.cs")
             .Append("tests/Orleans.Doozer.Integration.Tests/HandoverTests.cs");
         var compiled = Unindent(string.Join('\n', sources.Select(Manual.Read)));
 
