@@ -14,25 +14,36 @@ internal static class PlacementCommand
     private static readonly Option<int> First = new("--first") { Description = "The --port of the first silo", Required = true };
     private static readonly Option<string> Data = new("--data") { Description = "The data directory", Required = true };
 
+    private static readonly Option<bool> Concentrated = new("--concentrated")
+    {
+        Description = "Measure the baseline: three silos hold all votes, and one leads every store",
+    };
+
     public static IEnumerable<Command> Create()
     {
         var placement = new Command("placement", "Votes, leaders and CPU time per write of each silo that hosts many stores")
         {
-            Stores, Silos, Rate, Seconds,
+            Stores, Silos, Concentrated, Rate, Seconds,
         };
         placement.SetAction((parsed, cancellationToken) => new PlacementRun(
             LoadOptions.AtLeast(1, "--stores", parsed.GetValue(Stores)),
             LoadOptions.AtLeast(3, "--silos", parsed.GetValue(Silos)),
+            parsed.GetValue(Concentrated),
             LoadOptions.AtLeast(1, "--rate", parsed.GetValue(Rate)),
             LoadOptions.ParseSeconds("--seconds", parsed.GetValue(Seconds)) ?? TimeSpan.FromSeconds(15))
             .MeasureAsync(cancellationToken));
 
         var silo = new Command("silo", "Run one silo of the placement command until standard input closes")
         {
-            Stores, Port, First, Data,
+            Stores, Concentrated, Port, First, Data,
         };
         silo.SetAction((parsed, cancellationToken) => EmbeddedSilo.RunAsync(
-            parsed.GetValue(Port), parsed.GetValue(First), parsed.GetValue(Stores), parsed.GetValue(Data)!, cancellationToken));
+            parsed.GetValue(Port),
+            parsed.GetValue(First),
+            parsed.GetValue(Stores),
+            parsed.GetValue(Concentrated),
+            parsed.GetValue(Data)!,
+            cancellationToken));
         return [placement, silo];
     }
 }

@@ -15,7 +15,8 @@ internal static class EmbeddedSilo
         Enumerable.Range(0, count).Select(number => number == 0 ? "default" : $"store-{number}");
 
     /// <summary>Prints "ready", then answers each line with its numbers of replicas, votes and leaders.</summary>
-    public static async Task RunAsync(int port, int firstPort, int stores, string data, CancellationToken cancellationToken)
+    public static async Task RunAsync(
+        int port, int firstPort, int stores, bool isConcentrated, string data, CancellationToken cancellationToken)
     {
         var builder = Host.CreateEmptyApplicationBuilder(null);
         builder.UseOrleans(silo => silo
@@ -26,6 +27,11 @@ internal static class EmbeddedSilo
                 options.DataDirectory = data;
                 StoreNames(stores).Except(options.Stores).ToList().ForEach(options.Stores.Add);
             }));
+        if (isConcentrated)
+        {
+            builder.UseOrleans(silo => silo.UseDoozerPlacementPolicy<ConcentratedPolicy>());
+        }
+
         using var host = builder.Build();
         await host.StartAsync(cancellationToken);
         Console.WriteLine("ready");

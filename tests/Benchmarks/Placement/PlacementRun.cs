@@ -8,7 +8,7 @@ using Orleans.Doozer.Benchmarks.Servers;
 namespace Orleans.Doozer.Benchmarks.Placement;
 
 /// <summary>Starts silos one after another, waits for a stable placement, and writes to all stores at a fixed rate.</summary>
-internal sealed class PlacementRun(int stores, int silos, int rate, TimeSpan duration)
+internal sealed class PlacementRun(int stores, int silos, bool isConcentrated, int rate, TimeSpan duration)
 {
     private const int VotersPerStore = 3;
     private const int Clients = 64;
@@ -27,7 +27,7 @@ internal sealed class PlacementRun(int stores, int silos, int rate, TimeSpan dur
             {
                 Console.Error.WriteLine($"starting silo {_silos.Count + 1} of {silos}");
                 _silos.Add(await LoadProgram.Self
-                    .With("silo", "--port", port, "--first", ports[0], "--stores", stores)
+                    .With("silo", "--port", port, "--first", ports[0], "--stores", stores, "--concentrated", isConcentrated)
                     .With("--data", Path.Combine(home.FullName, $"{port}"))
                     .StartAsync(cancellationToken));
             }
