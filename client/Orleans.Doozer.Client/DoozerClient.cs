@@ -75,8 +75,9 @@ public sealed class DoozerClient : IDoozer, ILockStore, IAsyncDisposable, IDispo
         _watches = new Watches(_options, attempts, new NodePicker(ways, _caller, attempts));
         _lease = new SharedLease(() => Lease.TakeAsync(this, _options.LeaseTime, _options.Owner, _time, CancellationToken.None), _farewell = new(_time));
         var logger = (loggers ?? NullLoggerFactory.Instance).CreateLogger<DoozerClient>();
-        _locks = new LockQueue(this, _lease, _options.Owner, _time, new OwnLocks(() => $"{_known.Cluster} {Store}", _time, logger.Forgotten, logger.WaitsForItself)
+        _locks = new LockQueue(this, _lease, _options.Owner, _time)
         {
+            WaitsForItself = logger.WaitsForItself,
             Lost = name =>
             {
                 if (Volatile.Read(ref _isDisposed) == 0)
@@ -85,7 +86,7 @@ public sealed class DoozerClient : IDoozer, ILockStore, IAsyncDisposable, IDispo
                         + $"lock was broken ({TimeLimit.ThreadPoolState})");
                 }
             },
-        });
+        };
     }
 
     /// <summary>

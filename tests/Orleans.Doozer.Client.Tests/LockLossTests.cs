@@ -293,7 +293,7 @@ public sealed class LockLossTests : IAsyncDisposable
 
     /// <summary>A program that shall run once takes a lock, and keeps nothing of it. By the system's clock: one of a test would keep everything.</summary>
     [Fact]
-    public async Task Lock_ItsHandleIsCollected_StaysHeldAndIsToldOnce()
+    public async Task Lock_ItsHandleIsCollected_StaysHeld()
     {
         var renewed = new SemaphoreSlim(0);
         _store.OnLeases = _ =>
@@ -309,7 +309,6 @@ public sealed class LockLossTests : IAsyncDisposable
             GC.WaitForPendingFinalizers();
         }
 
-        await _log.UntilAsync(line => line.Contains("'once' stays held", StringComparison.Ordinal) && line.Contains(nameof(ForgetAsync), StringComparison.Ordinal));
         while (renewed.Wait(0))
         {
             // Only what comes after the collection counts.
@@ -329,8 +328,7 @@ public sealed class LockLossTests : IAsyncDisposable
 
         var inner = _client.AcquireLockAsync("stock", stop.Token);
 
-        var told = _log.UntilAsync(line => line.Contains("waits for the lock 'stock', which it holds itself", StringComparison.Ordinal)
-            && line.Contains(nameof(Acquire_OfALockThatThisProcessHolds_IsToldAfterSomeSeconds), StringComparison.Ordinal));
+        var told = _log.UntilAsync(line => line.Contains("waits for the lock 'stock', which it holds itself", StringComparison.Ordinal));
         await _time.PassUntilAsync(told);
         await told;
         await stop.CancelAsync();

@@ -33,8 +33,7 @@ internal sealed class SessionStore : ILockStore, IAsyncDisposable
     internal SessionStore(Session session, CliConsole console, TimeSpan leaseTime, string owner, string use)
     {
         (this.session, this.console, this.leaseTime, this.owner, this.use) = (session, console, leaseTime, owner, use);
-        var own = new OwnLocks(() => Store, console.Time, static (_, _) => { }, static (_, _) => { });
-        locks = new LockQueue(this, new SharedLease(TakeLeaseAsync, Farewell = new(console.Time)), owner, console.Time, own);
+        locks = new LockQueue(this, new SharedLease(TakeLeaseAsync, Farewell = new(console.Time)), owner, console.Time);
     }
 
     /// <inheritdoc/>

@@ -1,25 +1,27 @@
-using System.Diagnostics;
-
 namespace Orleans.Doozer;
 
 /// <summary>The handle of a lock that is held: its file is the first of its directory, and bound to a lease.</summary>
 internal sealed class HeldLock : IDoozerLock
 {
-    private readonly OwnLocks _all;
-    private readonly OwnLock _own;
     private readonly Holding _holding;
     private readonly string _path;
     private readonly Func<Task> _leave;
     private int _isReleased;
 
-    public HeldLock(OwnLocks all, QueueEntry entry, StackTrace? taken, Holding holding, Revision token, Func<Task> leave)
+    public HeldLock(QueueEntry entry, Holding holding, Revision token, Func<Task> leave, Action<string> lost)
     {
-        (_all, Entry, _holding, _path, Token, _leave) = (all, entry, holding, entry.PathAt(token), token, leave);
-        _own = all.Add(entry.Target, taken, holding.Lost);
+        (Entry, _holding, _path, Token, _leave) = (entry, holding, entry.PathAt(token), token, leave);
+        holding.Lost.UnsafeRegister(
+            _ =>
+            {
+                // Releasing the lock cancels the token too.
+                if (Volatile.Read(ref _isReleased) == 0)
+                {
+                    lost(Name);
+                }
+            },
+            null);
     }
-
-    /// <summary>The lock stays held. A program that shall run only once takes one and never lets it go; but it may also be a mistake.</summary>
-    ~HeldLock() => _all.Forgotten(_own);
 
     public QueueEntry Entry { get; }
 
@@ -38,8 +40,6 @@ internal sealed class HeldLock : IDoozerLock
     {
         if (Interlocked.Exchange(ref _isReleased, 1) == 0)
         {
-            GC.SuppressFinalize(this);
-            OwnLocks.Remove(_own);
             try
             {
                 await _holding.DisposeAsync().ConfigureAwait(false);

@@ -1,15 +1,20 @@
-using System.Diagnostics;
-
 namespace Orleans.Doozer;
 
 /// <summary>
 /// Takes locks. Each who wants one appends a file to the lock's directory, bound to its client's lease; the first file holds the lock. Who is not
 /// first watches only the file before its own, so that a lock that is let go wakes one.
 /// </summary>
-internal sealed class LockQueue(ILockStore doozer, SharedLease leases, string owner, TimeProvider time, OwnLocks own)
+internal sealed class LockQueue(ILockStore doozer, SharedLease leases, string owner, TimeProvider time)
 {
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(200);
+    private static readonly TimeSpan DeadlockWarningDelay = TimeSpan.FromSeconds(5);
     private readonly QueueEntries _entries = new(doozer, leases, time);
+
+    /// <summary>Gets the callback that receives the name of a lock that was lost while it was held.</summary>
+    public Action<string> Lost { get; init; } = static _ => { };
+
+    /// <summary>Gets the callback that receives the name of a lock that this client waits for and holds itself.</summary>
+    public Action<string> WaitsForItself { get; init; } = static _ => { };
 
     /// <summary>Takes a lock; null when somebody else has had it until <paramref name="timeout"/> was over.</summary>
     /// <exception cref="DoozerUnavailableException">The cluster did not say whether it is free.</exception>
@@ -17,13 +22,12 @@ internal sealed class LockQueue(ILockStore doozer, SharedLease leases, string ow
     {
         ArgumentNullException.ThrowIfNull(target);
         cancellationToken.ThrowIfCancellationRequested();
-        var taken = own.Trace();
         for (var isFirst = true; ; isFirst = false)
         {
             var started = time.GetTimestamp();
             try
             {
-                return await AcquireAsync(target, taken, timeout, cancellationToken).ConfigureAwait(false);
+                return await QueueAsync(target, timeout, cancellationToken).ConfigureAwait(false);
             }
             catch (Exception exception) when (exception is DoozerUnavailableException or DoozerOutcomeUnknownException
                 && timeout == Timeout.InfiniteTimeSpan && doozer.OutlastsOutages && !cancellationToken.IsCancellationRequested)
@@ -38,7 +42,7 @@ internal sealed class LockQueue(ILockStore doozer, SharedLease leases, string ow
         }
     }
 
-    private async Task<IDoozerLock?> AcquireAsync(LockTarget target, StackTrace? taken, TimeSpan timeout, CancellationToken cancellationToken)
+    private async Task<IDoozerLock?> QueueAsync(LockTarget target, TimeSpan timeout, CancellationToken cancellationToken)
     {
         var mayWait = timeout != TimeSpan.Zero;
         using var silent = new CancellationTokenSource(mayWait ? PatienceWith(timeout) : Timeout.InfiniteTimeSpan, time);
@@ -66,7 +70,7 @@ internal sealed class LockQueue(ILockStore doozer, SharedLease leases, string ow
                     var holding = await HoldAsync(path, place, lease, place.IsFree ? ending.Token : stop.Token).ConfigureAwait(false);
                     entry.WasHolder = true;
                     return new HeldLock(
-                        own, entry, taken, holding, place.Revision, () => doozer.Farewell.WaitAsync(_entries.RemoveAsync(entry)));
+                        entry, holding, place.Revision, () => doozer.Farewell.WaitAsync(_entries.RemoveAsync(entry)), Lost);
                 }
 
                 await _entries.RemoveAsync(entry).ConfigureAwait(false);
@@ -156,7 +160,8 @@ internal sealed class LockQueue(ILockStore doozer, SharedLease leases, string ow
     /// <summary>Waits until no earlier file is in the way. Nobody can come in before: files are appended.</summary>
     private async Task<bool> WaitForTurnAsync(LockTarget target, Place place, bool mayWait, CancellationToken cancellationToken)
     {
-        using var warning = mayWait ? time.CreateTimer(_ => own.Waits(target), null, OwnLocks.Patience, Timeout.InfiniteTimeSpan) : null;
+        using var warning = !mayWait ? null
+            : time.CreateTimer(_ => WarnIfSelfHeld(target), null, DeadlockWarningDelay, Timeout.InfiniteTimeSpan);
         var name = DoozerWrite.AppendedPath(target.Directory, place.Revision)[(target.Directory.Length + 1)..];
         var from = place.Revision;
         foreach (var directory in place.InTheWay)
@@ -183,6 +188,14 @@ internal sealed class LockQueue(ILockStore doozer, SharedLease leases, string ow
         }
 
         return true;
+    }
+
+    private void WarnIfSelfHeld(LockTarget target)
+    {
+        if (_entries.Held(target) is var held && held.Count >= target.Places && held[0].TryMarkWarned())
+        {
+            WaitsForItself(target.Name);
+        }
     }
 
     /// <summary>The lock is this client's if its file is there still: while it waited for long somebody may have taken that away by hand.</summary>

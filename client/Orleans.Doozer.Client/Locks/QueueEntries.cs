@@ -23,6 +23,10 @@ internal sealed class QueueEntries(IDoozer doozer, SharedLease leases, TimeProvi
     /// <summary>Registers an entry before its file is appended.</summary>
     public void Add(QueueEntry entry) => _wanted[entry] = true;
 
+    /// <summary>Lists the entries with which this client holds a lock.</summary>
+    public List<QueueEntry> Held(LockTarget target) => [.. _wanted.Select(pair => pair.Key)
+        .Where(entry => entry.WasHolder && entry.Target.Path == target.Path && !entry.Lease.Lost.IsCancellationRequested)];
+
     /// <summary>Tries once to delete the entry that an earlier acquisition of the lock may have left.</summary>
     public async Task ClearRemnantAsync(LockTarget target, CancellationToken cancellationToken)
     {

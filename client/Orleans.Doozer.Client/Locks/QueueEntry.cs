@@ -4,6 +4,7 @@ namespace Orleans.Doozer;
 internal sealed class QueueEntry(LockTarget target, Lease lease, byte[] content)
 {
     private readonly TaskCompletionSource<Revision?> _appended = new();
+    private int _isWarned;
 
     public LockTarget Target => target;
 
@@ -22,6 +23,9 @@ internal sealed class QueueEntry(LockTarget target, Lease lease, byte[] content)
     public (string Path, Revision Revision)? Published { get; set; }
 
     public void Complete(Revision? revision) => _appended.SetResult(revision);
+
+    /// <summary>Returns true once, so that many waiters cause one deadlock warning.</summary>
+    public bool TryMarkWarned() => Interlocked.Exchange(ref _isWarned, 1) == 0;
 
     public string PathAt(Revision revision) => DoozerWrite.AppendedPath(target.Directory, revision);
 }
