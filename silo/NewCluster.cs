@@ -1,3 +1,4 @@
+using Orleans.Doozer;
 using Orleans.Doozer.Clustering;
 using Orleans.Doozer.Consensus.Identity;
 using Orleans.Doozer.KeyStore;
@@ -28,5 +29,6 @@ internal static class NewCluster
 
     // Bootstrap entries have no timestamp, but the first node writes this file once, right after them.
     private static DateTimeOffset? BootstrappedAt(StoreView view) =>
-        ControlFiles.Voters(view) is [var first] ? view.GetEntry(ControlFiles.NodeFile(first, "writable"))?.Time : null;
+        ControlFiles.Voters(view) is [var first]
+            ? view.GetEntry(ControlFiles.NodeFile(first, NodeFileNames.Writable))?.Time : null;
 }

@@ -1,5 +1,6 @@
 using System.Text;
 using Microsoft.Extensions.Options;
+using Orleans.Doozer;
 using Orleans.Doozer.Clustering;
 using Orleans.Doozer.Consensus;
 using Orleans.Doozer.KeyStore;
@@ -16,7 +17,7 @@ internal sealed partial class RegisterKeeper(
     : BackgroundService
 {
     /// <summary>The file under a node's /ctl/node entry that holds its register's address.</summary>
-    public const string AddressFile = "register";
+    public const string AddressFile = NodeFileNames.Register;
 
     // Until the register has followed, a founder that fails takes it along: so it follows at once.
     private static readonly TimeSpan Busy = TimeSpan.FromMilliseconds(50);

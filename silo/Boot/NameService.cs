@@ -1,3 +1,4 @@
+using Orleans.Doozer;
 using Orleans.Doozer.Consensus;
 using Orleans.Doozer.Consensus.Identity;
 using Orleans.Doozer.Protocol.Wire;
@@ -16,9 +17,9 @@ internal sealed partial class NameService(DoozerUri uri, string name, TimeProvid
     private readonly BootStore _store = new(uri);
     private readonly SemaphoreSlim _turn = new(1);
 
-    private string BootPath => $"/ctl/boot/{name}";
+    private string BootPath => ControlPaths.BootstrapNodeOf(name);
 
-    private string Directory => $"/ctl/ns/{name}";
+    private string Directory => ControlPaths.AddressesOf(name);
 
     /// <summary>
     /// Takes the name for a node that belongs to no cluster, unless it is taken; waits for the boot cluster.

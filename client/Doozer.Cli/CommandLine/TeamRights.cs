@@ -10,23 +10,24 @@ internal static class TeamRights
 {
     /// <summary>The client writes a slash within a name so.</summary>
     private const string Slash = "%2F";
+    private const string Elections = $"{LockFile.Locks}/{LockQueueFiles.EscapedElectionPrefix}";
 
     /// <summary>Adds the rights of services to others.</summary>
     /// <exception cref="UsageException">One is no name.</exception>
     internal static AccessEntry Add(AccessEntry rights, IReadOnlyList<string> services, string verb) => services.Count == 0 ? rights : rights with
     {
-        Reads = [.. rights.Reads, .. services.Select(service => $"/config/{Check(service, verb)}/**"), "/service/**"],
+        Reads = [.. rights.Reads, .. services.Select(service => $"/config/{Check(service, verb)}/**"), $"{ServiceFiles.Root}/**"],
         Writes = [.. rights.Writes, .. services.SelectMany(WritesOf)],
     };
 
     private static string[] WritesOf(string name) =>
     [
-        $"/lock/{name}/**", $"/lock/{name}{Slash}*/**",
-        $"/lock/leader{Slash}{name}/**", $"/lock/leader{Slash}{name}{Slash}*/**",
-        $"/leader/{name}", $"/leader/{name}{Slash}*",
-        $"/semaphore/{name}/**", $"/semaphore/{name}{Slash}*/**",
+        $"{LockFile.Locks}/{name}/**", $"{LockFile.Locks}/{name}{Slash}*/**",
+        $"{Elections}{name}/**", $"{Elections}{name}{Slash}*/**",
+        $"{LockFile.Leaders}/{name}", $"{LockFile.Leaders}/{name}{Slash}*",
+        $"{LockFile.Semaphores}/{name}/**", $"{LockFile.Semaphores}/{name}{Slash}*/**",
         JobFiles.AllOf(name), JobFiles.AllOf($"{name}{Slash}*"),
-        $"/service/{name}/**",
+        $"{ServiceFiles.Root}/{name}/**",
         $"/keys/{name}/*",
     ];
 

@@ -1,5 +1,6 @@
 using System.Text;
 using Google.Protobuf;
+using Orleans.Doozer;
 using Orleans.Doozer.KeyStore.Protocol;
 using Orleans.Doozer.Operations.Dump;
 using Orleans.Doozer.Protocol.Wire;
@@ -22,7 +23,7 @@ internal sealed record TreeFile(string Path, ByteString Value)
     internal static bool IsOfCluster(SnapshotFile file) => file.Lease != 0 || IsControl(file.Path);
 
     /// <summary>Whether a path is /ctl or below it.</summary>
-    internal static bool IsControl(string path) => path == "/ctl" || path.StartsWith("/ctl/", StringComparison.Ordinal);
+    internal static bool IsControl(string path) => path == ControlPaths.Root || ControlPaths.Contains(path);
 }
 
 /// <summary>Parses the input of <c>doozer load</c>.</summary>
@@ -48,7 +49,7 @@ internal static class TreeText
             int space = line.IndexOf((byte)' ');
             string path = Encoding.UTF8.GetString(space < 0 ? line : line[..space]);
             string? problem = path[0] != '/' ? "expected a path at the start of the line"
-                : path.StartsWith("/ctl/", StringComparison.Ordinal) ? "files below /ctl are reserved for the cluster"
+                : ControlPaths.Contains(path) ? "files below /ctl are reserved for the cluster"
                 : path.Any(char.IsWhiteSpace) ? "the path and the value must be separated by one space"
                 : !paths.Add(path) ? $"{path} appears twice"
                 : null;

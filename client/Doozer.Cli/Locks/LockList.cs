@@ -20,10 +20,10 @@ internal static class LockList
         List<Response> semaphores = await listAsync($"{LockFile.Semaphores}/**");
         return
         [
-            .. locks.GroupBy(file => NameOf(file.Path)).SelectMany(queue => Of(queue.Key, queue)),
-
-            // How many may hold it is known to its clients only.
-            .. semaphores.Select(file => Describe(file, NameOf(file.Path), "holds or waits")),
+            .. locks.GroupBy(file => LockQueueFiles.NameOf(file.Path))
+                .SelectMany(queue => LockQueueFiles.Decode(queue, file => file.Path))
+                .Select(entry => Describe(entry.File, entry.State)),
+            .. semaphores.Select(file => Describe(file, LockState.HoldsOrWaits)),
         ];
     }
 
@@ -34,24 +34,16 @@ internal static class LockList
         return (parts[0], parts.ElementAtOrDefault(1) ?? "");
     }
 
-    private static string NameOf(string path) => DoozerPath.Unescape(path.Split('/')[2]);
-
-    private static IEnumerable<LockEntry> Of(string name, IEnumerable<Response> queue)
-    {
-        bool isFirst = true;
-        bool isShareable = true;
-        foreach (Response file in queue.OrderBy(file => file.Path[(file.Path.LastIndexOf('/') + 1)..], StringComparer.Ordinal))
-        {
-            bool isShared = file.Path.Split('/')[^2] == LockFile.Shared && file.Path.Count(character => character == '/') > 3;
-            isShareable &= isShared;
-            yield return Describe(file, name, isShareable ? "shares" : isFirst ? "holds" : Waits);
-            isFirst = false;
-        }
-    }
-
-    private static LockEntry Describe(Response file, string name, string state)
+    private static LockEntry Describe(Response file, LockState state)
     {
         (string since, string owner) = Split(file.Value);
-        return new LockEntry(name, state, since, owner, file.Path);
+        string text = state switch
+        {
+            LockState.Holds => "holds",
+            LockState.Shares => "shares",
+            LockState.Waits => Waits,
+            _ => "holds or waits",
+        };
+        return new LockEntry(LockQueueFiles.NameOf(file.Path), text, since, owner, file.Path);
     }
 }

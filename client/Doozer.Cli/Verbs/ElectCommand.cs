@@ -34,7 +34,7 @@ internal sealed class ElectCommand : LockingVerb
 
     protected override string WhereToLook(string name) => $"'doozer leader {name}' shows the leader";
 
-    protected override string LockOf(string name) => $"leader/{name}";
+    protected override string LockOf(string name) => LockQueueFiles.ElectionPrefix + name;
 
     protected override async Task<bool> TryPublishAsync(VerbContext context, IDoozerLock held)
     {

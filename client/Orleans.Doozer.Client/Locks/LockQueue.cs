@@ -220,7 +220,7 @@ internal sealed class LockQueue(ILockStore doozer, SharedLease leases, string ow
         while (true)
         {
             var change = await doozer.WaitAsync(path, from, cancellationToken).ConfigureAwait(false);
-            var wasHolder = change.Value.Span.SequenceEqual(QueueEntries.Released);
+            var wasHolder = change.Value.Span.SequenceEqual(LockQueueFiles.Released.Span);
             if (wasHolder || change.Kind == DoozerEventKind.Delete)
             {
                 return (change.Revision, wasHolder);

@@ -8,9 +8,6 @@ namespace Orleans.Doozer;
 /// </summary>
 internal sealed class QueueEntries(IDoozer doozer, SharedLease leases, TimeProvider time)
 {
-    /// <summary>The last value of a holder's file. It tells the next waiter that no other entry precedes it.</summary>
-    public static readonly byte[] Released = "released"u8.ToArray();
-
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(200);
 
     // The entry of a lost lease remains until the client has revoked that lease, which it does as soon as it can.
@@ -147,7 +144,7 @@ internal sealed class QueueEntries(IDoozer doozer, SharedLease leases, TimeProvi
             // With one transaction, no delayed write of the holder can recreate the published file.
             var transaction = doozer.If(path).IsBoundTo(lease);
             transaction = published is null ? transaction : transaction.Delete(published.Value.Path);
-            transaction = entry.WasHolder ? transaction.Set(path, Released) : transaction;
+            transaction = entry.WasHolder ? transaction.Set(path, LockQueueFiles.Released) : transaction;
             var deleted = await transaction.Delete(path).CommitAsync(cancellationToken).ConfigureAwait(false);
             if (!deleted.Succeeded && published is var (file, written))
             {

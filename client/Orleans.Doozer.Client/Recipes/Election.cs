@@ -21,7 +21,8 @@ public static class ElectionExtensions
         var path = LockFile.LeaderPathOf(election);
         while (true)
         {
-            var held = await doozer.AcquireLockAsync("leader/" + election, cancellationToken).ConfigureAwait(false);
+            var held = await doozer.AcquireLockAsync(LockQueueFiles.ElectionPrefix + election, cancellationToken)
+                .ConfigureAwait(false);
             var leadership = new Leadership(doozer, held, path);
             var publishing = leadership.TryPublishAsync(value, CancellationToken.None);
             try

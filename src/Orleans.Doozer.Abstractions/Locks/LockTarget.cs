@@ -32,7 +32,7 @@ public sealed class LockTarget
     internal static LockTarget Exclusive(string name, bool mayBeEmpty)
     {
         var path = LockFile.PathOf(name, mayBeEmpty);
-        return new(name, path, path, [path, SharedBelow(path)], 1);
+        return new(name, path, path, [path, LockQueueFiles.SharedBelow(path)], 1);
     }
 
     /// <summary>Identifies the shared (reader) side of a lock. Shared holders exclude only the exclusive holder.</summary>
@@ -43,7 +43,7 @@ public sealed class LockTarget
     internal static LockTarget Shared(string name, bool mayBeEmpty)
     {
         var path = LockFile.PathOf(name, mayBeEmpty);
-        var shared = SharedBelow(path);
+        var shared = LockQueueFiles.SharedBelow(path);
 
         // Released clients look for readers only in this directory. If a file does not fit there, a reader anywhere else would
         // be invisible to their writers, so it queues as a writer.
@@ -72,6 +72,4 @@ public sealed class LockTarget
 
     /// <summary>Identifies the exclusive lock with the given name.</summary>
     public static LockTarget FromString(string name) => Exclusive(name);
-
-    private static string SharedBelow(string path) => DoozerPath.Combine(path, LockFile.Shared);
 }

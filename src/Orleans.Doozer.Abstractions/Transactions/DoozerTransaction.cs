@@ -31,7 +31,7 @@ public sealed record DoozerTransaction(
         new(expected == Revision.Clobber || write.Kind == WriteKind.Nop ? [] : [new(write.Path, kind, expected)], [write], []);
 
     private static bool IsOfControl(DoozerWrite write) =>
-        write.Path.StartsWith("/ctl/", StringComparison.Ordinal) && !LeaseId.TryParsePath(write.Path, out _);
+        ControlPaths.Contains(write.Path) && !LeaseId.TryParsePath(write.Path, out _);
 
     private static int SizeOf(DoozerWrite write) => write.Path.Length + write.Value.Length;
 }

@@ -10,7 +10,7 @@ namespace Orleans.Doozer;
 public readonly record struct LeaseId([property: Id(0)] long Value)
 {
     /// <summary>The directory of the lease files.</summary>
-    public const string Directory = "/ctl/lease";
+    public const string Directory = ControlPaths.Leases;
 
     /// <summary>Gets the value that represents no lease.</summary>
     public static LeaseId None => default;

@@ -8,20 +8,15 @@ namespace Orleans.Doozer.KeyStore;
 public static class ControlFiles
 {
     /// <summary>The CAL slots: a file for each vote; its content is the voter's id, or nothing while the vote is free.</summary>
-    public const string VotersDirectory = "/ctl/cal";
+    public const string VotersDirectory = ControlPaths.Voters;
 
     /// <summary>The file with the cluster's name.</summary>
-    public const string Name = "/ctl/name";
-
-    /// <summary>The nodes: a directory for each, with what it says about itself.</summary>
-    internal const string NodesDirectory = "/ctl/node";
-
-    private const string Directory = "/ctl/";
+    public const string Name = ControlPaths.Name;
 
     private static readonly Glob VoterFiles = Glob.Parse(VotersDirectory + "/*");
 
     /// <summary>Whether a file belongs to the cluster and not to its users.</summary>
-    public static bool Contains(string path) => path.StartsWith(Directory, StringComparison.Ordinal);
+    public static bool Contains(string path) => ControlPaths.Contains(path);
 
     /// <summary>The nodes that hold a CAL slot, each once, in order of the slots' names. Content that is no node id is
     /// ignored.</summary>
@@ -56,7 +51,7 @@ public static class ControlFiles
     public static IReadOnlyList<NodeId> Nodes(StoreView view)
     {
         var nodes = new List<NodeId>();
-        foreach (var name in view.List(NodesDirectory, null, int.MaxValue).Names)
+        foreach (var name in view.List(ControlPaths.Nodes, null, int.MaxValue).Names)
         {
             if (NodeId.TryParse(name, out var node))
             {
@@ -68,16 +63,17 @@ public static class ControlFiles
     }
 
     /// <summary>The path of a node's file, as <c>/ctl/node/ID/addr</c>.</summary>
-    public static string NodeFile(NodeId node, string name) => $"{NodesDirectory}/{node.Value}/{name}";
+    public static string NodeFile(NodeId node, string name) => ControlPaths.NodeFile(node.Value, name);
 
     /// <summary>The address that a node wrote for itself; null when it wrote none.</summary>
-    public static string? Address(StoreView view, NodeId node) => Text(view, NodeFile(node, "addr"));
+    public static string? Address(StoreView view, NodeId node) => Text(view, NodeFile(node, NodeFileNames.Address));
 
     /// <summary>Whether the operator keeps a node from voting: its file <c>standby</c> says <c>true</c>.</summary>
-    public static bool IsStandby(StoreView view, NodeId node) => Text(view, NodeFile(node, "standby"))?.Trim() == "true";
+    public static bool IsStandby(StoreView view, NodeId node) =>
+        Text(view, NodeFile(node, NodeFileNames.Standby))?.Trim() == "true";
 
     /// <summary>The file in which a node says how its disk is, once that was not well: <c>ok</c>, <c>full</c> or <c>failing</c>.</summary>
-    public const string DiskState = "disk-state";
+    public const string DiskState = NodeFileNames.DiskState;
 
     /// <summary>Whether a node says that its disk is full or fails: it cannot keep what it votes for, or not for long.</summary>
     public static bool IsDiskBad(StoreView view, NodeId node) => Text(view, NodeFile(node, DiskState)) is "full" or "failing";
@@ -93,7 +89,7 @@ public static class ControlFiles
     public static IEnumerable<Command> Forget(StoreView view, NodeId node)
     {
         var files = view.Walk(Glob.Parse(NodeFile(node, "**"))).ToList();
-        if (view.GetEntry($"/ctl/ns/{Text(view, Name)}/{node.Value}") is { } name)
+        if (view.GetEntry(ControlPaths.AddressOf(Text(view, Name), node.Value)) is { } name)
         {
             files.Add(name);
         }
@@ -107,11 +103,11 @@ public static class ControlFiles
         string clusterName, NodeId self, string address, string hostname, string version) =>
     [
         Create(Name, clusterName),
-        Create(NodeFile(self, "addr"), address),
-        Create(NodeFile(self, "hostname"), hostname),
-        Create(NodeFile(self, "version"), version),
+        Create(NodeFile(self, NodeFileNames.Address), address),
+        Create(NodeFile(self, NodeFileNames.HostName), hostname),
+        Create(NodeFile(self, NodeFileNames.Version), version),
         Create(VotersDirectory + "/0", self.Value),
-        Create($"/ctl/ns/{clusterName}/{self.Value}", address),
+        Create(ControlPaths.AddressOf(clusterName, self.Value), address),
     ];
 
     /// <summary>A new node says that it reads what this version does.</summary>

@@ -9,9 +9,6 @@ namespace Orleans.Doozer.KeyStore;
 /// </summary>
 internal static class ControlRules
 {
-    private const string LeasesDirectory = "/ctl/lease";
-    private const string NamesDirectory = "/ctl/ns";
-
     /// <summary>Whether a write could take away votes.</summary>
     public static bool IsVote(string path) => IsBelow(path, ControlFiles.VotersDirectory);
 
@@ -36,13 +33,14 @@ internal static class ControlRules
         }
 
         // A file where the leases are, or a name of a node that is none of this cluster: a copied tree would bring both.
-        if (path is ControlFiles.Name or LeasesDirectory
-            || (IsBelow(path, NamesDirectory) && IsBelow(path, $"{NamesDirectory}/{ControlFiles.Text(view, ControlFiles.Name)}")))
+        if (path is ControlFiles.Name or ControlPaths.Leases
+            || (IsBelow(path, ControlPaths.Addresses)
+                && IsBelow(path, ControlPaths.AddressesOf(ControlFiles.Text(view, ControlFiles.Name)))))
         {
             return byNode || (write.Kind == WriteKind.Delete && path != ControlFiles.Name) ? DoozerErrorCode.None : DoozerErrorCode.Reserved;
         }
 
-        return IsBelow(path, ControlFiles.NodesDirectory) ? CheckNodeFile(view, write, path, byNode) : DoozerErrorCode.None;
+        return IsBelow(path, ControlPaths.Nodes) ? CheckNodeFile(view, write, path, byNode) : DoozerErrorCode.None;
     }
 
     /// <summary>Whether a transaction takes away the last vote.</summary>
@@ -54,9 +52,9 @@ internal static class ControlRules
 
     private static DoozerErrorCode CheckNodeFile(StoreView view, DoozerWrite write, string path, bool byNode)
     {
-        var name = path[(ControlFiles.NodesDirectory.Length + 1)..];
+        var name = path[(ControlPaths.Nodes.Length + 1)..];
         var node = name.Split('/')[0];
-        var isAddress = name == node + "/addr";
+        var isAddress = name == $"{node}/{NodeFileNames.Address}";
         var isFormat = name == $"{node}/{StoreFormat.FileName}";
         if (byNode)
         {
@@ -78,7 +76,7 @@ internal static class ControlRules
             return false;
         }
 
-        var reads = isAddress ? ControlFiles.Text(view, $"{ControlFiles.NodesDirectory}/{node}/{StoreFormat.FileName}")
+        var reads = isAddress ? ControlFiles.Text(view, ControlPaths.NodeFile(node, StoreFormat.FileName))
             : write.Kind == WriteKind.Delete ? null
             : Encoding.UTF8.GetString(write.Value.Span);
         return StoreFormat.Parse(reads) < StoreFormat.Of(view);

@@ -43,7 +43,7 @@ public sealed partial class Replica
             _commands.Applied(entry.Slot, outcomes, effects.Completions);
         }
 
-        if (!_machine.Current.IsUnchanged(ControlFiles.NodesDirectory, before))
+        if (!_machine.Current.IsUnchanged(ControlPaths.Nodes, before))
         {
             ReadFormat();
         }

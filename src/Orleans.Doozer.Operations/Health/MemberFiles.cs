@@ -3,7 +3,7 @@ namespace Orleans.Doozer.Operations.Health;
 /// <summary>A CAL slot: a file below <c>/ctl/cal</c> that holds the id of a voter, or nothing.</summary>
 internal sealed record VoteSlot(string Name, string Holder, long Revision)
 {
-    internal const string Directory = "/ctl/cal";
+    internal const string Directory = ControlPaths.Voters;
 
     internal string Path => PathOf(Name);
 
@@ -30,7 +30,7 @@ internal sealed record NodeEntry(string Id)
     /// <summary>The revision of the file that says so; 0 when there is none.</summary>
     internal long StandbyRevision { get; init; }
 
-    internal static string StandbyPath(string id) => $"/ctl/node/{id}/standby";
+    internal static string StandbyPath(string id) => ControlPaths.NodeFile(id, NodeFileNames.Standby);
 }
 
 /// <summary>A file about the members.</summary>
@@ -43,7 +43,7 @@ internal readonly record struct ControlFile(string Path, string Text, long Revis
 internal sealed record MemberFiles(long Revision, IReadOnlyList<VoteSlot> Slots, IReadOnlyList<NodeEntry> Nodes)
 {
     internal const string SlotsGlob = $"{VoteSlot.Directory}/*";
-    internal const string NodesGlob = "/ctl/node/*/*";
+    internal const string NodesGlob = ControlPaths.Nodes + "/*/*";
 
     internal static MemberFiles None { get; } = new(0, [], []);
 
@@ -64,11 +64,11 @@ internal sealed record MemberFiles(long Revision, IReadOnlyList<VoteSlot> Slots,
             NodeEntry node = nodes.GetValueOrDefault(id) ?? new NodeEntry(id);
             nodes[id] = file.Name switch
             {
-                "addr" => node with { Address = file.Text },
-                "hostname" => node with { HostName = file.Text },
-                "version" => node with { Version = file.Text },
-                "zone" => node with { Zone = file.Text },
-                "standby" => node with { IsStandby = file.Text == "true", StandbyRevision = file.Revision },
+                NodeFileNames.Address => node with { Address = file.Text },
+                NodeFileNames.HostName => node with { HostName = file.Text },
+                NodeFileNames.Version => node with { Version = file.Text },
+                NodeFileNames.Zone => node with { Zone = file.Text },
+                NodeFileNames.Standby => node with { IsStandby = file.Text == "true", StandbyRevision = file.Revision },
                 _ => node,
             };
         }

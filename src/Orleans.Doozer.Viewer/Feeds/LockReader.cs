@@ -1,3 +1,4 @@
+using System.Text.Json;
 using Orleans.Doozer.KeyStore;
 using Orleans.Doozer.Viewer.Api;
 
@@ -11,7 +12,7 @@ internal sealed class LockReader(StoreView view)
     private const int PlacesMax = 10;
     private const int CountedMax = 10_000;
     private const int TextMax = 256;
-    private const string Elections = "leader%2F";
+    private const string Elections = LockQueueFiles.EscapedElectionPrefix;
 
     /// <summary>Those for which somebody waits first, then by name.</summary>
     public (int Count, int Waiting, IReadOnlyList<LockInfo> Shown) Read()
@@ -28,17 +29,18 @@ internal sealed class LockReader(StoreView view)
 
     private Queue Count(string path, bool isSemaphore)
     {
-        var shared = isSemaphore ? 0 : CountNames(SharedBelow(path));
+        var shared = isSemaphore ? 0 : CountNames(LockQueueFiles.SharedBelow(path));
         var own = CountNames(path) - (shared > 0 ? 1 : 0);
         if (isSemaphore)
         {
             // How many may hold it is known to its clients only.
-            return new(path, own, null, null);
+            return new(path, own, null);
         }
 
         var firstOwn = own > 0 ? view.List(path, null, 1).Names[0] : null;
-        var sharing = shared == 0 || firstOwn is null ? shared : view.ListBefore(SharedBelow(path), firstOwn, int.MaxValue).Count;
-        return new(path, own + shared, own + shared - Math.Max(sharing, 1), firstOwn);
+        var sharing = shared == 0 || firstOwn is null ? shared
+            : view.ListBefore(LockQueueFiles.SharedBelow(path), firstOwn, int.MaxValue).Count;
+        return new(path, own + shared, own + shared - Math.Max(sharing, 1));
     }
 
     private int CountNames(string path) => view.Stat(path) is { IsDirectory: true } directory ? directory.Length : 0;
@@ -47,31 +49,29 @@ internal sealed class LockReader(StoreView view)
     {
         var directory = queue.Path[(queue.Path.LastIndexOf('/') + 1)..];
         var isElection = queue.Waiting is not null && directory.StartsWith(Elections, StringComparison.Ordinal);
-        var names = view.List(queue.Path, null, PlacesMax).Names.Select(name => (Name: name, Path: DoozerPath.Combine(queue.Path, name)));
-        var shared = view.List(SharedBelow(queue.Path), null, PlacesMax).Names.Select(name => (Name: name, Path: DoozerPath.Combine(SharedBelow(queue.Path), name)));
-        var files = names.Concat(queue.Waiting is null ? [] : shared).OrderBy(file => file.Name, StringComparer.Ordinal)
-            .Select(file => (file.Name, Entry: view.GetEntry(file.Path))).Where(file => file.Entry is not null).Take(PlacesMax).ToList();
+        var paths = ListFirst(queue.Path).Concat(queue.Waiting is null ? [] : ListFirst(LockQueueFiles.SharedBelow(queue.Path)));
+        var files = LockQueueFiles.Decode(paths.Select(path => view.GetEntry(path)).OfType<DoozerEntry>(), file => file.Path)
+            .Take(PlacesMax).ToList();
         return new(
             DoozerPath.Unescape(isElection ? directory[Elections.Length..] : directory),
             queue.Waiting is null ? "semaphore" : isElection ? "election" : "lock",
             queue.Path,
             queue.Count,
             queue.Waiting,
-            isElection && files.Count > 0 ? FindPublished(directory[Elections.Length..], view.LeaseOf(files[0].Entry!.Path)) : null,
-            [.. files.Select((file, index) => Describe(file.Entry!, StateOf(queue, file.Name, index)))]);
+            isElection && files.Count > 0 ? FindPublished(directory[Elections.Length..], view.LeaseOf(files[0].File.Path)) : null,
+            [.. files.Select(entry => Describe(entry.File, queue.Waiting is null ? LockState.HoldsOrWaits : entry.State))]);
     }
 
-    private static string StateOf(Queue queue, string name, int index) =>
-        queue.Waiting is null ? "holdsOrWaits"
-        : name == queue.FirstOwn ? index == 0 ? "holds" : "waits"
-        : queue.FirstOwn is null || string.CompareOrdinal(name, queue.FirstOwn) < 0 ? "shares"
-        : "waits";
+    private IEnumerable<string> ListFirst(string directory) =>
+        view.List(directory, null, PlacesMax).Names.Select(name => DoozerPath.Combine(directory, name));
 
-    private LockPlace Describe(DoozerEntry file, string state)
+    private LockPlace Describe(DoozerEntry file, LockState state)
     {
         var (since, owner) = LockFile.Parse(file.Value.Span);
         var lease = view.LeaseOf(file.Path);
-        return new(state, file.Path, file.Revision.Value, since?.ToUnixTimeMilliseconds(), Shorten(owner), lease.IsNone ? null : Describe(lease));
+        return new(
+            JsonNamingPolicy.CamelCase.ConvertName(state.ToString()), file.Path, file.Revision.Value,
+            since?.ToUnixTimeMilliseconds(), Shorten(owner), lease.IsNone ? null : Describe(lease));
     }
 
     private LeaseInfo Describe(LeaseId lease) => view.GetEntry(lease.Path) is { } file
@@ -81,7 +81,7 @@ internal sealed class LockReader(StoreView view)
     /// <summary>Nothing that an earlier leader left behind: what counts is bound to the lease of the one who leads.</summary>
     private PublishedValue? FindPublished(string election, LeaseId lease)
     {
-        var path = DoozerPath.Combine("/leader", election);
+        var path = DoozerPath.Combine(LockFile.Leaders, election);
         if (view.GetEntry(path) is not { } file || view.LeaseOf(path) != lease)
         {
             return null;
@@ -91,14 +91,11 @@ internal sealed class LockReader(StoreView view)
         return new(value.Length, value.Encoding, value.Value, value.Truncated);
     }
 
-    private static string SharedBelow(string path) => DoozerPath.Combine(path, LockFile.Shared);
-
     private static string Shorten(string text) => text.Length <= TextMax ? text : text[..TextMax];
 
     /// <summary>How many want one lock.</summary>
     /// <param name="Path">Its directory.</param>
     /// <param name="Count">How many hold it or wait.</param>
     /// <param name="Waiting">How many of them wait; null for a semaphore.</param>
-    /// <param name="FirstOwn">The name of the first file of those who do not share it.</param>
-    private sealed record Queue(string Path, int Count, int? Waiting, string? FirstOwn);
+    private sealed record Queue(string Path, int Count, int? Waiting);
 }

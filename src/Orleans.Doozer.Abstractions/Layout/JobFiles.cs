@@ -1,7 +1,7 @@
 namespace Orleans.Doozer;
 
 /// <summary>
-/// Where jobs lie in the store. Each is a directory with two files: its state (<see cref="JobState"/>), and while it runs the claim, which vanishes with the
+/// Where jobs lie in the store. Each is a directory with two files: its state (<c>JobState</c>), and while it runs the claim, which vanishes with the
 /// lease of the process that runs it.
 /// </summary>
 internal static class JobFiles
