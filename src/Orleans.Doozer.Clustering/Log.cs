@@ -44,18 +44,18 @@ internal static partial class Log
     public static partial void AcceptFailed(this ILogger logger, Exception exception);
 
     [LoggerMessage(11, LogLevel.Information, "Declared dead in the membership table: {Silos}; {Reason}.")]
-    public static partial void Buried(this ILogger logger, string silos, string reason);
+    public static partial void DeclaredDead(this ILogger logger, string silos, string reason);
 
     [LoggerMessage(12, LogLevel.Warning,
         "Could not write the status {Status} to the membership table; the other silos will notice that this one is gone. {Reason}")]
-    public static partial void LeftUnnoted(this ILogger logger, string status, string reason);
+    public static partial void StatusNotWritten(this ILogger logger, string status, string reason);
 
     [LoggerMessage(13, LogLevel.Information, "This silo is now one of the {Acceptors} acceptors of the membership register.")]
-    public static partial void KeepsRegister(this ILogger logger, int acceptors);
+    public static partial void BecameAcceptor(this ILogger logger, int acceptors);
 
     [LoggerMessage(14, LogLevel.Warning, "Could not check the acceptors of the membership register; retrying. {Reason}")]
-    public static partial void KeepingFailed(this ILogger logger, string reason);
+    public static partial void ReconcileFailed(this ILogger logger, string reason);
 
     [LoggerMessage(15, LogLevel.Warning, "The membership register refused {Reason}")]
-    public static partial void RefusedStranger(this ILogger logger, string reason);
+    public static partial void RefusedUnauthenticated(this ILogger logger, string reason);
 }

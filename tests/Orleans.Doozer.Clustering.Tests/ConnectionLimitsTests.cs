@@ -9,12 +9,12 @@ public sealed class ConnectionLimitsTests
     [Fact]
     public void Enter_MoreStrangersThanPlaces_EndsTheOneThatWasSilentForTheLongest()
     {
-        var (limits, all) = (new ConnectionLimits(strangers: 2, peers: 2), Enumerable.Range(0, 5).Select(_ => new Connection()).ToList());
+        var (limits, all) = (new ConnectionLimits(unknown: 2, peers: 2), Enumerable.Range(0, 5).Select(_ => new Connection()).ToList());
         var peer = limits.Enter(all[0]);
-        limits.Spoke(peer, isPeer: true);
+        limits.MarkActive(peer, isPeer: true);
         var first = limits.Enter(all[1]);
         limits.Enter(all[2]);
-        limits.Spoke(first, isPeer: false);
+        limits.MarkActive(first, isPeer: false);
 
         limits.Enter(all[3]);
         limits.Leave(first);
@@ -26,13 +26,13 @@ public sealed class ConnectionLimitsTests
     [Fact]
     public void Spoke_MorePeersThanPlaces_EndsTheOneThatWasSilentForTheLongest()
     {
-        var (limits, all) = (new ConnectionLimits(strangers: 9, peers: 2), Enumerable.Range(0, 4).Select(_ => new Connection()).ToList());
+        var (limits, all) = (new ConnectionLimits(unknown: 9, peers: 2), Enumerable.Range(0, 4).Select(_ => new Connection()).ToList());
         var places = all.Select(limits.Enter).ToList();
-        limits.Spoke(places[0], isPeer: true);
-        limits.Spoke(places[1], isPeer: true);
-        limits.Spoke(places[0], isPeer: true);
+        limits.MarkActive(places[0], isPeer: true);
+        limits.MarkActive(places[1], isPeer: true);
+        limits.MarkActive(places[0], isPeer: true);
 
-        limits.Spoke(places[2], isPeer: true);
+        limits.MarkActive(places[2], isPeer: true);
 
         Assert.Equal([false, true, false, false], all.Select(connection => connection.IsEnded));
     }

@@ -45,7 +45,7 @@ public sealed class HintTests
         var nodes = Enumerable.Range(0, 300).Select(i => NodeId.Parse($"N{i}")).ToList();
         nodes.ForEach(node => peers.NoteAddress(node, "new:1"));
 
-        Assert.Equal(256, nodes.Count(node => peers.GreetedFrom(node) == "new:1"));
+        Assert.Equal(256, nodes.Count(node => peers.ReportedAddressOf(node) == "new:1"));
     }
 
     [Fact]

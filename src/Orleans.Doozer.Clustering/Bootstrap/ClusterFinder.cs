@@ -13,11 +13,11 @@ internal sealed class ClusterFinder(
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(250);
     private static readonly TimeSpan FirstNotice = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan LastNotice = TimeSpan.FromSeconds(30);
-    private const int MostMembers = 64;
+    private const int MaxMembers = 64;
 
     // Members of a cluster that asked for this node's address: one that moved, and is on nobody's list.
     private readonly ConcurrentDictionary<string, bool> _members = new(StringComparer.Ordinal);
-    private volatile string? _caller;
+    private volatile string? _claimant;
 
     /// <summary>Drawn anew by each process: tells it from another that runs on a copy of its data.</summary>
     public long Instance { get; } = Random.Shared.NextInt64();
@@ -31,21 +31,21 @@ internal sealed class ClusterFinder(
     private string ClusterId => acceptor.Votes.ClusterId;
 
     /// <summary>A node of a cluster asked who is here. Where it is, there is a cluster to join, and none must be bootstrapped beside it.</summary>
-    public void HeardOf(string address)
+    public void OnMemberSeen(string address)
     {
-        if (_members.Count < MostMembers)
+        if (_members.Count < MaxMembers)
         {
             _members.TryAdd(address, true);
         }
     }
 
     /// <summary>Records that a cluster expects a member at this address; see <see cref="IdentityRules.MayPromise"/>.</summary>
-    public void HeardCall(string clusterId) => _caller = clusterId;
+    public void OnClaimed(string clusterId) => _claimant = clusterId;
 
     /// <summary>Handles a candidate's request for this node's promise.</summary>
-    public void HeardAsk(RegisterPeer candidate)
+    public void OnPromiseRequested(RegisterPeer candidate)
     {
-        if (IdentityRules.MayPromise(_caller))
+        if (IdentityRules.MayPromise(_claimant))
         {
             Promise.TryGive(candidate);
         }
@@ -82,7 +82,7 @@ internal sealed class ClusterFinder(
 
             (isCandidate, var bootstraps) = options.CreateCluster is null
                 ? default : IdentityRules.Announce(step, facts, isCandidate, asksByName);
-            isCandidate = isCandidate && IdentityRules.MayPromise(_caller) && Promise.TryGive(peers.Self);
+            isCandidate = isCandidate && IdentityRules.MayPromise(_claimant) && Promise.TryGive(peers.Self);
             if (isCandidate && bootstraps)
             {
                 return false;
@@ -120,7 +120,7 @@ internal sealed class ClusterFinder(
         var addresses = (await FindAddressesAsync(problems, cancellationToken)).Concat(peers.Acceptors.Select(peer => peer.Address));
         await Task.WhenAll(addresses.Where(address => address != peers.Self.Address).Distinct(StringComparer.Ordinal).Select(async address =>
         {
-            if (await GreetAsync(address, ClusterId, problems, cancellationToken) is { } welcome && welcome.ClusterId == ClusterId)
+            if (await HelloAsync(address, ClusterId, problems, cancellationToken) is { } welcome && welcome.ClusterId == ClusterId)
             {
                 peers.Learn(welcome.KnownVersion, welcome.KnownAcceptors);
             }
@@ -128,11 +128,11 @@ internal sealed class ClusterFinder(
     }
 
     /// <summary>Which nodes of this cluster answer, by the addresses at which they were asked.</summary>
-    public async Task<IReadOnlyDictionary<string, NodeId>> LookAroundAsync(CancellationToken cancellationToken)
+    public async Task<IReadOnlyDictionary<string, NodeId>> ProbeMembersAsync(CancellationToken cancellationToken)
     {
-        var addresses = (await FindAddressesAsync(new Problems(), cancellationToken)).Concat(peers.Acceptors.Select(peer => peer.Address)).Concat(peers.Greeted)
+        var addresses = (await FindAddressesAsync(new Problems(), cancellationToken)).Concat(peers.Acceptors.Select(peer => peer.Address)).Concat(peers.ReportedAddresses)
             .Where(address => address != peers.Self.Address).Distinct(StringComparer.Ordinal).ToList();
-        var answers = await Task.WhenAll(addresses.Select(address => GreetAsync(address, ClusterId, new Problems(), cancellationToken)));
+        var answers = await Task.WhenAll(addresses.Select(address => HelloAsync(address, ClusterId, new Problems(), cancellationToken)));
         return addresses.Zip(answers).Where(pair => pair.Second is { } welcome && welcome.ClusterId == ClusterId && welcome.Node != peers.Self.Node)
             .ToDictionary(pair => pair.First, pair => pair.Second!.Node, StringComparer.Ordinal);
     }
@@ -141,7 +141,7 @@ internal sealed class ClusterFinder(
     /// Asks who is at an address, without naming this cluster. Returns null unless a member of some cluster answers.
     /// </summary>
     public Task<WelcomeReply?> ProbeAsync(string address, CancellationToken cancellationToken) =>
-        GreetAsync(address, "", new Problems(), cancellationToken);
+        HelloAsync(address, "", new Problems(), cancellationToken);
 
     /// <summary>Tells a node of another cluster that this cluster expects a member at its address.</summary>
     public Task ClaimAsync(PeerFacts peer, CancellationToken cancellationToken) =>
@@ -154,7 +154,7 @@ internal sealed class ClusterFinder(
         for (var began = time.GetTimestamp(); peer != peers.Self;)
         {
             var problems = new Problems();
-            if (await GreetAsync(peer.Address, ClusterId, problems, cancellationToken) is { } welcome)
+            if (await HelloAsync(peer.Address, ClusterId, problems, cancellationToken) is { } welcome)
             {
                 if (welcome.ClusterId == ClusterId && welcome.Node == peer.Node)
                 {
@@ -184,7 +184,7 @@ internal sealed class ClusterFinder(
 
     private string Explain(BootstrapStep step, string about, bool isAnswered) => step switch
     {
-        _ when _caller is { } caller =>
+        _ when _claimant is { } caller =>
             $"cluster {caller} is still running and expects a member at this address, whose disk was replaced. To join it, name one "
             + "of its nodes with -a. To abandon it, stop it permanently and restart this node",
         BootstrapStep.AwaitAnswers => $"no cluster is known yet, and bootstrapping one requires an answer from {about}",
@@ -252,7 +252,7 @@ internal sealed class ClusterFinder(
     }
 
     /// <summary>What a node of a cluster says about itself; null for any other.</summary>
-    private async Task<WelcomeReply?> GreetAsync(string address, string clusterId, Problems problems, CancellationToken cancellationToken) =>
+    private async Task<WelcomeReply?> HelloAsync(string address, string clusterId, Problems problems, CancellationToken cancellationToken) =>
         await AskAsync(address, clusterId, problems, cancellationToken) is { ClusterId.Length: > 0 } welcome ? welcome : null;
 
     // Under the cluster's id the other notes where this node is. Without, it only says who it is; if it is asked by name, it gives this node its promise.

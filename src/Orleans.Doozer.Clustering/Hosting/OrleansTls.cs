@@ -11,7 +11,7 @@ internal static class OrleansTls
     /// <summary>Has connections last no longer than the secret or authority by which the other side came in. After the encryption.</summary>
     public static void EndWith(ClusterIdentity identity, IConnectionBuilder connections) => connections.Use(next => async connection =>
     {
-        using var guest = identity.WhileAccepted(
+        using var accepted = identity.WhileAccepted(
             connection.Features.Get<ITlsConnectionFeature>()?.RemoteCertificate, () => connection.Abort(new("the peer's secret or certificate is no longer trusted")));
         await next(connection);
     });

@@ -11,8 +11,8 @@ namespace Orleans.Doozer.Clustering;
 internal sealed class DeadSilos(RegisterNode register, SiloIdentity starting, DoozerTableOptions options, TimeProvider time, ILogger logger)
 {
     private static readonly TimeSpan WatchDelay = TimeSpan.FromMilliseconds(500);
-    private static readonly TimeSpan DoubleLimit = TimeSpan.FromSeconds(4);
-    private readonly Dictionary<string, (long Sign, long Since)> _signs = new(StringComparer.Ordinal);
+    private static readonly TimeSpan DuplicateCheckDuration = TimeSpan.FromSeconds(4);
+    private readonly Dictionary<string, (long Heartbeat, long Since)> _heartbeats = new(StringComparer.Ordinal);
 
     private enum Answer
     {
@@ -26,8 +26,8 @@ internal sealed class DeadSilos(RegisterNode register, SiloIdentity starting, Do
     public async Task ClearAsync(CancellationToken cancellationToken)
     {
         await RequireSingleAsync(cancellationToken);
-        await BuryPredecessorsAsync(cancellationToken);
-        await BuryUnreachableAsync(cancellationToken);
+        await MarkPredecessorsDeadAsync(cancellationToken);
+        await MarkUnreachableDeadAsync(cancellationToken);
     }
 
     /// <summary>Goes on while the silo joins.</summary>
@@ -49,7 +49,7 @@ internal sealed class DeadSilos(RegisterNode register, SiloIdentity starting, Do
                         return;
                     }
 
-                    await BuryUnreachableAsync(stopping);
+                    await MarkUnreachableDeadAsync(stopping);
                 }
                 catch (RegisterUnavailableException exception)
                 {
@@ -75,11 +75,11 @@ internal sealed class DeadSilos(RegisterNode register, SiloIdentity starting, Do
                 continue;
             }
 
-            var first = MembershipRows.LastSign(row, await register.ReadAliveAsync(cancellationToken));
-            for (var began = time.GetTimestamp(); time.GetElapsedTime(began) < DoubleLimit;)
+            var first = MembershipRows.LastHeartbeat(row, await register.ReadAliveAsync(cancellationToken));
+            for (var began = time.GetTimestamp(); time.GetElapsedTime(began) < DuplicateCheckDuration;)
             {
                 await Task.Delay(WatchDelay, time, cancellationToken);
-                var later = MembershipRows.LastSign(row, await register.ReadAliveAsync(cancellationToken));
+                var later = MembershipRows.LastHeartbeat(row, await register.ReadAliveAsync(cancellationToken));
                 if (IdentityRules.IsDuplicate(first, later))
                 {
                     throw new RegisterConfigurationException(IdentityMessages.DescribeDuplicate(starting.Name,
@@ -89,27 +89,27 @@ internal sealed class DeadSilos(RegisterNode register, SiloIdentity starting, Do
         }
     }
 
-    private async Task BuryPredecessorsAsync(CancellationToken cancellationToken)
+    private async Task MarkPredecessorsDeadAsync(CancellationToken cancellationToken)
     {
         // Here, before Orleans reads the table for the first time, and not only with the row's insertion: the inserter
         // computes its view of the version it made by itself, and would not see a second row change in it.
-        var (_, buried) = await register.UpdateAsync(
-            state => MembershipRows.BuryPredecessors(state, starting.Name, starting.Address), cancellationToken);
-        if (buried)
+        var (_, changed) = await register.UpdateAsync(
+            state => MembershipRows.MarkPredecessorsDead(state, starting.Name, starting.Address), cancellationToken);
+        if (changed)
         {
-            logger.Buried(starting.Name, "this node restarted");
+            logger.DeclaredDead(starting.Name, "this node restarted");
         }
     }
 
     // Both must hold: no sign of life at a majority for seconds, and nobody listening where it was. A silo that is only cut off
     // from us keeps giving signs of life; one with a wrong clock or a slow disk can be connected to.
-    private async Task BuryUnreachableAsync(CancellationToken cancellationToken)
+    private async Task MarkUnreachableDeadAsync(CancellationToken cancellationToken)
     {
         var alive = await register.ReadAliveAsync(cancellationToken);
         var state = await register.ReadAsync(cancellationToken);
         var silentSince = (time.GetUtcNow() - options.SilentAfter).UtcTicks;
         var silent = state.Rows.Values.Where(row => row.Status is not ((int)SiloStatus.Dead) and not ((int)SiloStatus.Created)
-            && row.Silo != starting.Address.ToParsableString() && IsSilent(row, MembershipRows.LastSign(row, alive), silentSince)).ToList();
+            && row.Silo != starting.Address.ToParsableString() && IsSilent(row, MembershipRows.LastHeartbeat(row, alive), silentSince)).ToList();
         var unreachable = new List<MembershipRow>();
         await Task.WhenAll(silent.Select(async row =>
         {
@@ -121,21 +121,21 @@ internal sealed class DeadSilos(RegisterNode register, SiloIdentity starting, Do
                 }
             }
         }));
-        if (unreachable.Count > 0 && (await register.UpdateAsync(now => MembershipRows.Bury(now, unreachable), cancellationToken)).Changed)
+        if (unreachable.Count > 0 && (await register.UpdateAsync(now => MembershipRows.MarkDead(now, unreachable), cancellationToken)).Changed)
         {
-            logger.Buried(string.Join(", ", unreachable.Select(row => row.Silo)), "no heartbeat, and its port is closed");
+            logger.DeclaredDead(string.Join(", ", unreachable.Select(row => row.Silo)), "no heartbeat, and its port is closed");
         }
     }
 
     // Clocks differ: a sign from a clock ahead of ours looks fresh for ever, so one that does not move for as long counts as old too.
-    private bool IsSilent(MembershipRow row, long sign, long silentSince)
+    private bool IsSilent(MembershipRow row, long heartbeat, long silentSince)
     {
-        if (!_signs.TryGetValue(row.Silo, out var seen) || seen.Sign != sign)
+        if (!_heartbeats.TryGetValue(row.Silo, out var seen) || seen.Heartbeat != heartbeat)
         {
-            _signs[row.Silo] = seen = (sign, time.GetTimestamp());
+            _heartbeats[row.Silo] = seen = (heartbeat, time.GetTimestamp());
         }
 
-        return sign < silentSince || time.GetElapsedTime(seen.Since) >= options.SilentAfter;
+        return heartbeat < silentSince || time.GetElapsedTime(seen.Since) >= options.SilentAfter;
     }
 
     private async Task<Answer> ConnectAsync(SiloAddress silo, CancellationToken cancellationToken)

@@ -25,7 +25,7 @@ public sealed class DoozerMembershipTable(
     private readonly TimeProvider _time = time ?? TimeProvider.System;
     private readonly CancellationTokenSource _stopping = new();
     private volatile RegisterState? _lastRead;
-    private TimeSpan _patience = TimeSpan.FromSeconds(1);
+    private TimeSpan _activationWaitLeft = TimeSpan.FromSeconds(1);
     private TimeSpan _insertWaitLeft = TimeSpan.FromSeconds(1);
 
     // Orleans has three things to say when a silo stops, each after a look at the table. If nobody heard the first, nobody will hear the next.
@@ -130,7 +130,7 @@ public sealed class DoozerMembershipTable(
         {
             // Claimed as done: this silo ends either way, and to everybody else a silo that left unnoted is one that died.
             _isAlone = true;
-            _logger.LeftUnnoted(entry.Status.ToString(), exception.Message);
+            _logger.StatusNotWritten(entry.Status.ToString(), exception.Message);
             return true;
         }
     }
@@ -183,9 +183,9 @@ public sealed class DoozerMembershipTable(
     private async Task<RegisterState> ReadInTurnAsync(CancellationToken cancellationToken)
     {
         var state = await register.ReadAsync(cancellationToken);
-        while (self is not null && _patience > TimeSpan.Zero && MembershipRows.LetsOthersJoin(state, self.Address))
+        while (self is not null && _activationWaitLeft > TimeSpan.Zero && MembershipRows.LetsOthersJoin(state, self.Address))
         {
-            _patience -= Turn;
+            _activationWaitLeft -= Turn;
             await Task.Delay(Turn, _time, cancellationToken);
             state = await register.ReadAsync(cancellationToken);
         }

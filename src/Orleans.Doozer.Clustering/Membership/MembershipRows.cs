@@ -63,14 +63,14 @@ internal static class MembershipRows
     }
 
     /// <summary>Marks the earlier generations of the node that is about to start as dead.</summary>
-    public static RegisterState? BuryPredecessors(RegisterState state, string siloName, SiloAddress starting)
+    public static RegisterState? MarkPredecessorsDead(RegisterState state, string siloName, SiloAddress starting)
     {
         var etag = Etag(state);
         return WithoutPredecessors(state, siloName, starting, etag) is { } changed ? Step(changed, etag) : null;
     }
 
     /// <summary>Marks rows as dead that still are just as they were when they were found to be so.</summary>
-    public static RegisterState? Bury(RegisterState state, IReadOnlyCollection<MembershipRow> found)
+    public static RegisterState? MarkDead(RegisterState state, IReadOnlyCollection<MembershipRow> found)
     {
         var etag = Etag(state);
         var rows = state.Rows;
@@ -90,7 +90,7 @@ internal static class MembershipRows
     {
         // A silo in any other state may still be running, and must be able to read that it was declared dead.
         var defunct = state.Rows.Values
-            .Where(row => row.Status == Dead && LastSign(row, alive) < before.UtcTicks)
+            .Where(row => row.Status == Dead && LastHeartbeat(row, alive) < before.UtcTicks)
             .Select(row => row.Silo)
             .ToList();
         return defunct.Count == 0 ? null : Step(state with { Rows = state.Rows.RemoveRange(defunct) }, Etag(state));
@@ -109,7 +109,7 @@ internal static class MembershipRows
         return new MembershipTableData(rows, new TableVersion(state.TableVersion, state.TableEtag));
     }
 
-    public static long LastSign(MembershipRow row, IReadOnlyDictionary<string, long> alive)
+    public static long LastHeartbeat(MembershipRow row, IReadOnlyDictionary<string, long> alive)
     {
         var last = Math.Max(Math.Max(row.StartTicks, row.IAmAliveTicks), alive.GetValueOrDefault(row.Silo));
         return row.Suspects is { Length: > 0 } votes && row.Status == Dead ? Math.Max(last, votes.Max(vote => vote.Ticks)) : last;

@@ -23,7 +23,7 @@ internal static class PeerRules
     /// <summary>More than a table of some thousand rows. What is larger would not fit into the frame of an answer, and nobody could read the register.</summary>
     public const int BytesOfState = FrameStream.Limit / 4 * 3;
 
-    private const int MostAcceptors = 64;
+    private const int MaxAcceptors = 64;
 
     // Each change has a ballot of its own. Some nodes may come through one after the other in one round, never more than there are.
     private const ulong ChangesOfARound = 1024;
@@ -36,7 +36,7 @@ internal static class PeerRules
         PrepareRequest prepare => Refuse(prepare.Ballot, promised),
         AcceptRequest accept => Refuse(accept.Ballot, promised) ?? Refuse(accept.State, accept.Ballot),
         HelloRequest { Address.Length: > 0 } hello when !IsAddress(hello.Address) => "it has an invalid address",
-        HeartbeatRequest heartbeat when !heartbeat.Alive.All(IsSign) => "it has an invalid heartbeat",
+        HeartbeatRequest heartbeat when !heartbeat.Alive.All(IsHeartbeat) => "it has an invalid heartbeat",
         _ => null,
     };
 
@@ -48,7 +48,7 @@ internal static class PeerRules
         PromiseReply { Accepted: { } state } promise => Refuse(state, promise.AcceptedBallot),
         HoldingReply { Accepted: { } state } holding => Refuse(state, holding.AcceptedBallot),
         ReadReply read => Refuse(read.State),
-        AliveReply alive when !alive.Alive.All(IsSign) => "it has an invalid heartbeat",
+        AliveReply alive when !alive.Alive.All(IsHeartbeat) => "it has an invalid heartbeat",
         WelcomeReply welcome when welcome.ClusterId.Length > NameLength || welcome.ClusterName.Length > NameLength => "its cluster id or name is too long",
         WelcomeReply welcome when !AreAcceptors(welcome.KnownAcceptors) || welcome.KnownVersion < 0 => "it has invalid acceptors",
         _ => null,
@@ -86,7 +86,7 @@ internal static class PeerRules
     }
 
     private static bool AreAcceptors(ImmutableArray<RegisterPeer> acceptors) =>
-        acceptors.Length <= MostAcceptors && acceptors.All(peer => !peer.Node.IsNone && IsAddress(peer.Address))
+        acceptors.Length <= MaxAcceptors && acceptors.All(peer => !peer.Node.IsNone && IsAddress(peer.Address))
         && acceptors.DistinctBy(peer => peer.Node).Count() == acceptors.Length;
 
     private static bool IsAddress(string address) => address.Length <= AddressLength && RegisterAddress.TryParse(address, out _, out _);
@@ -95,7 +95,7 @@ internal static class PeerRules
 
     private static bool IsTime(long ticks) => ticks >= DateTime.MinValue.Ticks && ticks <= DateTime.MaxValue.Ticks;
 
-    private static bool IsSign(SiloTime sign) => sign.Silo.Length is > 0 and <= SiloLength && IsTime(sign.Ticks);
+    private static bool IsHeartbeat(SiloTime heartbeat) => heartbeat.Silo.Length is > 0 and <= SiloLength && IsTime(heartbeat.Ticks);
 
     private static bool IsSilo(string silo)
     {

@@ -52,8 +52,8 @@ public sealed record RegisterState(
     public const int RecentLimit = 64;
 
     /// <summary>The first value of a new register: an empty table at version 0 with its founder as the only acceptor.</summary>
-    public static RegisterState Genesis(RegisterPeer founder) => new(
-        0, 0, "0", ImmutableSortedDictionary.Create<string, MembershipRow>(StringComparer.Ordinal), 1, [founder], []);
+    public static RegisterState Genesis(RegisterPeer first) => new(
+        0, 0, "0", ImmutableSortedDictionary.Create<string, MembershipRow>(StringComparer.Ordinal), 1, [first], []);
 
     /// <summary>The acceptors as a set that votes.</summary>
     public VotingConfiguration Voters() => new(Acceptors.Select(peer => peer.Node));

@@ -24,10 +24,10 @@ public sealed record RegisterVotes(
     /// <summary>
     /// The votes that found a cluster. The founder is the whole acceptor set, so what it accepts is decided: it needs no round.
     /// </summary>
-    public static RegisterVotes Bootstrap(RegisterPeer founder, string clusterId, string clusterName)
+    public static RegisterVotes Bootstrap(RegisterPeer first, string clusterId, string clusterName)
     {
-        var ballot = Ballot.Zero.NextFor(founder.Node);
-        var state = RegisterState.Genesis(founder);
-        return new RegisterVotes(founder.Node, clusterId, clusterName, ballot, ballot, state, state.Acceptors, state.AcceptorsVersion);
+        var ballot = Ballot.Zero.NextFor(first.Node);
+        var state = RegisterState.Genesis(first);
+        return new RegisterVotes(first.Node, clusterId, clusterName, ballot, ballot, state, state.Acceptors, state.AcceptorsVersion);
     }
 }

@@ -5,26 +5,26 @@ namespace Orleans.Doozer.Clustering;
 /// flood of strangers leaves the peers theirs. When all are taken, the one that was silent for the longest goes, never the one that comes: a node that
 /// speaks at once always gets an answer.
 /// </summary>
-/// <param name="strangers">How many of them.</param>
+/// <param name="unknown">How many connections of unknown peers are kept.</param>
 /// <param name="peers">How many of the cluster.</param>
-internal sealed class ConnectionLimits(int strangers, int peers)
+internal sealed class ConnectionLimits(int unknown, int peers)
 {
     private readonly Lock _gate = new();
-    private readonly LinkedList<IDisposable> _strangers = [];
+    private readonly LinkedList<IDisposable> _unknown = [];
     private readonly LinkedList<IDisposable> _peers = [];
 
     /// <summary>Takes a new connection; ends another if there are too many.</summary>
     public LinkedListNode<IDisposable> Enter(IDisposable connection)
     {
         var place = new LinkedListNode<IDisposable>(connection);
-        Put(place, _strangers, strangers);
+        Put(place, _unknown, unknown);
         return place;
     }
 
     /// <summary>It has just spoken.</summary>
     /// <param name="place">The connection.</param>
     /// <param name="isPeer">Whether it did so as one of the cluster, now or before.</param>
-    public void Spoke(LinkedListNode<IDisposable> place, bool isPeer)
+    public void MarkActive(LinkedListNode<IDisposable> place, bool isPeer)
     {
         if (isPeer)
         {
@@ -32,7 +32,7 @@ internal sealed class ConnectionLimits(int strangers, int peers)
         }
         else
         {
-            Put(place, _strangers, strangers);
+            Put(place, _unknown, unknown);
         }
     }
 

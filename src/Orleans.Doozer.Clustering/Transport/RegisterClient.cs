@@ -26,7 +26,7 @@ public sealed class RegisterClient(TimeSpan connectTimeout, TimeSpan callTimeout
     internal ConcurrentDictionary<string, string> Refusals { get; } = new(StringComparer.Ordinal);
 
     /// <summary>By address, the id of another cluster whose node answered there last.</summary>
-    internal ConcurrentDictionary<string, string> Strangers { get; } = new(StringComparer.Ordinal);
+    internal ConcurrentDictionary<string, string> ForeignClusters { get; } = new(StringComparer.Ordinal);
 
     /// <summary>Whether the last call to an address was answered by a node of a cluster, and its connection is still open.</summary>
     internal bool HasMemberAt(string address, string clusterId) => _clusters.GetValueOrDefault(address) == clusterId && _connections.GetValueOrDefault(address)?.IsOpen == true;
@@ -55,7 +55,7 @@ public sealed class RegisterClient(TimeSpan connectTimeout, TimeSpan callTimeout
         catch (Exception exception) when (exception is IOException or SocketException or ObjectDisposedException)
         {
             NoteRefusal(address, (exception as StrangerException)?.Message);
-            Strangers.TryRemove(address, out _);
+            ForeignClusters.TryRemove(address, out _);
             throw new IOException($"{address}: {exception.Message}", exception);
         }
         catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
@@ -66,12 +66,12 @@ public sealed class RegisterClient(TimeSpan connectTimeout, TimeSpan callTimeout
 
         if (reply is WelcomeReply own && own.ClusterId == clusterId)
         {
-            Strangers.TryRemove(address, out _);
+            ForeignClusters.TryRemove(address, out _);
         }
-        else if (reply is WelcomeReply { ClusterId.Length: > 0 } stranger && clusterId.Length > 0)
+        else if (reply is WelcomeReply { ClusterId.Length: > 0 } foreign && clusterId.Length > 0)
         {
-            Strangers[address] = stranger.ClusterId;
-            ForeignAnswer?.Invoke(address, stranger);
+            ForeignClusters[address] = foreign.ClusterId;
+            ForeignAnswer?.Invoke(address, foreign);
         }
 
         return reply;

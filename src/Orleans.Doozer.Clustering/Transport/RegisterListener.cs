@@ -22,13 +22,13 @@ public sealed class RegisterListener(
     /// <summary>How many connections of the cluster's nodes and clients are kept.</summary>
     public const int ConnectionLimit = 512;
 
-    private const int StrangerLimit = 128;
+    private const int UnknownPeerLimit = 128;
 
     private static readonly TimeSpan FrameTimeout = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan IdleTimeout = TimeSpan.FromMinutes(2);
-    private static readonly TimeSpan StrangerTimeout = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan UnknownPeerTimeout = TimeSpan.FromSeconds(5);
     private readonly SemaphoreSlim _large = new(8);
-    private readonly ConnectionLimits _limits = new(ProcessLimits.Connections(StrangerLimit), ConnectionLimit);
+    private readonly ConnectionLimits _limits = new(ProcessLimits.Connections(UnknownPeerLimit), ConnectionLimit);
     private readonly CancellationTokenSource _stopping = new();
     private readonly ConcurrentDictionary<TcpClient, Task> _connections = new();
     private TcpListener? _listener;
@@ -98,7 +98,7 @@ public sealed class RegisterListener(
         catch (StrangerException exception) when (Interlocked.Exchange(ref _refused, exception.Message) != exception.Message)
         {
             // Once for each reason: a node that is refused tries again each second.
-            logger.RefusedStranger(exception.Message);
+            logger.RefusedUnauthenticated(exception.Message);
         }
         catch (Exception exception) when (exception is IOException or SocketException or InvalidDataException
             or OperationCanceledException or ObjectDisposedException or RegisterUnavailableException)
@@ -126,7 +126,7 @@ public sealed class RegisterListener(
 
         FrameStream.Tune(socket);
         await using var stream = await OpenAsync(client);
-        await ServeAsync(stream, isPeer => _limits.Spoke(place, isPeer));
+        await ServeAsync(stream, isPeer => _limits.MarkActive(place, isPeer));
     }
 
     /// <summary>Answers what comes on a connection until its other side ends it.</summary>
@@ -140,10 +140,10 @@ public sealed class RegisterListener(
         {
             // A half-open peer says nothing for ever; its connection is let go. A living client connects again.
             using var idle = CancellationTokenSource.CreateLinkedTokenSource(_stopping.Token);
-            idle.CancelAfter(isPeer ? IdleTimeout : StrangerTimeout);
+            idle.CancelAfter(isPeer ? IdleTimeout : UnknownPeerTimeout);
             try
             {
-                var limit = isPeer ? FrameStream.Limit : FrameStream.StrangersLimit;
+                var limit = isPeer ? FrameStream.Limit : FrameStream.UnknownPeerLimit;
                 if (await FrameStream.ReadAsync(stream, RegisterJson.Default.RequestFrame, FrameTimeout, idle.Token, limit, _large) is not { } frame)
                 {
                     return;
@@ -171,9 +171,9 @@ public sealed class RegisterListener(
             return client.GetStream();
         }
 
-        using var patience = CancellationTokenSource.CreateLinkedTokenSource(_stopping.Token);
-        patience.CancelAfter(FrameTimeout);
-        if (await Handshake.AsServerAsync(client.Client, identity, patience.Token) is { } encrypted)
+        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(_stopping.Token);
+        timeout.CancelAfter(FrameTimeout);
+        if (await Handshake.AsServerAsync(client.Client, identity, timeout.Token) is { } encrypted)
         {
             return encrypted;
         }

@@ -13,7 +13,7 @@ internal static class FrameStream
     public const int Limit = 4 * 1024 * 1024;
 
     /// <summary>From a connection that has not yet spoken as one of the cluster. Who proposes a table has asked for promises before.</summary>
-    public const int StrangersLimit = 256 * 1024;
+    public const int UnknownPeerLimit = 256 * 1024;
 
     private const byte Mark = 0xD2;
     private const byte Version = 2;
@@ -29,13 +29,13 @@ internal static class FrameStream
     /// <summary>The next message; null when the peer closed between frames.</summary>
     /// <param name="stream">The connection.</param>
     /// <param name="type">What is expected.</param>
-    /// <param name="patience">How long a message may take from its first bytes on.</param>
+    /// <param name="timeout">How long a message may take from its first bytes on.</param>
     /// <param name="cancellationToken">Ends the wait.</param>
     /// <param name="limit">No message is longer.</param>
-    /// <param name="large">How many above <see cref="StrangersLimit"/> are read at once; null for any number. Each takes several times its length.</param>
+    /// <param name="large">How many above <see cref="UnknownPeerLimit"/> are read at once; null for any number. Each takes several times its length.</param>
     /// <exception cref="InvalidDataException">It is none of a register, or of one that speaks another version.</exception>
     public static async Task<T?> ReadAsync<T>(
-        Stream stream, JsonTypeInfo<T> type, TimeSpan patience, CancellationToken cancellationToken, int limit = Limit, SemaphoreSlim? large = null)
+        Stream stream, JsonTypeInfo<T> type, TimeSpan timeout, CancellationToken cancellationToken, int limit = Limit, SemaphoreSlim? large = null)
         where T : class
     {
         var header = new byte[4];
@@ -54,8 +54,8 @@ internal static class FrameStream
         // Memory grows with what arrives, not with what was announced, and an announced frame must arrive soon:
         // a peer that promises megabytes and sends nothing costs one small buffer for a moment.
         using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        deadline.CancelAfter(patience);
-        if (length <= StrangersLimit || large is null)
+        deadline.CancelAfter(timeout);
+        if (length <= UnknownPeerLimit || large is null)
         {
             return await ReadAsync(stream, type, length, deadline.Token).ConfigureAwait(false);
         }

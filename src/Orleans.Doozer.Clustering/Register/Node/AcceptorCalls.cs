@@ -7,11 +7,11 @@ namespace Orleans.Doozer.Clustering;
 /// <param name="peers">Where they are.</param>
 /// <param name="acceptor">The own one.</param>
 /// <param name="client">The way to the others.</param>
-/// <param name="patience">How long a round may wait for its majority.</param>
+/// <param name="timeout">How long a round may wait for its majority.</param>
 /// <param name="time">The clock.</param>
 /// <param name="stopping">Cancelled when the node ends.</param>
 internal sealed class AcceptorCalls(
-    KnownPeers peers, DurableAcceptor acceptor, RegisterClient client, TimeSpan patience, TimeProvider time, CancellationToken stopping)
+    KnownPeers peers, DurableAcceptor acceptor, RegisterClient client, TimeSpan timeout, TimeProvider time, CancellationToken stopping)
 {
     /// <summary>Carries out the steps of a proposer or a reader until one ends its attempt.</summary>
     public async Task<RegisterStep> RunAsync(
@@ -20,7 +20,7 @@ internal sealed class AcceptorCalls(
         while (step is SendStep send)
         {
             step = new StuckStep("no majority of the acceptors answered in time");
-            using var silence = new CancellationTokenSource(patience, time);
+            using var silence = new CancellationTokenSource(timeout, time);
             using var linked = CancellationTokenSource.CreateLinkedTokenSource(silence.Token, cancellationToken);
             try
             {

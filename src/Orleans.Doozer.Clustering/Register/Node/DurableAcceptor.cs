@@ -14,7 +14,7 @@ internal sealed class DurableAcceptor(NodeId self, IRegisterStorage storage, ILo
     /// <summary>The votes as they are on disk.</summary>
     public RegisterVotes Votes => _votes;
 
-    public void Load() => _votes = Mend(storage.Load() ?? _votes);
+    public void Load() => _votes = Repair(storage.Load() ?? _votes);
 
     public async Task<RegisterReply> VoteAsync(string clusterId, RegisterRequest request, CancellationToken cancellationToken)
     {
@@ -74,7 +74,7 @@ internal sealed class DurableAcceptor(NodeId self, IRegisterStorage storage, ILo
     // An earlier version took whatever it was sent. With a row that Orleans cannot read in the table no silo could start any more. All acceptors leave
     // out the same rows, so they hold one value still.
     [return: NotNullIfNotNull(nameof(votes))]
-    public static RegisterVotes? Mend(RegisterVotes? votes) =>
+    public static RegisterVotes? Repair(RegisterVotes? votes) =>
         votes?.Accepted is { } state && state.Rows.Values.Where(row => !PeerRules.IsRow(row)).Select(row =>
             row.Silo).ToList() is { Count: > 0 } unreadable
             ? votes with { Accepted = state with { Rows = state.Rows.RemoveRange(unreadable) } }

@@ -16,12 +16,12 @@ internal sealed class Heartbeats(KnownPeers peers, DurableAcceptor acceptor, Acc
     private const int Limit = 4096;
 
     // Clocks differ. But a sign of the far future would be the newest one for ever, and its silo never silent: it is kept as one of tomorrow.
-    private static readonly TimeSpan MostAhead = TimeSpan.FromDays(1);
+    private static readonly TimeSpan MaxClockSkew = TimeSpan.FromDays(1);
     private readonly Dictionary<string, long> _newest = new(StringComparer.Ordinal);
 
     /// <summary>Notes signs of life at a majority, and gathers the newest ones that it knows.</summary>
     /// <returns>Whether there was a majority.</returns>
-    public async Task<bool> ExchangeAsync(ImmutableArray<SiloTime> signs, Dictionary<string, long> newest, CancellationToken cancellationToken)
+    public async Task<bool> ExchangeAsync(ImmutableArray<SiloTime> heartbeats, Dictionary<string, long> newest, CancellationToken cancellationToken)
     {
         if (peers.Acceptors is not { IsEmpty: false } acceptors)
         {
@@ -31,8 +31,8 @@ internal sealed class Heartbeats(KnownPeers peers, DurableAcceptor acceptor, Acc
         var quorum = new Quorum(new VotingConfiguration(acceptors.Select(peer => peer.Node)));
         var problems = new Problems();
         var asked = acceptors.Select(peer => peer.Node == peers.Self.Node
-            ? Task.FromResult<(NodeId, RegisterReply?)>((peer.Node, Answer(signs)))
-            : calls.AskAsync(peer, new HeartbeatRequest(signs), problems)).ToList();
+            ? Task.FromResult<(NodeId, RegisterReply?)>((peer.Node, Answer(heartbeats)))
+            : calls.AskAsync(peer, new HeartbeatRequest(heartbeats), problems)).ToList();
         await foreach (var answer in Task.WhenEach(asked).WithCancellation(cancellationToken))
         {
             if (await answer is (var from, AliveReply reply))
@@ -49,36 +49,36 @@ internal sealed class Heartbeats(KnownPeers peers, DurableAcceptor acceptor, Acc
     }
 
     /// <summary>What this node answers: it notes the signs, and returns all that it knows.</summary>
-    public AliveReply Answer(ImmutableArray<SiloTime> signs)
+    public AliveReply Answer(ImmutableArray<SiloTime> heartbeats)
     {
         lock (_newest)
         {
-            Merge(signs, _newest);
+            Merge(heartbeats, _newest);
 
             if (_newest.Count > Limit)
             {
                 Shorten(acceptor.Votes.Accepted?.Rows);
             }
 
-            return new AliveReply([.. _newest.Select(sign => new SiloTime(sign.Key, sign.Value))]);
+            return new AliveReply([.. _newest.Select(heartbeat => new SiloTime(heartbeat.Key, heartbeat.Value))]);
         }
     }
 
     // A list that only grew would in the end not fit into a frame. What is in no row of the table goes first, whoever makes silos up; then old generations.
     private void Shorten(ImmutableSortedDictionary<string, MembershipRow>? rows)
     {
-        foreach (var (silo, _) in _newest.OrderBy(sign => rows?.ContainsKey(sign.Key) == true).ThenBy(sign => sign.Value).Take(_newest.Count - Limit).ToList())
+        foreach (var (silo, _) in _newest.OrderBy(heartbeat => rows?.ContainsKey(heartbeat.Key) == true).ThenBy(heartbeat => heartbeat.Value).Take(_newest.Count - Limit).ToList())
         {
             _newest.Remove(silo);
         }
     }
 
-    private void Merge(ImmutableArray<SiloTime> signs, Dictionary<string, long> newest)
+    private void Merge(ImmutableArray<SiloTime> heartbeats, Dictionary<string, long> newest)
     {
-        var latest = (time.GetUtcNow() + MostAhead).UtcTicks;
-        foreach (var sign in signs)
+        var latest = (time.GetUtcNow() + MaxClockSkew).UtcTicks;
+        foreach (var heartbeat in heartbeats)
         {
-            newest[sign.Silo] = Math.Max(Math.Min(sign.Ticks, latest), newest.GetValueOrDefault(sign.Silo));
+            newest[heartbeat.Silo] = Math.Max(Math.Min(heartbeat.Ticks, latest), newest.GetValueOrDefault(heartbeat.Silo));
         }
     }
 }

@@ -58,10 +58,10 @@ internal sealed class KnownPeers(NodeId self, TimeProvider? time = null)
             : peer.Address;
 
     /// <summary>Where a node greeted from last; null when it never did.</summary>
-    public string? GreetedFrom(NodeId node) => _moved.GetValueOrDefault(node);
+    public string? ReportedAddressOf(NodeId node) => _moved.GetValueOrDefault(node);
 
     /// <summary>From where others greeted.</summary>
-    public IEnumerable<string> Greeted => _moved.Values;
+    public IEnumerable<string> ReportedAddresses => _moved.Values;
 
     /// <summary>The node is not at <paramref name="address"/>.</summary>
     public void NotAt(RegisterPeer peer, string address)

@@ -23,7 +23,7 @@ public sealed class RegisterNode : ISiloList, IAsyncDisposable
     private readonly ClusterFinder _finder;
     private readonly ReplicatedValue _value;
     private readonly IdentityMonitor _monitor;
-    private readonly PeerDoor _door;
+    private readonly RequestValidator _validator;
     private readonly TimeProvider _time;
     private RegisterListener? _listener;
     private volatile bool _isLeaving;
@@ -40,7 +40,7 @@ public sealed class RegisterNode : ISiloList, IAsyncDisposable
         var calls = new AcceptorCalls(_peers, _acceptor, _client, options.CallTimeout, time, _stopping.Token);
         _heartbeats = new Heartbeats(_peers, _acceptor, calls, time);
         _finder = new ClusterFinder(options, _peers, _acceptor, _client, time, _logger);
-        _door = new PeerDoor(_peers, _acceptor, _client, _logger, time, _stopping.Token);
+        _validator = new RequestValidator(_peers, _acceptor, _client, _logger, time, _stopping.Token);
         _value = new ReplicatedValue(_peers, _acceptor, calls, _finder, options.OperationTimeout, time, _stopping.Token);
         _monitor = new IdentityMonitor(options, _peers, _acceptor, _client, _finder, _value, time, _logger);
         _client.ForeignAnswer += _monitor.OnForeignAnswer;
@@ -72,7 +72,7 @@ public sealed class RegisterNode : ISiloList, IAsyncDisposable
     /// <summary>
     /// Gets the newest value of the register that this node has read or stored. It is available before the start.
     /// </summary>
-    internal RegisterState? LastKnownState => _value.LastDecided ?? DurableAcceptor.Mend(_options.Storage.Load())?.Accepted;
+    internal RegisterState? LastKnownState => _value.LastDecided ?? DurableAcceptor.Repair(_options.Storage.Load())?.Accepted;
 
     /// <summary>
     /// Loads the votes, opens the listener and, on a node that joins, waits until the node it attaches to names the cluster.
@@ -206,7 +206,7 @@ public sealed class RegisterNode : ISiloList, IAsyncDisposable
     }
 
     /// <summary>Which nodes of this cluster answer now, by address: those that this node was given, the acceptors, and whoever greeted it.</summary>
-    internal Task<IReadOnlyDictionary<string, NodeId>> LookAroundAsync(CancellationToken cancellationToken) => _finder.LookAroundAsync(cancellationToken);
+    internal Task<IReadOnlyDictionary<string, NodeId>> ProbeMembersAsync(CancellationToken cancellationToken) => _finder.ProbeMembersAsync(cancellationToken);
 
     /// <summary>Applies the identity rules once, at the addresses where no member of this cluster is connected.</summary>
     internal Task CheckIdentityAsync(CancellationToken cancellationToken) =>
@@ -227,7 +227,7 @@ public sealed class RegisterNode : ISiloList, IAsyncDisposable
     internal async Task<bool> CheckAfterPauseAsync()
     {
         using var timeout = new CancellationTokenSource(_options.CallTimeout * 3, _time);
-        await Task.WhenAll(LookAroundAsync(timeout.Token), _monitor.CheckAsync(probesMembers: true, timeout.Token))
+        await Task.WhenAll(ProbeMembersAsync(timeout.Token), _monitor.CheckAsync(probesMembers: true, timeout.Token))
             .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         return !Stopped.IsCompleted;
     }
@@ -260,12 +260,12 @@ public sealed class RegisterNode : ISiloList, IAsyncDisposable
     internal string? WhyRefused(string name) => _client.Refusals.FirstOrDefault(refusal => _options.NameOf(refusal.Key) == name).Value;
 
     /// <summary>The id of another cluster whose node runs where others look for this name; null when none is known.</summary>
-    internal string? OtherClusterAt(string name) => _client.Strangers.FirstOrDefault(stranger => _options.NameOf(stranger.Key) == name).Value;
+    internal string? OtherClusterAt(string name) => _client.ForeignClusters.FirstOrDefault(foreign => _options.NameOf(foreign.Key) == name).Value;
 
     /// <summary>Looks where the acceptors are: a register that lacks a majority of them cannot tell it.</summary>
-    internal async Task<Turnout> CountAcceptorsAsync(CancellationToken cancellationToken)
+    internal async Task<AcceptorSurvey> CountAcceptorsAsync(CancellationToken cancellationToken)
     {
-        var found = new Dictionary<string, NodeId>(await LookAroundAsync(cancellationToken), StringComparer.Ordinal) { [Address] = Self };
+        var found = new Dictionary<string, NodeId>(await ProbeMembersAsync(cancellationToken), StringComparer.Ordinal) { [Address] = Self };
         var all = Acceptors;
         var here = all.Where(peer => found.ContainsValue(peer.Node)).ToList();
         var replaced = all.Except(here).Where(peer => found.TryGetValue(peer.Address, out var other) && all.All(known => known.Node != other)).ToList();
@@ -289,7 +289,7 @@ public sealed class RegisterNode : ISiloList, IAsyncDisposable
             return;
         }
 
-        var others = (await LookAroundAsync(cancellationToken)).Where(other => Acceptors.All(peer => peer.Node != other.Value)).ToList();
+        var others = (await ProbeMembersAsync(cancellationToken)).Where(other => Acceptors.All(peer => peer.Node != other.Value)).ToList();
         if (others.Count > 0)
         {
             await UpdateAsync(state => AcceptorChanges.Add(state, new RegisterPeer(others[0].Value, others[0].Key)), cancellationToken);
@@ -317,8 +317,8 @@ public sealed class RegisterNode : ISiloList, IAsyncDisposable
         _client.Dispose();
 
         // Waits for a vote that is being saved: the next process on this storage must find it whole. A disk that is full would never be done.
-        using var patience = new CancellationTokenSource(_options.CallTimeout);
-        await _acceptor.ChangeAsync(votes => votes, patience.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        using var timeout = new CancellationTokenSource(_options.CallTimeout);
+        await _acceptor.ChangeAsync(votes => votes, timeout.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
     private void RequireOwn(RegisterVotes stored)
@@ -381,10 +381,10 @@ public sealed class RegisterNode : ISiloList, IAsyncDisposable
 
     private void LearnFromVotes() => _peers.Learn(_acceptor.Votes.KnownVersion, _acceptor.Votes.KnownAcceptors);
 
-    private WelcomeReply Introduce()
+    private WelcomeReply CreateWelcome()
     {
-        var keepers = ClusterId.Length == 0 && _finder.Promise.Candidate is { } candidate ? [candidate] : _peers.Acceptors;
-        return new WelcomeReply(ClusterId, ClusterName, Self, _peers.Version, keepers, _finder.Instance);
+        var acceptors = ClusterId.Length == 0 && _finder.Promise.Candidate is { } candidate ? [candidate] : _peers.Acceptors;
+        return new WelcomeReply(ClusterId, ClusterName, Self, _peers.Version, acceptors, _finder.Instance);
     }
 
     private async Task<RegisterReply> HandleAsync(string clusterId, NodeId to, RegisterRequest request, CancellationToken cancellationToken)
@@ -394,7 +394,7 @@ public sealed class RegisterNode : ISiloList, IAsyncDisposable
             // Whatever a member of a predecessor asks, the answer tells it of the recovery.
             if (ClusterIncarnation.Succeeds(ClusterId, clusterId))
             {
-                return Introduce();
+                return CreateWelcome();
             }
 
             if (!to.IsNone)
@@ -408,13 +408,13 @@ public sealed class RegisterNode : ISiloList, IAsyncDisposable
         {
             if (ClusterId.Length == 0 && clusterId.Length > 0)
             {
-                _finder.HeardCall(clusterId);
+                _finder.OnClaimed(clusterId);
             }
 
             return new RejectedReply($"node {Self} is here now, not {to}");
         }
 
-        if (_door.Refuse(clusterId, request) is { } reason)
+        if (_validator.Refuse(clusterId, request) is { } reason)
         {
             return new RejectedReply(reason);
         }
@@ -431,18 +431,18 @@ public sealed class RegisterNode : ISiloList, IAsyncDisposable
                 }
                 else if (ClusterId.Length == 0 && clusterId.Length > 0 && hello.Address.Length > 0)
                 {
-                    _finder.HeardOf(hello.Address);
+                    _finder.OnMemberSeen(hello.Address);
                 }
                 else if (ClusterId.Length == 0 && to == Self && hello.Address.Length > 0)
                 {
-                    _finder.HeardAsk(new(hello.Node, hello.Address));
+                    _finder.OnPromiseRequested(new(hello.Node, hello.Address));
                 }
                 else if (ClusterId.Length > 0 && !hello.Node.IsNone)
                 {
                     _monitor.OnProbed(hello.Node);
                 }
 
-                return Introduce();
+                return CreateWelcome();
 
             // A reader that counts no votes may leave the cluster open: it attaches to whatever answers at the address it was given.
             case HeartbeatRequest or ReadRequest when ClusterId.Length == 0 || (clusterId.Length > 0 && clusterId != ClusterId):
@@ -468,4 +468,4 @@ public sealed class RegisterNode : ISiloList, IAsyncDisposable
 /// <param name="Here">Addresses of those that answer.</param>
 /// <param name="Replaced">Addresses at which another node of the cluster answers: the disk there is a new one.</param>
 /// <param name="Silent">Addresses of all others.</param>
-internal sealed record Turnout(IReadOnlyList<string> Here, IReadOnlyList<string> Replaced, IReadOnlyList<string> Silent);
+internal sealed record AcceptorSurvey(IReadOnlyList<string> Here, IReadOnlyList<string> Replaced, IReadOnlyList<string> Silent);

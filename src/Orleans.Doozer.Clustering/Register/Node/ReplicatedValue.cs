@@ -6,7 +6,7 @@ namespace Orleans.Doozer.Clustering;
 /// <summary>The register's value as this node reads and changes it: tries again until it is decided or the time is up.</summary>
 [SuppressMessage("Design", "CA1001", Justification = "A call may outlive the node; the semaphore holds nothing but memory.")]
 internal sealed class ReplicatedValue(
-    KnownPeers peers, DurableAcceptor acceptor, AcceptorCalls calls, ClusterFinder finder, TimeSpan patience, TimeProvider time,
+    KnownPeers peers, DurableAcceptor acceptor, AcceptorCalls calls, ClusterFinder finder, TimeSpan timeout, TimeProvider time,
     CancellationToken stopping)
 {
     private static readonly TimeSpan BackoffStep = TimeSpan.FromMilliseconds(20);
@@ -55,7 +55,7 @@ internal sealed class ReplicatedValue(
 
     private async Task<DoneStep> RetryAsync(Func<Problems, CancellationToken, Task<RegisterStep>> attempt, CancellationToken cancellationToken)
     {
-        using var deadline = new CancellationTokenSource(patience, time);
+        using var deadline = new CancellationTokenSource(timeout, time);
         using var linked = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, stopping, deadline.Token);
         var problems = new Problems();
         try
@@ -87,7 +87,7 @@ internal sealed class ReplicatedValue(
             var waits = known.IsEmpty ? "No acceptor is known."
                 : $"It needs {(known.Length / 2) + 1} of its {known.Length} acceptors ({string.Join(", ", known.Select(peer => peer.Address))}).";
             throw new RegisterUnavailableException(
-                $"The membership register did not answer within {patience.TotalSeconds:0.#} s. {waits} {problems}");
+                $"The membership register did not answer within {timeout.TotalSeconds:0.#} s. {waits} {problems}");
         }
     }
 

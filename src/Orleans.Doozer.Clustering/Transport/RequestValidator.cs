@@ -5,12 +5,12 @@ namespace Orleans.Doozer.Clustering;
 
 /// <summary>Refuses requests that cannot be true, and tells of them once in a while. An honest node whose promise is far ahead is heard all the same: it is
 /// asked, and followed.</summary>
-internal sealed class PeerDoor(
+internal sealed class RequestValidator(
     KnownPeers peers, DurableAcceptor acceptor, RegisterClient client, ILogger logger, TimeProvider time, CancellationToken stopping)
 {
     private static readonly TimeSpan Quiet = TimeSpan.FromMinutes(1);
     private readonly Lock _gate = new();
-    private long? _told;
+    private long? _loggedAt;
     private int _asking;
 
     /// <summary>Why this node does not look at a request; null when it does.</summary>
@@ -19,7 +19,7 @@ internal sealed class PeerDoor(
         var votes = acceptor.Votes;
         if (clusterId.Length > PeerRules.NameLength)
         {
-            return Tell("the cluster id is too long");
+            return Reject("the cluster id is too long");
         }
 
         // Of another cluster's requests nothing is kept; their senders are told which one this is.
@@ -35,7 +35,7 @@ internal sealed class PeerDoor(
             _ = FollowAsync(ballot.Node, votes.ClusterId);
         }
 
-        return Tell(flaw);
+        return Reject(flaw);
     }
 
     // The promise may be true, of a node that a forged message led there when it still took any: it cannot go back, so the others must follow it, or it
@@ -45,7 +45,7 @@ internal sealed class PeerDoor(
         try
         {
             var seat = peers.Acceptors.FirstOrDefault(peer => peer.Node == owner);
-            if ((seat.Address ?? peers.GreetedFrom(owner)) is { } address && owner != peers.Self.Node
+            if ((seat.Address ?? peers.ReportedAddressOf(owner)) is { } address && owner != peers.Self.Node
                 && await client.CallAsync(address, clusterId, new PrepareRequest(new Ballot(0, peers.Self.Node)), stopping, owner) is RefusedReply refused)
             {
                 await acceptor.CatchUpAsync(refused.Promised, stopping);
@@ -62,17 +62,17 @@ internal sealed class PeerDoor(
         }
     }
 
-    private string Tell(string flaw)
+    private string Reject(string flaw)
     {
         var reason = $"node {peers.Self.Node} rejects an invalid message: {flaw}";
         lock (_gate)
         {
-            if (_told is { } told && time.GetElapsedTime(told) < Quiet)
+            if (_loggedAt is { } logged && time.GetElapsedTime(logged) < Quiet)
             {
                 return reason;
             }
 
-            _told = time.GetTimestamp();
+            _loggedAt = time.GetTimestamp();
         }
 
         logger.Refused(reason);

@@ -9,8 +9,8 @@ namespace Orleans.Doozer.Hosting;
 /// Has the silos of an application's own cluster keep the register: each that is Active adds itself while there are too few. (doozerd
 /// has the voters of its store keep it instead.)
 /// </summary>
-internal sealed class AcceptorKeeper(
-    RegisterNode register, IOptions<DoozerClusteringOptions> options, TimeProvider time, ILogger<AcceptorKeeper> logger)
+internal sealed class AcceptorReconciler(
+    RegisterNode register, IOptions<DoozerClusteringOptions> options, TimeProvider time, ILogger<AcceptorReconciler> logger)
     : ILifecycleParticipant<ISiloLifecycle>, IDisposable
 {
     private static readonly TimeSpan FirstInterval = TimeSpan.FromSeconds(1);
@@ -18,14 +18,14 @@ internal sealed class AcceptorKeeper(
     private static readonly TimeSpan Beginning = TimeSpan.FromSeconds(30);
 
     // The last silos that stop have no majority to which they could give their places.
-    private static readonly TimeSpan Farewell = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan LeaveTimeout = TimeSpan.FromSeconds(1);
     private readonly CancellationTokenSource _stop = new();
     private readonly Dictionary<NodeId, long> _silentSince = [];
     private readonly long _began = time.GetTimestamp();
     private Task _loop = Task.CompletedTask;
 
     public void Participate(ISiloLifecycle lifecycle) => lifecycle.Subscribe(
-        nameof(AcceptorKeeper),
+        nameof(AcceptorReconciler),
         ServiceLifecycleStage.Active,
         _ =>
         {
@@ -57,7 +57,7 @@ internal sealed class AcceptorKeeper(
                 }
                 catch (RegisterUnavailableException exception)
                 {
-                    logger.KeepingFailed(exception.Message);
+                    logger.ReconcileFailed(exception.Message);
                 }
             }
             while (await NextAsync(timer));
@@ -84,7 +84,7 @@ internal sealed class AcceptorKeeper(
             return;
         }
 
-        var others = await register.LookAroundAsync(cancellationToken);
+        var others = await register.ProbeMembersAsync(cancellationToken);
         List<RegisterPeer> ready = [.. others.Select(other => new RegisterPeer(other.Value, other.Key))];
         if (!isOnly)
         {
@@ -101,7 +101,7 @@ internal sealed class AcceptorKeeper(
             var (after, joined) = await register.UpdateAsync(state => AcceptorChanges.Join(state, ready, wanted), cancellationToken);
             if (joined)
             {
-                logger.KeepsRegister(after.Acceptors.Length);
+                logger.BecameAcceptor(after.Acceptors.Length);
             }
         }
     }
@@ -128,14 +128,14 @@ internal sealed class AcceptorKeeper(
 
     private async Task LeaveAsync()
     {
-        using var patience = new CancellationTokenSource(Farewell, time);
+        using var timeout = new CancellationTokenSource(LeaveTimeout, time);
         try
         {
-            await register.LeaveAsync(patience.Token);
+            await register.LeaveAsync(timeout.Token);
         }
         catch (Exception exception) when (exception is RegisterUnavailableException or OperationCanceledException)
         {
-            logger.KeepingFailed(exception.Message);
+            logger.ReconcileFailed(exception.Message);
         }
     }
 }
