@@ -9,7 +9,7 @@ namespace Orleans.Doozer.Runtime.Access;
 /// </summary>
 internal sealed class Principal
 {
-    private const string ControlPattern = "/ctl/**";
+    private const string ControlPattern = ControlPaths.Root + "/**";
 
     private Principal()
     {

@@ -11,7 +11,8 @@ internal sealed class RecentChanges(TimeProvider time)
     private const int Wider = 8;
 
     /// <summary>What is written all the time by the cluster, by locks and by jobs, and has pages of its own.</summary>
-    private static readonly string[] Others = ["/ctl/", LockFile.Locks + "/", LockFile.Semaphores + "/", "/job/"];
+    private static readonly string[] Others =
+        [ControlPaths.Root + "/", LockFile.Locks + "/", LockFile.Semaphores + "/", JobFiles.Directory + "/"];
 
     // Every open page asks for the same.
     private readonly SharedAsk<ChangesReply> _shared = new(TimeSpan.FromSeconds(1), time);
