@@ -23,7 +23,10 @@ internal sealed class Farewell(TimeProvider time)
         }
         else if (!hasFailed)
         {
-            Volatile.Write(ref _failedAt, Math.Max(time.GetTimestamp(), 1));
+            RecordTimeout();
         }
     }
+
+    /// <summary>Records that a release has timed out, so that the next ones do not wait.</summary>
+    public void RecordTimeout() => Volatile.Write(ref _failedAt, Math.Max(time.GetTimestamp(), 1));
 }

@@ -6,7 +6,7 @@ namespace Orleans.Doozer;
 /// Tracks this client's queue entries, and removes those that it gives up. Other locks can keep the shared lease alive
 /// indefinitely, so a removal continues until it succeeds or the lease is lost.
 /// </summary>
-internal sealed class QueueEntries(IDoozer doozer, SharedLease leases, TimeProvider time)
+internal sealed class QueueEntries(ILockStore doozer, SharedLease leases, TimeProvider time)
 {
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(200);
 
@@ -55,6 +55,11 @@ internal sealed class QueueEntries(IDoozer doozer, SharedLease leases, TimeProvi
         {
             using var timeout = new CancellationTokenSource(Farewell.Patience, time);
             isGone = await DeleteAsync(entry, revision, timeout.Token).ConfigureAwait(false);
+            if (!isGone && timeout.IsCancellationRequested)
+            {
+                // This timeout can expire just before the caller's, which would then see a completed release.
+                doozer.Farewell.RecordTimeout();
+            }
         }
 
         if (isGone)
