@@ -15,6 +15,9 @@ internal static class ControlPaths
     /// <summary>The voter slots. Each file contains a node id, or is empty while the slot is free.</summary>
     public const string Voters = Root + "/cal";
 
+    /// <summary>Records the voter slots that a client wrote, which rebalancing leaves alone.</summary>
+    public const string Pinned = Root + "/pinned";
+
     /// <summary>One directory per node, with the files of <see cref="NodeFileNames"/>.</summary>
     public const string Nodes = Root + "/node";
 

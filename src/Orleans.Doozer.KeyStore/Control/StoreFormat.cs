@@ -34,7 +34,7 @@ public static class StoreFormat
     public const int Newest = Placement;
 
     /// <summary>The name of the file below <c>/ctl/node/ID</c>.</summary>
-    public const string FileName = "format";
+    public const string FileName = NodeFileNames.Format;
 
     /// <summary>What all members of a store can read, and so the newest that may be written.</summary>
     public static int Of(StoreView view) => ControlFiles.Nodes(view).Where(node => ControlFiles.Address(view, node) is not null)

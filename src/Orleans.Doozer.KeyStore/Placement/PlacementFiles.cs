@@ -18,7 +18,7 @@ public static class PlacementFiles
 
     /// <summary>The directory that records the voter slots that a client wrote. <c>/ctl/cal/N</c> is pinned while
     /// <c>/ctl/pinned/N</c> has the same content.</summary>
-    public const string PinnedDirectory = "/ctl/pinned";
+    public const string PinnedDirectory = ControlPaths.Pinned;
 
     private static readonly Glob Pins = Glob.Parse(PinnedDirectory + "/*");
 
