@@ -52,6 +52,9 @@ public sealed class DeactivationTests
         Assert.Superset(
             new HashSet<string> { "acceptor", "directory", "keystore", "store", "watch" },
             deactivated.Select(type => $"{type}").ToHashSet());
+
+        // A proposal names the grain as its sender only if the replica stepped in that grain's turn.
+        Assert.Contains(GrainType.Create("keystore"), activations.ProposalSenders);
         var expected = acknowledged.OrderBy(write => write.Value).Select(write => (write.Key, write.Value)).ToList();
         foreach (var watch in watches)
         {
@@ -113,7 +116,10 @@ public sealed class DeactivationTests
     {
         private readonly ConcurrentDictionary<IGrainContext, long> _order = new(ReferenceEqualityComparer.Instance);
         private readonly ConcurrentDictionary<GrainId, bool> _entryGrains = [];
+        private readonly ConcurrentDictionary<GrainType, bool> _proposalSenders = [];
         private long _calls;
+
+        public IEnumerable<GrainType> ProposalSenders => _proposalSenders.Keys;
 
         /// <summary>Gets the entry grains. The management grain omits them, because they are stateless workers.</summary>
         public IEnumerable<GrainId> EntryGrains => _entryGrains.Keys;
@@ -135,6 +141,11 @@ public sealed class DeactivationTests
             if (context.Grain is StoreGrain)
             {
                 _entryGrains[context.TargetId] = true;
+            }
+
+            if (context is { Grain: AcceptorGrain, MethodName: nameof(IAcceptorGrain.Accept), SourceId: { } sender })
+            {
+                _proposalSenders[sender.Type] = true;
             }
 
             return context.Invoke();

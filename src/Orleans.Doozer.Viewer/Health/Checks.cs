@@ -36,7 +36,7 @@ internal sealed class Checks(ViewerNode node, DoozerViewerOptions options, TimeP
 
     private static HealthCheckResult Bad(string reason) => HealthCheckResult.Unhealthy(reason);
 
-    /// <summary>Whether the store's loop still turns. Without a silo there is none, and that is no reason to kill the process.</summary>
+    /// <summary>Checks that the replica still steps. A process without a silo has none, and must not be killed for it.</summary>
     private Task<HealthCheckResult> LoopAsync() => node.State.Serving is { } serving
         ? _loop.GetAsync(serving, async () =>
         {
@@ -51,7 +51,7 @@ internal sealed class Checks(ViewerNode node, DoozerViewerOptions options, TimeP
             {
                 return serving.Stopped.IsCancellationRequested
                     ? HealthCheckResult.Healthy()
-                    : Bad($"the store's loop has not responded for {options.CheckTimeout.TotalSeconds:0.#} s");
+                    : Bad($"the replica has not responded for {options.CheckTimeout.TotalSeconds:0.#} s");
             }
         })
         : Task.FromResult(HealthCheckResult.Healthy());

@@ -1,0 +1,94 @@
+using System.Collections.Concurrent;
+using System.Reflection;
+using Microsoft.Extensions.Logging.Abstractions;
+using Orleans.Doozer.Consensus;
+using Orleans.Doozer.KeyStore;
+using Orleans.Doozer.Runtime.Diagnostics;
+using Orleans.Doozer.Runtime.Journal;
+using Orleans.Doozer.Runtime.Placement;
+using Orleans.Doozer.Runtime.Stores;
+
+namespace Orleans.Doozer.Runtime.Tests.Replication;
+
+public sealed class ReplicaRunnerTests : IAsyncLifetime
+{
+    private static readonly NodeId Other = NodeId.Parse("OTHER");
+    private static readonly byte[] Command = CommandCodec.Encode(new(null, WriteKind.Set, "/a", default, Revision.Clobber));
+    private readonly NodeIdentity _identity = NodeIdentity.Open(new DoozerOptions { InMemory = true });
+    private readonly MemoryJournal _journal = new();
+    private readonly StepRecorder _steps = new();
+
+    public Task InitializeAsync() => Task.CompletedTask;
+
+    public async Task DisposeAsync()
+    {
+        await _journal.DisposeAsync();
+        _identity.Dispose();
+    }
+
+    [Fact]
+    public async Task AcceptAsync_SeveralProposals_ShareOneStepAndAreAnsweredInOrder()
+    {
+        await using var host = Start(_identity.Self, Other);
+        Slot[] slots = [new(1), new(2), new(3)];
+        var batch = BatchCodec.Encode([Command]);
+        var accepts = Array.ConvertAll(slots, slot => new Accept(new(slot, new(1, Other), batch), Slot.Zero));
+
+        var replies = await host.AcceptAsync(Other, accepts);
+
+        Assert.Equal(slots, replies.Select(reply => Assert.IsType<Accepted>(reply).Slot));
+        Assert.Single(_steps.Threads);
+    }
+
+    [Fact]
+    public async Task ProposeAsync_OwnVoteBecomesDurable_DoesNotStepOnTheJournalThread()
+    {
+        await using var host = Start(_identity.Self);
+        host.StartClock();
+        while (host.Leader is { Node.IsNone: true } leader)
+        {
+            await Task.Delay(Timeout.Infinite, leader.Changed)
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
+        }
+
+        for (var i = 0; i < 20; i++)
+        {
+            Assert.Equal(CommandFate.Applied, Assert.Single((await host.ProposeAsync(new([Command]))).Results).Fate);
+        }
+
+        Assert.NotEmpty(_steps.Threads);
+        Assert.DoesNotContain("doozer-journal", _steps.Threads);
+    }
+
+    private StoreHost Start(params NodeId[] voters)
+    {
+        var services = new StoreHostServices(
+            _identity,
+            DispatchProxy.Create<IGrainFactory, StoreHostTests.Slow>(),
+            new NodeLocator(DispatchProxy.Create<IClusterMembershipService, StoreHostTests.Slow>()),
+            _journal,
+            new DoozerOptions(),
+            _steps,
+            NullLogger.Instance,
+            DoozerMetrics.Unheard(),
+            seed: 1,
+            error => Assert.Fail(error.ToString()));
+        var state = new StateMachine(new StateMachineOptions()).CaptureAt(Slot.Zero);
+        var snapshot = SnapshotCodec.Decode(SnapshotCodec.Encode(state, [new(new(1), new VotingConfiguration(voters))]));
+        var host = new StoreHost("default", services, new ReplicaOptions(), PersistedState.Empty, snapshot);
+        host.Start();
+        return host;
+    }
+
+    /// <summary>Records the thread of each step, which reads the wall clock once.</summary>
+    private sealed class StepRecorder : TimeProvider
+    {
+        public ConcurrentQueue<string?> Threads { get; } = [];
+
+        public override DateTimeOffset GetUtcNow()
+        {
+            Threads.Enqueue(Thread.CurrentThread.Name);
+            return base.GetUtcNow();
+        }
+    }
+}
