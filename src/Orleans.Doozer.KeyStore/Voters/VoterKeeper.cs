@@ -12,6 +12,9 @@ internal sealed partial class VoterKeeper(VoterOptions options, ConsensusTimes t
 {
     private const long IntervalMs = 250;
 
+    // The writes of a new cluster wait for its other voters, so its first leader plans more often until it has them.
+    private const long BootstrapIntervalMs = 25;
+
     // An idle leader plans just before its next heartbeat, when the last replies are a full interval old, plus its timer's delay.
     private const long TimerSlackMs = 100;
     private readonly SortedDictionary<NodeId, Seen> _seen = [];
@@ -20,6 +23,7 @@ internal sealed partial class VoterKeeper(VoterOptions options, ConsensusTimes t
     private long _sinceMs;
     private long _plannedMs;
     private long _nowMs;
+    private long _intervalMs = IntervalMs;
 
     /// <summary>This node leads from now on: whom it has not heard yet is silent since now.</summary>
     public void Begin(long nowMs)
@@ -42,7 +46,7 @@ internal sealed partial class VoterKeeper(VoterOptions options, ConsensusTimes t
     public bool IsDue(long nowMs)
     {
         _nowMs = nowMs;
-        return options.Count > 0 && nowMs - _plannedMs >= IntervalMs;
+        return options.Count > 0 && nowMs - _plannedMs >= _intervalMs;
     }
 
     /// <summary>Whether a write waits until there are more voters (<see cref="VoterOptions.FirstCount"/>).</summary>
@@ -81,6 +85,8 @@ internal sealed partial class VoterKeeper(VoterOptions options, ConsensusTimes t
         (_plannedMs, Successor) = (nowMs, NodeId.None);
         var slots = ControlFiles.VoterSlots(view);
         var voters = ControlFiles.Voters(view);
+        var isBootstrapping = voters.Count == 1 && options.FirstCount > 1 && nowMs - _sinceMs < options.FirstPatienceMs;
+        _intervalMs = isBootstrapping ? BootstrapIntervalMs : IntervalMs;
 
         LookAtDisks(view, voters, nowMs);
 

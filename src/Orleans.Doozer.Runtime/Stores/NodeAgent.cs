@@ -15,6 +15,7 @@ internal sealed class NodeAgent(StoreHost host, StoreNode node, StoreHostService
     : IAsyncDisposable
 {
     private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(200);
+    private static readonly TimeSpan JoinInterval = TimeSpan.FromMilliseconds(20);
     private static readonly TimeSpan DiskPatience = TimeSpan.FromSeconds(5);
     private static readonly string Version =
         typeof(NodeAgent).Assembly.GetName().Version?.ToString(3) ?? "0";
@@ -119,6 +120,11 @@ internal sealed class NodeAgent(StoreHost host, StoreNode node, StoreHostService
         using var timer = new PeriodicTimer(Interval, services.Time);
         try
         {
+            if (host.Machine is null)
+            {
+                await FetchFirstStateAsync();
+            }
+
             do
             {
                 await TryStepAsync();
@@ -128,6 +134,18 @@ internal sealed class NodeAgent(StoreHost host, StoreNode node, StoreHostService
         catch (OperationCanceledException) when (_stop.IsCancellationRequested)
         {
             // The node stops.
+        }
+    }
+
+    /// <summary>Requests the state and waits at most one interval for it, so that a new node registers without delay.</summary>
+    private async Task FetchFirstStateAsync()
+    {
+        await TryStepAsync();
+        var start = services.Time.GetTimestamp();
+        while ((host.Machine is null || host.Leader.Node.IsNone || host.Status.IsBehind)
+            && services.Time.GetElapsedTime(start) < Interval)
+        {
+            await Task.Delay(JoinInterval, services.Time, _stop.Token);
         }
     }
 
