@@ -3,6 +3,7 @@ using System.Diagnostics;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
+using Orleans.Doozer.Grains;
 using Orleans.Doozer.SystemTests.Scripts;
 
 namespace Orleans.Doozer.SystemTests;
@@ -59,6 +60,23 @@ public sealed class NativeTests(SharedCluster shared)
         Assert.All(cluster.Nodes, node => NativeCode.RequireComplete(node.Log, node.SkippedTypes));
     }
 
+    /// <summary>Only this call makes a node deserialize a grain reference and call a client.</summary>
+    [Fact]
+    public async Task DirectoryGrain_ClientSubscribes_ServesReadsAndCallsTheObserver()
+    {
+        using var host = await ConnectAsync(await shared.StartAsync(), () => { });
+        var (grains, observer) = (host.Services.GetRequiredService<IGrainFactory>(), new Observer());
+        var written = await host.Services.GetRequiredService<IDoozer>().SetAsync("/observed/file", "x", Revision.Clobber);
+        var (directory, id) = (await grains.GetDirectoryAsync("/observed"), Guid.NewGuid());
+
+        await directory.Subscribe(new(id, written), grains.CreateObjectReference<IDirectoryObserver>(observer));
+
+        Assert.Equal(written, (await observer.First.Task.WaitAsync(TimeSpan.FromSeconds(30))).Revision);
+        Assert.Single((await directory.List()).Names);
+        await directory.Unsubscribe(id);
+        await host.StopAsync();
+    }
+
     [SkippableFact]
     [Trait("Category", "Drill")]
     public async Task MixedCluster_NodesSwitchBetweenNativeAndJit_KeepsDataAndFeatures()
@@ -90,6 +108,21 @@ public sealed class NativeTests(SharedCluster shared)
         var host = builder.Build();
         await host.StartAsync().WaitAsync(TimeSpan.FromSeconds(30));
         return host;
+    }
+
+    private sealed class Observer : IDirectoryObserver
+    {
+        public TaskCompletionSource<DoozerEvent> First { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+        public Task OnChanges(DirectoryChanges changes)
+        {
+            if (changes.Events is [var first, ..])
+            {
+                First.TrySetResult(first);
+            }
+
+            return Task.CompletedTask;
+        }
     }
 }
 
