@@ -1,13 +1,8 @@
-using Orleans.Doozer.Protocol.Wire;
-
 namespace Orleans.Doozer;
 
 /// <summary>How long a single attempt to call the cluster may take, and how long the pause after it is.</summary>
 internal sealed class Attempts(DoozerClientOptions options, ClusterConnection connection, TimeProvider time)
 {
-    private static readonly TimeSpan LongestPause = TimeSpan.FromMilliseconds(500);
-    private static readonly TimeSpan FirstPause = TimeSpan.FromMilliseconds(10);
-
     /// <summary>Whether a call failed on its way, so that another way may succeed.</summary>
     public static bool IsLost(Exception exception, CancellationToken cancellationToken) => exception switch
     {
@@ -82,9 +77,6 @@ internal sealed class Attempts(DoozerClientOptions options, ClusterConnection co
     /// <param name="attempt">How many there were since the first.</param>
     /// <param name="cancellationToken">Ends it.</param>
     /// <param name="most">It is not longer.</param>
-    public Task PauseAsync(int attempt, CancellationToken cancellationToken, TimeSpan? most = null)
-    {
-        var pause = Backoff.After(attempt, FirstPause, LongestPause, Random.Shared);
-        return Task.Delay(pause < most ? pause : most ?? pause, time, cancellationToken);
-    }
+    public Task PauseAsync(int attempt, CancellationToken cancellationToken, TimeSpan? most = null) =>
+        connection.Retry.PauseAsync(attempt, most, time, cancellationToken);
 }

@@ -29,6 +29,7 @@ public sealed class DoozerClient : IDoozer, ILockStore, IAsyncDisposable, IDispo
     private readonly ClusterConnection _connection;
     private readonly Guid _client = Guid.NewGuid();
     private long _sequence;
+    private long _renewedAt = long.MinValue;
     private int _isDisposed;
 
     /// <summary>Creates a client. It makes no call before its first request.</summary>
@@ -72,8 +73,11 @@ public sealed class DoozerClient : IDoozer, ILockStore, IAsyncDisposable, IDispo
         connection.Decides = DecidesAsync;
         var attempts = new Attempts(_options, connection, _time);
         _caller = new StoreCaller(ways, _options, connection, attempts, _starts, _known, _time);
-        _watches = new Watches(_options, attempts, new NodePicker(ways, _caller, attempts));
-        _lease = new SharedLease(() => Lease.TakeAsync(this, _options.LeaseTime, _options.Owner, _time, CancellationToken.None), _farewell = new(_time));
+        _watches = new Watches(_options, attempts, new NodePicker(ways, _caller, attempts))
+        {
+            UsesStream = !connection.IsOnDemand,
+        };
+        _lease = new SharedLease(TakeSharedLeaseAsync, _farewell = new(_time));
         var logger = (loggers ?? NullLoggerFactory.Instance).CreateLogger<DoozerClient>();
         _locks = new LockQueue(this, _lease, _options.Owner, _time)
         {
@@ -288,6 +292,9 @@ public sealed class DoozerClient : IDoozer, ILockStore, IAsyncDisposable, IDispo
     /// <summary>How it stands with the cluster.</summary>
     internal ClusterConnection Connection => _connection;
 
+    /// <summary>Gets when the latest successful grant or renewal of a lease was sent, or null before the first lock.</summary>
+    internal long? RenewedAt => Volatile.Read(ref _renewedAt) is not long.MinValue and var sent ? sent : null;
+
     /// <summary>Why a cluster that does not answer may not do so, in one clause.</summary>
     internal string Trouble => _connection.Unstarted ?? _connection.Away ?? (_connection.Opened.IsCompleted
         ? $"no majority of its nodes answers ({TimeLimit.ThreadPoolState})"
@@ -307,9 +314,15 @@ public sealed class DoozerClient : IDoozer, ILockStore, IAsyncDisposable, IDispo
         IReadOnlyList<LeaseId> leases, bool prolong, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(leases);
+        var sent = _time.GetTimestamp();
         var reply = await _caller.ReadAsync(
             new LeaseRequest([.. leases], prolong), DoozerRead.Local, static (door, request, _) => door.Leases(request), static reply => reply.Status,
             cancellationToken).ConfigureAwait(false);
+        if (prolong)
+        {
+            Volatile.Write(ref _renewedAt, sent);
+        }
+
         return Array.ConvertAll(reply.RemainingMs, ms => ms < 0 ? (TimeSpan?)null : TimeSpan.FromMilliseconds(ms));
     }
 
@@ -350,7 +363,12 @@ public sealed class DoozerClient : IDoozer, ILockStore, IAsyncDisposable, IDispo
     Farewell ILockStore.Farewell => _farewell;
 
     /// <summary>A cluster that was never there is perhaps a wrong address.</summary>
-    bool ILockStore.OutlastsOutages => _connection.Opened.IsCompletedSuccessfully;
+    /// <remarks>A command must not hang in a script, so it waits out an outage only after it was granted a lease.</remarks>
+    bool ILockStore.OutlastsOutages =>
+        _connection.IsOnDemand ? RenewedAt is not null : _connection.Opened.IsCompletedSuccessfully;
+
+    /// <summary>Gets the timeout for learning whether a lock is free. An on-demand client is connected already.</summary>
+    TimeSpan ILockStore.AnswerPatience => TimeSpan.FromSeconds(_connection.IsOnDemand ? 1 : 3);
 
     /// <inheritdoc/>
     DoozerUnavailableException ILockStore.Unanswered(LockTarget target) => new($"the cluster did not report whether the lock "
@@ -432,6 +450,15 @@ public sealed class DoozerClient : IDoozer, ILockStore, IAsyncDisposable, IDispo
         {
             yield return change;
         }
+    }
+
+    private async Task<Lease> TakeSharedLeaseAsync()
+    {
+        var sent = _time.GetTimestamp();
+        var lease = await Lease.TakeAsync(this, _options.LeaseTime, _options.Owner, _time, CancellationToken.None)
+            .ConfigureAwait(false);
+        Volatile.Write(ref _renewedAt, sent);
+        return lease;
     }
 
     private async Task<bool> DecidesAsync()

@@ -10,7 +10,7 @@ internal sealed class KnownStore(TimeProvider time)
 {
     // The store remembers 100,000 requests: at full speed those of a second and a half, and an outage does not count. To ask nothing at all would save
     // a rare write 1.5 ms, and leave its fate unknown when its first answer is lost.
-    private static readonly TimeSpan Fresh = TimeSpan.FromSeconds(1);
+    public static readonly TimeSpan Fresh = TimeSpan.FromSeconds(1);
     private readonly Lock _lock = new();
     private Task<long>? _learning;
     private string? _cluster;

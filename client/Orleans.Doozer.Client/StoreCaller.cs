@@ -212,6 +212,10 @@ internal sealed class StoreCaller
         if (!_connection.Refused.IsCompleted)
         {
             await _attempts.PauseAsync(attempt, cancellationToken, limit.Left).ConfigureAwait(false);
+            if (_connection.Reconnect is { } reconnect && !limit.IsOver && !_connection.IsEnded)
+            {
+                await WaitAsync(reconnect(), limit, cancellationToken).ConfigureAwait(false);
+            }
         }
 
         return !limit.IsOver && !_connection.Refused.IsCompleted;
@@ -234,6 +238,10 @@ internal sealed class StoreCaller
     private string Lose(int door, int attempt, Exception exception)
     {
         _doors.Failed(door);
+        if (exception is TimeoutException)
+        {
+            _connection.TimedOut();
+        }
 
         // One silo may lack what another has: so each door is asked, and for as long as a call may take where a store was seen before.
         return exception is StoreMissingException && attempt + 1 >= _options.FrontDoors && _known.Revision == default
@@ -363,7 +371,7 @@ internal sealed class StoreCaller
 
     /// <summary>After an attempt whose outcome is not known, only the log's own answer counts: a front door that is full, or too old for the
     /// request, says nothing about it.</summary>
-    private static bool IsFinal(DoozerErrorCode error, bool mayHaveHappened) => error switch
+    public static bool IsFinal(DoozerErrorCode error, bool mayHaveHappened) => error switch
     {
         DoozerErrorCode.Unavailable or DoozerErrorCode.OutcomeUnknown or DoozerErrorCode.ReadOnly => false,
         DoozerErrorCode.LimitExceeded or DoozerErrorCode.AccessDenied or DoozerErrorCode.UnknownVerb => !mayHaveHappened,

@@ -91,7 +91,7 @@ public sealed class ReconnectTests
 
         // It backs off: a broken server is not hammered.
         Assert.InRange(peer.Connections, 10, 60);
-        Assert.Equal(TimeSpan.FromSeconds(1), run.Pauses[^1]);
+        Assert.Equal(TimeSpan.FromSeconds(1), run.Pauses.Max());
     }
 
     [Fact]

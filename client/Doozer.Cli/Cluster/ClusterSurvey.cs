@@ -1,4 +1,3 @@
-using Doozer.Cli.Sessions;
 using Orleans.Doozer.Protocol;
 using Orleans.Doozer.Protocol.Wire;
 

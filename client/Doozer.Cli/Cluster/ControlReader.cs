@@ -1,5 +1,5 @@
 using System.Text;
-using Doozer.Cli.Sessions;
+using Doozer.Cli.Calls;
 using Orleans.Doozer.Protocol;
 
 namespace Doozer.Cli.Cluster;

@@ -1,5 +1,5 @@
+using Doozer.Cli.Calls;
 using Doozer.Cli.Locks;
-using Doozer.Cli.Sessions;
 using Orleans.Doozer;
 using Orleans.Doozer.Protocol;
 

@@ -1,5 +1,5 @@
 using System.Text;
-using Doozer.Cli.Sessions;
+using Doozer.Cli.Calls;
 using Orleans.Doozer;
 using Orleans.Doozer.Protocol;
 using Orleans.Doozer.Protocol.Wire;

@@ -1,19 +1,20 @@
 using System.Globalization;
 using Doozer.Cli.Locks;
-using Doozer.Cli.Sessions;
 using Doozer.Cli.Verbs;
 using Orleans.Doozer;
 
 namespace Doozer.Cli.Jobs;
 
 /// <summary>Runs a command each time that it is due and no other machine has it: by the rules of .NET clients (<see cref="JobBoard"/>).</summary>
-internal sealed class CommandJob(VerbContext context, SessionStore doozer, string name, JobPlan plan, TimeSpan leaseTime, CommandSignals signals)
+internal sealed class CommandJob(
+    VerbContext context, LockClient locks, string name, JobPlan plan, TimeSpan leaseTime, CommandSignals signals)
 {
     // So long a machine may sleep without being noticed.
     private static readonly TimeSpan LongestRest = TimeSpan.FromSeconds(30);
     private static readonly TimeSpan Instant = TimeSpan.FromMilliseconds(1);
     private const string Application = "doozer job";
-    private readonly JobStore store = new(doozer);
+    private readonly DoozerClient doozer = locks.Client;
+    private readonly JobStore store = new(locks.Client);
     private bool isSharedTold;
     private JobPlan? toldPlan;
 
@@ -22,7 +23,7 @@ internal sealed class CommandJob(VerbContext context, SessionStore doozer, strin
     /// <exception cref="OperationCanceledException">None ran.</exception>
     internal async Task<int> RunAsync(CancellationToken interrupted)
     {
-        var clock = new StoreClock(((IDoozer)doozer).GetTimeAsync, context.Console.Time);
+        var clock = new StoreClock(doozer.GetTimeAsync, context.Console.Time);
         var board = new JobBoard(new Dictionary<string, JobPlan> { [name] = plan }, context.Console.Random, Application);
         while (true)
         {
@@ -133,7 +134,7 @@ internal sealed class CommandJob(VerbContext context, SessionStore doozer, strin
             ["DOOZER_JOB_COUNT"] = turn.Count.ToString(CultureInfo.InvariantCulture),
             ["DOOZER_JOB_ATTEMPT"] = turn.Attempt.ToString(CultureInfo.InvariantCulture),
         };
-        using var lost = CancellationTokenSource.CreateLinkedTokenSource(claim.Lost, doozer.Refused);
+        using var lost = CancellationTokenSource.CreateLinkedTokenSource(claim.Lost, locks.Refused);
         int? status = await LockedCommand.RunAsync(
             context, signals, claim.Token, JobFiles.ClaimOf(name), variables, () => leaseTime / 10, lost.Token, interrupted);
         signals.Receiver = null;

@@ -1,7 +1,7 @@
 using System.CommandLine;
+using Doozer.Cli.Calls;
 using Doozer.Cli.Cluster;
 using Doozer.Cli.CommandLine;
-using Doozer.Cli.Sessions;
 using Google.Protobuf;
 using Orleans.Doozer;
 using Orleans.Doozer.Protocol;
@@ -76,7 +76,7 @@ internal sealed class AccessCommand : Verb
         }
 
         DoozerUri uri = await context.FindClusterAsync(cancellationToken);
-        using var session = new Session(new Connector(uri, context.Console));
+        using var session = new Session(uri, context.Console);
         string name = context.Arguments.ElementAtOrDefault(1) ?? "";
         switch (action)
         {

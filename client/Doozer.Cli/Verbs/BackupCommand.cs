@@ -1,6 +1,6 @@
 using System.Globalization;
+using Doozer.Cli.Calls;
 using Doozer.Cli.Copies;
-using Doozer.Cli.Sessions;
 using Google.Protobuf;
 using Orleans.Doozer.Protocol.Wire;
 
@@ -60,7 +60,7 @@ internal sealed class BackupCommand : Verb
     internal override async Task<int> RunAsync(VerbContext context, CancellationToken cancellationToken)
     {
         using Session session = await context.OpenSessionAsync(cancellationToken);
-        session.Notice = context.Console.WriteError;
+        session.ReportOutages();
         var copy = new SnapshotReader(session, "/**", context.Options.Revision);
         if (context.Path == StandardOutput)
         {

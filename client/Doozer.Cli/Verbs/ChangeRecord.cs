@@ -1,13 +1,14 @@
 using System.Globalization;
-using Doozer.Cli.Sessions;
+using Doozer.Cli.Calls;
 using Google.Protobuf;
+using Orleans.Doozer;
 using Orleans.Doozer.Protocol;
 using Orleans.Doozer.Protocol.Wire;
 
 namespace Doozer.Cli.Verbs;
 
 /// <summary>One change, as <c>wait</c> and <c>watch</c> print it.</summary>
-internal sealed record ChangeRecord(string Path, long Revision, int Flags, ByteString Body, long TimeMs, string Author)
+internal sealed record ChangeRecord(string Path, long Revision, DoozerEventKind Kind, ByteString Body, long TimeMs, string Author)
 {
     internal const string Help = """
         In <glob>, ? matches one character of a name, * any number of characters of a
@@ -31,17 +32,16 @@ internal sealed record ChangeRecord(string Path, long Revision, int Flags, ByteS
         Session session, string glob, long revision, CancellationToken cancellationToken)
     {
         var request = new Request { Verb = DoozerVerb.Wait, Path = glob, Rev = revision };
-        Response response = await session.ReadAsync(request, cancellationToken);
-
-        // An older change than asked for would be printed twice, and then for ever.
-        return response.HasRev && response.Rev >= revision
-            ? new ChangeRecord(response.Path, response.Rev, response.Flags, response.Value, response.TimeMs, response.Author)
-            : throw new CommandException($"the node sent a change with revision {response.Rev}, but revision {revision} or later was requested");
+        return From(OriginalVerbs.ToChange(await session.ReadAsync(request, cancellationToken), revision));
     }
+
+    internal static ChangeRecord From(FileChange change) => new(
+        change.File.Path, change.File.Rev, (DoozerEventKind)change.Kind, change.File.Value,
+        change.File.TimeMs, change.File.Author);
 
     internal void WriteTo(OutputWriter output, bool isLong)
     {
-        string kind = (Flags & DoozerFlag.Set) != 0 ? "set" : (Flags & DoozerFlag.Delete) != 0 ? "del" : "";
+        string kind = Kind == DoozerEventKind.Set ? "set" : Kind == DoozerEventKind.Delete ? "del" : "";
         output.Write(string.Create(CultureInfo.InvariantCulture, $"{Path} {Revision} {kind} {Body.Length}{(isLong ? $" {StampText.Time(TimeMs)} {StampText.Author(Author)}" : "")}\n"));
         output.Write(Body.Span);
         output.Write("\n");

@@ -1,5 +1,5 @@
+using Doozer.Cli.Calls;
 using Doozer.Cli.CommandLine;
-using Doozer.Cli.Sessions;
 using Orleans.Doozer.Protocol.Wire;
 
 namespace Doozer.Cli.Verbs;

@@ -1,5 +1,5 @@
+using Doozer.Cli.Calls;
 using Doozer.Cli.Copies;
-using Doozer.Cli.Sessions;
 using Orleans.Doozer.KeyStore.Protocol;
 using Orleans.Doozer.Operations.Dump;
 using Orleans.Doozer.Protocol;

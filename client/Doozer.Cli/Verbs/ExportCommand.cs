@@ -1,6 +1,6 @@
+using Doozer.Cli.Calls;
 using Doozer.Cli.Copies;
 using Doozer.Cli.Importing;
-using Doozer.Cli.Sessions;
 using Orleans.Doozer;
 using Orleans.Doozer.KeyStore.Protocol;
 

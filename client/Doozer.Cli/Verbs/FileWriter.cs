@@ -1,4 +1,4 @@
-using Doozer.Cli.Sessions;
+using Doozer.Cli.Calls;
 using Google.Protobuf;
 using Orleans.Doozer;
 using Orleans.Doozer.Protocol;

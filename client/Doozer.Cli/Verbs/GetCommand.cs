@@ -1,4 +1,4 @@
-using Doozer.Cli.Sessions;
+using Doozer.Cli.Calls;
 using Orleans.Doozer.Protocol;
 using Orleans.Doozer.Protocol.Wire;
 

@@ -1,8 +1,8 @@
 using System.CommandLine;
+using Doozer.Cli.Calls;
 using Doozer.Cli.CommandLine;
 using Doozer.Cli.Jobs;
 using Doozer.Cli.Locks;
-using Doozer.Cli.Sessions;
 using Orleans.Doozer;
 using Orleans.Doozer.Protocol.Wire;
 
@@ -90,10 +90,15 @@ internal sealed class JobCommand : Verb
         {
             using var signals = new CommandSignals();
             using Session session = await context.OpenSessionAsync(cancellationToken);
-            session.Notice = context.Console.WriteError;
-            session.AnswerTimeout = leaseTime / 4;
-            session.Patience = TimeSpan.MaxValue;
-            await using var store = new SessionStore(session, context.Console, leaseTime, context.Owner, "jobs");
+            session.ReportOutages();
+            var options = new DoozerClientOptions
+            {
+                LeaseTime = leaseTime,
+                Owner = context.Owner,
+                RequestTimeout = TimeLimit.Longest,
+            };
+            await using LockClient store =
+                await LockClient.OpenAsync(session, context.Console, options, "jobs", cancellationToken);
             return await new CommandJob(context, store, DoozerPath.Escape(name), plan, leaseTime, signals).RunAsync(cancellationToken);
         }
         catch (Exception exception) when (exception is OperationCanceledException or DoozerOutcomeUnknownException && cancellationToken.IsCancellationRequested)

@@ -1,8 +1,8 @@
 using System.Globalization;
+using Doozer.Cli.Calls;
 using Doozer.Cli.Cluster;
 using Doozer.Cli.Jobs;
 using Doozer.Cli.Locks;
-using Doozer.Cli.Sessions;
 using Orleans.Doozer;
 using Orleans.Doozer.Protocol.Wire;
 
@@ -59,8 +59,9 @@ internal sealed class JobsCommand : Verb
         }
 
         string name = context.Arguments[1];
-        await using var store = new SessionStore(session, context.Console, default, "", "jobs");
-        var jobs = new JobStore(store);
+        await using LockClient store = await LockClient.OpenAsync(
+            session, context.Console, new() { RequestTimeout = session.OutageTimeout }, "jobs", cancellationToken);
+        var jobs = new JobStore(store.Client);
         string directory = name.Length == 0 ? "%" : DoozerPath.Escape(name);
         await jobs.ChangeAsync(directory, (job, state, now) => context.Arguments[0] switch
         {

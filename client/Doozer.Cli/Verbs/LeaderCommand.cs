@@ -1,7 +1,7 @@
 using System.CommandLine;
 using System.Globalization;
+using Doozer.Cli.Calls;
 using Doozer.Cli.CommandLine;
-using Doozer.Cli.Sessions;
 using Google.Protobuf;
 using Orleans.Doozer;
 using Orleans.Doozer.Protocol;
@@ -44,7 +44,7 @@ internal sealed class LeaderCommand : Verb
         using Session session = await context.OpenSessionAsync(cancellationToken);
         if (context.Options.Watch)
         {
-            session.Notice = context.Console.WriteError;
+            session.ReportOutages();
             return await WatchAsync(context, session, path, cancellationToken);
         }
 
@@ -80,7 +80,7 @@ internal sealed class LeaderCommand : Verb
                     while (true)
                     {
                         ChangeRecord change = await ChangeRecord.NextAsync(session, path, revision + 1, cancellationToken);
-                        bool leads = (change.Flags & DoozerFlag.Delete) == 0;
+                        bool leads = change.Kind != DoozerEventKind.Delete;
                         (revision, last) = (change.Revision, leads ? (change.Revision, change.Body) : (DoozerRevision.Missing, ByteString.Empty));
                         await PrintAsync(revision, leads ? change.Body : null);
                     }

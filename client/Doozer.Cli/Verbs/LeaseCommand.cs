@@ -1,7 +1,7 @@
 using System.Globalization;
+using Doozer.Cli.Calls;
 using Doozer.Cli.Cluster;
 using Doozer.Cli.Locks;
-using Doozer.Cli.Sessions;
 using Orleans.Doozer;
 using Orleans.Doozer.Protocol;
 using Orleans.Doozer.Protocol.Wire;

@@ -1,8 +1,8 @@
 using System.CommandLine;
 using System.Globalization;
+using Doozer.Cli.Calls;
 using Doozer.Cli.CommandLine;
 using Doozer.Cli.Copies;
-using Doozer.Cli.Sessions;
 using Orleans.Doozer.Protocol;
 using Orleans.Doozer.Protocol.Wire;
 

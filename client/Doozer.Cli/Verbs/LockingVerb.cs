@@ -1,7 +1,7 @@
 using System.CommandLine;
+using Doozer.Cli.Calls;
 using Doozer.Cli.CommandLine;
 using Doozer.Cli.Locks;
-using Doozer.Cli.Sessions;
 using Orleans.Doozer;
 using Orleans.Doozer.Protocol.Wire;
 
@@ -42,6 +42,9 @@ internal abstract class LockingVerb : Verb
 
     private static readonly TimeSpan DefaultLease = TimeSpan.FromSeconds(20);
 
+    // A very short -t limits the wait for another holder, and still leaves time to connect.
+    private static readonly TimeSpan ShortestConnectTimeout = TimeSpan.FromSeconds(1);
+
     internal override int ArgumentsMin => 1;
 
     internal override int ArgumentsMax => 1;
@@ -64,15 +67,9 @@ internal abstract class LockingVerb : Verb
         {
             return await RunAsync(context, leaseTime, cancellationToken);
         }
-        catch (CommandException exception) when (exception.ExitCode < ExitCode.LockLost)
+        catch (Exception exception) when (exception is CommandException { ExitCode: < ExitCode.LockLost } or DoozerException)
         {
             throw new CommandException(exception.Message, ExitCode.LockFailure);
-        }
-        catch (DoozerException exception)
-        {
-            string? silence = exception is DoozerUnavailableException { Message: CommandTree.Late } ? CommandTree.Late : (exception.InnerException as OutcomeUnknownException)?.Reason;
-            throw new CommandException(silence is null ? exception.Message
-                : $"{silence}; the lock was not acquired, and any queue entry expires with its lease within {leaseTime.TotalSeconds:0.#} s", ExitCode.LockFailure);
         }
         catch (OperationCanceledException) when (cancellationToken.IsCancellationRequested)
         {
@@ -95,32 +92,80 @@ internal abstract class LockingVerb : Verb
     private async Task<int> RunAsync(VerbContext context, TimeSpan leaseTime, CancellationToken cancellationToken)
     {
         string name = context.Arguments[0];
-        TimeSpan limit = context.Options.HasTimeout ? context.Options.Timeout : Timeout.InfiniteTimeSpan;
+        long started = context.Console.Time.GetTimestamp();
         using var signals = new CommandSignals();
         using Session session = await context.OpenSessionAsync(cancellationToken);
-        session.Notice = context.Console.WriteError;
-        session.AnswerTimeout = leaseTime / 4;
-        await using var store = new SessionStore(session, context.Console, leaseTime, context.Owner, "locks")
+        session.ReportOutages();
+        await using LockClient client = await ConnectAsync(context, session, leaseTime, cancellationToken);
+        IDoozerLock held;
+        try
         {
-            // Zero waits for no holder, and as long for an answer as any command.
-            LeaseTaken = () => session.Patience = limit == TimeSpan.Zero ? Outage.Limit : TimeSpan.MaxValue,
-        };
-        IDoozerLock held = await TakeAsync(context, store, limit, cancellationToken)
-            ?? throw new CommandException($"{Prize(name)} was not acquired within the timeout; {WhereToLook(name)}", ExitCode.LockTimeout);
-        session.Patience = TimeSpan.MaxValue;
+            held = await TakeAsync(context, client.Client, started, cancellationToken) ?? throw new CommandException(
+                $"{Prize(name)} was not acquired within the timeout; {WhereToLook(name)}", ExitCode.LockTimeout);
+        }
+        catch (DoozerException exception) when (exception is DoozerUnavailableException or DoozerOutcomeUnknownException)
+        {
+            throw NotAcquired(leaseTime, context.Options.Timeout > TimeSpan.Zero
+                ? CommandTree.Late
+                : $"connection lost: no answer for {session.OutageTimeout.TotalSeconds:0} s; {exception.Message}");
+        }
+
         string file = DoozerWrite.AppendedPath(LockFile.PathOf(held.Name), held.Token);
-        session.Readmitted = () => _ = ConfirmAsync(held, file);
-        using var lost = CancellationTokenSource.CreateLinkedTokenSource(held.Lost, store.Refused);
-        return await LockedCommand.RunAsync(
-            context, signals, held.Token, file, [], () => store.HasTimeLeft && leaseTime > DefaultLease ? DefaultLease / 10 : leaseTime / 10, lost.Token, cancellationToken)
-            ?? throw new CommandException($"{Prize(name)} was lost, so the command was terminated{(store.Refusal is { } refusal ? $": {refusal}" : "")}", ExitCode.LockLost);
+        if (session.UsesToken)
+        {
+            session.Transport.Reconnected = () => _ = ConfirmAsync(held, file);
+        }
+
+        using var lost = CancellationTokenSource.CreateLinkedTokenSource(held.Lost, client.Refused);
+        int? status = await LockedCommand.RunAsync(context, signals, held.Token, file, [], Grace, lost.Token, cancellationToken);
+        string reason = client.Refusal is { } refusal ? $": {refusal}" : "";
+        return status
+            ?? throw new CommandException($"{Prize(name)} was lost, so the command was terminated{reason}", ExitCode.LockLost);
+
+        TimeSpan Grace() => (client.HasTimeLeft && leaseTime > DefaultLease ? DefaultLease : leaseTime) / 10;
     }
 
-    private async Task<IDoozerLock?> TakeAsync(VerbContext context, SessionStore store, TimeSpan limit, CancellationToken cancellationToken)
+    private static async Task<LockClient> ConnectAsync(
+        VerbContext context, Session session, TimeSpan leaseTime, CancellationToken cancellationToken)
+    {
+        TimeSpan timeout = context.Options.Timeout > TimeSpan.Zero
+            ? Clamp(context.Options.Timeout, ShortestConnectTimeout)
+            : Timeout.InfiniteTimeSpan;
+        using var late = new CancellationTokenSource(timeout, context.Console.Time);
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(late.Token, cancellationToken);
+        var options = new DoozerClientOptions
+        {
+            LeaseTime = leaseTime,
+            Owner = context.Owner,
+            RequestTimeout = session.OutageTimeout,
+        };
+        try
+        {
+            return await LockClient.OpenAsync(session, context.Console, options, "locks", either.Token);
+        }
+        catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
+        {
+            throw NotAcquired(leaseTime, CommandTree.Late);
+        }
+    }
+
+    private static TimeSpan Clamp(TimeSpan timeout, TimeSpan least) =>
+        new(Math.Clamp(timeout.Ticks, least.Ticks, TimeLimit.Longest.Ticks));
+
+    private static CommandException NotAcquired(TimeSpan leaseTime, string reason) => new(
+        $"{reason}; the lock was not acquired, and any queue entry expires with its lease within {leaseTime.TotalSeconds:0.#} s",
+        ExitCode.LockFailure);
+
+    private async Task<IDoozerLock?> TakeAsync(
+        VerbContext context, DoozerClient client, long started, CancellationToken cancellationToken)
     {
         while (true)
         {
-            IDoozerLock? held = await store.TryAcquireLockAsync(LockOf(context.Arguments[0]), limit, cancellationToken);
+            // Zero would mean not to wait for a holder, so the remaining time stays above it.
+            TimeSpan timeout = !context.Options.HasTimeout ? Timeout.InfiniteTimeSpan
+                : context.Options.Timeout <= TimeSpan.Zero ? TimeSpan.Zero
+                : Clamp(context.Options.Timeout - context.Console.Time.GetElapsedTime(started), TimeSpan.FromMilliseconds(1));
+            IDoozerLock? held = await client.TryAcquireLockAsync(LockOf(context.Arguments[0]), timeout, cancellationToken);
             if (held is null || await TryPublishAsync(context, held).WaitAsync(cancellationToken))
             {
                 return held;
@@ -138,7 +183,7 @@ internal abstract class LockingVerb : Verb
         }
         catch (Exception exception) when (exception is DoozerException or ObjectDisposedException)
         {
-            // The store tells of a refusal by itself; or the lock was let go.
+            // The transport reports a denial to the lock client. Otherwise, the lock was released or the cluster is unreachable.
         }
     }
 }

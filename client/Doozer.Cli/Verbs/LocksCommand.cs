@@ -1,6 +1,6 @@
+using Doozer.Cli.Calls;
 using Doozer.Cli.Cluster;
 using Doozer.Cli.Locks;
-using Doozer.Cli.Sessions;
 
 namespace Doozer.Cli.Verbs;
 

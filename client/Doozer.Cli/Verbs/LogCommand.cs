@@ -1,6 +1,6 @@
 using System.Globalization;
+using Doozer.Cli.Calls;
 using Doozer.Cli.Copies;
-using Doozer.Cli.Sessions;
 using Orleans.Doozer.KeyStore.Protocol;
 using Orleans.Doozer.Protocol;
 using Orleans.Doozer.Protocol.Wire;

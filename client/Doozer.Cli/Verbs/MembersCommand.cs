@@ -1,7 +1,7 @@
 using System.CommandLine;
+using Doozer.Cli.Calls;
 using Doozer.Cli.Cluster;
 using Doozer.Cli.CommandLine;
-using Doozer.Cli.Sessions;
 using Orleans.Doozer.Protocol.Wire;
 
 namespace Doozer.Cli.Verbs;
@@ -66,7 +66,7 @@ internal sealed class MembersCommand : Verb
         }
 
         bool votes = action == "add";
-        using var session = new Session(new Connector(survey.Reachable, context.Console));
+        using var session = new Session(survey.Reachable, context.Console);
         var writer = new MemberWriter(session);
         long revision = votes
             ? await writer.AddAsync(change, cancellationToken)

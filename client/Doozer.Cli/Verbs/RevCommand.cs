@@ -1,5 +1,5 @@
 using System.Globalization;
-using Doozer.Cli.Sessions;
+using Doozer.Cli.Calls;
 
 namespace Doozer.Cli.Verbs;
 

@@ -1,6 +1,6 @@
 using System.CommandLine;
+using Doozer.Cli.Calls;
 using Doozer.Cli.CommandLine;
-using Doozer.Cli.Sessions;
 using Orleans.Doozer;
 using Orleans.Doozer.Protocol.Wire;
 

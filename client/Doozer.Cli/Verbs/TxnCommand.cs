@@ -1,5 +1,5 @@
 using System.Globalization;
-using Doozer.Cli.Sessions;
+using Doozer.Cli.Calls;
 using Google.Protobuf;
 using Orleans.Doozer.Protocol;
 using Orleans.Doozer.Protocol.Wire;

@@ -1,5 +1,5 @@
+using Doozer.Cli.Calls;
 using Doozer.Cli.CommandLine;
-using Doozer.Cli.Sessions;
 using Google.Protobuf;
 using Orleans.Doozer;
 using Orleans.Doozer.Protocol;
@@ -22,17 +22,8 @@ internal sealed record VerbContext(IReadOnlyList<string> Arguments, OptionValues
     /// <summary>The time limit of the command begins. It leaves out the time for typing or making the input.</summary>
     internal Action StartClock { get; init; } = () => { };
 
-    internal async Task<Session> OpenSessionAsync(CancellationToken cancellationToken)
-    {
-        StartClock();
-        Session session = await new SessionFactory(Console).OpenAsync(Options.Uri, Options.BootUri, cancellationToken);
-        if (Options.Timeout > Outage.Limit)
-        {
-            session.Patience = Options.Timeout;
-        }
-
-        return session;
-    }
+    internal async Task<Session> OpenSessionAsync(CancellationToken cancellationToken) =>
+        new(await FindClusterAsync(cancellationToken), Console, Options.Timeout);
 
     /// <summary>Where the cluster is; there is at least one address.</summary>
     internal Task<DoozerUri> FindClusterAsync(CancellationToken cancellationToken)

@@ -1,7 +1,8 @@
 using System.CommandLine;
+using Doozer.Cli.Calls;
 using Doozer.Cli.CommandLine;
-using Doozer.Cli.Sessions;
 using Google.Protobuf;
+using Orleans.Doozer;
 using Orleans.Doozer.Protocol;
 using Orleans.Doozer.Protocol.Wire;
 
@@ -11,9 +12,6 @@ namespace Doozer.Cli.Verbs;
 internal sealed class WatchCommand : Verb
 {
     private const int AnswerMax = 1_000;
-
-    /// <summary>As <c>calls.proto</c> has it.</summary>
-    private const int Deleted = 2;
 
     private static readonly TimeSpan LongestWait = TimeSpan.FromSeconds(5);
 
@@ -39,7 +37,7 @@ internal sealed class WatchCommand : Verb
     internal override async Task<int> RunAsync(VerbContext context, CancellationToken cancellationToken)
     {
         using Session session = await context.OpenSessionAsync(cancellationToken);
-        session.Notice = context.Console.WriteError;
+        session.ReportOutages();
         try
         {
             long revision = await context.GetRevisionAsync(session, cancellationToken);
@@ -48,12 +46,10 @@ internal sealed class WatchCommand : Verb
                 context.Console.WriteError(hint);
             }
 
-            if (await FollowAsync(context, session, revision, cancellationToken) is { } next)
+            while (true)
             {
-                await WaitAsync(context, session, next, cancellationToken);
+                revision = await FollowAsync(context, session, revision, cancellationToken);
             }
-
-            return ExitCode.Success;
         }
         catch (OperationCanceledException) when (cancellationToken.IsCancellationRequested)
         {
@@ -62,42 +58,32 @@ internal sealed class WatchCommand : Verb
         }
     }
 
-    /// <summary>Prints each change, until it is interrupted.</summary>
-    /// <returns>Where to go on with a node that is too old for this.</returns>
-    private static async Task<long?> FollowAsync(VerbContext context, Session session, long revision, CancellationToken cancellationToken)
+    /// <summary>Prints the changes of one long poll, and returns the revision for the next.</summary>
+    private static async Task<long> FollowAsync(
+        VerbContext context, Session session, long revision, CancellationToken cancellationToken)
     {
-        while (true)
+        var call = new FollowCall
         {
-            var call = new FollowCall { Alone = new() { Glob = context.Path, From = revision }, WaitMs = (int)LongestWait.TotalMilliseconds, Limit = AnswerMax };
-            var request = new Request { Verb = DoozerVerb.Follow, Rev = revision, Value = call.ToByteString() };
-            Response response = await session.ReadAsync(request, cancellationToken, ServerError.UnknownVerb);
-            if (response.HasErrCode)
-            {
-                return revision;
-            }
-
-            FollowAnswer answer = FollowAnswer.Parser.ParseFrom(response.Value);
-            foreach (FileChange change in answer.Changes)
-            {
-                int flags = change.Kind == Deleted ? DoozerFlag.Delete : DoozerFlag.Set;
-                new ChangeRecord(change.File.Path, change.File.Rev, flags, change.File.Value, change.File.TimeMs, change.File.Author).WriteTo(context.Output, context.Options.Long);
-                await context.Output.FlushIfLargeAsync(cancellationToken);
-            }
-
-            await context.Output.FlushAsync(cancellationToken);
-            revision = answer.Next;
-        }
-    }
-
-    /// <summary>The same with the protocol of 2011, which has one change for each request.</summary>
-    private static async Task WaitAsync(VerbContext context, Session session, long revision, CancellationToken cancellationToken)
-    {
-        while (true)
+            Alone = new() { Glob = context.Path, From = revision },
+            WaitMs = (int)LongestWait.TotalMilliseconds,
+            Limit = AnswerMax,
+        };
+        var request = new Request { Verb = DoozerVerb.Follow, Rev = revision, Value = call.ToByteString() };
+        FollowAnswer answer = FollowAnswer.Parser.ParseFrom((await session.ReadAsync(request, cancellationToken)).Value);
+        foreach (FileChange change in answer.Changes)
         {
-            ChangeRecord change = await ChangeRecord.NextAsync(session, context.Path, revision, cancellationToken);
-            change.WriteTo(context.Output, context.Options.Long);
-            await context.Output.FlushAsync(cancellationToken);
-            revision = change.Revision + 1;
+            // Released versions print a no-op as "set" here. The fallback to WAIT leaves its kind out, as they do there.
+            change.Kind = change is { HasKind: true, Kind: (int)DoozerEventKind.Nop } ? (int)DoozerEventKind.Set : change.Kind;
+            ChangeRecord.From(change).WriteTo(context.Output, context.Options.Long);
+            await context.Output.FlushIfLargeAsync(cancellationToken);
         }
+
+        await context.Output.FlushAsync(cancellationToken);
+        if (answer.Changes.Count == 0)
+        {
+            await session.LeavePartitionedNodeAsync(cancellationToken);
+        }
+
+        return answer.Next;
     }
 }

@@ -35,6 +35,18 @@ internal sealed class ClusterConnection(Task? opened = null)
     /// <summary>Whether the cluster can decide: answers a question that takes a majority of its nodes.</summary>
     public Func<Task<bool>> Decides { get; set; } = () => Task.FromResult(true);
 
+    /// <summary>Gets the pauses between the attempts of a call.</summary>
+    public RetrySchedule Retry { get; init; } = RetrySchedule.Default;
+
+    /// <summary>Gets the function that connects before a retry, or null if the transport reconnects in the background.</summary>
+    public Func<Task>? Reconnect { get; init; }
+
+    /// <summary>Gets whether the transport keeps one connection, which it opens when a call needs it.</summary>
+    public bool IsOnDemand => Reconnect is not null;
+
+    /// <summary>Gets the callback for an attempt that timed out.</summary>
+    public Action TimedOut { get; init; } = static () => { };
+
     /// <summary>Why no call can be made any more, though nobody has disposed of the client; null while they can.</summary>
     public Func<string?> DescribeEnd { get; init; } = () => null;
 

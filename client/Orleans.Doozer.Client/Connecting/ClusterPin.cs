@@ -39,6 +39,9 @@ internal sealed class ClusterPin
     public ClusterRelation Relate(string address, string cluster) => _cluster switch
     {
         null => ClusterRelation.Own,
+
+        // The Go doozerd has no cluster id.
+        _ when cluster.Length == 0 => ClusterRelation.Own,
         var own when own == cluster || ClusterIncarnation.Succeeds(cluster, own) => ClusterRelation.Own,
         var own when ClusterIncarnation.Succeeds(own, cluster) => ClusterRelation.Superseded,
         var own when _acceptedAt.GetValueOrDefault(address) == own => ClusterRelation.Replacement,
@@ -46,7 +49,13 @@ internal sealed class ClusterPin
     };
 
     /// <summary>Pins a cluster, and records that an address leads to it.</summary>
-    public void Accept(string address, string cluster) => _acceptedAt[address] = _cluster = cluster;
+    public void Accept(string address, string cluster)
+    {
+        if (cluster.Length > 0)
+        {
+            _acceptedAt[address] = _cluster = cluster;
+        }
+    }
 
     /// <summary>Determines whether <see cref="CheckReplacement"/> has rejected a cluster.</summary>
     public bool HasRejected(string cluster) => cluster == _rejected;

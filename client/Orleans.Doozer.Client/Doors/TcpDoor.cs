@@ -28,6 +28,9 @@ internal sealed class TcpDoor(WireConnection wire, RouteAnswer route, Func<Cance
     /// <summary>What the node said when the connection was opened.</summary>
     public RouteAnswer Introduction => route;
 
+    /// <summary>Gets the adapter for nodes of any version that all calls go through, or null to call the node directly.</summary>
+    public CompatibleConnection? Compatible { get; init; }
+
     /// <summary>Asks a node that was just connected to which store and cluster it has.</summary>
     /// <exception cref="DoozerException">It has another store, or does not let this program ask.</exception>
     public static async Task<TcpDoor> OpenAsync(
@@ -51,7 +54,7 @@ internal sealed class TcpDoor(WireConnection wire, RouteAnswer route, Func<Cance
     {
         var question = new Request { Verb = DoozerVerb.Route, Value = new RouteCall { Store = store }.ToByteString() };
         var response = await wire.CallAsync(question, cancellationToken).ConfigureAwait(false);
-        return StatusOf(response) is { Error: not DoozerErrorCode.None } refusal
+        return TcpMessages.ToStatus(response) is { Error: not DoozerErrorCode.None } refusal
             ? throw DoozerException.From(refusal.Error, refusal.Detail)
             : RouteAnswer.Parser.ParseFrom(response.Value);
     }
@@ -235,7 +238,7 @@ internal sealed class TcpDoor(WireConnection wire, RouteAnswer route, Func<Cance
         var sent = Stopwatch.GetTimestamp();
         var first = CallAsync(verb, call, cancellationToken);
         var isBehind = await Task.WhenAny(first, Task.Delay(Moment, cancellationToken)).ConfigureAwait(false) != first && (wire.IsLoaded || wire.HeardAt > sent);
-        if (!isBehind)
+        if (!isBehind || Compatible is not null)
         {
             return await first.ConfigureAwait(false);
         }
@@ -274,25 +277,14 @@ internal sealed class TcpDoor(WireConnection wire, RouteAnswer route, Func<Cance
 
         try
         {
-            var response = await (line ?? wire).CallAsync(request, cancellationToken).ConfigureAwait(false);
-            return (StatusOf(response), response);
+            var sending = Compatible?.CallAsync(request, Timeout.InfiniteTimeSpan, cancellationToken)
+                ?? (line ?? wire).CallAsync(request, cancellationToken);
+            var response = await sending.ConfigureAwait(false);
+            return (TcpMessages.ToStatus(response), response);
         }
         catch (ConnectionLostException exception) when (!exception.IsSent)
         {
             throw new NotSentException(exception.Message, exception);
         }
-    }
-
-    private static ReadStatus StatusOf(Response response)
-    {
-        if (!response.HasErrCode)
-        {
-            return default;
-        }
-
-        // For these codes the node sends a generic sentence, and the caller, which knows the path, writes a better one.
-        var code = (DoozerErrorCode)(response.HasReason ? response.Reason : response.ErrCode);
-        var isAboutPath = code is DoozerErrorCode.IsDirectory or DoozerErrorCode.NotDirectory or DoozerErrorCode.NoEntry;
-        return new(code, isAboutPath || !response.HasErrDetail ? null : response.ErrDetail, default, 0);
     }
 }

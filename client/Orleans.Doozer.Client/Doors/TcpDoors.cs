@@ -7,7 +7,7 @@ namespace Orleans.Doozer;
 /// Through Doozer's own port: one connection to each node, as far as those are needed. Each is opened again after a loss, in the background; calls use what is open and never wait here. All
 /// nodes are of one cluster: where addresses lead to two, writes would go to either.
 /// </summary>
-internal sealed class TcpDoors : IStoreDoors, IAsyncDisposable
+internal sealed partial class TcpDoors : IStoreDoors, IAsyncDisposable, IDisposable
 {
     private const int ConnectionsMax = 8;
     private const int ForgottenAfter = 5;
@@ -17,7 +17,7 @@ internal sealed class TcpDoors : IStoreDoors, IAsyncDisposable
     private static readonly TimeSpan Lasting = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan SayEvery = TimeSpan.FromSeconds(10);
     private readonly DoozerUri _uri;
-    private readonly DoozerClientOptions _options;
+    private readonly string _store = "";
     private readonly ILogger _logger;
     private readonly TimeProvider _time;
     private readonly CancellationTokenSource _stop = new();
@@ -44,7 +44,7 @@ internal sealed class TcpDoors : IStoreDoors, IAsyncDisposable
             throw new ArgumentException(exception.Message, exception);
         }
 
-        (_options, _logger, _time) = (options, loggers.CreateLogger<DoozerClient>(), time ?? TimeProvider.System);
+        (_store, _logger, _time) = (options.Store, loggers.CreateLogger<DoozerClient>(), time ?? TimeProvider.System);
         _names = string.Join(", ", _uri.Addresses);
         Connection = new ClusterConnection(_opened.Task) { Problem = $"no node has answered yet at {_names}" };
 
@@ -72,9 +72,15 @@ internal sealed class TcpDoors : IStoreDoors, IAsyncDisposable
 
     public bool IsLoaded(int index) => Volatile.Read(ref _open) is { Length: > 0 } open && open[index % open.Length].Wire.IsLoaded;
 
-    public async ValueTask DisposeAsync()
+    public ValueTask DisposeAsync()
     {
-        await _stop.CancelAsync().ConfigureAwait(false);
+        Dispose();
+        return default;
+    }
+
+    public void Dispose()
+    {
+        _stop.Cancel();
         TcpDoor[] open;
         lock (_lock)
         {
@@ -108,7 +114,9 @@ internal sealed class TcpDoors : IStoreDoors, IAsyncDisposable
     {
         for (var failures = 0; !_stop.IsCancellationRequested && (place.IsGiven || failures < ForgottenAfter);)
         {
-            var (door, problem, isRefused) = await place.ConnectAsync(_uri, _options.Store, _time, _stop.Token).ConfigureAwait(false);
+            var (door, problem, isRefused) = await place.ConnectAsync(
+                _uri, (wire, another, token) => TcpDoor.OpenAsync(wire, _store, another, token), _time, _stop.Token)
+                .ConfigureAwait(false);
             var since = _time.GetTimestamp();
             var isIn = door is not null && TryEnter(place, door);
             if (door is null)
@@ -226,7 +234,8 @@ internal sealed class TcpDoors : IStoreDoors, IAsyncDisposable
                 + $"{place.Address} to {cluster}, {others} to {_pin.Cluster}; give the addresses of one";
         }
 
-        var problem = _pin.CheckReplacement($"{place.Address}", cluster, revision, Connection.Reached());
+        var seen = Revision.Max(Connection.Reached(), new(_newestRevision));
+        var problem = _pin.CheckReplacement($"{place.Address}", cluster, revision, seen);
         if (problem is null)
         {
             _logger.Replaced(_names, cluster);

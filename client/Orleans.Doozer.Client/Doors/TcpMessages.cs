@@ -2,6 +2,7 @@ using Google.Protobuf;
 using Google.Protobuf.Collections;
 using Orleans.Doozer.Grains;
 using Orleans.Doozer.Protocol;
+using Orleans.Doozer.Protocol.Wire;
 
 namespace Orleans.Doozer;
 
@@ -63,6 +64,23 @@ internal static class TcpMessages
         call.Added.AddRange(change.Added.Select(added => new WatchedPattern { Glob = added.Glob, From = added.From.Value }));
         call.Removed.AddRange(change.Removed);
         return call;
+    }
+
+    /// <summary>Converts the error of a response, if it has one.</summary>
+    public static ReadStatus ToStatus(Response response)
+    {
+        if (!response.HasErrCode)
+        {
+            return default;
+        }
+
+        var code = response.HasReason ? (DoozerErrorCode)response.Reason
+            : ServerError.IsAccessDenied(response) ? DoozerErrorCode.AccessDenied
+            : (DoozerErrorCode)response.ErrCode;
+
+        // For these codes the node sends a generic sentence, and the caller, which knows the path, writes a better one.
+        var isAboutPath = code is DoozerErrorCode.IsDirectory or DoozerErrorCode.NotDirectory or DoozerErrorCode.NoEntry;
+        return new(code, isAboutPath || !response.HasErrDetail ? null : response.ErrDetail, default, 0);
     }
 
     public static ByteString ToBytes(Guid id) => ByteString.CopyFrom(id.ToByteArray());

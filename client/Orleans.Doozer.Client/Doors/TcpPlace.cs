@@ -11,6 +11,13 @@ internal sealed class TcpPlace(ServerAddress address, bool isGiven)
     private readonly TaskCompletionSource _tried = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private int _hangUps;
 
+    /// <summary>Asks a node that was just connected to for its cluster.</summary>
+    /// <param name="wire">The connection.</param>
+    /// <param name="another">Opens another connection to the same node.</param>
+    /// <param name="cancellationToken">Canceled when the time for connecting is over.</param>
+    public delegate Task<TcpDoor> Greeting(
+        WireConnection wire, Func<CancellationToken, Task<WireConnection>> another, CancellationToken cancellationToken);
+
     public ServerAddress Address => address;
 
     public bool IsGiven => isGiven;
@@ -30,12 +37,15 @@ internal sealed class TcpPlace(ServerAddress address, bool isGiven)
     /// <summary>Whether the node has no place for this program now: to ask it again and again would cost it more than to serve.</summary>
     public bool IsFull { get; private set; }
 
+    /// <summary>Gets the cause of the last attempt's failure, or null if it succeeded.</summary>
+    public Exception? Failure { get; private set; }
+
     /// <summary>Completes when the first attempt has ended.</summary>
     public Task Tried => _tried.Task;
 
     /// <summary>Connects, and asks who is there.</summary>
     /// <returns>The door; or why there is none, and whether that is a refusal.</returns>
-    public async Task<(TcpDoor? Door, string Problem, bool IsRefused)> ConnectAsync(DoozerUri uri, string store, TimeProvider time, CancellationToken stop)
+    public async Task<Result> ConnectAsync(DoozerUri uri, Greeting greet, TimeProvider time, CancellationToken stop)
     {
         using var patience = CancellationTokenSource.CreateLinkedTokenSource(stop);
         patience.CancelAfter(ConnectFailure.Patience);
@@ -43,15 +53,16 @@ internal sealed class TcpPlace(ServerAddress address, bool isGiven)
         try
         {
             wire = await OpenAsync(patience.Token).ConfigureAwait(false);
-            var door = await TcpDoor.OpenAsync(wire, store, OpenAsync, patience.Token).ConfigureAwait(false);
-            _hangUps = 0;
-            return (door, "", false);
+            var door = await greet(wire, OpenAsync, patience.Token).ConfigureAwait(false);
+            (_hangUps, Failure) = (0, null);
+            return new(door, "", false);
         }
         catch (Exception exception) when (exception is not OutOfMemoryException)
         {
             wire?.Dispose();
-            var (problem, isRefused) = Describe(exception, uri.Identity);
-            return (null, problem, isRefused);
+            Failure = exception;
+            var (problem, isRefused) = wire is { StoodStill: true } ? ("unresponsive", false) : Describe(exception, uri.Identity);
+            return new(null, problem, isRefused);
         }
 
         Task<WireConnection> OpenAsync(CancellationToken cancellationToken) => WireConnection.OpenAsync(uri, address, cancellationToken, time);
@@ -77,4 +88,7 @@ internal sealed class TcpPlace(ServerAddress address, bool isGiven)
             _ => (ConnectFailure.Describe(exception), false),
         };
     }
+
+    /// <summary>The connection, or why there is none and whether the node rejected this client.</summary>
+    public sealed record Result(TcpDoor? Door, string Problem, bool IsRefused);
 }

@@ -11,10 +11,13 @@ internal sealed class Farewell(TimeProvider time)
 
     private long _failedAt;     // none at 0
 
+    /// <summary>Gets whether a wait timed out within the last <see cref="Patience"/>.</summary>
+    public bool HasTimedOut => Volatile.Read(ref _failedAt) is not 0 and var failedAt && time.GetElapsedTime(failedAt) < Patience;
+
     /// <summary>Waits until something is let go. That goes on when this waits no longer: perhaps the cluster comes back, and the application lives on.</summary>
     public async Task WaitAsync(Task leaving)
     {
-        var hasFailed = Volatile.Read(ref _failedAt) is not 0 and var failedAt && time.GetElapsedTime(failedAt) < Patience;
+        var hasFailed = HasTimedOut;
         using var patience = new CancellationTokenSource(hasFailed ? TimeSpan.Zero : Patience, time);
         await Task.WhenAny(leaving, Task.Delay(Timeout.Infinite, patience.Token)).ConfigureAwait(false);
         if (leaving.IsCompleted)

@@ -12,6 +12,9 @@ internal sealed class Watches(DoozerClientOptions options, Attempts attempts, No
 {
     private WatchMultiplexer? _stream;
 
+    /// <summary>Gets whether watches share a stream. Otherwise, each uses long polls, which older nodes serve too.</summary>
+    public bool UsesStream { get; init; } = true;
+
     /// <summary>The changes from a revision of a cluster on, until cancelled.</summary>
     public async IAsyncEnumerable<DoozerEvent> ReadAsync(
         Glob glob, Revision from, string? cluster, [EnumeratorCancellation] CancellationToken cancellationToken)
@@ -21,7 +24,7 @@ internal sealed class Watches(DoozerClientOptions options, Attempts attempts, No
         while (true)
         {
             var (stream, isCompacted) = (StreamOf(cluster), false);
-            if (stream.TryAttach(glob, next) is { } subscription)
+            if (UsesStream && stream.TryAttach(glob, next) is { } subscription)
             {
                 try
                 {
@@ -78,7 +81,8 @@ internal sealed class Watches(DoozerClientOptions options, Attempts attempts, No
         Glob glob, Revision from, bool isCompacted, HashSet<string> refused, string? cluster,
         [EnumeratorCancellation] CancellationToken cancellationToken)
     {
-        var request = new WatchRequest(glob.Pattern, from, refused.Count > 0 ? options.WatchWait : TimeSpan.Zero, options.PageSize);
+        var wait = refused.Count > 0 || !UsesStream ? options.WatchWait : TimeSpan.Zero;
+        var request = new WatchRequest(glob.Pattern, from, wait, options.PageSize);
         WatchNode? node = null;
         string? failed = null;
         for (var failures = 0; ;)

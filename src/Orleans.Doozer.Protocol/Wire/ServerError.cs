@@ -30,13 +30,17 @@ internal static class ServerError
     private const string Denied = "permission denied";
     private const string BadPattern = "invalid glob pattern: ";
 
+    /// <summary>Recognizes a denial by its text, which is part of the protocol: the original verbs have no code for it.</summary>
+    internal static bool IsAccessDenied(Response response) =>
+        response.ErrDetail.StartsWith(Denied, StringComparison.OrdinalIgnoreCase);
+
     internal static ServerErrorException From(Request request, Response response)
     {
         string detail = Printable(response.ErrDetail);
         bool isExplained = request.Verb > DoozerVerb.Status && detail.Length > 0;
 
         // The node does not say which path of a transaction it was, but when there is only one it is known here.
-        bool isDenied = detail.StartsWith(Denied, StringComparison.OrdinalIgnoreCase);
+        bool isDenied = IsAccessDenied(response);
         string name = isDenied ? "" : $"{Name(response.ErrCode)}: ";
         string text = $"{name}{(isExplained && !request.HasPath ? detail : Describe(request, response.ErrCode, detail))}";
         text += detail.StartsWith(BadPattern, StringComparison.Ordinal) ? DescribeBeginning(detail[BadPattern.Length..]) : "";

@@ -57,3 +57,11 @@ internal sealed class NotAdmittedException : CommandException
         ? $"it does not accept this program's certificate: {problem}"
         : "it may not accept this certificate or token (DOOZER_TLSCERT, DOOZER_TOKEN), or the credential has expired; see the node's log");
 }
+
+/// <summary>The addresses in a URI lead to two clusters.</summary>
+internal sealed class OtherStoreException : CommandException
+{
+    internal OtherStoreException(ServerAddress one, string cluster, ServerAddress other, string otherCluster)
+        : base($"{one} belongs to cluster {ServerError.Printable(cluster)} and {other} to cluster "
+            + $"{ServerError.Printable(otherCluster)}; list addresses of only one cluster") => IsFinal = true;
+}

@@ -47,7 +47,9 @@ internal static partial class Names
         return options.All.SelectMany(NamesOf).Select(option => $"doozer {option}").Concat(commands)
             .Concat(typeof(ExitCode).GetFields(BindingFlags.Static | BindingFlags.NonPublic).Select(code => $"exit code {code.GetRawConstantValue()}: {code.Name}"))
             .Concat(VariablesIn(typeof(ExitCode).Assembly)).Concat(VariablesIn(typeof(WireConnection).Assembly)).Concat(VariablesIn(typeof(IdentitySettings).Assembly))
-            .Concat(OfJson(typeof(ExitCode).Assembly));
+            .Concat(OfJson(typeof(ExitCode).Assembly))
+            .Concat(OfJson(typeof(DoozerClient).Assembly)
+                .Where(name => name.StartsWith("json JobState", StringComparison.Ordinal)));
     }
 
     private static IEnumerable<string> OfDoozerd() =>

@@ -1,16 +1,14 @@
 using System.Text;
+using Orleans.Doozer;
 using Orleans.Doozer.Protocol;
 using Orleans.Doozer.Protocol.Wire;
 using Orleans.Doozer.Security;
 
-namespace Doozer.Cli.Sessions;
+namespace Doozer.Cli.Calls;
 
 /// <summary>Opens sessions: with the URI's addresses, or with those a boot cluster knows for a name (DzNS).</summary>
 internal sealed class SessionFactory(CliConsole console)
 {
-    internal async Task<Session> OpenAsync(string uriText, string? bootUriText, CancellationToken cancellationToken) =>
-        new(new Connector(await FindAsync(uriText, bootUriText, cancellationToken), console));
-
     /// <summary>The URI with the addresses to use; there is at least one.</summary>
     internal async Task<DoozerUri> FindAsync(string uriText, string? bootUriText, CancellationToken cancellationToken)
     {
@@ -46,8 +44,8 @@ internal sealed class SessionFactory(CliConsole console)
             throw new UsageException("bad boot URI: it has no address (ca=)");
         }
 
-        using var session = new Session(new Connector(boot, console));
-        string directory = $"/ctl/ns/{name}";
+        using var session = new Session(boot, console);
+        string directory = ControlPaths.AddressesOf(name);
         long revision = await session.GetRevisionAsync(cancellationToken);
         var addresses = new List<ServerAddress>();
         try

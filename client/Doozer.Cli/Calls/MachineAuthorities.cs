@@ -1,6 +1,6 @@
 using System.Runtime.InteropServices;
 
-namespace Doozer.Cli.Sessions;
+namespace Doozer.Cli.Calls;
 
 /// <summary>The authorities that this machine trusts. .NET reads all of them, some hundred files, before it shows a certificate for the first time, though nobody
 /// asks for them here. That was half of the time of a command on a cluster with a secret (60 of 117 ms).</summary>

@@ -2,7 +2,7 @@ using Orleans.Doozer.Protocol;
 using Orleans.Doozer.Protocol.Wire;
 using Orleans.Doozer.Security;
 
-namespace Doozer.Cli.Sessions;
+namespace Doozer.Cli.Calls;
 
 /// <summary>The access token that this program uses. Its holder may see what it allows, and of a list at least that part.</summary>
 internal sealed class OwnToken(Session session, CliConsole console)

@@ -1,0 +1,210 @@
+using System.Globalization;
+using Doozer.Cli.Verbs;
+using Google.Protobuf;
+using Orleans.Doozer;
+using Orleans.Doozer.Protocol;
+using Orleans.Doozer.Protocol.Wire;
+
+namespace Doozer.Cli.Calls;
+
+/// <summary>
+/// The requests of one command. It builds them and converts a node's errors to exceptions. The .NET client's TCP transport
+/// connects, retries and checks the cluster's identity.
+/// </summary>
+internal sealed class Session : IDisposable
+{
+    /// <summary>How many bytes a value may have, where the nodes were told nothing else.</summary>
+    internal const int UsualBytesMax = 1 << 20;
+
+    private static readonly TimeSpan DefaultOutageTimeout = TimeSpan.FromSeconds(30);
+    private readonly CliConsole console;
+    private readonly OutageNotice notice;
+    private readonly RawCaller caller;
+
+    /// <summary>Creates a session. It connects with its first request.</summary>
+    /// <param name="uri">The cluster.</param>
+    /// <param name="console">Provides the clock and standard error.</param>
+    /// <param name="timeout">The command's timeout. If it exceeds 30 s, the session waits that long during an outage.</param>
+    internal Session(DoozerUri uri, CliConsole console, TimeSpan timeout = default)
+    {
+        (this.console, notice) = (console, new(console));
+        OutageTimeout = new(Math.Clamp(timeout.Ticks, DefaultOutageTimeout.Ticks, TimeLimit.Longest.Ticks));
+        UsesToken = uri.Identity is { IsToken: true };
+
+        // Every attempt opens a connection, so the pauses are longer than those of an application.
+        var retry = new RetrySchedule(TimeSpan.FromMilliseconds(50), TimeSpan.FromSeconds(2))
+        {
+            Random = console.Random,
+            DelayAsync = notice.PauseAsync,
+        };
+        Transport = new TcpDoors(uri, retry, console.Time) { Answered = notice.Reset };
+        caller = new RawCaller(Transport, OutageTimeout, console.Time);
+    }
+
+    internal TcpDoors Transport { get; }
+
+    /// <summary>Gets how long a request waits while no node answers.</summary>
+    internal TimeSpan OutageTimeout { get; }
+
+    /// <summary>Gets whether the credential is an access token, whose permissions may change with each connection.</summary>
+    internal bool UsesToken { get; }
+
+    /// <summary>Prints a line on standard error for each outage that lasts.</summary>
+    internal void ReportOutages() =>
+        notice.Print = () => console.WriteError($"doozer: lost the connection to {Transport.LastAddress}, reconnecting ...");
+
+    /// <summary>Connects now, so that a later time limit does not hide that nobody is there.</summary>
+    internal Task ConnectAsync(CancellationToken cancellationToken) =>
+        Task.WhenAny(Transport.Accepted, Transport.ConnectAsync([])).Unwrap().WaitAsync(cancellationToken);
+
+    /// <summary>Connects, and fails if the node is too old for a feature that needs transactions.</summary>
+    internal async Task RequireTransactionsAsync(string use, CancellationToken cancellationToken) =>
+        _ = await TryGetReportAsync(cancellationToken) ?? throw TooOld(use);
+
+    /// <summary>
+    /// Moves to another node if this one is partitioned. Such a node still answers long polls, with no changes, but it fails a
+    /// linearizable read. The transport acts on that failure.
+    /// </summary>
+    internal Task LeavePartitionedNodeAsync(CancellationToken cancellationToken)
+    {
+        var read = new Request { Verb = DoozerVerb.Read, Value = new ReadCall { Kind = ReadKind.Position }.ToByteString() };
+        return Transport.CanFailOver ? AskAsync(read, cancellationToken) : Task.CompletedTask;
+    }
+
+    /// <summary>A request that changes nothing: asked again elsewhere, with the same words, until it is answered.</summary>
+    /// <param name="request">The request.</param>
+    /// <param name="cancellationToken">Gives up.</param>
+    /// <param name="expected">An error of the server that is an answer too, as that a list has ended.</param>
+    internal async Task<Response> ReadAsync(Request request, CancellationToken cancellationToken, int expected = 0)
+    {
+        Response response = await AskAsync(request, cancellationToken);
+        return response.HasErrCode && response.ErrCode != expected ? throw ServerError.From(request, response) : response;
+    }
+
+    /// <summary>As above, but each error of the server is an answer.</summary>
+    internal Task<Response> AskAsync(Request request, CancellationToken cancellationToken) =>
+        caller.CallAsync(request, cancellationToken);
+
+    /// <summary>The files that match a glob, as they are now.</summary>
+    internal async Task<List<Response>> ListAsync(string glob, CancellationToken cancellationToken) =>
+        await FileList.ReadAsync(AskAsync, glob, await GetRevisionAsync(cancellationToken), cancellationToken);
+
+    /// <summary>Sends a write under this user's name. Only a transaction is repeated after a lost connection.</summary>
+    internal Task<Response> WriteAsync(Request request, CancellationToken cancellationToken)
+    {
+        request.Author = StampText.Self;
+        return ReadAsync(request, cancellationToken, expected: -1);
+    }
+
+    /// <summary>Carries out a transaction, and completes what it read.</summary>
+    /// <param name="call">The transaction.</param>
+    /// <param name="path">The file that it is about, for what an error says; null when there are several.</param>
+    /// <param name="cancellationToken">Leaves the outcome unknown.</param>
+    /// <param name="use">What it is for, for a node that is too old.</param>
+    internal async Task<TransactionAnswer> CommitAsync(TransactionCall call, string? path, CancellationToken cancellationToken, string use = "transactions")
+    {
+        TransactionAnswer answer = await TryCommitAsync(call, path, cancellationToken) ?? throw TooOld(use);
+        foreach ((string read, TransactionFound found) in call.Reads.Zip(answer.Found).Where(read => read.Second is { Rev: > 0, HasValue: false }))
+        {
+            // What would make the answer too large is asked for by itself.
+            found.Value = (await ReadAsync(new Request { Verb = DoozerVerb.Get, Path = read, Rev = answer.Revision }, cancellationToken)).Value;
+        }
+
+        return answer;
+    }
+
+    /// <summary>Carries out a transaction once, however often the connection breaks.</summary>
+    /// <param name="call">The transaction.</param>
+    /// <param name="path">The file that it is about, for what an error says; null when there are several.</param>
+    /// <param name="cancellationToken">Leaves the outcome unknown.</param>
+    /// <returns>Null when the node is too old to know transactions.</returns>
+    internal async Task<TransactionAnswer?> TryCommitAsync(TransactionCall call, string? path, CancellationToken cancellationToken)
+    {
+        try
+        {
+            if (await TryGetReportAsync(cancellationToken) is not { } report)
+            {
+                return null;
+            }
+
+            long bytes = call.Then.Concat(call.Otherwise).Sum(write => (long)write.Value.Length);
+            if (bytes > BytesMaxOf(report))
+            {
+                // Not even read by the node, which would hang up.
+                throw new CommandException($"{DescribeLimit(bytes, BytesMaxOf(report))}; nothing was changed");
+            }
+
+            call.Id = new TransactionId { Client = ByteString.CopyFrom(Guid.NewGuid().ToByteArray()), Since = report.AppliedSlot };
+            var request = new Request { Verb = DoozerVerb.Transaction, Value = call.ToByteString() };
+            if (path is not null)
+            {
+                request.Path = path;
+            }
+
+            return TransactionAnswer.Parser.ParseFrom((await WriteAsync(request, cancellationToken)).Value);
+        }
+        catch (ServerErrorException exception) when (exception.Code == ServerError.UnknownVerb)
+        {
+            return null;
+        }
+    }
+
+    /// <summary>The milliseconds that are left of each lease, now or after it was prolonged; -1 when it has ended.</summary>
+    internal async Task<IReadOnlyList<int>> AskLeasesAsync(IEnumerable<long> leases, bool prolong, CancellationToken cancellationToken)
+    {
+        var call = new LeaseCall { Leases = { leases }, Prolong = prolong };
+        Response response = await ReadAsync(new Request { Verb = DoozerVerb.Lease, Value = call.ToByteString() }, cancellationToken);
+        return LeaseAnswer.Parser.ParseFrom(response.Value).RemainingMs;
+    }
+
+    /// <summary>The store's current revision.</summary>
+    internal async Task<long> GetRevisionAsync(CancellationToken cancellationToken)
+    {
+        Response response = await ReadAsync(new Request { Verb = DoozerVerb.Revision }, cancellationToken);
+        return response.HasRev ? response.Rev : throw new CommandException("the node's answer has no revision");
+    }
+
+    /// <summary>What the operator should know, by the word of the node that answers.</summary>
+    internal async Task<IReadOnlyList<string>> GetNoticesAsync(CancellationToken cancellationToken) => (await GetStatusAsync(cancellationToken)).Notice;
+
+    /// <summary>How many bytes a value, and all values of one transaction together, may have.</summary>
+    internal async Task<int> GetBytesMaxAsync(CancellationToken cancellationToken) => BytesMaxOf(await GetStatusAsync(cancellationToken));
+
+    /// <summary>Why values are too large.</summary>
+    internal static string DescribeLimit(long bytes, int bytesMax) => string.Create(
+        CultureInfo.InvariantCulture, $"the content has {bytes} bytes; at most {bytesMax} bytes are allowed per value and per transaction");
+
+    /// <summary>The name in a directory's n-th place at one revision, or null past its end.</summary>
+    internal async Task<string?> GetDirectoryEntryAsync(
+        string path, long revision, int offset, CancellationToken cancellationToken)
+    {
+        var request = new Request { Verb = DoozerVerb.GetDirectory, Path = path, Rev = revision, Offset = offset };
+        Response response = await ReadAsync(request, cancellationToken, ServerError.Range);
+        return response.HasErrCode ? null : response.HasPath ? response.Path : throw new CommandException("the node's answer has no name");
+    }
+
+    /// <inheritdoc/>
+    public void Dispose()
+    {
+        Transport.Dispose();
+        caller.Dispose();
+    }
+
+    private static ServerErrorException TooOld(string use) =>
+        new(ServerError.UnknownVerb, $"the node is too old for {use}; update doozerd");
+
+    private static int BytesMaxOf(StatusReport report) => report.HasMaxValueBytes ? report.MaxValueBytes : UsualBytesMax;
+
+    /// <summary>What the node says of itself; nothing when it is too old.</summary>
+    private async Task<StatusReport> GetStatusAsync(CancellationToken cancellationToken) =>
+        StatusReport.Parser.ParseFrom((await ReadAsync(new Request { Verb = DoozerVerb.Status }, cancellationToken, ServerError.UnknownVerb)).Value);
+
+    /// <summary>Returns a recent report of the connected node, or null if the node lacks STATUS and thus transactions.</summary>
+    private async Task<StatusReport?> TryGetReportAsync(CancellationToken cancellationToken)
+    {
+        Response status = await caller.GetStatusAsync(cancellationToken);
+        return !status.HasErrCode ? StatusReport.Parser.ParseFrom(status.Value)
+            : status.ErrCode == ServerError.UnknownVerb ? null
+            : throw ServerError.From(new Request { Verb = DoozerVerb.Status }, status);
+    }
+}

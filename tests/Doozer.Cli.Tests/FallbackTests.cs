@@ -1,0 +1,101 @@
+using Doozer.Cli.Tests.Support;
+using Google.Protobuf;
+using Orleans.Doozer;
+using Orleans.Doozer.Gateway.Tests.Support;
+using Orleans.Doozer.Protocol;
+using Orleans.Doozer.Protocol.Wire;
+
+namespace Doozer.Cli.Tests;
+
+/// <summary>Commands against nodes that are old or partitioned.</summary>
+public sealed class FallbackTests
+{
+    [SkippableFact]
+    public async Task Lock_NodeLacksReadAndFollow_WaitsForTheHolderWithTheOriginalVerbs()
+    {
+        Skip.If(OperatingSystem.IsWindows(), "the command is for sh");
+        await using GatewayHost host = await GatewayHost.StartAsync();
+        await using var old = new ScriptedPeer(connection => ForwardOldVerbsAsync(connection, $"{host.Address}")) { IsOld = false };
+        string[] others = [.. Enumerable.Range(1, 5).Select(number => $"/lock/job/{number:d16}")];
+        Array.ForEach(others, path => host.Store.Set(path, "somebody"));
+
+        Assert.Equal(124, (await CommandRun.OfAsync("-a", old.Uri, "lock", "-t", "0", "job", "--", "true")).ExitCode);
+        Task<CommandResult> waiting = CommandRun.OfAsync("-a", old.Uri, "lock", "job", "--", "sh", "-c", "exit 7");
+        await host.Store.Watching.UntilAsync(1);
+        Array.ForEach(others[1..], path => host.Store.Delete(path));
+        Assert.False(waiting.IsCompleted);
+        host.Store.Delete(others[0]);
+
+        Assert.Equal((7, ""), ((await waiting).ExitCode, (await waiting).Error));
+        Assert.Equal(0, host.Store.Current.Stat("/lock").Length);
+    }
+
+    [Fact]
+    public async Task Watch_NodeIsPartitioned_ContinuesOnAnother()
+    {
+        using var stop = new CancellationTokenSource();
+        await using var partitioned = new ScriptedPeer(connection => connection.AnswerAllAsync(request => request.Verb switch
+        {
+            DoozerVerb.Follow => new Response { Value = new FollowAnswer { Next = 5 }.ToByteString() },
+            DoozerVerb.Read => new Response { ErrCode = ServerError.Other, Reason = (int)DoozerErrorCode.Unavailable },
+            _ => new Response(),
+        }))
+        { IsOld = false };
+        await using var healthy = new ScriptedPeer(async connection =>
+        {
+            Request wait = await connection.ExpectAsync(DoozerVerb.Wait);
+            Assert.Equal(5, wait.Rev);
+            await connection.AnswerAsync(wait, new Response { Path = "/x", Rev = 6, Flags = DoozerFlag.Delete });
+            await connection.ExpectAsync(DoozerVerb.Wait);
+            await stop.CancelAsync();
+        });
+
+        CommandResult result = await new CommandRun().RunAsync(
+            ["-a", $"{partitioned.Uri}&ca={healthy.Address}", "-r", "5", "watch", "/*"], [], stop.Token);
+
+        Assert.Equal((0, "/x 6 del 0\n\n", ""), (result.ExitCode, result.Output, result.Error));
+    }
+
+    /// <summary>The transaction may have been applied, so it must not be sent again as a SET, which has no id.</summary>
+    [Fact]
+    public async Task Set_TransactionIsLostAndTheNextNodeLacksThem_OutcomeIsUnknown()
+    {
+        int requests = 0;
+        await using var first = new ScriptedPeer(async connection =>
+        {
+            await connection.AnswerAsync(await connection.ExpectAsync(DoozerVerb.Status), new Response());
+            await connection.ExpectAsync(DoozerVerb.Transaction);
+        })
+        { IsOld = false };
+        await using var old = ScriptedPeer.Answering(_ => new Response { Rev = ++requests });
+
+        CommandResult result = await CommandRun.OfAsync("-a", $"{first.Uri}&ca={old.Address}", "set", "/x", "-1", "v");
+
+        Assert.Equal((2, 0), (result.ExitCode, requests));
+        Assert.StartsWith("Error: outcome unknown: ", result.Error, StringComparison.Ordinal);
+    }
+
+    /// <summary>Serves the verbs of 63f64b3 from a current gateway.</summary>
+    private static async Task ForwardOldVerbsAsync(PeerConnection client, string gateway)
+    {
+        Assert.True(ServerAddress.TryParse(gateway, out ServerAddress address));
+        using WireConnection node = await WireConnection.OpenAsync(address, CancellationToken.None);
+        Task answering = Task.CompletedTask;
+        var gate = new Lock();
+        while (true)
+        {
+            _ = ForwardAsync(await client.ReceiveAsync());
+        }
+
+        async Task ForwardAsync(Request request)
+        {
+            Response response = request.Verb > DoozerVerb.Snapshot
+                ? new Response { ErrCode = ServerError.UnknownVerb }
+                : await node.CallAsync(request.Clone(), CancellationToken.None);
+            lock (gate)
+            {
+                answering = answering.ContinueWith(_ => client.AnswerAsync(request, response), TaskScheduler.Default).Unwrap();
+            }
+        }
+    }
+}
