@@ -73,19 +73,19 @@ public sealed class DoozerConnectionHandler : ConnectionHandler
             var nodes = _nodes ?? _startup?.Stores;
 
             // A session keeps the store that it began with, so one without a store must close when the node starts to serve.
-            using var handover = nodes is null && connection.Features.Get<IConnectionLifetimeNotificationFeature>() is { } life
-                ? _startup?.Completed.Register(life.RequestClose) : null;
+            var lifetime = nodes is null ? connection.Features.Get<IConnectionLifetimeNotificationFeature>() : null;
+            using var handover = lifetime is null ? null : _startup?.Completed.Register(lifetime.RequestClose);
             await new GatewayConnection(
                 connection, nodes?.Get(_options.Store), _options, _metrics, _guards, _logger, _clock, nodes, _startup).RunAsync();
         }
         catch (DoozerException problem)
         {
-            // The store is not here: a mistake in the configuration, or a silo that is just starting. The client may come again.
+            // The store is missing because of a configuration error or because the silo is starting. The client may retry.
             _logger.Protested(connection.ConnectionId, connection.RemoteEndPoint, problem.Message);
         }
         catch (Exception problem)
         {
-            // Kestrel would log it as its own; and a connection must never take the others down with it.
+            // Otherwise Kestrel would log this as its own error. A failed connection must never affect the others.
             _logger.ConnectionFailed(problem, connection.ConnectionId);
             connection.Abort(new ConnectionAbortedException("the gateway failed", problem));
         }
@@ -96,7 +96,7 @@ public sealed class DoozerConnectionHandler : ConnectionHandler
         }
     }
 
-    /// <summary>A client that vanished without a word, half-open, would otherwise keep its waits for ever.</summary>
+    /// <summary>Enables TCP keepalive. Without it, a half-open connection would keep its waiting requests forever.</summary>
     private void KeepAlive(ConnectionContext connection)
     {
         if (connection.Features.Get<IConnectionSocketFeature>()?.Socket is not { ProtocolType: ProtocolType.Tcp } socket)
@@ -115,7 +115,7 @@ public sealed class DoozerConnectionHandler : ConnectionHandler
         }
         catch (Exception problem) when (problem is SocketException or ObjectDisposedException)
         {
-            // The client was quick to leave; the first read says so.
+            // The client has already disconnected; the first read detects that.
         }
     }
 }

@@ -4,67 +4,66 @@ using Orleans.Doozer.KeyStore;
 
 namespace Orleans.Doozer.Gateway.Connections;
 
-/// <summary>One request while it is carried out.</summary>
-/// <param name="session">The connection that it came on.</param>
-/// <param name="message">What was sent.</param>
-/// <param name="tryPark">Moves the request from those that run to those that wait, where it counts as so many; false when too many wait.</param>
+/// <summary>A request in progress.</summary>
+/// <param name="session">The state of the connection that received the request.</param>
+/// <param name="message">The decoded request.</param>
+/// <param name="tryPark">Moves the request from the running requests to the waiting ones, at the given cost. Returns false if
+/// that would exceed a limit.</param>
 internal sealed class ClientRequest(Session session, IncomingRequest message, Func<int, bool> tryPark)
 {
-    // A compiled pattern takes a kilobyte for every 64 characters, and each change is compared with it.
+    // A compiled pattern uses about 1 KB per 64 characters and is matched against every change, so long patterns cost more.
     public const int PatternPart = 16;
 
-    /// <summary>The connection.</summary>
     public Session Session { get; } = session;
 
-    /// <summary>What was sent.</summary>
     public IncomingRequest Message { get; } = message;
 
-    /// <summary>As how many it counts among those that wait for the future; 0 while it holds a slot of those that run.</summary>
+    /// <summary>Gets the cost charged to the limits on waiting requests, or 0 while the request holds a running slot.</summary>
     public int Parked { get; private set; }
 
-    /// <summary>The path or pattern; null when the field is absent. Bytes that are no UTF-8 become a character that no path holds.</summary>
+    /// <summary>Gets the path or pattern, or null if absent. Invalid UTF-8 decodes to a character that no path allows.</summary>
     public string? Path { get; } = message.HasPath ? Encoding.UTF8.GetString(message.Path.Span) : null;
 
-    /// <summary>Whose change it is: what the access token proves, otherwise what the client says.</summary>
+    /// <summary>Gets the author of a change: the access token's name if there is one, otherwise the client's claim.</summary>
     public string? Author => Session.Principal.Token is { } token ? AuthorName.OfToken(token)
         : Message.HasAuthor ? AuthorName.Claimed(Encoding.UTF8.GetString(Message.Author.Span)) : null;
 
     /// <summary>
-    /// The state to read. Without a revision: the current one, never stale. With one: the store exactly as of it, where 0 and less mean
-    /// 1, as in Doozer; a revision that is still to come is waited for.
+    /// Returns the state to read. Without a revision, the read is linearizable. With one, it returns the store as of exactly that
+    /// revision, waiting for it if necessary. As in the original Doozer, revisions of 0 or less mean 1.
     /// </summary>
     public async Task<StoreView> ReadAsync()
     {
         if (!Message.HasRev)
         {
-            // Not for as long as the connection lasts: the store gives each read a deadline, and a token costs every one a registration.
+            // The store gives each read a deadline, and a cancellation token would cost a registration per read.
             return await Session.Node.ReadAsync(DoozerRead.Linearizable, CancellationToken.None);
         }
 
         var revision = new Revision(Math.Max(Message.Rev, 1));
         if (revision > Session.Node.Current.Revision)
         {
-            // As Doozer does it: a watch over everything. So it may take as long as it likes and is bounded like all that waits.
+            // As in the original Doozer, this is a watch on all files: it has no deadline and counts as a waiting request.
             await WaitAsync(Glob.Everything.Pattern, revision);
         }
 
         return await Session.Node.ReadAsync(DoozerRead.At(revision), Session.Aborted);
     }
 
-    /// <summary>The first change that matches, on or after a revision.</summary>
+    /// <summary>Waits for the first matching change at or after a revision.</summary>
     public Task<DoozerEvent> WaitAsync(string glob, Revision from)
     {
         Park(glob);
         return Session.WaitAsync(glob, from);
     }
 
-    /// <summary>It waits for a change that matches.</summary>
+    /// <summary>Marks the request as waiting for a change that matches a pattern.</summary>
     public void Park(string glob) => Park(CostOf(glob));
 
-    /// <summary>As how many a pattern counts that is watched.</summary>
+    /// <summary>Returns the cost of a watched pattern toward the limits on waiting requests.</summary>
     public static int CostOf(string glob) => 1 + (glob.Length / PatternPart);
 
-    /// <summary>It waits for the future, and counts as so many.</summary>
+    /// <summary>Marks the request as waiting for a future revision, at a cost of <paramref name="count"/>.</summary>
     public void Park(int count)
     {
         if (Parked > 0)
@@ -76,7 +75,8 @@ internal sealed class ClientRequest(Session session, IncomingRequest message, Fu
         {
             throw new DoozerException(
                 DoozerErrorCode.LimitExceeded,
-                $"at most {Session.Options.MaxWaiting} requests of one connection, {Session.Options.MaxWaitingOfAddress} of one address and {Session.Options.MaxWaitingOfToken} of one access token may wait for a "
+                $"at most {Session.Options.MaxWaiting} requests of one connection, {Session.Options.MaxWaitingOfAddress} of one "
+                + $"address and {Session.Options.MaxWaitingOfToken} of one access token may wait for a "
                 + $"future revision; every {PatternPart} characters of a pattern count as one more");
         }
 

@@ -13,7 +13,7 @@ using DoozerVerb = Orleans.Doozer.Protocol.Wire.DoozerVerb;
 
 namespace Orleans.Doozer.Gateway.Connections;
 
-/// <summary>One client: reads its frames in order and lets the requests run side by side.</summary>
+/// <summary>Serves one client: reads its frames in order and runs the requests concurrently.</summary>
 internal sealed class GatewayConnection
 {
     private static readonly object Members = new();
@@ -54,12 +54,13 @@ internal sealed class GatewayConnection
         _runner = new(_session, _sender.Send, metrics, logger, context.ConnectionId);
     }
 
-    /// <summary>Serves the client until one side ends the connection. Nothing of it is left then but writes that are under way.</summary>
+    /// <summary>Serves the client until either side closes the connection. Only in-flight writes outlive this call.</summary>
     public async Task RunAsync()
     {
-        // The transport says "closed" when the client has ended its side; frames that came before are still to be read.
+        // ConnectionClosed also fires when the client half-closes; frames that arrived earlier must still be read.
         using var closed = _context.ConnectionClosed.Register(_session.End);
-        using var stopping = _context.Features.Get<IConnectionLifetimeNotificationFeature>()?.ConnectionClosedRequested.Register(Stop) ?? default;
+        var lifetime = _context.Features.Get<IConnectionLifetimeNotificationFeature>();
+        using var stopping = lifetime?.ConnectionClosedRequested.Register(Stop) ?? default;
         var sending = _sender.RunAsync();
         var protest = false;
         try
@@ -87,8 +88,8 @@ internal sealed class GatewayConnection
         }
     }
 
-    /// <summary>Finds out what the holder of an access token may do, before anything that he sends is read; false when nobody knows the
-    /// token. Members of the cluster have proven already that they are.</summary>
+    /// <summary>Loads the permissions of the client's access token before any request is read. Returns false if the token is
+    /// unknown. Cluster members have already authenticated in the TLS handshake.</summary>
     private async Task<bool> AdmitAsync()
     {
         if (_context.Features.Get<ITlsConnectionFeature>()?.ClientCertificate is not { } certificate)
@@ -96,7 +97,7 @@ internal sealed class GatewayConnection
             return true;
         }
 
-        // Before the first request: what it waits for is given back to the same.
+        // The quota key must be set before the first request, so that each wait is released from the quota it was charged to.
         var name = AccessToken.NameOf(certificate);
         _session.Watches.Who = name;
         var identity = _context.Features.Get<ConnectionIdentity>();
@@ -109,7 +110,7 @@ internal sealed class GatewayConnection
         var holder = new TokenHolder(_session, certificate, name, _clock);
         if (!_session.HasJoined)
         {
-            // Nobody here can say what the token allows. To hang up would look as if it were not accepted.
+            // This node cannot look up the token yet. Closing the connection would look like a rejection of the token.
             _session.Unconfirmed = holder;
             return true;
         }
@@ -133,7 +134,7 @@ internal sealed class GatewayConnection
         }
         catch (OperationCanceledException)
         {
-            // The client was first to end it.
+            // The connection closed before the token changed.
         }
     }
 
@@ -149,7 +150,7 @@ internal sealed class GatewayConnection
         _context.Abort(new ConnectionAbortedException(reason));
     }
 
-    /// <summary>Reads and starts requests until the client ends; true when it is the server that ends it, with a protest.</summary>
+    /// <summary>Reads and starts requests until the input ends. Returns true if the server rejected the client.</summary>
     private async Task<bool> ReadAsync()
     {
         var input = _context.Transport.Input;
@@ -167,17 +168,14 @@ internal sealed class GatewayConnection
                     break;
                 }
 
-                var goesOn = status == FrameStatus.Complete
-                    ? await StartAsync(frame)
-                    : Protest(_session.Principal is { Token: not null, CanWrite: false } reader
-                        ? reader.AuthorizeAnyWrite()!.Message : FrameReader.DescribeLength(length, limit));
-                if (!goesOn)
+                var keepReading = status == FrameStatus.Complete ? await StartAsync(frame) : RejectFrame(length, limit);
+                if (!keepReading)
                 {
                     input.AdvanceTo(buffer.Start);
                     return true;
                 }
 
-                // A client that always has more to ask would keep its thread from all others.
+                // Without yielding, a client that pipelines continuously would monopolize this thread.
                 if (Stopwatch.GetElapsedTime(begun) > LongestStretch)
                 {
                     await Task.Yield();
@@ -226,6 +224,11 @@ internal sealed class GatewayConnection
         return _session.Credentials.Failures == failures;
     }
 
+    private bool RejectFrame(int length, int limit) =>
+        Protest(_session.Principal is { Token: not null, CanWrite: false } reader
+            ? reader.AuthorizeAnyWrite()!.Message
+            : FrameReader.DescribeLength(length, limit));
+
     private bool Protest(string reason)
     {
         _session.Guards.Audit.Refused(_session.Who, reason);
@@ -233,7 +236,8 @@ internal sealed class GatewayConnection
         return false;
     }
 
-    /// <summary>The node stops. It waits a moment for answers that are under way; without a majority they would take all the time that they have.</summary>
+    /// <summary>Handles node shutdown. In-flight requests get only a short grace period, because without a majority they would
+    /// run until their deadlines.</summary>
     private void Stop()
     {
         _session.AbortAfter(StopPatience);
@@ -251,7 +255,7 @@ internal sealed class GatewayConnection
             _context.Abort(new ConnectionAbortedException(reason));
         }
 
-        // A broken connection may have been noticed by the sender alone.
+        // The reading loop may not have noticed that the connection is broken.
         _context.Transport.Input.CancelPendingRead();
     }
 }

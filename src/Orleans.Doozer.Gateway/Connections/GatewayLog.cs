@@ -2,7 +2,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Orleans.Doozer.Gateway.Connections;
 
-/// <summary>What the gateway says. Secrets, values and paths are never in it.</summary>
+/// <summary>The gateway's log messages. They never contain secrets, values or paths.</summary>
 internal static partial class GatewayLog
 {
     [LoggerMessage(1, LogLevel.Debug, "Client {Connection} at {Remote} connected.")]
@@ -14,7 +14,8 @@ internal static partial class GatewayLog
     [LoggerMessage(3, LogLevel.Warning, "Disconnecting client {Connection} at {Remote}: {Reason}.")]
     public static partial void Protested(this ILogger logger, string connection, object? remote, string reason);
 
-    [LoggerMessage(4, LogLevel.Warning, "Disconnecting client {Connection} at {Remote}, because it does not read its responses: {Reason}.")]
+    [LoggerMessage(
+        4, LogLevel.Warning, "Disconnecting client {Connection} at {Remote}, because it does not read its responses: {Reason}.")]
     public static partial void TooSlow(this ILogger logger, string connection, object? remote, string reason);
 
     [LoggerMessage(6, LogLevel.Error, "Unexpected error in a request of client {Connection} with verb {Verb}; please report it.")]

@@ -2,7 +2,7 @@ using System.Diagnostics.Metrics;
 
 namespace Orleans.Doozer.Gateway.Connections;
 
-/// <summary>The gateway's numbers, under the meter <c>Orleans.Doozer.Gateway</c>.</summary>
+/// <summary>The gateway's metrics, under the meter <c>Orleans.Doozer.Gateway</c>.</summary>
 internal sealed class GatewayMetrics
 {
     public const string MeterName = "Orleans.Doozer.Gateway";

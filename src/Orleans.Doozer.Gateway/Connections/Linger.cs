@@ -3,15 +3,15 @@ using System.IO.Pipelines;
 namespace Orleans.Doozer.Gateway.Connections;
 
 /// <summary>
-/// Closing a socket with bytes unread in it sends a reset, and a reset can overtake the last answer: the client would see a broken
-/// connection instead of the reason. So what it still sends is thrown away for a moment before the connection is closed.
+/// Implements a lingering close. Closing a socket with unread input sends a TCP reset, which can overtake the last response, so
+/// the client would see a broken connection instead of the error. To avoid that, input is discarded briefly before closing.
 /// </summary>
 internal static class Linger
 {
     private static readonly TimeSpan Quiet = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan Longest = TimeSpan.FromSeconds(2);
 
-    /// <summary>Discards input until the client ends, is quiet for a moment, or the longest time is over.</summary>
+    /// <summary>Discards input until the client closes, the connection is idle, or the time limit expires.</summary>
     public static async Task DiscardAsync(PipeReader input)
     {
         using var longest = new CancellationTokenSource(Longest);
@@ -31,7 +31,7 @@ internal static class Linger
         }
         catch (Exception problem) when (problem is IOException or OperationCanceledException)
         {
-            // Quiet, or gone.
+            // The client is idle or has disconnected.
         }
     }
 }

@@ -7,25 +7,21 @@ using Orleans.Doozer.Protocol.Wire;
 
 namespace Orleans.Doozer.Gateway.Connections;
 
-/// <summary>Runs the requests of a connection side by side, within its bounds, and answers each exactly once.</summary>
-/// <param name="session">What the requests share.</param>
-/// <param name="send">Takes an answer, and whether it holds a slot until it has been sent.</param>
-/// <param name="metrics">Counts.</param>
-/// <param name="logger">Told of faults.</param>
-/// <param name="connectionId">Names the client in the log.</param>
-[SuppressMessage("Design", "CA1001", Justification = "A write may outlive the connection; the semaphore holds nothing but memory.")]
+/// <summary>Runs a connection's requests concurrently, within its limits, and answers each exactly once.</summary>
+/// <remarks>The second argument of <paramref name="send"/> is whether the response holds a slot until it is sent.</remarks>
+[SuppressMessage("Design", "CA1001", Justification = "A write may outlive the connection; the semaphore holds only memory.")]
 internal sealed class RequestRunner(
     Session session, Action<Response, bool> send, GatewayMetrics metrics, ILogger logger, string connectionId)
 {
     private readonly SemaphoreSlim _slots = new(session.Options.MaxOutstanding);
     private readonly TagSet _tags = new();
     private readonly TaskCompletionSource _idle = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private int _running = 1;   // one for the reading loop, so that it reaches 0 once
+    private int _running = 1;   // The reading loop counts as one, so the count reaches 0 only once.
     private int _waiting;
 
     /// <summary>
-    /// Starts a request as soon as there is a slot: until then nothing more is read, and TCP holds the client back. The verb's own
-    /// checks run before this returns, so they happen in the order of arrival.
+    /// Starts a request once a slot is free. Until then nothing more is read, so TCP applies backpressure. The verb's own checks
+    /// run before this method returns, so they happen in arrival order.
     /// </summary>
     public async ValueTask StartAsync(IncomingRequest request)
     {
@@ -45,10 +41,10 @@ internal sealed class RequestRunner(
         _ = RunAsync(new ClientRequest(session, request, TryPark));
     }
 
-    /// <summary>Answers have been sent.</summary>
+    /// <summary>Releases the slots of responses that have been sent.</summary>
     public void FreeSlots(int count) => _slots.Release(count);
 
-    /// <summary>No more requests come: waits until all have been answered or given up, or it takes too long.</summary>
+    /// <summary>Waits, after the last request, until all are answered or canceled, or until the timeout expires.</summary>
     public async Task DrainAsync(TimeSpan timeout, TimeProvider clock)
     {
         EndOne();
@@ -58,7 +54,7 @@ internal sealed class RequestRunner(
         }
         catch (Exception problem) when (problem is TimeoutException or OperationCanceledException)
         {
-            // The writes that are left have a deadline of their own; their answers go nowhere.
+            // The remaining writes have their own deadlines; their responses are discarded.
         }
     }
 
@@ -85,7 +81,7 @@ internal sealed class RequestRunner(
         EndOne();
     }
 
-    /// <summary>The answer; null when the connection has ended and nobody waits for it.</summary>
+    /// <summary>Runs a request and returns its response, or null if the connection is closing and gets no response.</summary>
     private async Task<Response?> AnswerAsync(ClientRequest request)
     {
         if (session.Surplus is { } surplus)
@@ -100,13 +96,13 @@ internal sealed class RequestRunner(
         }
         catch (DoozerUnavailableException refusal) when (session.Status.Broken is not null)
         {
-            // Doozer's clients give up at an error. Where nobody answers they ask another node.
+            // The original Doozer clients give up on an error response, but fail over to another node on a disconnect.
             session.HangUp?.Invoke(refusal.Message);
             return null;
         }
         catch (DoozerUnavailableException) when (request.Message.Verb < DoozerVerb.Status && !session.HasJoined)
         {
-            // The same, but what was answered before still has to arrive: STATUS says why.
+            // As above, but earlier responses must still be delivered, because STATUS reports the reason.
             session.Leave?.Invoke();
             return null;
         }
@@ -120,7 +116,7 @@ internal sealed class RequestRunner(
         }
         catch (Exception problem)
         {
-            // Whatever it is, the client gets an answer: one that hangs for ever helps nobody.
+            // The client must get a response for any failure; otherwise its request would hang forever.
             logger.RequestFailed(problem, connectionId, request.Message.Verb);
             return Refusals.Other(
                 VerbTable.IsWrite(request.Message.Verb)
@@ -148,7 +144,8 @@ internal sealed class RequestRunner(
     {
         if (VerbTable.IsWrite(request.Message.Verb) && response.Reason == (int)DoozerErrorCode.AccessDenied)
         {
-            session.Guards.Audit.Refused(session.Who, DoozerPath.IsValid(request.Path) ? $"a write to {request.Path}" : "a write");
+            var action = DoozerPath.IsValid(request.Path) ? $"a write to {request.Path}" : "a write";
+            session.Guards.Audit.Refused(session.Who, action);
         }
     }
 

@@ -8,15 +8,14 @@ using Orleans.Doozer.Protocol;
 namespace Orleans.Doozer.Gateway.Connections;
 
 /// <summary>
-/// The only writer of a connection. Answers come from any thread in any order; what is there at once is written together and flushed
-/// once.
+/// The only writer of a connection. Responses arrive from any thread in any order, and queued responses share one flush.
 /// </summary>
-/// <param name="output">Where to write.</param>
-/// <param name="options">The bounds for clients that do not read.</param>
-/// <param name="onSent">Told how many slots of <see cref="DoozerGatewayOptions.MaxOutstanding"/> are free again: a slot is held until
-/// its answer has been sent, so a client that does not read is soon not read from either.</param>
-/// <param name="onFailed">Told once when no more can be sent; with a reason when that is the client's fault.</param>
-/// <param name="clock">Measures the flush.</param>
+/// <param name="output">The connection's output.</param>
+/// <param name="options">The limits for clients that do not read.</param>
+/// <param name="onSent">Receives the number of freed <see cref="DoozerGatewayOptions.MaxOutstanding"/> slots. A slot is held
+/// until its response is sent, so the gateway soon stops reading from a client that does not read.</param>
+/// <param name="onFailed">Called once when sending fails, with a reason if the client is at fault.</param>
+/// <param name="clock">Times out a flush.</param>
 internal sealed class ResponseSender(
     PipeWriter output, DoozerGatewayOptions options, Action<int> onSent, Action<string?> onFailed, TimeProvider clock)
 {
@@ -27,7 +26,7 @@ internal sealed class ResponseSender(
     private int _failed;
     private int _slotsToFree;
 
-    /// <summary>Queues an answer; forgotten when the connection has ended.</summary>
+    /// <summary>Queues a response, or drops it if the connection has closed.</summary>
     public void Send(Response response, bool holdsSlot)
     {
         var size = response.CalculateSize();
@@ -37,17 +36,17 @@ internal sealed class ResponseSender(
             return;
         }
 
-        // One answer alone may be as large as it likes: the bound is for what piles up.
+        // The limit applies to a backlog; a single response may be of any size.
         if (unsent > options.MaxUnsentBytes && unsent > size + FrameReader.HeaderBytes)
         {
             Fail($"more than {options.MaxUnsentBytes} bytes are unread");
         }
     }
 
-    /// <summary>There will be no more answers; <see cref="RunAsync"/> ends when all are sent.</summary>
+    /// <summary>Closes the queue. <see cref="RunAsync"/> completes once the queued responses are sent.</summary>
     public void Complete() => _queue.Writer.TryComplete();
 
-    /// <summary>Sends until <see cref="Complete"/>, or until it fails.</summary>
+    /// <summary>Sends responses until <see cref="Complete"/> is called or sending fails.</summary>
     public async Task RunAsync()
     {
         try
@@ -67,7 +66,7 @@ internal sealed class ResponseSender(
         }
         catch (Exception problem) when (problem is IOException or OperationCanceledException or InvalidOperationException)
         {
-            // The connection broke, or was aborted while it was written to.
+            // The connection broke or was aborted during a write.
             Fail(null);
         }
         finally

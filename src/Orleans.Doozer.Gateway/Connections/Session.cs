@@ -9,8 +9,7 @@ using Orleans.Doozer.Runtime.Front;
 
 namespace Orleans.Doozer.Gateway.Connections;
 
-/// <summary>What the requests of one connection share: the store, what the client may do, where its listing stands, and when to give
-/// up.</summary>
+/// <summary>The state that a connection's requests share: the store, permissions, cursors and cancellation tokens.</summary>
 [SuppressMessage("Design", "CA1001", Justification = "A write may outlive the connection; these hold nothing but memory.")]
 internal sealed class Session(
     IStoreNode? node, DoozerGatewayOptions options, GatewayMetrics metrics, GatewayGuards guards, EndPoint? client,
@@ -27,11 +26,11 @@ internal sealed class Session(
     /// <summary>Gets the startup state of the node. It is required for a session without a store.</summary>
     public NodeStartup? Startup { get; init; }
 
-    /// <summary>The store.</summary>
+    /// <summary>Gets the store.</summary>
     /// <exception cref="DoozerUnavailableException">The node had no store when the connection opened.</exception>
     public IStoreNode Node => _node ?? throw Startup!.CreateRefusal();
 
-    /// <summary>Its reads, as Orleans clients get them.</summary>
+    /// <summary>Gets the store's read handler, the same implementation that serves Orleans clients.</summary>
     /// <exception cref="DoozerUnavailableException">The node had no store when the connection opened.</exception>
     public ReadRequests Reads => _reads ?? throw Startup!.CreateRefusal();
 
@@ -47,34 +46,33 @@ internal sealed class Session(
     /// <summary>Gets whether the node has a store that has received the cluster's data.</summary>
     public bool HasJoined => _node is { HasJoined: true };
 
-    /// <summary>Its stream of watches.</summary>
+    /// <summary>Gets the connection's watch stream and its quota of waiting requests.</summary>
     public SessionWatches Watches { get; } = new(guards, client) { Store = node as IServedStore };
 
-    /// <summary>What a real node has besides; null for a store of another kind.</summary>
+    /// <summary>Gets the additional services of a real node's store, or null for another kind of store.</summary>
     public IServedStore? Served => Watches.Store;
 
-    /// <summary>The stores on this node; null where there is only this one.</summary>
+    /// <summary>Gets the stores on this node, or null if the session has only one.</summary>
     public IStoreNodes? Stores { get; init; }
 
-    /// <summary>Whether something was asked of the store: then the connection stays with it.</summary>
+    /// <summary>Gets or sets whether a request has used the store, after which the connection cannot switch stores.</summary>
     public bool HasBegun { get; set; }
 
-    /// <summary>The limits.</summary>
     public DoozerGatewayOptions Options { get; } = options;
 
-    /// <summary>What it shares with all other connections.</summary>
+    /// <summary>Gets the state shared with all other connections.</summary>
     public GatewayGuards Guards { get; } = guards;
 
-    /// <summary>Ends the connection without an answer, for a reason.</summary>
+    /// <summary>Gets the callback that aborts the connection, with a reason, and sends no further responses.</summary>
     public Action<string>? HangUp { get; init; }
 
-    /// <summary>Ends the connection once all that was asked has been answered.</summary>
+    /// <summary>Gets the callback that closes the connection after all received requests have been answered.</summary>
     public Action? Leave { get; init; }
 
-    /// <summary>Where the client is.</summary>
+    /// <summary>Gets the client's address.</summary>
     public EndPoint? Client { get; } = client;
 
-    /// <summary>Who the client is, for the audit trail: his address, and his name where there is one.</summary>
+    /// <summary>Gets or sets the client's identity in the audit trail: its address, and its token's name if any.</summary>
     public string Who { get; set; } = $"{(client as IPEndPoint)?.Address}";
 
     /// <summary>Gets the secrets or the access token that the client has presented.</summary>
@@ -83,45 +81,50 @@ internal sealed class Session(
     /// <summary>Gets the client's permissions.</summary>
     public Principal Principal => Credentials.Principal;
 
-    /// <summary>The longest frame that it may send. Whoever may not write has nothing large to say, and could have the node keep it.</summary>
+    /// <summary>Gets the largest frame that the client may send. A client without write permission needs no large frames and
+    /// could use them to tie up the node's memory.</summary>
     public int FrameBytesMax =>
         Principal.CanWrite ? Options.MaxFrameBytes : Math.Min(Options.MaxFrameBytes, DoozerGatewayOptions.FrameOverheadBytes);
 
-    /// <summary>Judges each request while no majority has confirmed the client's access token; else null.</summary>
+    /// <summary>Gets or sets the gate that checks each request until a majority confirms the access token, or null.</summary>
     public TokenHolder? Unconfirmed { get; set; }
 
-    /// <summary>Why there is no place for the client, which is told so with its first answer; null when there is one.</summary>
+    /// <summary>Gets or sets the connection limit error that the client receives as its first response, or null.</summary>
     public string? Surplus { get; set; }
 
-    /// <summary>Where its copy of the store stands.</summary>
+    /// <summary>Gets the position of the client's snapshot download.</summary>
     public SnapshotCursor Snapshot { get; } = new();
 
-    /// <summary>The client sends no more: what waits for the future is given up.</summary>
+    /// <summary>Gets a token that is canceled when the client stops sending. It cancels waiting requests.</summary>
     public CancellationToken Ended => _ended.Token;
 
-    /// <summary>The client cannot be answered any more: reads are given up. Writes go on; a client may send one and hang up.</summary>
+    /// <summary>Gets a token that is canceled when responses can no longer be sent. It cancels reads. Writes continue, because a
+    /// client may send one and disconnect.</summary>
     public CancellationToken Aborted => _aborted.Token;
 
-    /// <summary>From here on the connection is about another store of this node.</summary>
-    /// <returns>Why it cannot be; null when it is.</returns>
-    /// <exception cref="DoozerException">There is no such store here.</exception>
+    /// <summary>Switches the connection to another store on this node.</summary>
+    /// <returns>The reason that the switch is not allowed, or null on success.</returns>
+    /// <exception cref="DoozerException">This node has no such store.</exception>
     public string? Choose(string store)
     {
         var served = Options.OtherStores.Prepend(Options.Store);
         if (Stores is null || !served.Contains(store, StringComparer.Ordinal))
         {
-            return $"this port serves the store '{string.Join("' and '", served)}' only; to serve another one, name it in the nodes' DoozerGatewayOptions.OtherStores";
+            return $"this port serves the store '{string.Join("' and '", served)}' only; "
+                + "to serve another one, name it in the nodes' DoozerGatewayOptions.OtherStores";
         }
 
         if (Principal.Token is not null || Unconfirmed is not null)
         {
-            return $"access tokens are valid in the store '{Options.Store}' only; to use the store '{store}', give this program the cluster's secret";
+            return $"access tokens are valid in the store '{Options.Store}' only; "
+                + $"to use the store '{store}', give this program the cluster's secret";
         }
 
-        // What is under way must not end in another store than it began in.
+        // An in-flight request must finish in the store where it started.
         if (HasBegun)
         {
-            return $"this connection already uses the store '{Node.Store}'; select the store '{store}' in the first request of a new connection";
+            return $"this connection already uses the store '{Node.Store}'; "
+                + $"select the store '{store}' in the first request of a new connection";
         }
 
         _node = Stores.Get(store);
@@ -130,7 +133,7 @@ internal sealed class Session(
         return null;
     }
 
-    /// <summary>The first change that matches, on or after a revision.</summary>
+    /// <summary>Waits for the first matching change at or after a revision.</summary>
     public async Task<DoozerEvent> WaitAsync(string glob, Revision from)
     {
         while (true)
@@ -153,7 +156,8 @@ internal sealed class Session(
         }
     }
 
-    /// <summary>Looks through the history without waiting for the future. One at a time, as with walks: thousands may have been asked for.</summary>
+    /// <summary>Scans the history without waiting for future changes. Scans and walks run one at a time, because a client may
+    /// have requested thousands.</summary>
     private async Task<WatchReply> LookBackAsync(string glob, Revision from)
     {
         await _walking.WaitAsync(Ended);
@@ -167,7 +171,7 @@ internal sealed class Session(
         }
     }
 
-    /// <summary>The newest changes before a revision. One look through the history at a time, as with walks.</summary>
+    /// <summary>Reads the newest changes before a revision. Scans and walks run one at a time.</summary>
     public async Task<(IReadOnlyList<DoozerEvent> Changes, bool More)> ReadHistoryAsync(string glob, Revision before, int limit)
     {
         await Task.Yield();
@@ -182,24 +186,24 @@ internal sealed class Session(
         }
     }
 
-    /// <summary>Gives up what waits for the future.</summary>
+    /// <summary>Cancels the requests that wait for a future revision.</summary>
     public void End() => _ended.Cancel();
 
-    /// <summary>Gives up everything but writes.</summary>
+    /// <summary>Cancels all requests except writes.</summary>
     public void Abort()
     {
         _ended.Cancel();
         _aborted.Cancel();
     }
 
-    /// <summary>The same, in a while.</summary>
+    /// <summary>Cancels <see cref="Aborted"/> after a delay.</summary>
     public void AbortAfter(TimeSpan delay) => _aborted.CancelAfter(delay);
 
-    /// <summary>The n-th file that matches; null when there are not so many. One walk at a time, so that each can go on from the last;
-    /// the others wait without holding a thread.</summary>
+    /// <summary>Returns the matching file at an offset, or null if there are fewer. Walks run one at a time, so that each can
+    /// resume from the previous one; the others wait without blocking a thread.</summary>
     public async Task<DoozerEntry?> WalkAsync(StoreView view, Glob glob, int offset)
     {
-        // Looking for the first match may take long. The reading loop, which has called this, must go on with other requests.
+        // Finding the first match may be slow, and the caller is the reading loop, which must continue with other requests.
         await Task.Yield();
         await _walking.WaitAsync(Aborted);
         var before = _cursor.Steps;

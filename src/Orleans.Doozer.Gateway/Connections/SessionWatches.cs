@@ -6,8 +6,8 @@ using Orleans.Doozer.Runtime.Front;
 namespace Orleans.Doozer.Gateway.Connections;
 
 /// <summary>
-/// The stream of watches of a connection. The node knows it by a name that is drawn here, so nobody can name somebody else's, and forgets it with the connection. Its patterns count among what
-/// waits for the future.
+/// A connection's watch stream. The stream's ID on the node is generated here, so a client cannot address another client's
+/// stream. The stream is removed when the connection closes. Its patterns count toward the limits on waiting requests.
 /// </summary>
 internal sealed class SessionWatches(GatewayGuards guards, EndPoint? client)
 {
@@ -17,19 +17,19 @@ internal sealed class SessionWatches(GatewayGuards guards, EndPoint? client)
     private Guid _stream;
     private bool _isClosed;
 
-    /// <summary>The store; null for one that keeps no streams.</summary>
+    /// <summary>Gets or sets the store, or null if it does not support watch streams.</summary>
     public IServedStore? Store { get; set; }
 
-    /// <summary>With whom the client shares the limit of what waits: those at its address, or the other holders of its access token. Null for members of the cluster, who have only the limit
-    /// of the node.</summary>
+    /// <summary>Gets or sets the key under which clients share a quota of waiting requests: an address group or a token name.
+    /// It is null for cluster members, which are subject only to the node's limit.</summary>
     public object? Who { get; set; } = AddressGroup.Of(client);
 
     private AddressCounts Counts => Who is string ? guards.TokenWaits : guards.Waits;
 
-    /// <summary>Counts what waits for the future; false when it is too much.</summary>
+    /// <summary>Charges a wait to the quota. Returns false if that would exceed it.</summary>
     public bool TryWait(int count) => Who is null || Counts.TryAdd(Who, count);
 
-    /// <summary>It waits no longer.</summary>
+    /// <summary>Releases a wait from the quota.</summary>
     public void EndWait(int count)
     {
         if (Who is not null)
@@ -38,7 +38,7 @@ internal sealed class SessionWatches(GatewayGuards guards, EndPoint? client)
         }
     }
 
-    /// <summary>The stream that the client calls so; <see cref="Guid.Empty"/>, which nobody has, for another one.</summary>
+    /// <summary>Returns the ID of the stream with the client's name for it, or <see cref="Guid.Empty"/> if none.</summary>
     public Guid Find(ByteString name)
     {
         lock (_lock)
@@ -47,7 +47,7 @@ internal sealed class SessionWatches(GatewayGuards guards, EndPoint? client)
         }
     }
 
-    /// <summary>Begins a stream in the place of the last one.</summary>
+    /// <summary>Opens a stream that replaces the previous one.</summary>
     public Guid Open(ByteString name)
     {
         lock (_lock)
@@ -58,7 +58,7 @@ internal sealed class SessionWatches(GatewayGuards guards, EndPoint? client)
         }
     }
 
-    /// <summary>Counts a pattern; false when there are too many.</summary>
+    /// <summary>Charges a pattern to the quota. Returns false if that would exceed it.</summary>
     public bool TryAdd(string pattern)
     {
         lock (_lock)
@@ -74,7 +74,7 @@ internal sealed class SessionWatches(GatewayGuards guards, EndPoint? client)
         }
     }
 
-    /// <summary>It is watched no longer.</summary>
+    /// <summary>Releases a pattern from the quota.</summary>
     public void Remove(string pattern)
     {
         lock (_lock)
@@ -86,7 +86,7 @@ internal sealed class SessionWatches(GatewayGuards guards, EndPoint? client)
         }
     }
 
-    /// <summary>The connection has ended.</summary>
+    /// <summary>Removes the stream and its patterns when the connection closes.</summary>
     public void Close()
     {
         lock (_lock)

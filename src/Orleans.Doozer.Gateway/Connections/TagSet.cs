@@ -5,7 +5,7 @@ internal sealed class TagSet
 {
     private readonly HashSet<int> _tags = [];
 
-    /// <summary>Takes a tag; false when a request that is not answered yet has it.</summary>
+    /// <summary>Reserves a tag. Returns false if an unanswered request is using it.</summary>
     public bool TryTake(int tag)
     {
         lock (_tags)
@@ -14,8 +14,8 @@ internal sealed class TagSet
         }
     }
 
-    /// <summary>The request is about to be answered. Called before the answer leaves: the client may use the tag again as soon as it
-    /// has read it.</summary>
+    /// <summary>Releases a tag. Call this before sending the response, because the client may reuse the tag as soon as it has
+    /// read the response.</summary>
     public void Release(int tag)
     {
         lock (_tags)

@@ -8,14 +8,16 @@ using Orleans.Doozer.Security;
 namespace Orleans.Doozer.Gateway.Connections;
 
 /// <summary>
-/// Judges the holder of an access token. What the token allows stands in the log, so a majority must say what it is now. Without one the
-/// node's own copy says it, for what comes out of that same copy: STATUS, reads of a revision, and watches. If the token was taken back
-/// since, the copy lacks that, and so it lacks everything that came later: the holder sees only what the token allowed then. All else waits
-/// until a majority has confirmed the token: writes, leases and reads of the newest state.
+/// Authorizes a client that presents an access token. Tokens are stored in the log, so confirming one requires a majority.
 /// </summary>
+/// <remarks>
+/// Without a majority, the local replica authorizes requests that are served from that same replica: STATUS, reads at a revision,
+/// and watches. This is safe: a replica that lacks a revocation also lacks everything after it, so the client sees only data that
+/// the token allowed at the time. Writes, leases and reads of the latest state wait until a majority confirms the token.
+/// </remarks>
 internal sealed class TokenHolder(Session session, X509Certificate2 certificate, string name, TimeProvider clock)
 {
-    /// <summary>A majority needs a few milliseconds, and 'doozer status' gives a node two seconds.</summary>
+    /// <summary>A majority responds within a few milliseconds, and 'doozer status' allows each node two seconds.</summary>
     private static readonly TimeSpan Patience = TimeSpan.FromMilliseconds(300);
 
     private readonly Lock _lock = new();
@@ -25,8 +27,8 @@ internal sealed class TokenHolder(Session session, X509Certificate2 certificate,
     private Revision _seen;
     private Task<bool>? _judging;
 
-    /// <summary>Gives the connection the token's rights; false when nobody knows the token.</summary>
-    /// <exception cref="DoozerUnavailableException">No majority answers, and the node's copy lacks the token.</exception>
+    /// <summary>Grants the token's permissions to the connection. Returns false if the token is unknown.</summary>
+    /// <exception cref="DoozerUnavailableException">No majority responds, and the local replica lacks the token.</exception>
     public async Task<bool> AdmitAsync()
     {
         var judging = session.Node.ReadAsync(DoozerRead.Linearizable, session.Aborted);
@@ -45,8 +47,8 @@ internal sealed class TokenHolder(Session session, X509Certificate2 certificate,
         return true;
     }
 
-    /// <summary>Completes when the rights change: the connection has to end then, with all its watches. The client may come again and finds
-    /// the new ones.</summary>
+    /// <summary>Waits until the token changes. The connection and its watches must then close; the client may reconnect to get
+    /// the new permissions.</summary>
     public async Task WaitForChangeAsync()
     {
         try
@@ -55,17 +57,19 @@ internal sealed class TokenHolder(Session session, X509Certificate2 certificate,
         }
         catch (DoozerException)
         {
-            // Nobody knows any more what became of the token.
+            // The token's state is now unknown, so it is treated as changed.
         }
     }
 
-    /// <summary>Carries out a request of a holder whom no majority has confirmed yet.</summary>
-    /// <exception cref="DoozerUnavailableException">The node had no data when the holder came.</exception>
+    /// <summary>Runs a request of a client whose token a majority has not confirmed yet.</summary>
+    /// <exception cref="DoozerUnavailableException">The node had no data when the client connected.</exception>
     public async Task<Response> RunAsync(ClientRequest request)
     {
         if (!_entry.IsFile)
         {
-            throw new DoozerUnavailableException("cannot verify the access token: this node had no data when the connection opened; reconnect, or use another node");
+            throw new DoozerUnavailableException(
+                "cannot verify the access token: this node had no data when the connection opened; "
+                + "reconnect, or use another node");
         }
 
         if (!VerbTable.IsLocal(request))
@@ -73,7 +77,7 @@ internal sealed class TokenHolder(Session session, X509Certificate2 certificate,
             await ConfirmAsync();
         }
 
-        // What was waited for is newer than the copy by which the token was judged.
+        // A request that waited may return data newer than the view in which the token was checked.
         var response = await VerbTable.RunAsync(request);
         if (Math.Max(request.Message.Rev, response.Rev) > _seen.Value)
         {
@@ -83,7 +87,7 @@ internal sealed class TokenHolder(Session session, X509Certificate2 certificate,
         return response;
     }
 
-    /// <summary>Requests that come together share one judgement.</summary>
+    /// <summary>Confirms the token with a majority. Concurrent requests share one confirmation.</summary>
     private async Task ConfirmAsync()
     {
         Task<bool> judging;
@@ -102,7 +106,8 @@ internal sealed class TokenHolder(Session session, X509Certificate2 certificate,
     }
 
     private async Task<bool> IsSameAsync() =>
-        Find(await session.Node.ReadAsync(DoozerRead.Linearizable, session.Aborted)) is { } found && found.Revision == _entry;
+        Find(await session.Node.ReadAsync(DoozerRead.Linearizable, session.Aborted)) is { } found
+        && found.Revision == _entry;
 
     private StoredToken? Find(StoreView view) => Principal.FindToken(view, name, _key);
 }

@@ -4,14 +4,14 @@ using Orleans.Doozer.Runtime.Front;
 namespace Orleans.Doozer.Gateway.Connections;
 
 /// <summary>
-/// Where a connection's last WALK stands. Doozer's clients list by asking for offset 0, 1, 2, ... at one revision; each answer goes on
-/// from the one before, so that n files cost n steps and not n * n / 2.
+/// The position of a connection's last WALK. The original Doozer clients list files by requesting offsets 0, 1, 2, ... at one
+/// revision. Each response resumes from the previous one, so n files cost n steps instead of n * n / 2.
 /// </summary>
-/// <remarks>Not safe for concurrent use; the connection lets one walk at a time use it. It keeps the last files that it passed, so that
-/// pipelined requests may come in another order. One old state of the store is held for as long as the listing may go on.</remarks>
+/// <remarks>Not thread-safe; the session runs one walk at a time. The cursor keeps the most recently visited files, so pipelined
+/// requests may arrive out of order. It retains one old view of the store while the listing can continue.</remarks>
 internal sealed class WalkCursor
 {
-    /// <summary>How many passed files are kept.</summary>
+    /// <summary>The number of visited files that are kept.</summary>
     internal const int Window = 1024;
 
     private readonly Queue<DoozerEntry> _passed = new();
@@ -21,10 +21,10 @@ internal sealed class WalkCursor
     private Revision _revision;
     private int _first;     // the offset of the oldest file in _passed
 
-    /// <summary>How many files all walks together have looked up.</summary>
+    /// <summary>Gets the total number of files that all walks have visited.</summary>
     public long Steps { get; private set; }
 
-    /// <summary>The n-th file of a view that matches; null when there are not so many.</summary>
+    /// <summary>Returns the matching file at an offset, or null if there are fewer.</summary>
     public async ValueTask<DoozerEntry?> FindAsync(StoreView view, Glob glob, int offset, CancellationToken cancellationToken)
     {
         if (_files is null || _revision != view.Revision || _pattern != glob.Pattern || offset < _first)
@@ -43,7 +43,7 @@ internal sealed class WalkCursor
             if (!_files!.MoveNext())
             {
                 Steps++;
-                // The client has seen the end, or asked beyond it: it will not go on.
+                // The client has requested an offset past the end, so it will not continue.
                 Forget();
                 return null;
             }

@@ -66,12 +66,15 @@ public static class DoozerGatewayHostingExtensions
         listen.UseHttps(new TlsHandshakeCallbackOptions
         {
             OnConnection = context => ValueTask.FromResult(identity.ForServer(
-                admitsTokens: true, reason => audit?.Refused($"{(context.Connection.RemoteEndPoint as IPEndPoint)?.Address}", $"a connection, because {reason}"))),
+                admitsTokens: true,
+                reason => audit?.Refused(
+                    $"{(context.Connection.RemoteEndPoint as IPEndPoint)?.Address}", $"a connection, because {reason}"))),
         });
         listen.Use(next => async connection =>
         {
-            using var guest = identity.WhileAccepted(
-                connection.Features.Get<ITlsConnectionFeature>()?.ClientCertificate, () => connection.Abort(new("the secret or certificate of the client was changed")));
+            using var registration = identity.WhileAccepted(
+                connection.Features.Get<ITlsConnectionFeature>()?.ClientCertificate,
+                () => connection.Abort(new("the secret or certificate of the client was changed")));
             await next(connection);
         });
         return listen;

@@ -3,7 +3,7 @@ using Orleans.Doozer.Gateway;
 
 namespace Orleans.Hosting;
 
-/// <summary>Says at start what is wrong with the options, in words that name the option.</summary>
+/// <summary>Validates the options at startup. Each error names the invalid option.</summary>
 internal sealed class DoozerGatewayOptionsValidator : IValidateOptions<DoozerGatewayOptions>
 {
     private const int SmallestFrame = 1024;

@@ -7,7 +7,7 @@ using Orleans.Doozer.Security;
 
 namespace Orleans.Doozer.Gateway.Hosting;
 
-/// <summary>Tells clients that do not encrypt, on a listener that does, what they lack; they would only see a connection that closes.</summary>
+/// <summary>Sends an error to plaintext clients of a TLS listener, which would otherwise see only a closed connection.</summary>
 internal static class PlainCallers
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(10);
@@ -16,7 +16,7 @@ internal static class PlainCallers
     {
         var input = connection.Transport.Input;
 
-        // The transport says "closed" when the client has ended its side, and it may still read.
+        // ConnectionClosed is not used here: it also fires on a half-close, after which the client may still read.
         using var patience = new CancellationTokenSource(Patience);
         ReadResult read;
         try

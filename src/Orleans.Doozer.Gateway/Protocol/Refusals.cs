@@ -3,13 +3,13 @@ using Orleans.Doozer.Runtime.Access;
 
 namespace Orleans.Doozer.Gateway.Protocol;
 
-/// <summary>Errors as Doozer's clients know them. Doozer sent a sentence with OTHER only, and its clients print what they get, so the
-/// other codes go without; what has no code of Doozer's goes as OTHER.</summary>
+/// <summary>Creates error responses that the original Doozer clients understand. Doozer sent detail text only with OTHER, and its
+/// clients print whatever they receive, so other codes have none. Errors without a Doozer code are sent as OTHER.</summary>
 internal static class Refusals
 {
     private const int LastCodeOfDoozer = (int)DoozerErrorCode.Other;
 
-    /// <summary>The caller lacks a permission.</summary>
+    /// <summary>Creates the error for a missing permission.</summary>
     public static Response AccessDenied(string? reason = null) => Denial.Forbidden(reason).ToResponse();
 
     /// <summary>Translates a decision of <see cref="Authorizer"/>.</summary>
@@ -17,16 +17,16 @@ internal static class Refusals
         ? WithReason(Other(denial.Message), denial.Code)
         : Of(denial.Code, denial.Detail);
 
-    /// <summary>A required field is absent.</summary>
+    /// <summary>Creates the error for a missing required field.</summary>
     public static Response MissingArgument() => Of(DoozerErrorCode.MissingArgument);
 
-    /// <summary>A limit of the gateway was exceeded.</summary>
+    /// <summary>Creates the error for an exceeded gateway limit.</summary>
     public static Response LimitExceeded(string detail) => Of(DoozerErrorCode.LimitExceeded, detail);
 
-    /// <summary>OTHER with a sentence.</summary>
+    /// <summary>Creates an OTHER error with detail text.</summary>
     public static Response Other(string detail) => new() { ErrCode = (int)DoozerErrorCode.Other, ErrDetail = detail };
 
-    /// <summary>The answer for a code of ours, which clients of our own verbs are told as well.</summary>
+    /// <summary>Creates the response for an error code. Clients of the extension verbs also receive the exact code.</summary>
     public static Response Of(DoozerErrorCode code, string? detail = null) => WithReason(ToDoozer(code, detail), code);
 
     private static Response WithReason(Response refusal, DoozerErrorCode code)

@@ -6,12 +6,15 @@ using Orleans.Doozer.Protocol;
 
 namespace Orleans.Doozer.Gateway.Verbs;
 
-/// <summary>The message that TXN and LEASE carry in <c>value</c>.</summary>
+/// <summary>Parses the message that extension verbs such as TXN and LEASE carry in <c>value</c>.</summary>
 internal static class CallBody
 {
-    /// <summary>Reads it; false with a refusal when it is absent, broken, or has a field that this version does not know.</summary>
+    /// <summary>Parses the message. Returns false with an error if it is absent, malformed or has an unknown field.</summary>
     public static bool TryRead<T>(
-        ClientRequest request, MessageParser<T> parser, [NotNullWhen(true)] out T? call, [NotNullWhen(false)] out Response? refusal)
+        ClientRequest request,
+        MessageParser<T> parser,
+        [NotNullWhen(true)] out T? call,
+        [NotNullWhen(false)] out Response? refusal)
         where T : IMessage<T>
     {
         (call, refusal) = (default, null);
@@ -23,11 +26,15 @@ internal static class CallBody
 
         try
         {
-            // What is unknown takes part in the size unless it is dropped.
+            // Unknown fields count toward the size unless they are discarded, so a difference in size reveals them.
             call = parser.ParseFrom(request.Message.Value);
-            refusal = call.CalculateSize() == parser.WithDiscardUnknownFields(true).ParseFrom(request.Message.Value).CalculateSize()
+            var size = call.CalculateSize();
+            var knownSize = parser.WithDiscardUnknownFields(true).ParseFrom(request.Message.Value).CalculateSize();
+            refusal = size == knownSize
                 ? null
-                : Refusals.Other("the request has a field that this node's version does not support; nothing was changed; upgrade the nodes first");
+                : Refusals.Other(
+                    "the request has a field that this node's version does not support; nothing was changed; "
+                    + "upgrade the nodes first");
         }
         catch (InvalidProtocolBufferException problem)
         {

@@ -6,19 +6,23 @@ using Orleans.Doozer.Runtime.Access;
 
 namespace Orleans.Doozer.Gateway.Verbs;
 
-/// <summary>The pattern of a request.</summary>
+/// <summary>Parses and authorizes the glob pattern of a request.</summary>
 internal static class GlobArgument
 {
     private const int Shown = 64;
 
-    /// <summary>Reads the pattern of a request whose <c>path</c> is one, and judges whether the client may read all that matches.</summary>
+    /// <summary>Parses the request's <c>path</c> as a pattern and checks that the client may read every match.</summary>
     /// <param name="request">The request.</param>
-    /// <param name="isComplete">Whether it has the other fields that it needs.</param>
-    /// <param name="glob">The pattern.</param>
-    /// <param name="refusal">What to answer otherwise.</param>
-    /// <param name="isPast">Whether it asks for something outside of the list.</param>
+    /// <param name="isComplete">Whether the request has its other required fields.</param>
+    /// <param name="glob">The compiled pattern.</param>
+    /// <param name="refusal">The error response on failure.</param>
+    /// <param name="isPast">Whether the requested offset is out of range.</param>
     public static bool TryRead(
-        ClientRequest request, bool isComplete, [NotNullWhen(true)] out Glob? glob, [NotNullWhen(false)] out Response? refusal, bool isPast = false)
+        ClientRequest request,
+        bool isComplete,
+        [NotNullWhen(true)] out Glob? glob,
+        [NotNullWhen(false)] out Response? refusal,
+        bool isPast = false)
     {
         (glob, refusal) = (null, request.Path is null || !isComplete ? Refusals.MissingArgument() : null);
         if (refusal is not null || !TryParse(request.Path!, out glob, out refusal))
@@ -32,7 +36,7 @@ internal static class GlobArgument
         return refusal is null;
     }
 
-    /// <summary>Compiles a pattern; the refusal has Doozer's words. A pattern above our limit is not sent back as a whole.</summary>
+    /// <summary>Compiles a pattern. The error uses the original Doozer's text and truncates an overlong pattern.</summary>
     public static bool TryParse(string pattern, [NotNullWhen(true)] out Glob? glob, [NotNullWhen(false)] out Response? refusal)
     {
         refusal = null;
@@ -43,7 +47,8 @@ internal static class GlobArgument
 
         var shown = pattern.Length <= DoozerPath.DefaultMaxLength
             ? pattern
-            : $"{pattern.AsSpan(0, Shown)}... ({pattern.Length} characters; at most {DoozerPath.DefaultMaxLength} are allowed)";
+            : $"{pattern.AsSpan(0, Shown)}... ({pattern.Length} characters; "
+                + $"at most {DoozerPath.DefaultMaxLength} are allowed)";
         refusal = Refusals.Other($"invalid glob pattern: {shown}");
         refusal.Reason = (int)DoozerErrorCode.BadPath;
         return false;

@@ -4,12 +4,12 @@ using Orleans.Doozer.Protocol;
 
 namespace Orleans.Doozer.Gateway.Verbs;
 
-/// <summary>HISTORY, which Doozer never had.</summary>
+/// <summary>Handles HISTORY, an extension of the original Doozer protocol.</summary>
 internal static class HistoryVerb
 {
     private const int ChangesMax = 1000;
 
-    /// <summary>The newest changes of files that match a glob, up to a revision if there is one.</summary>
+    /// <summary>Returns the newest changes to files that match a glob, up to the request's revision if it has one.</summary>
     public static async Task<Response> RunAsync(ClientRequest request)
     {
         if (!GlobArgument.TryRead(request, isComplete: true, out var glob, out var refusal))
@@ -20,7 +20,7 @@ internal static class HistoryVerb
         var newest = request.Message.HasRev ? new(request.Message.Rev) : (await request.ReadAsync()).Revision;
         if (newest > request.Session.Node.Current.Revision)
         {
-            // As with a read: a node that is behind first gets what the client knows of.
+            // As with a read, a lagging node first catches up to the revision that the client has seen.
             await request.WaitAsync(Glob.Everything.Pattern, newest);
         }
 
@@ -32,5 +32,11 @@ internal static class HistoryVerb
     }
 
     private static HistoryChange Describe(DoozerEvent change) =>
-        new HistoryChange { Path = change.Path, Rev = change.Revision.Value, Flags = WatchVerbs.FlagsOf(change.Kind), Len = change.Value.Length }.With(change.Time, change.Author);
+        new HistoryChange
+        {
+            Path = change.Path,
+            Rev = change.Revision.Value,
+            Flags = WatchVerbs.FlagsOf(change.Kind),
+            Len = change.Value.Length,
+        }.With(change.Time, change.Author);
 }

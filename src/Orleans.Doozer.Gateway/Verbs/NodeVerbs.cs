@@ -8,28 +8,30 @@ using Orleans.Doozer.Runtime.Diagnostics;
 
 namespace Orleans.Doozer.Gateway.Verbs;
 
-/// <summary>REV, SELF and ACCESS, which every client may ask; STATUS and ROUTE.</summary>
+/// <summary>Handles REV, SELF and ACCESS, which need no permission, and STATUS and ROUTE.</summary>
 internal static class NodeVerbs
 {
     private const int MembersMax = 64;
 
-    /// <summary>The store's revision, never stale: clients read the revision first and then everything else at it.</summary>
+    /// <summary>Returns the store's revision. The read is linearizable, because clients read everything else at it.</summary>
     public static async Task<Response> RevAsync(ClientRequest request)
     {
         var view = await request.Session.Node.ReadAsync(DoozerRead.Linearizable, request.Session.Aborted);
         return new() { Rev = view.Revision.Value };
     }
 
-    /// <summary>The node's identity.</summary>
+    /// <summary>Returns the node's ID.</summary>
     public static Task<Response> SelfAsync(ClientRequest request) =>
         Task.FromResult(new Response { Value = ByteString.CopyFromUtf8(request.Session.Self.Value) });
 
-    /// <summary>Adds the rights of a secret. It takes effect for all requests that come after it, answered or not.</summary>
+    /// <summary>Adds a secret's permissions. They apply to all later requests, even before this one is answered.</summary>
     public static Task<Response> AccessAsync(ClientRequest request) =>
         Task.FromResult(
-            request.Session.Credentials.TryAddSecret(request.Message.Value.Span) ? new Response() : Refusals.AccessDenied());
+            request.Session.Credentials.TryAddSecret(request.Message.Value.Span)
+                ? new Response()
+                : Refusals.AccessDenied());
 
-    /// <summary>How this node stands, by its own word: without a quorum, and before it has joined.</summary>
+    /// <summary>Returns this node's own view of its status. It works without a quorum and before the node has joined.</summary>
     public static Task<Response> StatusAsync(ClientRequest request)
     {
         var status = request.Session.Status;
@@ -46,7 +48,8 @@ internal static class NodeVerbs
         return Task.FromResult(new Response { Value = report.ToByteString() });
     }
 
-    /// <summary>Which store and cluster this is, where its other nodes are, and what fits into a request. A client asks it first on each connection.</summary>
+    /// <summary>Returns the store, the cluster's identity, the node addresses and the frame size limit. A client sends this
+    /// request first on each connection.</summary>
     public static Task<Response> RouteAsync(ClientRequest request)
     {
         var session = request.Session;
@@ -73,21 +76,26 @@ internal static class NodeVerbs
         };
         foreach (var node in NodesOf(session).Take(MembersMax))
         {
-            var place = new NodePlace { Node = node };
+            var entry = new NodePlace { Node = node };
             if (ControlFiles.Address(view, NodeId.Parse(node)) is { } address)
             {
-                place.Address = address;
+                entry.Address = address;
             }
 
-            answer.Nodes.Add(place);
+            answer.Nodes.Add(entry);
         }
 
         return Task.FromResult(new Response { Value = answer.ToByteString() });
     }
 
-    /// <summary>Where the cluster's nodes are: a client sees by one answer which of its addresses may lead elsewhere.</summary>
+    /// <summary>Lists the node addresses, so that one response shows which of a client's addresses may lead elsewhere.</summary>
     private static IEnumerable<string> AddressesOf(Session session, string own) => session.HasJoined
-        ? NodesOf(session).Select(node => ControlFiles.Address(session.Node.Current, NodeId.Parse(node))).OfType<string>().Append(own).Distinct().Take(MembersMax)
+        ? NodesOf(session)
+            .Select(node => ControlFiles.Address(session.Node.Current, NodeId.Parse(node)))
+            .OfType<string>()
+            .Append(own)
+            .Distinct()
+            .Take(MembersMax)
         : [];
 
     private static IEnumerable<string> NodesOf(Session session) =>

@@ -8,14 +8,15 @@ using Orleans.Doozer.Runtime.Access;
 
 namespace Orleans.Doozer.Gateway.Verbs;
 
-/// <summary>READ: what Orleans clients get from the front door, in pages.</summary>
+/// <summary>Handles READ, which offers the same paged reads that Orleans clients use.</summary>
 internal static class PageVerbs
 {
-    /// <summary>Whether a READ is answered out of the node's own copy of the store.</summary>
+    /// <summary>Returns whether a READ is served from the local replica.</summary>
     public static bool IsLocal(ClientRequest request) =>
-        CallBody.TryRead(request, ReadCall.Parser, out var call, out _) && (ReadConsistency)call.Consistency is ReadConsistency.Local or ReadConsistency.At;
+        CallBody.TryRead(request, ReadCall.Parser, out var call, out _)
+        && (ReadConsistency)call.Consistency is ReadConsistency.Local or ReadConsistency.At;
 
-    /// <summary>Reads files, names, or what is at a path.</summary>
+    /// <summary>Reads files, directory entries or the metadata of a path.</summary>
     public static async Task<Response> ReadAsync(ClientRequest request)
     {
         var session = request.Session;
@@ -24,7 +25,7 @@ internal static class PageVerbs
             return refusal;
         }
 
-        // Whoever may not see all leases may see the own ones.
+        // A token that may not list all leases may still list its own.
         var listsLeases = call is { Kind: ReadKind.Files, Path: LeaseOwners.All };
         var owner = listsLeases && session.Principal.AuthorizeRead(Glob.Parse(call.Path)) is not null
             ? session.Principal.Token
@@ -37,17 +38,18 @@ internal static class PageVerbs
         var read = new DoozerRead((ReadConsistency)call.Consistency, new(call.Revision));
         if (read.Consistency is ReadConsistency.At or ReadConsistency.AtLeast && read.Revision > session.Node.Current.Revision)
         {
-            // Else many of them could stop the very write that they wait for.
+            // If such reads kept their slots, they could block the write that they wait for.
             request.Park(1);
         }
 
         if (call.Kind is ReadKind.Names or ReadKind.Files)
         {
-            // A page may take long. The reading loop, which has called this, must go on with other requests.
+            // A page may be slow, and the caller is the reading loop, which must continue with other requests.
             await Task.Yield();
         }
 
-        var path = new PathRequest(call.Path, read, call.HasAfter ? call.After : null, call.Limit, call.HasBefore ? call.Before : null);
+        var path = new PathRequest(
+            call.Path, read, call.HasAfter ? call.After : null, call.Limit, call.HasBefore ? call.Before : null);
         switch (call.Kind)
         {
             case ReadKind.File:
@@ -55,7 +57,8 @@ internal static class PageVerbs
                 return Answer(file.Status, ToAnswer(file.Entry is null ? [] : [file.Entry], more: false));
             case ReadKind.Stat:
                 var stat = await session.Reads.StatAsync(path, session.Aborted);
-                return Answer(stat.Status, new ReadAnswer { Rev = stat.Stat.Revision.Value, Len = stat.Stat.Length }.With(stat.Stat.Time, stat.Stat.Author));
+                var metadata = new ReadAnswer { Rev = stat.Stat.Revision.Value, Len = stat.Stat.Length };
+                return Answer(stat.Status, metadata.With(stat.Stat.Time, stat.Stat.Author));
             case ReadKind.Names:
                 var names = await session.Reads.ListAsync(path, session.Aborted);
                 return Answer(names.Status, new() { Names = { names.Names }, More = names.More });
@@ -70,7 +73,7 @@ internal static class PageVerbs
         }
     }
 
-    /// <summary>Why the client may not read that; null when it may.</summary>
+    /// <summary>Validates and authorizes a read. Returns the error response, or null if the read is allowed.</summary>
     private static Response? Judge(ReadCall call, Principal principal, string? owner) => call.Kind switch
     {
         _ when !Enum.IsDefined((ReadConsistency)call.Consistency) => Unknown(),
@@ -84,11 +87,13 @@ internal static class PageVerbs
         _ => Unknown(),
     };
 
-    private static Response Unknown() => Refusals.Other("this node's version does not support this kind of READ; upgrade the nodes first");
+    private static Response Unknown() =>
+        Refusals.Other("this node's version does not support this kind of READ; upgrade the nodes first");
 
-    /// <summary>A file, as READ and FOLLOW tell of it.</summary>
+    /// <summary>Converts a file to its wire format for READ and FOLLOW.</summary>
     public static FileState ToState(DoozerEntry file) =>
-        new FileState { Path = file.Path, Value = UnsafeByteOperations.UnsafeWrap(file.Value), Rev = file.Revision.Value }.With(file.Time, file.Author);
+        new FileState { Path = file.Path, Value = UnsafeByteOperations.UnsafeWrap(file.Value), Rev = file.Revision.Value }
+            .With(file.Time, file.Author);
 
     private static ReadAnswer ToAnswer(DoozerEntry[] files, bool more)
     {
@@ -108,7 +113,7 @@ internal static class PageVerbs
         return new() { Rev = status.Revision.Value, Value = answer.ToByteString() };
     }
 
-    /// <summary>Why there is no answer, as the store said it.</summary>
+    /// <summary>Converts a failed read's status to an error response that includes the store's detail text.</summary>
     public static Response Refuse(ReadStatus status)
     {
         var refusal = Refusals.Of(status.Error, status.Detail);

@@ -8,10 +8,10 @@ using Orleans.Doozer.Runtime.Access;
 
 namespace Orleans.Doozer.Gateway.Verbs;
 
-/// <summary>GET, STAT, GETDIR and WALK; and SNAPSHOT. The order of the checks is Doozer's: clients can see it.</summary>
+/// <summary>Handles GET, STAT, GETDIR, WALK and SNAPSHOT. Checks run in the original Doozer's order, which clients see.</summary>
 internal static class ReadVerbs
 {
-    /// <summary>A file's content and revision. What is missing, or no path at all, is an empty value at revision 0, not an error.</summary>
+    /// <summary>Returns a file's value and revision. A missing file or an invalid path reads as empty at revision 0.</summary>
     public static async Task<Response> GetAsync(ClientRequest request)
     {
         if (request.Path is not { } path)
@@ -30,7 +30,7 @@ internal static class ReadVerbs
             : new() { Rev = content.Revision.Value, Value = UnsafeByteOperations.UnsafeWrap(content.Value) };
     }
 
-    /// <summary>What is at a path. No path is a path where nothing is.</summary>
+    /// <summary>Returns the metadata of a path. A request without a path is treated as one for a missing file.</summary>
     public static async Task<Response> StatAsync(ClientRequest request)
     {
         var path = request.Path ?? "";
@@ -43,7 +43,7 @@ internal static class ReadVerbs
         return new Response { Len = stat.Length, Rev = stat.Revision.Value }.With(stat.Time, stat.Author);
     }
 
-    /// <summary>The n-th name in a directory.</summary>
+    /// <summary>Returns the name at an offset in a directory.</summary>
     public static async Task<Response> GetDirAsync(ClientRequest request)
     {
         if (request.Path is not { } path || !request.Message.HasOffset)
@@ -73,7 +73,7 @@ internal static class ReadVerbs
             : Refusals.Of(DoozerErrorCode.Range);
     }
 
-    /// <summary>The n-th file that matches a glob.</summary>
+    /// <summary>Returns the file at an offset among those that match a glob.</summary>
     public static async Task<Response> WalkAsync(ClientRequest request)
     {
         if (!TryReadGlob(request, out var glob, out var refusal))
@@ -96,7 +96,7 @@ internal static class ReadVerbs
         };
     }
 
-    /// <summary>The n-th chunk of a snapshot of the files that match a glob.</summary>
+    /// <summary>Returns the chunk at an offset in a snapshot of the files that match a glob.</summary>
     public static async Task<Response> SnapshotAsync(ClientRequest request)
     {
         if (!TryReadGlob(request, out var glob, out var refusal))
@@ -110,7 +110,8 @@ internal static class ReadVerbs
             : new() { Rev = revision.Value, Value = UnsafeByteOperations.UnsafeWrap(chunk) };
     }
 
-    /// <summary>What a request about the n-th of something that matches a glob needs.</summary>
-    private static bool TryReadGlob(ClientRequest request, [NotNullWhen(true)] out Glob? glob, [NotNullWhen(false)] out Response? refusal) =>
+    /// <summary>Validates a request that needs a glob and an offset.</summary>
+    private static bool TryReadGlob(
+        ClientRequest request, [NotNullWhen(true)] out Glob? glob, [NotNullWhen(false)] out Response? refusal) =>
         GlobArgument.TryRead(request, request.Message.HasOffset, out glob, out refusal, isPast: request.Message.Offset < 0);
 }

@@ -8,13 +8,13 @@ using Orleans.Doozer.Runtime.Front;
 
 namespace Orleans.Doozer.Gateway.Verbs;
 
-/// <summary>WATCH and FOLLOW: all watches of a client, asked for page by page.</summary>
+/// <summary>Handles WATCH and FOLLOW, which multiplex a client's watches into one stream that it polls page by page.</summary>
 internal static class StreamVerbs
 {
     private const int NameBytes = 16;
     private static readonly TimeSpan LongestWait = TimeSpan.FromSeconds(5);
 
-    /// <summary>Adds patterns to the connection's stream, and takes others away.</summary>
+    /// <summary>Adds patterns to the connection's stream and removes others.</summary>
     public static async Task<Response> ChangeAsync(ClientRequest request)
     {
         var session = request.Session;
@@ -33,7 +33,7 @@ internal static class StreamVerbs
             return Refusals.Other($"a stream name must be {NameBytes} bytes long");
         }
 
-        // To judge many patterns takes its time. The reading loop, which has called this, must go on with other requests.
+        // Checking many patterns is slow, and the caller is the reading loop, which must continue with other requests.
         await Task.Yield();
         var answer = new WatchAnswer();
         var added = new List<WatchedGlob>();
@@ -54,7 +54,8 @@ internal static class StreamVerbs
 
                 if (Refuse(pattern.Glob, session) is { } reason)
                 {
-                    answer.Refused.Add(new RefusedPattern { Glob = pattern.Glob, Reason = reason.Reason, Detail = reason.ErrDetail });
+                    answer.Refused.Add(
+                        new RefusedPattern { Glob = pattern.Glob, Reason = reason.Reason, Detail = reason.ErrDetail });
                 }
                 else
                 {
@@ -70,10 +71,12 @@ internal static class StreamVerbs
             answer.Refused.Add(new RefusedPattern { Glob = pattern.Glob, Reason = (int)pattern.Error, Detail = pattern.Detail });
         }
 
-        return changed.Status.Error == DoozerErrorCode.None ? new() { Value = answer.ToByteString() } : PageVerbs.Refuse(changed.Status);
+        return changed.Status.Error == DoozerErrorCode.None
+            ? new() { Value = answer.ToByteString() }
+            : PageVerbs.Refuse(changed.Status);
     }
 
-    /// <summary>What the stream has next; or, for one pattern alone, the next changes from a revision on.</summary>
+    /// <summary>Returns the stream's next changes or, for a single pattern, the next changes from a revision.</summary>
     public static async Task<Response> FollowAsync(ClientRequest request)
     {
         var session = request.Session;
@@ -85,7 +88,9 @@ internal static class StreamVerbs
         var wait = TimeSpan.FromMilliseconds(Math.Clamp(call.WaitMs, 0, LongestWait.TotalMilliseconds));
         if (call.Alone is not { } alone)
         {
-            if (session.Served?.Streams is not { } streams || session.Watches.Find(call.Stream) is var stream && stream == Guid.Empty)
+            var streams = session.Served?.Streams;
+            var stream = streams is null ? Guid.Empty : session.Watches.Find(call.Stream);
+            if (streams is null || stream == Guid.Empty)
             {
                 return Refusals.Of(DoozerErrorCode.Unavailable, "this connection has no such watch stream; open a new one");
             }
@@ -96,15 +101,20 @@ internal static class StreamVerbs
             return Answer(next.Status, next.Events, next.Next, next.Changes);
         }
 
-        if (!GlobArgument.TryParse(alone.Glob, out var glob, out refusal)
-            || (refusal = session.Principal.AuthorizeRead(glob)?.ToResponse()) is not null)
+        if (!GlobArgument.TryParse(alone.Glob, out var glob, out refusal))
         {
             return refusal;
         }
 
+        if (session.Principal.AuthorizeRead(glob)?.ToResponse() is { } denied)
+        {
+            return denied;
+        }
+
         request.Park(alone.Glob);
         await Task.Yield();
-        var reply = await session.Node.WatchAsync(new WatchRequest(alone.Glob, new(alone.From), wait, call.Limit), session.Ended);
+        var reply = await session.Node.WatchAsync(
+            new WatchRequest(alone.Glob, new(alone.From), wait, call.Limit), session.Ended);
         return Answer(reply.Status, reply.Events, reply.Next, number: 0);
     }
 
@@ -115,8 +125,16 @@ internal static class StreamVerbs
             return refusal;
         }
 
-        return session.Principal.AuthorizeRead(glob)?.ToResponse() ?? (session.Watches.TryAdd(pattern) ? null
-            : Refusals.LimitExceeded($"too many watches for this address or access token; each pattern counts as one, plus one per {ClientRequest.PatternPart} characters"));
+        if (session.Principal.AuthorizeRead(glob)?.ToResponse() is { } denied)
+        {
+            return denied;
+        }
+
+        return session.Watches.TryAdd(pattern)
+            ? null
+            : Refusals.LimitExceeded(
+                "too many watches for this address or access token; "
+                + $"each pattern counts as one, plus one per {ClientRequest.PatternPart} characters");
     }
 
     private static Response Answer(ReadStatus status, DoozerEvent[] changes, Revision next, long number)
@@ -129,13 +147,18 @@ internal static class StreamVerbs
         var answer = new FollowAnswer { Next = next.Value, Number = number, Revision = status.Revision.Value };
         foreach (var change in changes)
         {
-            var told = new FileChange { Kind = (int)change.Kind, File = PageVerbs.ToState(new(change.Path, change.Value, change.Revision) { Time = change.Time, Author = change.Author }) };
+            var entry = new DoozerEntry(change.Path, change.Value, change.Revision)
+            {
+                Time = change.Time,
+                Author = change.Author,
+            };
+            var message = new FileChange { Kind = (int)change.Kind, File = PageVerbs.ToState(entry) };
             if (change.Previous is { } previous)
             {
-                told.Previous = PageVerbs.ToState(previous);
+                message.Previous = PageVerbs.ToState(previous);
             }
 
-            answer.Changes.Add(told);
+            answer.Changes.Add(message);
         }
 
         return new() { Rev = next.Value - 1, Value = answer.ToByteString() };

@@ -9,18 +9,18 @@ using Orleans.Doozer.Runtime.Front;
 
 namespace Orleans.Doozer.Gateway.Verbs;
 
-/// <summary>TXN and LEASE, which Doozer never had.</summary>
+/// <summary>Handles TXN and LEASE, which are extensions of the original Doozer protocol.</summary>
 internal static class TransactionVerbs
 {
     private const int ClientBytes = 16;
 
-    /// <summary>A write that takes a revision and changes nothing. 0 would be what a client sends that forgot to say.</summary>
+    /// <summary>The wire value of a write that only consumes a revision. It is not 0, which means an unset kind.</summary>
     private const int Nop = (int)WriteKind.Append + 1;
 
-    /// <summary>Doozer's own condition, by which a deleted file comes back.</summary>
+    /// <summary>The wire value of the original Doozer's condition, under which a write can recreate a deleted file.</summary>
     private const int NotNewer = (int)CompareKind.Lease + 1;
 
-    /// <summary>Carries out a transaction. That its conditions do not hold is an answer, not an error.</summary>
+    /// <summary>Commits a transaction. A failed condition is a normal result, not an error.</summary>
     public static async Task<Response> CommitAsync(ClientRequest request)
     {
         var session = request.Session;
@@ -53,7 +53,7 @@ internal static class TransactionVerbs
                 : Explain(reply.Error, reply.Detail));
     }
 
-    /// <summary>Prolongs leases, which needs the right to write, or looks at them.</summary>
+    /// <summary>Renews leases, which requires write permission, or only queries their remaining time.</summary>
     public static async Task<Response> AskLeasesAsync(ClientRequest request)
     {
         if (!CallBody.TryRead(request, LeaseCall.Parser, out var call, out var refusal))
@@ -71,7 +71,8 @@ internal static class TransactionVerbs
             return Refusals.Of(DoozerErrorCode.ReadOnly);
         }
 
-        var reply = await request.Session.Node.AskLeasesAsync(new LeaseRequest([.. call.Leases.Select(id => new LeaseId(id))], call.Prolong));
+        var reply = await request.Session.Node.AskLeasesAsync(
+            new LeaseRequest([.. call.Leases.Select(id => new LeaseId(id))], call.Prolong));
         return reply.Status.Error == DoozerErrorCode.None
             ? new() { Value = new LeaseAnswer { RemainingMs = { reply.RemainingMs } }.ToByteString() }
             : Explain(reply.Status.Error, reply.Status.Detail);
@@ -79,16 +80,20 @@ internal static class TransactionVerbs
 
     private static Response? Describe(TransactionCall call, int maxValueBytes)
     {
-        // Kind 0 is none here: who forgot to say what he wants gets nothing.
+        // Kind 0 means that the client did not set the field, so it is rejected.
         if (call.Compares.Any(compare => compare.Kind is <= 0 or > NotNewer)
             || call.Then.Concat(call.Otherwise).Any(write => write.Kind is <= 0 or > Nop))
         {
-            return Refusals.Other("the transaction has a kind of condition or write that this node's version does not support; nothing was changed");
+            return Refusals.Other(
+                "the transaction has a kind of condition or write that this node's version does not support; "
+                + "nothing was changed");
         }
 
         if (call.Id is { } id && id.Client.Length != ClientBytes)
         {
-            return Refusals.Other($"the client part of the request ID has {id.Client.Length} bytes; it must have {ClientBytes}; nothing was changed");
+            return Refusals.Other(
+                $"the client part of the request ID has {id.Client.Length} bytes; it must have {ClientBytes}; "
+                + "nothing was changed");
         }
 
         var bytes = call.Then.Concat(call.Otherwise).Sum(write => (long)write.Value.Length);
@@ -100,14 +105,19 @@ internal static class TransactionVerbs
     private static DoozerTransaction ToTransaction(TransactionCall call) =>
         new([.. call.Compares.Select(ToCompare)], ToWrites(call.Then), ToWrites(call.Otherwise));
 
-    private static DoozerCompare ToCompare(TransactionCompare compare) =>
-        new(compare.Path, compare.Kind == NotNewer ? CompareKind.NotNewer : (CompareKind)compare.Kind, new(compare.Revision), compare.Value.Memory, new(compare.Lease));
+    private static DoozerCompare ToCompare(TransactionCompare compare)
+    {
+        var kind = compare.Kind == NotNewer ? CompareKind.NotNewer : (CompareKind)compare.Kind;
+        return new(compare.Path, kind, new(compare.Revision), compare.Value.Memory, new(compare.Lease));
+    }
 
     private static DoozerWrite[] ToWrites(RepeatedField<TransactionWrite> writes) =>
         [.. writes.Select(write => write.Kind == Nop
-            ? new DoozerWrite(WriteKind.Nop, DoozerPath.Root) : new DoozerWrite((WriteKind)write.Kind, write.Path, write.Value.Memory, new(write.Lease)))];
+            ? new DoozerWrite(WriteKind.Nop, DoozerPath.Root)
+            : new DoozerWrite((WriteKind)write.Kind, write.Path, write.Value.Memory, new(write.Lease)))];
 
-    /// <summary>What was read comes along as far as one large value would: 128 of them would be more than a client takes.</summary>
+    /// <summary>Builds the response. The values that were read are included up to a total of one maximum-size value, because 128
+    /// large values would exceed what a client accepts.</summary>
     private static Response ToResponse(WriteReply reply, int reads, long valueBytes)
     {
         var answer = new TransactionAnswer
@@ -119,7 +129,10 @@ internal static class TransactionVerbs
         };
         if (reads > 0 && reply.Found is null)
         {
-            return Explain(DoozerErrorCode.TooLate, $"the transaction was committed at revision {reply.Revision}, but the values to read are no longer in the history");
+            return Explain(
+                DoozerErrorCode.TooLate,
+                $"the transaction was committed at revision {reply.Revision}, "
+                + "but the values to read are no longer in the history");
         }
 
         if (reply.Time is { } time)
@@ -129,7 +142,8 @@ internal static class TransactionVerbs
 
         foreach (var found in reply.Found ?? [])
         {
-            var read = new TransactionFound { Rev = found.Stat.Revision.Value, Len = found.Stat.Length }.With(found.Stat.Time, found.Stat.Author);
+            var read = new TransactionFound { Rev = found.Stat.Revision.Value, Len = found.Stat.Length }
+                .With(found.Stat.Time, found.Stat.Author);
             valueBytes -= found.Value.Length;
             if (valueBytes >= 0)
             {
@@ -142,7 +156,7 @@ internal static class TransactionVerbs
         return new() { Rev = reply.Revision.Value, Value = answer.ToByteString() };
     }
 
-    /// <summary>Who asks with these verbs is no old client: each error says what is meant.</summary>
+    /// <summary>Creates an error that always has detail text. The original Doozer clients never send these verbs.</summary>
     private static Response Explain(DoozerErrorCode code, string? detail)
     {
         detail ??= DoozerException.From(code, null).Message;

@@ -5,11 +5,11 @@ using Orleans.Doozer.Protocol.Wire;
 
 namespace Orleans.Doozer.Gateway.Verbs;
 
-/// <summary>WAIT.</summary>
+/// <summary>Handles WAIT.</summary>
 internal static class WatchVerbs
 {
-    /// <summary>The first change that matches, on or after a revision; 0 and less mean 1. All four fields are always there: Doozer's
-    /// clients take them without asking.</summary>
+    /// <summary>Waits for the first matching change at or after a revision; 0 or less means 1. The path, value, revision and
+    /// flags are always set, because the original Doozer clients use them without checking for presence.</summary>
     public static async Task<Response> WaitAsync(ClientRequest request)
     {
         if (!GlobArgument.TryRead(request, request.Message.HasRev, out var glob, out var refusal))
@@ -27,7 +27,7 @@ internal static class WatchVerbs
         }.With(change.Time, change.Author);
     }
 
-    /// <summary>What a change did.</summary>
+    /// <summary>Returns the wire flags for a kind of change.</summary>
     public static int FlagsOf(DoozerEventKind kind) => kind switch
     {
         DoozerEventKind.Set => DoozerFlag.Set,
@@ -35,7 +35,7 @@ internal static class WatchVerbs
         _ => 0,
     };
 
-    /// <summary>Adds when a file was changed, and by whom, where that is known.</summary>
+    /// <summary>Adds the time and the author of a change, if they are known.</summary>
     public static T With<T>(this T message, DateTimeOffset? time, string? author)
         where T : IStamped
     {

@@ -7,21 +7,21 @@ using Orleans.Doozer.Runtime.Front;
 
 namespace Orleans.Doozer.Gateway.Verbs;
 
-/// <summary>SET, DEL and NOP. Once begun they are carried out whether or not the client is still there: it may send one and hang up,
-/// as it could with Doozer. The store gives each a deadline.</summary>
+/// <summary>Handles SET, DEL and NOP. As with the original Doozer, a client may send a write and disconnect, so a write that has
+/// started is never canceled. The store gives each write a deadline.</summary>
 internal static class WriteVerbs
 {
-    /// <summary>Writes a file; answers with the revision.</summary>
+    /// <summary>Writes a file and responds with the revision.</summary>
     public static Task<Response> SetAsync(ClientRequest request) => (CheckFile(request) ?? CheckSize(request)) is { } refusal
         ? Task.FromResult(refusal)
         : SubmitAsync(request, CreateWrite(request, WriteKind.Set, request.Path!, request.Message.Value.Memory), WithRevision);
 
-    /// <summary>Deletes a file; answers with nothing.</summary>
+    /// <summary>Deletes a file. The response is empty.</summary>
     public static Task<Response> DeleteAsync(ClientRequest request) => CheckFile(request) is { } refusal
         ? Task.FromResult(refusal)
         : SubmitAsync(request, CreateWrite(request, WriteKind.Delete, request.Path!, default), Empty);
 
-    /// <summary>Takes a revision; answers with nothing.</summary>
+    /// <summary>Consumes a revision. The response is empty.</summary>
     public static Task<Response> NopAsync(ClientRequest request) => CheckRights(request) is { } refusal
         ? Task.FromResult(refusal)
         : SubmitAsync(request, CreateWrite(request, WriteKind.Nop, DoozerPath.Root, default), Empty);
@@ -34,7 +34,7 @@ internal static class WriteVerbs
         return denial?.ToResponse() ?? respond(await session.Node.WriteAsync(authorized, CancellationToken.None));
     }
 
-    /// <summary>Whether the client may write at all, and the node can; null when both hold.</summary>
+    /// <summary>Checks that the client has any write permission and that the node has joined. Returns null if so.</summary>
     public static Response? CheckRights(ClientRequest request) =>
         request.Session.Principal.AuthorizeAnyWrite(request.Path)?.ToResponse()
             ?? (request.Session.HasJoined ? null : Refusals.Of(DoozerErrorCode.ReadOnly));
