@@ -9,19 +9,28 @@ using Orleans.Doozer.Runtime.Access;
 namespace Orleans.Doozer.Viewer;
 
 /// <summary>
-/// Where the process may have few files open, a listener takes a connection only when another has ended. <see cref="ConnectionLimit"/> ends the surplus,
-/// but a burst comes faster than that, and a process without a free file cannot load its own parts and dies.
+/// Applies backpressure to a listener when the process has a low open-file limit: at capacity, it accepts a connection only after
+/// another has closed. <see cref="ConnectionLimit"/> closes excess connections, but a burst can outpace it, and a process without
+/// a free file descriptor cannot load its assemblies and crashes.
 /// </summary>
 internal static class FewFiles
 {
-    // Room for those that are about to be ended.
+    // Headroom for excess connections that are about to be closed.
     private const int Surplus = 8;
 
-    /// <summary>Puts it before the listener of a web server that would keep so many connections.</summary>
-    public static IWebHostBuilder MindFewFiles(this IWebHostBuilder web, int most) => ProcessLimits.Connections(most) == most
-        ? web
-        : web.ConfigureServices(services => services.Replace(ServiceDescriptor.Singleton<IConnectionListenerFactory>(provider =>
-            new Factory(ActivatorUtilities.CreateInstance<SocketTransportFactory>(provider), ProcessLimits.Connections(most) + Surplus))));
+    /// <summary>Wraps the socket transport if the open-file limit allows fewer connections than the server's maximum.</summary>
+    public static IWebHostBuilder MindFewFiles(this IWebHostBuilder web, int most)
+    {
+        if (ProcessLimits.Connections(most) == most)
+        {
+            return web;
+        }
+
+        return web.ConfigureServices(services => services.Replace(
+            ServiceDescriptor.Singleton<IConnectionListenerFactory>(provider => new Factory(
+                ActivatorUtilities.CreateInstance<SocketTransportFactory>(provider),
+                ProcessLimits.Connections(most) + Surplus))));
+    }
 
     private sealed class Factory(SocketTransportFactory sockets, int most) : IConnectionListenerFactory
     {
@@ -31,7 +40,7 @@ internal static class FewFiles
 
     private sealed class Listener(IConnectionListener listener, int most) : IConnectionListener
     {
-        // Connections end after their listener, too: it is never disposed, and holds nothing but memory.
+        // Connections can outlive the listener, so the semaphore is never disposed. It holds only memory.
         private readonly SemaphoreSlim _room = new(most);
 
         public EndPoint EndPoint => listener.EndPoint;
@@ -47,7 +56,9 @@ internal static class FewFiles
         public async ValueTask UnbindAsync(CancellationToken cancellationToken = default)
         {
             await listener.UnbindAsync(cancellationToken);
-            _room.Release();    // an accept that waits for room ends, as one at the socket does
+
+            // This unblocks an accept that waits for capacity, as unbinding does for one that waits on the socket.
+            _room.Release();
         }
 
         public ValueTask DisposeAsync() => listener.DisposeAsync();

@@ -3,7 +3,7 @@ using Microsoft.AspNetCore.Http;
 
 namespace Orleans.Doozer.Viewer;
 
-/// <summary>A refusal of the API: what its JSON says.</summary>
+/// <summary>An API error, with the HTTP status and the fields of its JSON body.</summary>
 [SuppressMessage("Design", "CA1032", Justification = "A refusal has a status and a code.")]
 internal sealed class ViewerException(int status, string code, string message) : Exception(message)
 {
@@ -11,13 +11,14 @@ internal sealed class ViewerException(int status, string code, string message) :
 
     public string Code => code;
 
-    /// <summary>For <c>tooLate</c>: the oldest revision that is kept.</summary>
+    /// <summary>Gets the oldest retained revision, for <c>tooLate</c>.</summary>
     public long? Oldest { get; init; }
 
-    /// <summary>For <c>tooLate</c>: the newest one.</summary>
+    /// <summary>Gets the newest revision, for <c>tooLate</c>.</summary>
     public long? Revision { get; init; }
 
-    public static ViewerException Unavailable(string message) => new(StatusCodes.Status503ServiceUnavailable, "unavailable", message);
+    public static ViewerException Unavailable(string message) =>
+        new(StatusCodes.Status503ServiceUnavailable, "unavailable", message);
 
     public static ViewerException BadRequest(string message) => new(StatusCodes.Status400BadRequest, "badRequest", message);
 
@@ -25,7 +26,7 @@ internal sealed class ViewerException(int status, string code, string message) :
 
     public static ViewerException Forbidden(string code, string message) => new(StatusCodes.Status403Forbidden, code, message);
 
-    /// <summary>The refusal that belongs to an error of the store.</summary>
+    /// <summary>Translates a store error to an API error.</summary>
     public static ViewerException From(DoozerErrorCode code, string? detail)
     {
         var message = DoozerException.From(code, detail).Message;

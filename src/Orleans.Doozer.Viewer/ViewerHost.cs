@@ -64,7 +64,8 @@ public sealed class ViewerHost : IAsyncDisposable
         try
         {
             await app.StartAsync(cancellationToken);
-            return new(app, new Uri(app.Services.GetRequiredService<IServer>().Features.GetRequiredFeature<IServerAddressesFeature>().Addresses.First()));
+            var addresses = app.Services.GetRequiredService<IServer>().Features.GetRequiredFeature<IServerAddressesFeature>();
+            return new(app, new Uri(addresses.Addresses.First()));
         }
         catch (Exception exception)
         {
@@ -81,9 +82,10 @@ public sealed class ViewerHost : IAsyncDisposable
         await _app.DisposeAsync();
     }
 
-    /// <summary>All of it but the listener, which <paramref name="listen"/> adds.</summary>
+    /// <summary>Builds the application. <paramref name="listen"/> adds the listener.</summary>
     internal static WebApplication Build(
-        ViewerNode node, DoozerViewerOptions options, Action<IWebHostBuilder> listen, Action<ILoggingBuilder>? logging, TimeProvider? time)
+        ViewerNode node, DoozerViewerOptions options, Action<IWebHostBuilder> listen, Action<ILoggingBuilder>? logging,
+        TimeProvider? time)
     {
         var builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions { ApplicationName = "doozer-viewer" });
         logging?.Invoke(builder.Logging);
@@ -91,7 +93,7 @@ public sealed class ViewerHost : IAsyncDisposable
         AddServices(builder.Services, options);
         listen(builder.WebHost);
 
-        // The exporter takes its settings from here. Nothing else of the environment is meant for this page.
+        // The OpenTelemetry exporter reads its settings from the configuration. No other variable should affect this host.
         builder.Configuration.AddInMemoryCollection(Environment.GetEnvironmentVariables().Cast<DictionaryEntry>()
             .Where(variable => ((string)variable.Key).StartsWith("OTEL_", StringComparison.Ordinal))
             .Select(variable => KeyValuePair.Create((string)variable.Key, (string?)variable.Value)));
@@ -115,7 +117,10 @@ public sealed class ViewerHost : IAsyncDisposable
                 ConnectionLimit.Use(listen, MaxConnections);
                 if (options.Identity is { } identity)
                 {
-                    listen.UseHttps(new TlsHandshakeCallbackOptions { OnConnection = _ => ValueTask.FromResult(ForBrowsers(identity)) });
+                    listen.UseHttps(new TlsHandshakeCallbackOptions
+                    {
+                        OnConnection = _ => ValueTask.FromResult(ForBrowsers(identity)),
+                    });
                 }
             });
         });
@@ -136,16 +141,19 @@ public sealed class ViewerHost : IAsyncDisposable
 
         ProcessKeys.Add(services);
         services.AddSingleton<SessionStore>();
-        services.AddAuthentication(SessionHandler.SchemeName).AddScheme<AuthenticationSchemeOptions, SessionHandler>(SessionHandler.SchemeName, null);
+        services.AddAuthentication(SessionHandler.SchemeName)
+            .AddScheme<AuthenticationSchemeOptions, SessionHandler>(SessionHandler.SchemeName, null);
         services.AddAntiforgery(antiforgery =>
         {
             antiforgery.HeaderName = CsrfHeader;
             antiforgery.SuppressXFrameOptionsHeader = true;
             SessionHandler.Describe(antiforgery.Cookie, options, "csrf");
         });
-        var telemetry = services.AddOpenTelemetry().ConfigureResource(resource => resource.AddService("doozerd").AddEnvironmentVariableDetector()).WithMetrics(metrics => metrics
-            .AddMeter(DoozerMetrics.MeterName, DoozerMetrics.MeterName + ".*", "System.Runtime")
-            .AddPrometheusExporter());
+        var telemetry = services.AddOpenTelemetry()
+            .ConfigureResource(resource => resource.AddService("doozerd").AddEnvironmentVariableDetector())
+            .WithMetrics(metrics => metrics
+                .AddMeter(DoozerMetrics.MeterName, DoozerMetrics.MeterName + ".*", "System.Runtime")
+                .AddPrometheusExporter());
         if (Environment.GetEnvironmentVariable("OTEL_METRICS_EXPORTER") != "none"
             && CollectorVariables.Any(static name => !string.IsNullOrEmpty(Environment.GetEnvironmentVariable(name))))
         {
@@ -155,10 +163,13 @@ public sealed class ViewerHost : IAsyncDisposable
             services.AddLogging(logs => logs.AddFilter<OpenTelemetryLoggerProvider>(category: null, LogLevel.None));
         }
 
-        services.AddSingleton<TokenDoor>().AddSingleton<Rights>().AddSingleton<KnownHosts>().AddSingleton<GuessLimiter>().AddSingleton<AuditTrail>().AddSingleton<SessionRoutes>();
+        services.AddSingleton<TokenDoor>().AddSingleton<Rights>().AddSingleton<KnownHosts>();
+        services.AddSingleton<GuessLimiter>().AddSingleton<AuditTrail>().AddSingleton<SessionRoutes>();
         services.AddSingleton<ReadBarrier>();
-        services.AddSingleton<ReadRoutes>().AddSingleton<RecentChanges>().AddSingleton<HistoryRoutes>().AddSingleton<WriteRoutes>().AddSingleton<LeaseRoutes>().AddSingleton<CompareRoutes>();
-        services.AddSingleton<ClusterFeed>().AddSingleton<LockFeed>().AddSingleton<PaxosFeed>().AddSingleton<Series>().AddSingleton<FeedRoutes>().AddSingleton<LiveRoutes>();
+        services.AddSingleton<ReadRoutes>().AddSingleton<RecentChanges>().AddSingleton<HistoryRoutes>();
+        services.AddSingleton<WriteRoutes>().AddSingleton<LeaseRoutes>().AddSingleton<CompareRoutes>();
+        services.AddSingleton<ClusterFeed>().AddSingleton<LockFeed>().AddSingleton<PaxosFeed>().AddSingleton<Series>();
+        services.AddSingleton<FeedRoutes>().AddSingleton<LiveRoutes>();
         services.AddSingleton<EmbeddedFiles>().AddSingleton<PageRoutes>();
         services.AddHostedService<SeriesClock>();
         Checks.Add(services);
@@ -170,7 +181,11 @@ public sealed class ViewerHost : IAsyncDisposable
         app.UseMiddleware<ErrorWriter>();
         app.UseRouting();
         app.UseAuthentication();
-        app.UseWebSockets(new WebSocketOptions { KeepAliveInterval = TimeSpan.FromSeconds(15), KeepAliveTimeout = TimeSpan.FromSeconds(15) });
+        app.UseWebSockets(new WebSocketOptions
+        {
+            KeepAliveInterval = TimeSpan.FromSeconds(15),
+            KeepAliveTimeout = TimeSpan.FromSeconds(15),
+        });
         app.UseMiddleware<AccessGuard>();
         var services = app.Services;
         services.GetRequiredService<SessionRoutes>().Map(app);

@@ -59,8 +59,8 @@ public sealed class ViewerNode : IDisposable
     /// <inheritdoc/>
     public void Dispose() => Pause(Stopped, "the node has stopped");
 
-    /// <summary>The node, if it serves.</summary>
-    /// <exception cref="ViewerException">It does not.</exception>
+    /// <summary>Returns the serving node.</summary>
+    /// <exception cref="ViewerException">The node is not serving or has no data yet.</exception>
     internal ServingNode Require()
     {
         var state = _state;
@@ -86,11 +86,11 @@ public sealed class ViewerNode : IDisposable
     }
 }
 
-/// <summary>What is known of the node.</summary>
+/// <summary>The node's lifecycle state.</summary>
 internal sealed record NodeState(string Name, string? Reason, ServingNode? Serving);
 
-/// <summary>A node while it serves.</summary>
-[SuppressMessage("Design", "CA1001", Justification = "Pages may still hold the token; without a timer it holds nothing but memory.")]
+/// <summary>The services of a node that is serving.</summary>
+[SuppressMessage("Design", "CA1001", Justification = "Pages may still hold the token; without a timer it holds only memory.")]
 internal sealed class ServingNode(IStoreNode store, IStoreInspector inspector, DoozerMetrics metrics, DoozerOptions options)
 {
     private readonly CancellationTokenSource _stopped = new();
@@ -105,7 +105,7 @@ internal sealed class ServingNode(IStoreNode store, IStoreInspector inspector, D
 
     public DoozerOptions Options => options;
 
-    /// <summary>Cancelled when it serves no more.</summary>
+    /// <summary>Gets a token that is canceled when the node stops serving.</summary>
     public CancellationToken Stopped => _stopped.Token;
 
     public void Stop() => _ = _stopped.CancelAsync();

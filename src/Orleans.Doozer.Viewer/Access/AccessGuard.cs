@@ -5,8 +5,8 @@ using Orleans.Doozer.Viewer.Api;
 namespace Orleans.Doozer.Viewer.Access;
 
 /// <summary>
-/// Says for each request whose it is, and refuses what is not allowed: unknown names, other machines, foreign pages, forged requests,
-/// missing rights. After routing and the cookie's authentication, before every route.
+/// Authenticates each request and rejects unknown host names, remote clients, cross-origin requests, CSRF and missing
+/// permissions. It runs after routing and cookie authentication, and before every route handler.
 /// </summary>
 internal sealed class AccessGuard(
     RequestDelegate next, Rights rights, KnownHosts hosts, IAntiforgery antiforgery)
@@ -38,7 +38,8 @@ internal sealed class AccessGuard(
         if (caller.Token is not null && needs is { TakesTokens: false })
         {
             throw ViewerException.Forbidden(
-                "token", "access tokens are accepted only for files, transactions, leases and metrics; this route requires a secret");
+                "token",
+                "access tokens are accepted only for files, transactions, leases and metrics; this route requires a secret");
         }
 
         RequireRights(caller, needs?.Level ?? AccessLevel.None);
@@ -50,9 +51,10 @@ internal sealed class AccessGuard(
             ?? throw new ViewerException(StatusCodes.Status401Unauthorized, "signIn",
                 $"the Authorization header has a wrong secret or an unknown access token; {rights.RemedyFor(AccessLevel.Read)}");
 
-    private static bool HasBearer(HttpRequest request) => request.Headers.Authorization.ToString().StartsWith(BearerScheme, StringComparison.OrdinalIgnoreCase);
+    private static bool HasBearer(HttpRequest request) =>
+        request.Headers.Authorization.ToString().StartsWith(BearerScheme, StringComparison.OrdinalIgnoreCase);
 
-    /// <summary>A browser sends cookies along with what foreign pages make it send.</summary>
+    /// <summary>Checks Origin and the CSRF token, because a browser also sends cookies with requests from other sites.</summary>
     private async Task RequireOwnPageAsync(HttpContext context, bool isProgram, bool lacksSecret)
     {
         var request = context.Request;
@@ -62,7 +64,7 @@ internal sealed class AccessGuard(
             return;
         }
 
-        // Only the name is compared: where a proxy ends TLS, the page came by https and the request comes by http.
+        // The scheme is not compared: behind a TLS-terminating proxy, the page uses HTTPS and the request arrives over HTTP.
         var origin = request.Headers.Origin.ToString();
         if (origin.Length > 0
             && !(Uri.TryCreate(origin, UriKind.Absolute, out var page)

@@ -2,40 +2,41 @@ using Orleans.Doozer.Runtime.Access;
 
 namespace Orleans.Doozer.Viewer.Access;
 
-/// <summary>What somebody may do.</summary>
+/// <summary>The operations that a caller may perform.</summary>
 internal enum AccessLevel
 {
-    /// <summary>Sign in.</summary>
+    /// <summary>The caller may only sign in.</summary>
     None,
 
-    /// <summary>Read.</summary>
+    /// <summary>The caller may read.</summary>
     Read,
 
-    /// <summary>Read and write.</summary>
+    /// <summary>The caller may read and write.</summary>
     Write,
 }
 
-/// <summary>Whose request it is.</summary>
-/// <param name="Level">What he may do.</param>
-/// <param name="Session">His session; null without one.</param>
+/// <summary>The sender of a request.</summary>
+/// <param name="Level">The caller's access level.</param>
+/// <param name="Session">The session ID, or null without a session.</param>
 internal sealed record Caller(AccessLevel Level, string? Session)
 {
-    /// <summary>What a program without a session has shown; null for none.</summary>
+    /// <summary>Gets the bearer secret or access token of a caller without a session, or null.</summary>
     public string? Secret { get; init; }
 
-    /// <summary>What his access token allows; null for whoever has none.</summary>
+    /// <summary>Gets the permissions of the caller's access token, or null without one.</summary>
     public Principal? Token { get; init; }
 }
 
-/// <summary>On a route: what it needs.</summary>
+/// <summary>Endpoint metadata that specifies the access that a route requires.</summary>
 internal sealed record Needs(AccessLevel Level)
 {
     public static Needs Read { get; } = new(AccessLevel.Read);
 
-    /// <summary>As before, and open to access tokens: the route asks them for each file (<see cref="TokenLimits"/>).</summary>
+    /// <summary>Requires read access and accepts access tokens. The route checks each path with
+    /// <see cref="TokenLimits"/>.</summary>
     public static Needs ReadFiles { get; } = new(AccessLevel.Read) { TakesTokens = true };
 
-    /// <summary>Likewise.</summary>
+    /// <summary>Requires write access and accepts access tokens. The route checks each path.</summary>
     public static Needs WriteFiles { get; } = new(AccessLevel.Write) { TakesTokens = true };
 
     /// <summary>Open to every access token that can read something: metrics contain no paths or values.</summary>
@@ -44,7 +45,8 @@ internal sealed record Needs(AccessLevel Level)
     public bool TakesTokens { get; private init; }
 }
 
-/// <summary>On a route: open to everybody under any name, because it tells nothing of the store and probes know no names.</summary>
+/// <summary>Endpoint metadata for health probes. They skip authentication and the host name check, because they reveal no store
+/// data and probes do not know the allowed names.</summary>
 internal sealed record Probe
 {
     public static Probe Instance { get; } = new();

@@ -4,8 +4,9 @@ using Microsoft.AspNetCore.Http;
 namespace Orleans.Doozer.Viewer.Access;
 
 /// <summary>
-/// The names under which the page may be asked for. Somebody who owns a name can have it point to this address after his own page was
-/// loaded (DNS rebinding); the browser then takes our page for his, but still sends his name. An address cannot be redirected so.
+/// The allowed Host header values, which prevent DNS rebinding. An attacker can point a domain at this node after the attacker's
+/// page has loaded. The browser then treats the web UI as same-origin with that page, but still sends the attacker's domain as
+/// Host. IP addresses cannot be rebound, so they are always allowed.
 /// </summary>
 internal sealed class KnownHosts
 {
@@ -13,7 +14,7 @@ internal sealed class KnownHosts
 
     public KnownHosts(DoozerViewerOptions options) => _names.UnionWith(options.HostNames);
 
-    /// <exception cref="ViewerException">The request came under another name.</exception>
+    /// <exception cref="ViewerException">The host name is not allowed.</exception>
     public void Require(HostString host)
     {
         var name = host.Host;

@@ -6,8 +6,8 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace Orleans.Doozer.Viewer.Access;
 
-/// <summary>The keys under the cookies are those of this process: after a restart everybody signs in again, and nothing of them is on
-/// the disk.</summary>
+/// <summary>Keeps the Data Protection keys for cookies in memory. They are never written to disk, and users sign in again after a
+/// restart.</summary>
 internal sealed class ProcessKeys : IXmlRepository
 {
     private readonly Lock _lock = new();

@@ -5,43 +5,44 @@ using Orleans.Doozer.Runtime.Access;
 
 namespace Orleans.Doozer.Viewer.Access;
 
-/// <summary>What secrets and places allow.</summary>
-internal sealed class Rights(DoozerViewerOptions options, TokenDoor tokens, GuessLimiter guesses, AuditTrail audit)
+/// <summary>Determines a caller's access level from its secret, access token and network address.</summary>
+internal sealed class Rights(
+    DoozerViewerOptions options, TokenDoor tokens, GuessLimiter guesses, AuditTrail audit)
 {
     private readonly StoreSecrets _secrets = new(options.ReadWriteSecret, options.ReadOnlySecret);
 
-    /// <summary>Whether there is anything to sign in with.</summary>
+    /// <summary>Gets whether any secret is configured for signing in.</summary>
     public bool CanSignIn => _secrets.HasReadOnly || _secrets.HasReadWrite || IsPrivate;
 
     private bool IsPrivate => options.Cluster?.Secret is not null;
 
-    /// <summary>Whether the caller is near enough to read without signing in.</summary>
+    /// <summary>Returns whether the caller's address may read without signing in.</summary>
     public bool IsNear(HttpContext context) => options.AllowRemote || IsLocal(context);
 
-    /// <summary>Who has not signed in. Nobody writes so, also where no secret is set.</summary>
+    /// <summary>Returns the caller for an unauthenticated request. It can never write, even if no secret is set.</summary>
     public Caller Anonymous(HttpContext context) =>
         new(!_secrets.HasReadOnly && !IsPrivate && IsNear(context) ? AccessLevel.Read : AccessLevel.None, null);
 
-    /// <summary>The variables whose secrets allow something; empty when none does.</summary>
+    /// <summary>Names the environment variables whose secrets grant a level; empty if none does.</summary>
     public string SecretsFor(AccessLevel level)
     {
         var isWrite = level == AccessLevel.Write;
-        (string Name, bool Opens)[] secrets =
+        (string Name, bool Grants)[] secrets =
         [
             ("DOOZER_ROSECRET", _secrets.HasReadOnly && !isWrite),
             ("DOOZER_RWSECRET", _secrets.HasReadWrite),
             ("DOOZER_SECRET", IsPrivate && !(_secrets.HasReadWrite && (isWrite || _secrets.HasReadOnly))),
         ];
-        return string.Join(" or ", secrets.Where(secret => secret.Opens).Select(secret => secret.Name));
+        return string.Join(" or ", secrets.Where(secret => secret.Grants).Select(secret => secret.Name));
     }
 
-    /// <summary>What somebody has to do who lacks the right.</summary>
+    /// <summary>Returns the instructions for obtaining an access level.</summary>
     public string RemedyFor(AccessLevel level) => SecretsFor(level) is { Length: > 0 } names
         ? $"send the header 'Authorization: Bearer SECRET' with this node's {names}, or sign in with it in a browser"
         : "start doozerd with DOOZER_SECRET or DOOZER_RWSECRET, then send the header 'Authorization: Bearer SECRET' with that "
             + "secret, or sign in with it in a browser";
 
-    /// <summary>What a secret signs in for. Whoever guesses waits for the answer.</summary>
+    /// <summary>Returns the level that a secret grants. Clients that send wrong secrets are throttled.</summary>
     public async Task<AccessLevel> JudgeAsync(HttpContext context, string? secret)
     {
         var level = LevelOf(secret);
@@ -49,19 +50,29 @@ internal sealed class Rights(DoozerViewerOptions options, TokenDoor tokens, Gues
         return level;
     }
 
-    /// <summary>Who a program is that sends a secret or an access token; null for nobody. It waits likewise.</summary>
+    /// <summary>Authenticates a bearer secret or access token, with the same throttling. Returns null if it is unknown.</summary>
     public async Task<Caller?> IdentifyAsync(HttpContext context, string text)
     {
         var level = LevelOf(text);
         Caller? caller = level == AccessLevel.None ? null : new(level, null) { Secret = text };
         await TryAsync(context, async () =>
         {
-            caller ??= await tokens.FindAsync(context, text) is { } token
-                ? new(token.CanWrite ? AccessLevel.Write : token.CanRead ? AccessLevel.Read : AccessLevel.None, null) { Secret = text, Token = token } : null;
+            if (caller is null && await tokens.FindAsync(context, text) is { } token)
+            {
+                caller = new(LevelOfToken(token), null) { Secret = text, Token = token };
+            }
+
             return caller is not null;
         });
         return caller;
     }
+
+    private static AccessLevel LevelOfToken(Principal token) => token switch
+    {
+        { CanWrite: true } => AccessLevel.Write,
+        { CanRead: true } => AccessLevel.Read,
+        _ => AccessLevel.None,
+    };
 
     private async Task TryAsync(HttpContext context, Func<ValueTask<bool>> isRight)
     {
@@ -72,11 +83,12 @@ internal sealed class Rights(DoozerViewerOptions options, TokenDoor tokens, Gues
         }
     }
 
-    /// <summary>Ends what a secret has opened, once it is no longer one of the cluster. The others stay until the node restarts.</summary>
+    /// <summary>Calls <paramref name="end"/> when a cluster secret is revoked. Returns null for the read-only and read-write
+    /// secrets, which stay valid until the node restarts.</summary>
     public IDisposable? WhileAllowed(string secret, Action end) =>
         _secrets.Match(Encoding.UTF8.GetBytes(secret)).CanRead ? null : options.Cluster?.WhileSecret(secret, end);
 
-    /// <summary>The empty one is none, though the store's own protocol takes it where none is set.</summary>
+    /// <summary>Returns a secret's level. Unlike in the TCP protocol, an empty secret never matches an unset one.</summary>
     private AccessLevel LevelOf(string? secret)
     {
         if (string.IsNullOrEmpty(secret))
@@ -86,11 +98,15 @@ internal sealed class Rights(DoozerViewerOptions options, TokenDoor tokens, Gues
 
         var rights = _secrets.Match(Encoding.UTF8.GetBytes(secret));
         var isMember = options.Cluster?.IsSecret(secret) == true;
-        return rights.CanWrite || (isMember && !_secrets.HasReadWrite) ? AccessLevel.Write
-            : rights.CanRead || (isMember && !_secrets.HasReadOnly) ? AccessLevel.Read : AccessLevel.None;
+        if (rights.CanWrite || (isMember && !_secrets.HasReadWrite))
+        {
+            return AccessLevel.Write;
+        }
+
+        return rights.CanRead || (isMember && !_secrets.HasReadOnly) ? AccessLevel.Read : AccessLevel.None;
     }
 
-    /// <summary>A proxy on this machine makes everybody look local; one that says so is not believed to be.</summary>
+    /// <summary>A proxy on this machine makes every client look local, so forwarded requests count as remote.</summary>
     private static bool IsLocal(HttpContext context) =>
         context.Connection.RemoteIpAddress is { } address && IPAddress.IsLoopback(address)
         && !context.Request.Headers.ContainsKey("X-Forwarded-For") && !context.Request.Headers.ContainsKey("Forwarded");

@@ -7,8 +7,8 @@ using Microsoft.Extensions.Options;
 
 namespace Orleans.Doozer.Viewer.Access;
 
-/// <summary>Knows a session by its cookie. Each signing in begins a session of its own and ends the one before: nobody who knew the old
-/// cookie gets the new rights.</summary>
+/// <summary>Authenticates a session by its cookie. Each sign-in starts a new session and closes the previous one, which prevents
+/// session fixation: the old cookie never gains the new permissions.</summary>
 internal sealed class SessionHandler(
     IOptionsMonitor<AuthenticationSchemeOptions> schemes, ILoggerFactory loggers, UrlEncoder encoder, SessionStore sessions,
     DoozerViewerOptions options)
@@ -16,8 +16,8 @@ internal sealed class SessionHandler(
 {
     public const string SchemeName = "session";
 
-    /// <summary>A cookie that scripts and other sites cannot reach. Browsers send cookies to all ports of a host, so each view's have
-    /// names of their own.</summary>
+    /// <summary>Configures a cookie that scripts and other sites cannot use. Browsers send cookies to all ports of a host, so the
+    /// name includes the port.</summary>
     public static void Describe(CookieBuilder cookie, DoozerViewerOptions options, string name)
     {
         var isSecure = options.Identity is not null;

@@ -9,19 +9,19 @@ using Orleans.Doozer.Viewer.Api;
 
 namespace Orleans.Doozer.Viewer.Access;
 
-/// <summary>Signing in and out, and what the page must know first.</summary>
+/// <summary>The routes that sign in, sign out and return the session state that the page needs at startup.</summary>
 internal sealed class SessionRoutes(
     ViewerNode node, Rights rights, SessionStore sessions, IAntiforgery antiforgery)
 {
     public void Map(IEndpointRouteBuilder routes)
     {
-        // As delegates: a method of an HttpContext alone would be taken for one that answers by itself.
+        // Without the casts, a method that takes only an HttpContext binds as a RequestDelegate, and its result is ignored.
         routes.MapMethods("/api/session", ApiRouting.ReadMethods, (Delegate)Get);
         routes.MapPost("/api/session", (Delegate)SignInAsync);
         routes.MapDelete("/api/session", (Delegate)SignOutAsync);
     }
 
-    /// <summary>How the node stands, as far as the caller may know.</summary>
+    /// <summary>Returns the session and as much of the node's state as the caller may see.</summary>
     public SessionInfo Describe(Caller caller, string? csrf)
     {
         var state = node.State;
@@ -66,7 +66,8 @@ internal sealed class SessionRoutes(
         _ => "none",
     };
 
-    private JsonHttpResult<SessionInfo> Get(HttpContext context) => Answer(context, context.Features.GetRequiredFeature<Caller>());
+    private JsonHttpResult<SessionInfo> Get(HttpContext context) =>
+        Answer(context, context.Features.GetRequiredFeature<Caller>());
 
     private async Task<IResult> SignInAsync(HttpContext context)
     {
@@ -74,17 +75,19 @@ internal sealed class SessionRoutes(
         var level = await rights.JudgeAsync(context, body.Secret);
         if (level == AccessLevel.None)
         {
-            throw new ViewerException(StatusCodes.Status401Unauthorized, "signIn", rights.SecretsFor(AccessLevel.Read) is { Length: > 0 } names
-                ? $"wrong secret; enter this node's {names}" : "this node has no secret; start doozerd with DOOZER_RWSECRET or DOOZER_ROSECRET");
+            var message = rights.SecretsFor(AccessLevel.Read) is { Length: > 0 } names
+                ? $"wrong secret; enter this node's {names}"
+                : "this node has no secret; start doozerd with DOOZER_RWSECRET or DOOZER_ROSECRET";
+            throw new ViewerException(StatusCodes.Status401Unauthorized, "signIn", message);
         }
 
         var principal = SessionStore.CreatePrincipal(level);
         await context.SignInAsync(principal);
         context.User = principal;
         var caller = SessionStore.FindCaller(principal)!;
-        if (rights.WhileAllowed(body.Secret!, () => sessions.End(caller.Session!)) is { } guest)
+        if (rights.WhileAllowed(body.Secret!, () => sessions.End(caller.Session!)) is { } registration)
         {
-            sessions.EndOf(caller.Session!).Register(guest.Dispose);
+            sessions.EndOf(caller.Session!).Register(registration.Dispose);
         }
 
         return Answer(context, caller);

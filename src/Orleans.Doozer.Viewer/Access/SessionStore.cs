@@ -4,8 +4,8 @@ using System.Security.Cryptography;
 namespace Orleans.Doozer.Viewer.Access;
 
 /// <summary>
-/// The sessions, in memory. Their names are random and the cookie's whole content, so signing out ends a session everywhere. There are
-/// at most <see cref="MaxSessions"/>; the oldest ends when another begins.
+/// Stores sessions in memory. The cookie contains only a random session ID, so signing out invalidates every copy of it. Beyond
+/// <see cref="MaxSessions"/>, a new session evicts the oldest one.
 /// </summary>
 internal sealed class SessionStore(DoozerViewerOptions options, TimeProvider time) : IDisposable
 {
@@ -15,7 +15,7 @@ internal sealed class SessionStore(DoozerViewerOptions options, TimeProvider tim
     private readonly Dictionary<string, Session> _sessions = new(StringComparer.Ordinal);
     private readonly Queue<string> _order = new();
 
-    /// <summary>Makes a principal for a new session: a name that cannot be guessed, and what it may do.</summary>
+    /// <summary>Creates the principal for a new session, with an unguessable ID and an access level.</summary>
     public static ClaimsPrincipal CreatePrincipal(AccessLevel level)
     {
         var name = Convert.ToHexString(RandomNumberGenerator.GetBytes(NameBytes));
@@ -23,16 +23,16 @@ internal sealed class SessionStore(DoozerViewerOptions options, TimeProvider tim
         return new(new ClaimsIdentity(claims, SessionHandler.SchemeName));
     }
 
-    /// <summary>Whose request it is, by its session; null without one.</summary>
+    /// <summary>Returns the caller of a principal's session, or null without a session.</summary>
     public static Caller? FindCaller(ClaimsPrincipal principal) =>
         NameOf(principal) is { } name && Enum.TryParse<AccessLevel>(principal.FindFirstValue(ClaimTypes.Role), out var level)
             ? new(level, name)
             : null;
 
-    /// <summary>The name of a session.</summary>
+    /// <summary>Returns a principal's session ID.</summary>
     public static string? NameOf(ClaimsPrincipal principal) => principal.FindFirstValue(ClaimTypes.NameIdentifier);
 
-    /// <summary>Begins a session.</summary>
+    /// <summary>Starts a session.</summary>
     public void Begin(ClaimsPrincipal principal)
     {
         var name = NameOf(principal) ?? throw new ArgumentException("The principal has no session name.", nameof(principal));
@@ -47,16 +47,18 @@ internal sealed class SessionStore(DoozerViewerOptions options, TimeProvider tim
         }
     }
 
-    /// <summary>Who began a session; null when there is none of that name any more.</summary>
+    /// <summary>Returns a session's principal, or null if the session is unknown or has expired.</summary>
     public ClaimsPrincipal? Find(string name)
     {
         lock (_lock)
         {
-            return _sessions.TryGetValue(name, out var session) && !session.End.IsCancellationRequested ? session.Principal : null;
+            return _sessions.TryGetValue(name, out var session) && !session.End.IsCancellationRequested
+                ? session.Principal
+                : null;
         }
     }
 
-    /// <summary>Cancelled when a session ends.</summary>
+    /// <summary>Returns a token that is canceled when the session expires or is closed.</summary>
     public CancellationToken EndOf(string name)
     {
         lock (_lock)
@@ -65,7 +67,7 @@ internal sealed class SessionStore(DoozerViewerOptions options, TimeProvider tim
         }
     }
 
-    /// <summary>Ends a session, if there is one of that name.</summary>
+    /// <summary>Closes a session if it exists.</summary>
     public void End(string name)
     {
         lock (_lock)
@@ -88,12 +90,12 @@ internal sealed class SessionStore(DoozerViewerOptions options, TimeProvider tim
         }
     }
 
-    // A name whose session has ended stays in the order until it is the oldest: there are no more than MaxSessions of those either.
+    // The ID of a closed session stays in the queue until it is the oldest; MaxSessions bounds the queue as well.
     private void Remove(string name)
     {
         if (_sessions.Remove(name, out var session))
         {
-            // Not disposed: a page that is just connecting may hold its token. Cancelled it holds no timer.
+            // The source is not disposed, because a connecting page may hold its token. Once canceled, it holds no timer.
             _ = session.End.CancelAsync();
         }
     }

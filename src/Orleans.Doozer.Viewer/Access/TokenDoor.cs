@@ -12,7 +12,7 @@ internal sealed class TokenDoor(ViewerNode node, ReadBarrier barrier)
 {
     private const int KeysMax = 1000;
 
-    // A token's key is made from it, which costs more than all else.
+    // Deriving a token's key is the most expensive step, so keys are cached.
     private readonly ConcurrentDictionary<string, string> _keys = new(StringComparer.Ordinal);
 
     /// <summary>Returns the rights of a request's token, or null if the cluster does not know the token.</summary>

@@ -4,14 +4,14 @@ using Orleans.Doozer.Runtime.Access;
 
 namespace Orleans.Doozer.Viewer.Access;
 
-/// <summary>Holds whoever came with an access token to what it allows; all others have passed the <see cref="AccessGuard"/> already.</summary>
+/// <summary>Enforces an access token's path permissions. <see cref="AccessGuard"/> has authorized all other callers.</summary>
 internal static class TokenLimits
 {
-    /// <exception cref="ViewerException">The token does not allow to read the file.</exception>
+    /// <exception cref="ViewerException">The token does not allow reading the file.</exception>
     public static void RequireRead(this HttpContext context, string path) =>
         Require(CallerOf(context).Token?.AuthorizeRead(path));
 
-    /// <exception cref="ViewerException">It does not allow to read all files of the pattern.</exception>
+    /// <exception cref="ViewerException">The token does not allow reading every file that the pattern matches.</exception>
     public static void RequireRead(this HttpContext context, Glob files) =>
         Require(CallerOf(context).Token?.AuthorizeRead(files));
 

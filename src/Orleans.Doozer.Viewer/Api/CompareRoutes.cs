@@ -7,7 +7,7 @@ using Orleans.Doozer.Viewer.Access;
 
 namespace Orleans.Doozer.Viewer.Api;
 
-/// <summary>What changed in a directory since a revision or a time: the first step to put it back.</summary>
+/// <summary>Lists the differences in a directory since a revision or a time, which is the first step of a restore.</summary>
 internal sealed class CompareRoutes(ViewerNode node, ReadBarrier barrier)
 {
     private const int FilesMax = 500;
@@ -30,25 +30,34 @@ internal sealed class CompareRoutes(ViewerNode node, ReadBarrier barrier)
         var oldest = serving.Store.Status.OldestRevision;
         if (revision < oldest.Value - 1)
         {
-            throw StoreReader.TooLate(serving, $"revision {revision} is no longer in the history, which starts at revision {oldest}");
+            throw StoreReader.TooLate(
+                serving, $"revision {revision} is no longer in the history, which starts at revision {oldest}");
         }
 
         var changed = new Dictionary<string, DoozerEntry?>(StringComparer.Ordinal);
-        var (from, isShort) = await CollectAsync(serving, files, revision is { } wanted ? new Revision(wanted) : null, since, view, changed, context.RequestAborted);
+        Revision? baseline = revision is { } wanted ? new Revision(wanted) : null;
+        var (from, isShort) = await CollectAsync(serving, files, baseline, since, view, changed, context.RequestAborted);
 
-        // What vanishes with a lease would stay for ever if it were put back, and what belongs to the cluster would harm it.
+        // Ephemeral files would never expire if they were restored, and restoring control files would harm the cluster.
         var then = from >= oldest ? await StoreReader.ReadAsync(serving, from.Value, context.RequestAborted) : null;
-        var different = changed.Where(file => !ControlFiles.Contains(file.Key) && view.LeaseOf(file.Key).IsNone && then?.LeaseOf(file.Key).IsNone != false)
-            .Where(file => !IsSame(file.Value, view.GetEntry(file.Key))).OrderBy(static file => file.Key, StringComparer.Ordinal).ToList();
+        var different = changed
+            .Where(file => !ControlFiles.Contains(file.Key)
+                && view.LeaseOf(file.Key).IsNone
+                && then?.LeaseOf(file.Key).IsNone != false)
+            .Where(file => !IsSame(file.Value, view.GetEntry(file.Key)))
+            .OrderBy(static file => file.Key, StringComparer.Ordinal)
+            .ToList();
+        var listed = different.Take(FilesMax).Select(file => Describe(file.Key, file.Value, view.GetEntry(file.Key)));
         return TypedResults.Json(
-            new CompareReply(view.Revision.Value, directory, from.Value, different.Count, isShort ? true : null, [.. different.Take(FilesMax).Select(file => Describe(file.Key, file.Value, view.GetEntry(file.Key)))]),
+            new CompareReply(view.Revision.Value, directory, from.Value, different.Count, isShort ? true : null, [.. listed]),
             ViewerJson.Shapes.CompareReply);
     }
 
-    /// <summary>What each file was before its first change.</summary>
-    /// <returns>The revision that is compared with, and whether the history begins later than was asked for.</returns>
+    /// <summary>Collects each changed file's state before its first change.</summary>
+    /// <returns>The baseline revision, and whether the history starts after the requested time.</returns>
     private static async Task<(Revision From, bool IsShort)> CollectAsync(
-        ServingNode serving, Glob files, Revision? from, long? since, StoreView view, Dictionary<string, DoozerEntry?> changed, CancellationToken cancellationToken)
+        ServingNode serving, Glob files, Revision? from, long? since, StoreView view, Dictionary<string, DoozerEntry?> changed,
+        CancellationToken cancellationToken)
     {
         var oldest = serving.Store.Status.OldestRevision;
         Revision? first = from;
@@ -58,7 +67,7 @@ internal sealed class CompareRoutes(ViewerNode node, ReadBarrier barrier)
         {
             await foreach (var change in changes.Where(static change => change.Kind != DoozerEventKind.Nop))
             {
-                // Where a clock was corrected, what came after the first change counts as well.
+                // Timestamps can go backward after a clock correction, so every change after the first match is included.
                 if (first is not null || change.Time?.ToUnixTimeMilliseconds() > since)
                 {
                     first ??= new(change.Revision.Value - 1);
@@ -71,7 +80,7 @@ internal sealed class CompareRoutes(ViewerNode node, ReadBarrier barrier)
             throw StoreReader.TooLate(serving, "the history was compacted during the request; retry");
         }
 
-        // Nothing tells when the history began but its first change, of whatever file.
+        // The start time of the history is known only from its first change, to any file.
         var isShort = since is not null && oldest.Value > 1 && await FirstTimeAsync(serving, oldest, cancellationToken) > since;
         return (first ?? view.Revision, isShort);
     }
@@ -88,6 +97,8 @@ internal sealed class CompareRoutes(ViewerNode node, ReadBarrier barrier)
         left is null ? right is null : right is not null && left.Value.Span.SequenceEqual(right.Value.Span);
 
     private static FileDifference Describe(string path, DoozerEntry? was, DoozerEntry? now) => new(
-        path, was is null ? "created" : now is null ? "deleted" : "changed", was?.Revision.Value, was?.Value.Length, now?.Revision.Value, now?.Value.Length,
+        path,
+        (was, now) switch { (null, _) => "created", (_, null) => "deleted", _ => "changed" },
+        was?.Revision.Value, was?.Value.Length, now?.Revision.Value, now?.Value.Length,
         now?.Time?.ToUnixTimeMilliseconds(), now?.Author);
 }

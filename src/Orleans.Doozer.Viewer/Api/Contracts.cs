@@ -2,14 +2,14 @@ using System.Text.Json.Serialization;
 
 namespace Orleans.Doozer.Viewer.Api;
 
-// The JSON of http-api.md, in its order.
+// These records are the JSON bodies that http-api.md documents, in the same order.
 internal sealed record ErrorInfo(string Code, string Message, long? Oldest = null, long? Revision = null);
 
 internal sealed record ErrorReply(ErrorInfo Error, FileInfoReply? Current = null, bool? Directory = null);
 
 internal sealed record SessionInfo
 {
-    /// <summary>For the websocket only.</summary>
+    /// <summary>Gets the frame type. It is set only on the WebSocket.</summary>
     public string? Type { get; init; }
 
     public required string Access { get; init; }
@@ -55,7 +55,8 @@ internal sealed record FoundFile(string Path, long Revision, int Length);
 internal sealed record FindReply(long At, string Glob, bool More, string? Next, IReadOnlyList<FoundFile> Files);
 
 internal sealed record FileInfoReply(
-    long At, string Path, long Revision, int Length, string Encoding, string Value, bool Truncated, long? Time = null, string? Author = null);
+    long At, string Path, long Revision, int Length, string Encoding, string Value, bool Truncated,
+    long? Time = null, string? Author = null);
 
 internal sealed record FileVersion(
     long Revision, string Kind, int? Length = null, string? Encoding = null, string? Value = null, bool? Truncated = null,
@@ -64,8 +65,8 @@ internal sealed record FileVersion(
 internal sealed record HistoryReply(long At, string Path, long Oldest, bool More, IReadOnlyList<FileVersion> Versions);
 
 internal sealed record EventInfo(
-    long Revision, string Kind, string Path, int? Length = null, string? Encoding = null, string? Value = null, bool? Truncated = null,
-    long? Previous = null, int? Changes = null, long? Time = null, string? Author = null);
+    long Revision, string Kind, string Path, int? Length = null, string? Encoding = null, string? Value = null,
+    bool? Truncated = null, long? Previous = null, int? Changes = null, long? Time = null, string? Author = null);
 
 internal sealed record EventsReply(long At, long Oldest, long From, long Next, IReadOnlyList<EventInfo> Events);
 
@@ -73,10 +74,12 @@ internal sealed record EventsReply(long At, long Oldest, long From, long Next, I
 internal sealed record ChangesReply(long At, long Oldest, IReadOnlyList<EventInfo> Changes);
 
 internal sealed record WriteBody(
-    [property: JsonRequired] long Revision, [property: JsonRequired] string Encoding, [property: JsonRequired] string Value, string? Lease = null);
+    [property: JsonRequired] long Revision, [property: JsonRequired] string Encoding, [property: JsonRequired] string Value,
+    string? Lease = null);
 
 internal sealed record ChangeBody(
-    string? Path, [property: JsonRequired] long Revision, string? Value = null, string? Encoding = null, bool? Delete = null, string? Lease = null);
+    string? Path, [property: JsonRequired] long Revision, string? Value = null, string? Encoding = null, bool? Delete = null,
+    string? Lease = null);
 
 internal sealed record SeenFile(string? Path, [property: JsonRequired] long Revision);
 
@@ -86,7 +89,7 @@ internal sealed record RestoreBody([property: JsonRequired] long Revision, SeenF
 
 internal sealed record LeaseResult(string Lease, int LeftMs);
 
-/// <summary>Its change is <c>created</c>, <c>changed</c> or <c>deleted</c>.</summary>
+/// <summary>A file that differs from the baseline. Its change is <c>created</c>, <c>changed</c> or <c>deleted</c>.</summary>
 internal sealed record FileDifference(
     string Path, string Change, long? WasRevision, int? WasLength, long? Revision, int? Length, long? Time, string? Author);
 

@@ -3,7 +3,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Orleans.Doozer.Viewer.Api;
 
-/// <summary>Answers what went wrong as JSON, in one sentence; never with a stack trace.</summary>
+/// <summary>Middleware that reports errors as JSON with a one-sentence message, never with a stack trace.</summary>
 internal sealed partial class ErrorWriter(RequestDelegate next, ILogger<ErrorWriter> logger)
 {
     public async Task InvokeAsync(HttpContext context)
@@ -20,7 +20,7 @@ internal sealed partial class ErrorWriter(RequestDelegate next, ILogger<ErrorWri
         }
         catch (OperationCanceledException) when (context.RequestAborted.IsCancellationRequested)
         {
-            // The caller has gone; there is nobody to answer.
+            // The client has disconnected, so no response is needed.
         }
         catch (Exception exception) when (!context.Response.HasStarted)
         {
@@ -28,7 +28,8 @@ internal sealed partial class ErrorWriter(RequestDelegate next, ILogger<ErrorWri
         }
     }
 
-    public static async Task WriteAsync(HttpContext context, ViewerException problem, FileInfoReply? current = null, bool? directory = null)
+    public static async Task WriteAsync(
+        HttpContext context, ViewerException problem, FileInfoReply? current = null, bool? directory = null)
     {
         var response = context.Response;
         response.StatusCode = problem.Status;
@@ -38,13 +39,15 @@ internal sealed partial class ErrorWriter(RequestDelegate next, ILogger<ErrorWri
         }
 
         var error = new ErrorInfo(problem.Code, problem.Message, problem.Oldest, problem.Revision);
-        await response.WriteAsJsonAsync(new(error, current, directory), ViewerJson.Shapes.ErrorReply, cancellationToken: context.RequestAborted);
+        await response.WriteAsJsonAsync(
+            new(error, current, directory), ViewerJson.Shapes.ErrorReply, cancellationToken: context.RequestAborted);
     }
 
     /// <summary>Describes the errors that ASP.NET Core reports for a download with a status code alone.</summary>
     private static ViewerException? DescribeEmptyResponse(int status) => status switch
     {
-        StatusCodes.Status412PreconditionFailed => new(status, "conflict", "the ETag does not match If-Match; read the file again"),
+        StatusCodes.Status412PreconditionFailed =>
+            new(status, "conflict", "the ETag does not match If-Match; read the file again"),
         StatusCodes.Status416RangeNotSatisfiable => new(status, "badRequest", "the range starts beyond the end of the value"),
         _ => null,
     };
@@ -58,12 +61,14 @@ internal sealed partial class ErrorWriter(RequestDelegate next, ILogger<ErrorWri
             case DoozerException refusal:
                 return ViewerException.From(refusal.Code, refusal.Message);
             case BadHttpRequestException bad:
-                return new(bad.StatusCode, bad.StatusCode == StatusCodes.Status413PayloadTooLarge ? "limit" : "badRequest", bad.Message);
+                var code = bad.StatusCode == StatusCodes.Status413PayloadTooLarge ? "limit" : "badRequest";
+                return new(bad.StatusCode, code, bad.Message);
             case OperationCanceledException:
                 return ViewerException.Unavailable("the request to the store timed out");
             default:
                 LogFailed(exception);
-                return new(StatusCodes.Status500InternalServerError, "failed", "internal error in the web UI; see the node's log");
+                return new(
+                    StatusCodes.Status500InternalServerError, "failed", "internal error in the web UI; see the node's log");
         }
     }
 

@@ -1,10 +1,10 @@
 namespace Orleans.Doozer.Viewer.Api;
 
-/// <summary>An event as JSON.</summary>
+/// <summary>Converts events to their JSON representation.</summary>
 internal static class EventWriter
 {
-    /// <summary>Takes the shown part of the value from the room that is left; without room the value is left out and said to be cut.
-    /// </summary>
+    /// <summary>Converts an event and subtracts its value preview from <paramref name="room"/>. Once that budget is used up,
+    /// the value is omitted and marked as truncated.</summary>
     public static EventInfo Describe(DoozerEvent change, ref int room) =>
         DescribeChange(change, ref room) with { Time = change.Time?.ToUnixTimeMilliseconds(), Author = change.Author };
 
@@ -21,7 +21,8 @@ internal static class EventWriter
                 var value = ValuePreview.Of(change.Value.Span, room > 0 ? ValuePreview.EventBytes : 0);
                 room -= value.Value.Length;
                 return new(
-                    change.Revision.Value, "set", change.Path, value.Length, value.Encoding, value.Value, value.Truncated, previous);
+                    change.Revision.Value, "set", change.Path, value.Length, value.Encoding, value.Value, value.Truncated,
+                    previous);
         }
     }
 }

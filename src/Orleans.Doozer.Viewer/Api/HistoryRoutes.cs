@@ -10,7 +10,7 @@ using Orleans.Doozer.Viewer.Access;
 
 namespace Orleans.Doozer.Viewer.Api;
 
-/// <summary>What happened: to one file, or to all.</summary>
+/// <summary>The routes that read the history of one file or of many.</summary>
 internal sealed class HistoryRoutes(
     ViewerNode node, ReadBarrier barrier, RecentChanges changes, TokenDoor tokens, TimeProvider time)
 {
@@ -43,9 +43,16 @@ internal sealed class HistoryRoutes(
         ServingNode serving, StoreView view, string path, long before, int limit, CancellationToken cancellationToken)
     {
         var oldest = serving.Store.Status.OldestRevision;
-        var (changes, more) = await ChangeLog.ReadAsync(serving.Store, path, new(Math.Min(before, view.Revision.Next.Value)), limit, cancellationToken);
-        var first = more ? null : changes.Count > 0 ? changes[^1].Previous : view.GetEntry(path);
-        return new(view.Revision.Value, path, oldest.Value, more, Describe(changes, first?.Revision.Value < before ? first : null));
+        var end = new Revision(Math.Min(before, view.Revision.Next.Value));
+        var (changes, more) = await ChangeLog.ReadAsync(serving.Store, path, end, limit, cancellationToken);
+        DoozerEntry? first = null;
+        if (!more)
+        {
+            first = changes.Count > 0 ? changes[^1].Previous : view.GetEntry(path);
+        }
+
+        var beforeHistory = first?.Revision.Value < before ? first : null;
+        return new(view.Revision.Value, path, oldest.Value, more, Describe(changes, beforeHistory));
     }
 
     private static List<FileVersion> Describe(IEnumerable<DoozerEvent> newestFirst, DoozerEntry? beforeHistory)
@@ -54,14 +61,20 @@ internal sealed class HistoryRoutes(
         var room = BytesMax;
         foreach (var change in newestFirst)
         {
+            var timeMs = change.Time?.ToUnixTimeMilliseconds();
             versions.Add(change.Kind == DoozerEventKind.Delete
-                ? new(change.Revision.Value, "delete", Time: change.Time?.ToUnixTimeMilliseconds(), Author: change.Author)
-                : Describe(change.Revision, change.Value.Span, ref room) with { Time = change.Time?.ToUnixTimeMilliseconds(), Author = change.Author });
+                ? new(change.Revision.Value, "delete", Time: timeMs, Author: change.Author)
+                : Describe(change.Revision, change.Value.Span, ref room) with { Time = timeMs, Author = change.Author });
         }
 
         if (beforeHistory is { } file)
         {
-            versions.Add(Describe(file.Revision, file.Value.Span, ref room) with { BeforeHistory = true, Time = file.Time?.ToUnixTimeMilliseconds(), Author = file.Author });
+            versions.Add(Describe(file.Revision, file.Value.Span, ref room) with
+            {
+                BeforeHistory = true,
+                Time = file.Time?.ToUnixTimeMilliseconds(),
+                Author = file.Author,
+            });
         }
 
         return versions;
@@ -92,30 +105,38 @@ internal sealed class HistoryRoutes(
         var pattern = StoreReader.RequireGlob(glob ?? Glob.Everything.Pattern);
         context.RequireRead(pattern);
         var count = StoreReader.RequireLimit(limit, EventsPage, EventsMax);
-        var patience = wait is null or (>= 0 and <= WaitMax) ? TimeSpan.FromSeconds(wait ?? 0) : throw ViewerException.BadRequest($"wait must be between 0 and {WaitMax} seconds");
+        var timeout = wait is null or (>= 0 and <= WaitMax)
+            ? TimeSpan.FromSeconds(wait ?? 0)
+            : throw ViewerException.BadRequest($"wait must be between 0 and {WaitMax} seconds");
         var at = (await barrier.ReadLatestAsync(context, serving)).Revision;
         var oldest = serving.Store.Status.OldestRevision;
-        var first = from is { } wanted ? new Revision(Math.Max(wanted, 1)) : wait is null ? oldest : at.Next;
-        var reply = await WaitAsync(serving, pattern.Pattern, first, patience, count, context.RequestAborted);
+        var defaultFrom = wait is null ? oldest : at.Next;
+        var first = from is { } wanted ? new Revision(Math.Max(wanted, 1)) : defaultFrom;
+        var reply = await WaitAsync(serving, pattern.Pattern, first, timeout, count, context.RequestAborted);
         if (TokenLimits.CallerOf(context) is { Token: not null, Secret: { } token })
         {
             // The token may have been revoked meanwhile. The local state is at least as new as every event in the reply.
-            var rights = tokens.Find(token, serving.Store.Current) ?? throw ViewerException.Forbidden("token", AccessToken.Unknown);
+            var rights = tokens.Find(token, serving.Store.Current)
+                ?? throw ViewerException.Forbidden("token", AccessToken.Unknown);
             TokenLimits.Require(rights.AuthorizeRead(pattern));
         }
 
         var room = BytesMax;
         var events = reply.Events.Select(change => EventWriter.Describe(change, ref room)).ToList();
-        return TypedResults.Json(new EventsReply((reply.Events.Length > 0 ? Revision.Max(at, reply.Events[^1].Revision) : at).Value, oldest.Value, first.Value, reply.Next.Value, events), ViewerJson.Shapes.EventsReply);
+        var newest = reply.Events.Length > 0 ? Revision.Max(at, reply.Events[^1].Revision) : at;
+        return TypedResults.Json(
+            new EventsReply(newest.Value, oldest.Value, first.Value, reply.Next.Value, events), ViewerJson.Shapes.EventsReply);
     }
 
-    /// <summary>The next changes; a wait ends with the first of them.</summary>
-    private async Task<WatchReply> WaitAsync(ServingNode serving, string glob, Revision from, TimeSpan patience, int limit, CancellationToken cancellationToken)
+    /// <summary>Long-polls for the next changes. It returns as soon as there is one, or when the timeout expires.</summary>
+    private async Task<WatchReply> WaitAsync(
+        ServingNode serving, string glob, Revision from, TimeSpan timeout, int limit, CancellationToken cancellationToken)
     {
         using var either = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, serving.Stopped);
-        for (var begun = time.GetTimestamp(); ;)
+        var started = time.GetTimestamp();
+        while (true)
         {
-            var left = patience - time.GetElapsedTime(begun);
+            var left = timeout - time.GetElapsedTime(started);
             var reply = await ReadAsync(serving, glob, from, left > TimeSpan.Zero ? left : TimeSpan.Zero, limit, either.Token);
             if (reply.Events.Length > 0 || left <= TimeSpan.Zero)
             {
@@ -133,7 +154,8 @@ internal sealed class HistoryRoutes(
         return reply.Status.Error switch
         {
             DoozerErrorCode.None => reply,
-            DoozerErrorCode.TooLate => throw StoreReader.TooLate(serving, reply.Status.Detail ?? "the revision is no longer in the history"),
+            DoozerErrorCode.TooLate =>
+                throw StoreReader.TooLate(serving, reply.Status.Detail ?? "the revision is no longer in the history"),
             var error => throw ViewerException.From(error, reply.Status.Detail),
         };
     }

@@ -6,7 +6,7 @@ using Orleans.Doozer.Viewer.Access;
 
 namespace Orleans.Doozer.Viewer.Api;
 
-/// <summary>Leases: what a program writes with one vanishes when the program does.</summary>
+/// <summary>The routes that grant, renew and revoke leases. Files attached to a lease are deleted when it expires.</summary>
 internal sealed class LeaseRoutes(ViewerNode node)
 {
     private const int OwnerMax = 200;
@@ -18,8 +18,10 @@ internal sealed class LeaseRoutes(ViewerNode node)
         routes.MapDelete("/api/lease", EndAsync).WithMetadata(Needs.WriteFiles);
     }
 
-    /// <exception cref="ViewerException">It names no lease.</exception>
-    public static LeaseId Parse(string? text) => LeaseId.TryParse(text, out var lease) ? lease : throw ViewerException.BadRequest("invalid lease ID; use the ID that POST /api/lease returned");
+    /// <exception cref="ViewerException">The text is not a lease ID.</exception>
+    public static LeaseId Parse(string? text) => LeaseId.TryParse(text, out var lease)
+        ? lease
+        : throw ViewerException.BadRequest("invalid lease ID; use the ID that POST /api/lease returned");
 
     private async Task TakeAsync(HttpContext context, double? seconds, string? owner)
     {
@@ -27,12 +29,15 @@ internal sealed class LeaseRoutes(ViewerNode node)
         var time = TimeSpan.FromSeconds(double.IsFinite(seconds ?? 30) ? Math.Clamp(seconds ?? 30, 0, LeaseFile.LongestMs) : 0);
         if (time.TotalMilliseconds is < LeaseFile.ShortestMs or > LeaseFile.LongestMs || owner is { Length: > OwnerMax })
         {
-            throw ViewerException.BadRequest($"seconds must be between {LeaseFile.ShortestMs / 1000} and {LeaseFile.LongestMs / 1000}, and owner must have at most {OwnerMax} characters");
+            throw ViewerException.BadRequest(
+                $"seconds must be between {LeaseFile.ShortestMs / 1000} and {LeaseFile.LongestMs / 1000}, "
+                + $"and owner must have at most {OwnerMax} characters");
         }
 
         var lease = LeaseId.Create();
         var content = LeaseFile.Format(time, owner ?? $"{context.Connection.RemoteIpAddress}");
-        _ = await StoreWriter.WriteAsync(context, serving, [new(lease.Path, 0, content)], []) ?? throw ViewerException.Unavailable("the lease was not granted; retry");
+        _ = await StoreWriter.WriteAsync(context, serving, [new(lease.Path, 0, content)], [])
+            ?? throw ViewerException.Unavailable("the lease was not granted; retry");
         await AnswerAsync(context, lease, (int)time.TotalMilliseconds);
     }
 
@@ -53,12 +58,15 @@ internal sealed class LeaseRoutes(ViewerNode node)
         var (serving, id) = (node.Require(), Parse(lease));
         var view = await serving.Store.ReadAsync(DoozerRead.Linearizable, context.RequestAborted);
         var file = view.GetEntry(id.Path) ?? throw Ended(id);
-        _ = await StoreWriter.WriteAsync(context, serving, [new(id.Path, file.Revision.Value, null)], []) ?? throw Ended(id);
+        _ = await StoreWriter.WriteAsync(context, serving, [new(id.Path, file.Revision.Value, null)], [])
+            ?? throw Ended(id);
         await AnswerAsync(context, id, 0);
     }
 
-    private static ViewerException Ended(LeaseId lease) => ViewerException.NotFound($"the lease {lease} has expired or was revoked, and its files were deleted");
+    private static ViewerException Ended(LeaseId lease) =>
+        ViewerException.NotFound($"the lease {lease} has expired or was revoked, and its files were deleted");
 
     private static Task AnswerAsync(HttpContext context, LeaseId lease, int leftMs) =>
-        context.Response.WriteAsJsonAsync(new LeaseResult($"{lease}", leftMs), ViewerJson.Shapes.LeaseResult, cancellationToken: context.RequestAborted);
+        context.Response.WriteAsJsonAsync(
+            new LeaseResult($"{lease}", leftMs), ViewerJson.Shapes.LeaseResult, cancellationToken: context.RequestAborted);
 }

@@ -8,7 +8,7 @@ using Orleans.Doozer.Viewer.Access;
 
 namespace Orleans.Doozer.Viewer.Api;
 
-/// <summary>The tree and its files, now or as of a revision.</summary>
+/// <summary>The routes that read directories and files, at the latest or at a given revision.</summary>
 internal sealed class ReadRoutes(ViewerNode node, ReadBarrier barrier)
 {
     private const int PageEntries = 200;
@@ -33,8 +33,9 @@ internal sealed class ReadRoutes(ViewerNode node, ReadBarrier barrier)
         var stat = view.Stat(directory);
         if (!stat.IsDirectory)
         {
-            throw ViewerException.NotFound(
-                stat.IsFile ? $"{directory} is a file, not a directory" : $"{directory} does not exist at revision {view.Revision}");
+            throw ViewerException.NotFound(stat.IsFile
+                ? $"{directory} is a file, not a directory"
+                : $"{directory} does not exist at revision {view.Revision}");
         }
 
         if (offset is { } skip)
@@ -44,7 +45,11 @@ internal sealed class ReadRoutes(ViewerNode node, ReadBarrier barrier)
                 throw ViewerException.BadRequest("the offset must be 0 or more, and cannot be used together with after");
             }
 
-            after = skip == 0 ? null : view.TryGetName(directory, skip - 1, out var before) ? before : "\uFFFF";
+            if (skip > 0)
+            {
+                // An offset past the end gives an empty page, because U+FFFF sorts after every name.
+                after = view.TryGetName(directory, skip - 1, out var before) ? before : "\uFFFF";
+            }
         }
 
         var page = view.List(directory, after, count);
@@ -60,10 +65,12 @@ internal sealed class ReadRoutes(ViewerNode node, ReadBarrier barrier)
         context.RequireRead(pattern);
         var view = await ReadAsync(context, serving, revision);
         var count = StoreReader.RequireLimit(limit, PageEntries, PageEntriesMax);
-        return TypedResults.Json(await SearchAsync(view, pattern, after, count, context.RequestAborted), ViewerJson.Shapes.FindReply);
+        var reply = await SearchAsync(view, pattern, after, count, context.RequestAborted);
+        return TypedResults.Json(reply, ViewerJson.Shapes.FindReply);
     }
 
-    private static async Task<FindReply> SearchAsync(StoreView view, Glob glob, string? after, int limit, CancellationToken cancellationToken)
+    private static async Task<FindReply> SearchAsync(
+        StoreView view, Glob glob, string? after, int limit, CancellationToken cancellationToken)
     {
         var files = new List<FoundFile>();
         var more = false;
@@ -127,12 +134,14 @@ internal sealed class ReadRoutes(ViewerNode node, ReadBarrier barrier)
         if (revision is { } wanted)
         {
             await barrier.WaitForRevisionAsync(context, serving, wanted);
-            return (await StoreReader.FindEntryAsync(serving, name, wanted, context.RequestAborted) ?? throw NoFile(wanted, name), wanted);
+            var file = await StoreReader.FindEntryAsync(serving, name, wanted, context.RequestAborted);
+            return (file ?? throw NoFile(wanted, name), wanted);
         }
 
         var view = await barrier.ReadLatestAsync(context, serving);
         return (view.GetEntry(name) ?? throw NoFile(view.Revision.Value, name), view.Revision.Value);
     }
 
-    private static ViewerException NoFile(long revision, string path) => ViewerException.NotFound($"the file {path} does not exist at revision {revision}");
+    private static ViewerException NoFile(long revision, string path) =>
+        ViewerException.NotFound($"the file {path} does not exist at revision {revision}");
 }

@@ -2,7 +2,7 @@ using Orleans.Doozer.Runtime.Front;
 
 namespace Orleans.Doozer.Viewer.Api;
 
-/// <summary>Which files were changed last. It looks back from the newest change, and no further than it must.</summary>
+/// <summary>Finds the most recently changed files. It scans backward from the newest change until it has enough.</summary>
 internal sealed class RecentChanges(TimeProvider time)
 {
     public const int Usual = 20;
@@ -10,20 +10,20 @@ internal sealed class RecentChanges(TimeProvider time)
     private const int FirstWidth = 1000;
     private const int Wider = 8;
 
-    /// <summary>What is written all the time by the cluster, by locks and by jobs, and has pages of its own.</summary>
+    /// <summary>The directories that the cluster, locks and jobs write constantly. They have their own pages.</summary>
     private static readonly string[] Others =
         [ControlPaths.Root + "/", LockFile.Locks + "/", LockFile.Semaphores + "/", JobFiles.Directory + "/"];
 
-    // Every open page asks for the same.
+    // Every open page sends the same query, so the result is cached.
     private readonly SharedAsk<ChangesReply> _shared = new(TimeSpan.FromSeconds(1), time);
 
-    /// <summary>The newest change of each file.</summary>
+    /// <summary>Returns the newest change of each file.</summary>
     /// <param name="serving">The node.</param>
-    /// <param name="files">Which files; null for those of applications.</param>
-    /// <param name="limit">How many.</param>
+    /// <param name="files">The files to include, or null for all application files.</param>
+    /// <param name="limit">The maximum number of files.</param>
     /// <param name="atLeast">The applied revision that the result must include; an older shared result is not used.</param>
     /// <param name="head">The revision that the request reads; later changes are omitted.</param>
-    /// <param name="cancellationToken">Gives up.</param>
+    /// <param name="cancellationToken">Cancels the read.</param>
     public async Task<ChangesReply> ReadAsync(
         ServingNode serving, Glob? files, int limit, Revision atLeast, Revision head, CancellationToken cancellationToken)
     {
@@ -33,17 +33,20 @@ internal sealed class RecentChanges(TimeProvider time)
         }
 
         var all = await _shared
-            .GetAsync(serving, () => LookBackAsync(serving, head, Glob.Everything.Pattern, IsOfApplication, Most, serving.Stopped))
+            .GetAsync(
+                serving, () => LookBackAsync(serving, head, Glob.Everything.Pattern, IsOfApplication, Most, serving.Stopped))
             .WaitAsync(cancellationToken);
         return all.At >= atLeast.Value && all.At <= head.Value
             ? all with { Changes = [.. all.Changes.Take(limit)] }
             : await LookBackAsync(serving, head, Glob.Everything.Pattern, IsOfApplication, limit, cancellationToken);
     }
 
-    private static bool IsOfApplication(string path) => !Array.Exists(Others, other => path.StartsWith(other, StringComparison.Ordinal));
+    private static bool IsOfApplication(string path) =>
+        !Array.Exists(Others, other => path.StartsWith(other, StringComparison.Ordinal));
 
     private static async Task<ChangesReply> LookBackAsync(
-        ServingNode serving, Revision head, string glob, Func<string, bool> isWanted, int limit, CancellationToken cancellationToken)
+        ServingNode serving, Revision head, string glob, Func<string, bool> isWanted, int limit,
+        CancellationToken cancellationToken)
     {
         var newest = new Dictionary<string, (DoozerEvent Change, int Count)>(StringComparer.Ordinal);
         var oldest = serving.Store.Status.OldestRevision;
@@ -68,7 +71,10 @@ internal sealed class RecentChanges(TimeProvider time)
         }
 
         var room = 0;
-        var changes = newest.Values.OrderByDescending(entry => entry.Change.Revision).Take(limit).Select(entry => EventWriter.Describe(entry.Change, ref room) with { Changes = entry.Count });
+        var changes = newest.Values
+            .OrderByDescending(entry => entry.Change.Revision)
+            .Take(limit)
+            .Select(entry => EventWriter.Describe(entry.Change, ref room) with { Changes = entry.Count });
         return new(head.Value, oldest.Value, [.. changes]);
     }
 }

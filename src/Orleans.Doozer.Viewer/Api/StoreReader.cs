@@ -4,11 +4,11 @@ using Orleans.Doozer.Runtime.Front;
 
 namespace Orleans.Doozer.Viewer.Api;
 
-/// <summary>The state that a request asks for.</summary>
+/// <summary>Validates read parameters and reads the state that a request specifies.</summary>
 internal static class StoreReader
 {
     /// <summary>Returns the store as of a revision that this node has applied.</summary>
-    /// <exception cref="ViewerException">The revision is gone, or still to come.</exception>
+    /// <exception cref="ViewerException">The revision has been compacted or does not exist yet.</exception>
     public static async Task<StoreView> ReadAsync(ServingNode serving, long wanted, CancellationToken cancellationToken)
     {
         var current = serving.Store.Current;
@@ -32,13 +32,16 @@ internal static class StoreReader
         }
     }
 
-    /// <summary>A file as it was at a revision, also before the history begins, as long as nothing has happened to it since; null when there was none.</summary>
-    /// <exception cref="ViewerException">Nobody knows any more.</exception>
-    public static async Task<DoozerEntry?> FindEntryAsync(ServingNode serving, string path, long revision, CancellationToken cancellationToken) =>
+    /// <summary>Returns a file as of a revision, or null if it did not exist. The revision may precede the history if the file
+    /// did not change between that revision and the start of the history.</summary>
+    /// <exception cref="ViewerException">The file's state at that revision is no longer known.</exception>
+    public static async Task<DoozerEntry?> FindEntryAsync(
+        ServingNode serving, string path, long revision, CancellationToken cancellationToken) =>
         (await FindStateAsync(serving, path, revision, cancellationToken)).File;
 
-    /// <summary>As above, with the lease that the file was bound to, where that is still known.</summary>
-    public static async Task<(DoozerEntry? File, LeaseId Lease)> FindStateAsync(ServingNode serving, string path, long revision, CancellationToken cancellationToken)
+    /// <summary>Returns what <see cref="FindEntryAsync"/> does, and the file's lease if that is still known.</summary>
+    public static async Task<(DoozerEntry? File, LeaseId Lease)> FindStateAsync(
+        ServingNode serving, string path, long revision, CancellationToken cancellationToken)
     {
         try
         {
@@ -72,7 +75,7 @@ internal static class StoreReader
         };
     }
 
-    /// <exception cref="ViewerException">It is no path.</exception>
+    /// <exception cref="ViewerException">The path is invalid.</exception>
     public static string RequirePath(ServingNode serving, string? path)
     {
         if (DoozerPath.Describe(path, serving.Options.MaxPathLength) is { } problem)
@@ -83,25 +86,34 @@ internal static class StoreReader
         return path!;
     }
 
-    /// <exception cref="ViewerException">It is no glob.</exception>
+    /// <exception cref="ViewerException">The glob is invalid.</exception>
     public static Glob RequireGlob(string? glob) => Glob.TryParse(glob, out var parsed) ? parsed : throw new ViewerException(
-        StatusCodes.Status400BadRequest, "badPath", "invalid glob; use a path in which ? matches one character, * any characters except /, and ** any characters");
+        StatusCodes.Status400BadRequest,
+        "badPath",
+        "invalid glob; use a path in which ? matches one character, * any characters except /, and ** any characters");
 
-    /// <exception cref="ViewerException">It is out of range.</exception>
-    public static int RequireLimit(int? limit, int usual, int most) => limit is null ? usual
-        : limit >= 1 && limit <= most ? limit.Value : throw ViewerException.BadRequest($"the limit must be between 1 and {most}");
+    /// <exception cref="ViewerException">The limit is out of range.</exception>
+    public static int RequireLimit(int? limit, int usual, int most) => limit switch
+    {
+        null => usual,
+        >= 1 when limit <= most => limit.Value,
+        _ => throw ViewerException.BadRequest($"the limit must be between 1 and {most}"),
+    };
 
-    /// <summary>A file; null when there is none.</summary>
-    public static FileInfoReply? FindFile(StoreView view, string path) => view.GetEntry(path) is { } file ? Describe(file, view.Revision.Value) : null;
+    /// <summary>Returns a file's JSON representation, or null if the file does not exist.</summary>
+    public static FileInfoReply? FindFile(StoreView view, string path) =>
+        view.GetEntry(path) is { } file ? Describe(file, view.Revision.Value) : null;
 
-    /// <summary>A file as it was read at a revision.</summary>
+    /// <summary>Converts a file that was read at revision <paramref name="at"/> to its JSON representation.</summary>
     public static FileInfoReply Describe(DoozerEntry file, long at)
     {
         var value = ValuePreview.Of(file.Value.Span, ValuePreview.FileBytes);
-        return new(at, file.Path, file.Revision.Value, value.Length, value.Encoding, value.Value, value.Truncated, file.Time?.ToUnixTimeMilliseconds(), file.Author);
+        return new(
+            at, file.Path, file.Revision.Value, value.Length, value.Encoding, value.Value, value.Truncated,
+            file.Time?.ToUnixTimeMilliseconds(), file.Author);
     }
 
-    /// <summary>A child of a directory as it is now.</summary>
+    /// <summary>Returns the JSON representation of a directory entry in a view.</summary>
     public static TreeEntry Describe(StoreView view, string directory, string name)
     {
         var stat = view.Stat(DoozerPath.Combine(directory, name));

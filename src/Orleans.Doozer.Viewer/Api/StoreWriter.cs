@@ -5,25 +5,23 @@ using Orleans.Doozer.Viewer.Access;
 
 namespace Orleans.Doozer.Viewer.Api;
 
-/// <summary>A change of one file that says what it replaces.</summary>
-/// <param name="Path">The file.</param>
-/// <param name="Revision">The revision that it has; 0 when there is none.</param>
-/// <param name="Value">What it is to hold; null deletes it.</param>
-/// <param name="Lease">With what it vanishes.</param>
+/// <summary>A conditional change of one file.</summary>
+/// <param name="Path">The file's path.</param>
+/// <param name="Revision">The expected revision, or 0 if the file must not exist.</param>
+/// <param name="Value">The new value, or null to delete the file.</param>
+/// <param name="Lease">The lease to attach the file to.</param>
 internal sealed record FileChange(string Path, long Revision, ReadOnlyMemory<byte>? Value, LeaseId Lease = default);
 
-/// <summary>Writes, in one step with the comparison, so that nobody comes in between; all changes or none.</summary>
+/// <summary>Writes files with an atomic compare-and-swap: either all changes are applied, or none.</summary>
 internal static class StoreWriter
 {
-    /// <summary>Once sent it is carried out, whether the caller waits or not.</summary>
-    /// <param name="context">Whose request it is.</param>
-    /// <param name="serving">The node.</param>
-    /// <param name="changes">What to change.</param>
-    /// <param name="checks">Revisions of other files on which it rests.</param>
-    /// <returns>The revision; null when one of the files has another one, and nothing was changed.</returns>
-    /// <exception cref="ViewerException">It was refused.</exception>
+    /// <summary>Applies <paramref name="changes"/> if their files and those in <paramref name="checks"/> have the expected
+    /// revisions. Once submitted, the write continues even if the client disconnects.</summary>
+    /// <returns>The new revision, or null if there was a conflict and nothing was changed.</returns>
+    /// <exception cref="ViewerException">The write was rejected.</exception>
     public static async Task<long?> WriteAsync(
-        HttpContext context, ServingNode serving, IReadOnlyList<FileChange> changes, IReadOnlyList<(string Path, long Revision)> checks)
+        HttpContext context, ServingNode serving, IReadOnlyList<FileChange> changes,
+        IReadOnlyList<(string Path, long Revision)> checks)
     {
         var token = TokenLimits.CallerOf(context).Token;
         var request = CreateRequest(context, serving, token?.Token, ToTransaction(changes, checks));

@@ -3,20 +3,20 @@ using System.Text.Unicode;
 
 namespace Orleans.Doozer.Viewer.Api;
 
-/// <summary>The beginning of a value in JSON: as text where it is text, else as base64.</summary>
+/// <summary>A prefix of a value for JSON, encoded as text if it is text and as base64 otherwise.</summary>
 internal readonly record struct ValuePreview(int Length, string Encoding, string Value, bool Truncated)
 {
-    /// <summary>Of a file, and in its history.</summary>
+    /// <summary>The preview size for a file and for the versions in its history.</summary>
     public const int FileBytes = 64 * 1024;
 
-    /// <summary>In events.</summary>
+    /// <summary>The preview size for an event.</summary>
     public const int EventBytes = 1024;
 
     private const string Text = "text";
     private const string Base64 = "base64";
     private const int LongestRune = 4;
 
-    /// <summary>At most so many bytes of a value.</summary>
+    /// <summary>Creates a preview of at most <paramref name="bytes"/> bytes.</summary>
     public static ValuePreview Of(ReadOnlySpan<byte> value, int bytes)
     {
         var truncated = value.Length > bytes;
@@ -27,8 +27,8 @@ internal readonly record struct ValuePreview(int Length, string Encoding, string
             : new(value.Length, Base64, Convert.ToBase64String(shown), truncated);
     }
 
-    /// <summary>Reads a value that somebody sends.</summary>
-    /// <exception cref="ViewerException">It is not what its encoding says.</exception>
+    /// <summary>Decodes a value that a client sent.</summary>
+    /// <exception cref="ViewerException">The encoding is unknown, or the value is not valid in it.</exception>
     public static byte[] Parse(string encoding, string value)
     {
         switch (encoding)
@@ -45,14 +45,15 @@ internal readonly record struct ValuePreview(int Length, string Encoding, string
         }
     }
 
-    /// <summary>A cut may have gone through a character.</summary>
+    /// <summary>Removes a trailing UTF-8 sequence that truncation has left incomplete.</summary>
     private static ReadOnlySpan<byte> WithoutBrokenEnd(ReadOnlySpan<byte> cut)
     {
         for (var back = 1; back <= LongestRune && back <= cut.Length; back++)
         {
             if ((cut[^back] & 0xC0) != 0x80)
             {
-                var whole = Rune.DecodeFromUtf8(cut[^back..], out _, out var used) == System.Buffers.OperationStatus.Done && used == back;
+                var status = Rune.DecodeFromUtf8(cut[^back..], out _, out var used);
+                var whole = status == System.Buffers.OperationStatus.Done && used == back;
                 return whole ? cut : cut[..^back];
             }
         }

@@ -9,7 +9,7 @@ using Orleans.Doozer.Viewer.Live;
 
 namespace Orleans.Doozer.Viewer.Api;
 
-/// <summary>How everything is written as JSON.</summary>
+/// <summary>The source-generated JSON serializer for all requests, responses and WebSocket frames.</summary>
 [JsonSourceGenerationOptions(
     JsonSerializerDefaults.Web, DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull)]
 [JsonSerializable(typeof(ErrorReply))]
@@ -40,14 +40,14 @@ namespace Orleans.Doozer.Viewer.Api;
 [JsonSerializable(typeof(SeriesFrame))]
 internal sealed partial class ViewerJson : JsonSerializerContext
 {
-    // The generated Default escapes all that is not ASCII. This one still escapes what means something in HTML.
+    // The generated Default escapes all non-ASCII characters. This instance keeps them but escapes HTML-sensitive ones.
     public static ViewerJson Shapes { get; } = new(new JsonSerializerOptions(JsonSerializerDefaults.Web)
     {
         DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull,
         Encoder = JavaScriptEncoder.Create(UnicodeRanges.All),
     });
 
-    /// <exception cref="ViewerException">The body is not that JSON.</exception>
+    /// <exception cref="ViewerException">The body is not valid JSON for the type.</exception>
     public static async Task<T> ReadAsync<T>(HttpRequest request, JsonTypeInfo<T> type)
         where T : class
     {

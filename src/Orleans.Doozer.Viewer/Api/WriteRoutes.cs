@@ -6,10 +6,10 @@ using Orleans.Doozer.Viewer.Access;
 
 namespace Orleans.Doozer.Viewer.Api;
 
-/// <summary>Changing files, never blindly: one, or several together.</summary>
+/// <summary>The routes that change one file or several atomically. Every write is conditional on a revision.</summary>
 internal sealed class WriteRoutes(ViewerNode node)
 {
-    /// <summary>Each change is a condition and a write.</summary>
+    /// <summary>Each change uses two parts of a transaction: a condition and a write.</summary>
     public const int ChangesMax = DoozerTransaction.MaxParts / 2;
 
     public void Map(IEndpointRouteBuilder routes)
@@ -32,7 +32,8 @@ internal sealed class WriteRoutes(ViewerNode node)
             throw ViewerException.BadRequest("encoding and value must be strings; an empty file has the value \"\"");
         }
 
-        await WriteAsync(context, serving, new(file, body.Revision, ValuePreview.Parse(body.Encoding, body.Value), ParseLease(body.Lease)));
+        var value = ValuePreview.Parse(body.Encoding, body.Value);
+        await WriteAsync(context, serving, new(file, body.Revision, value, ParseLease(body.Lease)));
     }
 
     private async Task PutRawAsync(HttpContext context, string? path, long? revision, string? lease)
@@ -40,10 +41,12 @@ internal sealed class WriteRoutes(ViewerNode node)
         var serving = node.Require();
         var file = StoreReader.RequirePath(serving, path);
         RequireWholeValue(context.Request);
-        var seen = revision ?? throw ViewerException.BadRequest("the parameter revision is missing; send the file's current revision, or 0 to create it");
+        var seen = revision ?? throw ViewerException.BadRequest(
+            "the parameter revision is missing; send the file's current revision, or 0 to create it");
         using var value = new MemoryStream();
         await context.Request.Body.CopyToAsync(value, context.RequestAborted);
-        await WriteAsync(context, serving, new(file, seen, value.GetBuffer().AsMemory(0, (int)value.Length), ParseLease(lease)));
+        var content = value.GetBuffer().AsMemory(0, (int)value.Length);
+        await WriteAsync(context, serving, new(file, seen, content, ParseLease(lease)));
     }
 
     private async Task DeleteAsync(HttpContext context, string? path, long? revision)
@@ -72,15 +75,20 @@ internal sealed class WriteRoutes(ViewerNode node)
         var message = stat.IsDirectory ? $"{change.Path} is a directory now; nothing was changed"
             : stat.IsFile ? $"revision conflict: {change.Path} is now at revision {stat.Revision}; nothing was changed"
             : $"{change.Path} does not exist, or is below a file; nothing was changed";
-        await ErrorWriter.WriteAsync(context, Conflict(message), StoreReader.FindFile(view, change.Path), stat.IsDirectory ? true : null);
+        await ErrorWriter.WriteAsync(
+            context, Conflict(message), StoreReader.FindFile(view, change.Path), stat.IsDirectory ? true : null);
     }
 
     private async Task CommitAsync(HttpContext context)
     {
         var serving = node.Require();
         var body = await ViewerJson.ReadAsync(context.Request, ViewerJson.Shapes.TransactionBody);
-        var changes = (body.Changes ?? throw ViewerException.BadRequest("changes must be a list")).Select(change => Parse(serving, change)).ToList();
-        var checks = (body.Checks ?? []).Select(check => (StoreReader.RequirePath(serving, check?.Path), check!.Revision)).ToList();
+        var changes = (body.Changes ?? throw ViewerException.BadRequest("changes must be a list"))
+            .Select(change => Parse(serving, change))
+            .ToList();
+        var checks = (body.Checks ?? [])
+            .Select(check => (StoreReader.RequirePath(serving, check?.Path), check!.Revision))
+            .ToList();
         if (changes.Count == 0 || (2 * changes.Count) + checks.Count > DoozerTransaction.MaxParts)
         {
             throw ViewerException.BadRequest($"a transaction has 1 to {ChangesMax} changes; two checks count as one change");
@@ -96,20 +104,28 @@ internal sealed class WriteRoutes(ViewerNode node)
         RequireSeen(change!.Revision);
         if (change.Delete == true ? change.Value is not null || change.Revision == 0 : change.Value is null)
         {
-            throw ViewerException.BadRequest($"the change of {path} must have a value, or \"delete\":true and the revision that it deletes");
+            throw ViewerException.BadRequest(
+                $"the change of {path} must have a value, or \"delete\":true and the revision that it deletes");
         }
 
-        return new(path, change.Revision, change.Value is null ? null : ValuePreview.Parse(change.Encoding ?? "text", change.Value), ParseLease(change.Lease));
+        return new(
+            path,
+            change.Revision,
+            change.Value is null ? null : ValuePreview.Parse(change.Encoding ?? "text", change.Value),
+            ParseLease(change.Lease));
     }
 
-    /// <summary>Gives files the values that they had at a revision, or deletes those that were not there.</summary>
+    /// <summary>Restores files to their values at a revision, and deletes those that did not exist then.</summary>
     private async Task RestoreAsync(HttpContext context)
     {
         var serving = node.Require();
         var body = await ViewerJson.ReadAsync(context.Request, ViewerJson.Shapes.RestoreBody);
         if (body.Files is not { Length: > 0 and <= ChangesMax } files)
         {
-            throw new ViewerException(StatusCodes.Status413PayloadTooLarge, "limit", $"one transaction restores 1 to {ChangesMax} files; choose a smaller directory");
+            throw new ViewerException(
+                StatusCodes.Status413PayloadTooLarge,
+                "limit",
+                $"one transaction restores 1 to {ChangesMax} files; choose a smaller directory");
         }
 
         if (body.Revision > serving.Store.Current.Revision.Value)
@@ -127,7 +143,8 @@ internal sealed class WriteRoutes(ViewerNode node)
             var (then, lease) = await StoreReader.FindStateAsync(serving, path, body.Revision, context.RequestAborted);
             if (ControlFiles.Contains(path) || !lease.IsNone)
             {
-                throw ViewerException.BadRequest($"cannot restore {path}: {(lease.IsNone ? "it is a cluster control file" : "it was ephemeral and would never expire")}");
+                var reason = lease.IsNone ? "it is a cluster control file" : "it was ephemeral and would never expire";
+                throw ViewerException.BadRequest($"cannot restore {path}: {reason}");
             }
 
             if (then is null && file.Revision == 0)
@@ -141,7 +158,8 @@ internal sealed class WriteRoutes(ViewerNode node)
         await WriteAllAsync(context, serving, changes, []);
     }
 
-    private static async Task WriteAllAsync(HttpContext context, ServingNode serving, List<FileChange> changes, List<(string Path, long Revision)> checks)
+    private static async Task WriteAllAsync(
+        HttpContext context, ServingNode serving, List<FileChange> changes, List<(string Path, long Revision)> checks)
     {
         if (await StoreWriter.WriteAsync(context, serving, changes, checks) is { } revision)
         {
@@ -150,13 +168,20 @@ internal sealed class WriteRoutes(ViewerNode node)
         }
 
         var view = await serving.Store.ReadAsync(DoozerRead.Linearizable, context.RequestAborted);
-        var other = changes.Select(static change => (change.Path, change.Revision)).Concat(checks).Where(seen => view.Stat(seen.Path).Revision.Value != seen.Revision).Select(static seen => seen.Path).Take(5).ToList();
-        await ErrorWriter.WriteAsync(context, Conflict(other.Count == 0 ? "a file was modified concurrently, or one path is below another; nothing was changed"
-            : $"revision conflict on {string.Join(", ", other)}; nothing was changed"));
+        var conflicts = changes.Select(static change => (change.Path, change.Revision)).Concat(checks)
+            .Where(seen => view.Stat(seen.Path).Revision.Value != seen.Revision)
+            .Select(static seen => seen.Path)
+            .Take(5)
+            .ToList();
+        var message = conflicts.Count == 0
+            ? "a file was modified concurrently, or one path is below another; nothing was changed"
+            : $"revision conflict on {string.Join(", ", conflicts)}; nothing was changed";
+        await ErrorWriter.WriteAsync(context, Conflict(message));
     }
 
     private static Task AnswerAsync(HttpContext context, long revision) =>
-        context.Response.WriteAsJsonAsync(new WriteResult(revision), ViewerJson.Shapes.WriteResult, cancellationToken: context.RequestAborted);
+        context.Response.WriteAsJsonAsync(
+            new WriteResult(revision), ViewerJson.Shapes.WriteResult, cancellationToken: context.RequestAborted);
 
     private static ViewerException Conflict(string message) => new(StatusCodes.Status409Conflict, "conflict", message);
 

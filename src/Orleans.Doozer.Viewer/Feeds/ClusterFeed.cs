@@ -62,7 +62,7 @@ internal sealed class ClusterFeed(TimeProvider time)
         };
     }
 
-    /// <summary>What the store's files say of a node.</summary>
+    /// <summary>Describes a node from its control files in the store.</summary>
     private static ClusterNode Describe(StoreView? view, NodeId node, string? slot) => new()
     {
         Node = node.Value,
@@ -80,7 +80,13 @@ internal sealed class ClusterFeed(TimeProvider time)
     private static ClusterNode Describe(ClusterNode known, NodeStatus status, long applied) => known with
     {
         Reachable = true,
-        Role = !status.HasJoined ? "joining" : status.Leader == status.Node ? "leader" : status.IsVoter ? "voter" : "follower",
+        Role = status switch
+        {
+            { HasJoined: false } => "joining",
+            _ when status.Leader == status.Node => "leader",
+            { IsVoter: true } => "voter",
+            _ => "follower",
+        },
         Address = status.Address,
         Hostname = status.HostName,
         Version = status.Version,
@@ -104,8 +110,9 @@ internal sealed class ClusterFeed(TimeProvider time)
         FreeBytes = status.FreeBytes,
     };
 
-    private static string? Text(StoreView? view, NodeId node, string name) =>
-        view is not null && ControlFiles.Text(view, ControlFiles.NodeFile(node, name)) is { } text
-            ? text.Length <= TextMax ? text : text[..TextMax]
-            : null;
+    private static string? Text(StoreView? view, NodeId node, string name)
+    {
+        var text = view is null ? null : ControlFiles.Text(view, ControlFiles.NodeFile(node, name));
+        return text is { Length: > TextMax } ? text[..TextMax] : text;
+    }
 }

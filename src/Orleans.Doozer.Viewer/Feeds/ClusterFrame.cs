@@ -1,7 +1,8 @@
 namespace Orleans.Doozer.Viewer.Feeds;
 
 internal sealed record ClusterFrame(
-    string Type, long At, string ClusterName, string ClusterId, string Store, string Self, string? Leader, IReadOnlyList<ClusterNode> Nodes)
+    string Type, long At, string ClusterName, string ClusterId, string Store, string Self, string? Leader,
+    IReadOnlyList<ClusterNode> Nodes)
 {
     public required string Standing { get; init; }
 

@@ -4,8 +4,9 @@ using Orleans.Doozer.Viewer.Live;
 
 namespace Orleans.Doozer.Viewer.Feeds;
 
-/// <summary>The feeds of one page. A feed that waits for a node that does not answer holds nothing else up.</summary>
-internal sealed class FeedPump(ServingNode serving, ClusterFeed cluster, LockFeed locks, PaxosFeed paxos, Series series, TimeProvider time)
+/// <summary>Polls the feeds of one page. A feed that waits for an unresponsive node does not block the others.</summary>
+internal sealed class FeedPump(
+    ServingNode serving, ClusterFeed cluster, LockFeed locks, PaxosFeed paxos, Series series, TimeProvider time)
 {
     private readonly PaxosCursor _paxos = new();
     private readonly Feed _clusterFeed = new(FeedKinds.Cluster, TimeSpan.FromSeconds(1));
@@ -14,11 +15,11 @@ internal sealed class FeedPump(ServingNode serving, ClusterFeed cluster, LockFee
     private readonly Feed _seriesFeed = new(FeedKinds.Series, TimeSpan.FromSeconds(1));
     private long _seriesTold;
 
-    /// <summary>Begins what is due and takes what is ready.</summary>
-    /// <param name="wanted">The feeds that the page wants.</param>
-    /// <param name="wake">The questions that are under way.</param>
-    /// <param name="rest">Until the next one is due; shortened if need be.</param>
-    /// <returns>Frames to send.</returns>
+    /// <summary>Starts the queries that are due and collects the results of completed ones.</summary>
+    /// <param name="wanted">The feeds that the page has subscribed to.</param>
+    /// <param name="wake">Receives the queries that are still in flight.</param>
+    /// <param name="rest">The time that the caller may sleep; reduced to when the next query is due.</param>
+    /// <returns>The frames to send.</returns>
     public List<byte[]> Step(FeedKinds wanted, List<Task> wake, ref TimeSpan rest)
     {
         var frames = new List<byte[]>();
@@ -51,7 +52,7 @@ internal sealed class FeedPump(ServingNode serving, ClusterFeed cluster, LockFee
             return;
         }
 
-        // A failure here is a bug: it is not hidden, it ends the page's connection.
+        // An exception here is a bug, so it propagates and closes the page's connection.
         if (feed.Asked?.GetAwaiter().GetResult() is { } frame)
         {
             frames.Add(frame);
@@ -92,10 +93,10 @@ internal sealed class FeedPump(ServingNode serving, ClusterFeed cluster, LockFee
 
         public TimeSpan Interval => interval;
 
-        /// <summary>The answer that is waited for.</summary>
+        /// <summary>Gets or sets the in-flight query.</summary>
         public Task<byte[]?>? Asked { get; set; }
 
-        /// <summary>When it was last asked.</summary>
+        /// <summary>Gets or sets the timestamp at which the last query started.</summary>
         public long? BegunAt { get; set; }
     }
 }

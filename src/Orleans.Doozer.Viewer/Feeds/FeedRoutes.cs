@@ -6,14 +6,16 @@ using Orleans.Doozer.Viewer.Api;
 
 namespace Orleans.Doozer.Viewer.Feeds;
 
-/// <summary>The feeds, once each: for scripts, and for a page that has no socket yet.</summary>
+/// <summary>The routes that return one frame of a feed, for scripts and for pages without a WebSocket yet.</summary>
 internal sealed class FeedRoutes(ViewerNode node, ReadBarrier barrier, ClusterFeed cluster, LockFeed locks, Series series)
 {
     public void Map(IEndpointRouteBuilder routes)
     {
         routes.MapMethods("/api/cluster", ApiRouting.ReadMethods, ClusterAsync).WithMetadata(Needs.Read);
         routes.MapMethods("/api/locks", ApiRouting.ReadMethods, (Delegate)LocksAsync).WithMetadata(Needs.Read);
-        routes.MapMethods("/api/series", ApiRouting.ReadMethods, () => TypedResults.Json(series.After(0), ViewerJson.Shapes.SeriesFrame))
+        routes
+            .MapMethods(
+                "/api/series", ApiRouting.ReadMethods, () => TypedResults.Json(series.After(0), ViewerJson.Shapes.SeriesFrame))
             .WithMetadata(Needs.Read);
     }
 

@@ -2,8 +2,8 @@ using System.Numerics;
 
 namespace Orleans.Doozer.Viewer.Feeds;
 
-/// <summary>The latencies of one second: counters for ranges that grow by an eighth of a power of two, from a microsecond to some
-/// minutes. Any thread counts, without a lock or an allocation.</summary>
+/// <summary>A histogram of one second's latencies, with eight buckets per power of two, from a microsecond to a few minutes.
+/// Recording is thread-safe, lock-free and allocation-free.</summary>
 internal sealed class LatencyWindow
 {
     private const int StepsPerDouble = 8;
@@ -18,7 +18,7 @@ internal sealed class LatencyWindow
         Interlocked.Increment(ref _counts[Math.Min(((power - 3) * StepsPerDouble) + step, _counts.Length - 1)]);
     }
 
-    /// <summary>What was counted since the last call: how many, the median and the 99th percentile in milliseconds.</summary>
+    /// <summary>Returns the count, p50 and p99 (in milliseconds) since the last call, and resets the histogram.</summary>
     public (long Count, double? P50, double? P99) Take()
     {
         Span<long> counts = stackalloc long[_counts.Length];
@@ -40,7 +40,7 @@ internal sealed class LatencyWindow
             rank -= counts[i];
             if (rank <= 0)
             {
-                // The middle of the range.
+                // The result is the midpoint of the bucket.
                 var from = (1 << (i / StepsPerDouble)) * (1.0 + ((i % StepsPerDouble) / (double)StepsPerDouble));
                 var width = (1 << (i / StepsPerDouble)) / (double)StepsPerDouble;
                 return Math.Round((from + (width / 2)) / 1000, 4);

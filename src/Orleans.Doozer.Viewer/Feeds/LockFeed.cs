@@ -2,7 +2,8 @@ using Orleans.Doozer.Grains;
 
 namespace Orleans.Doozer.Viewer.Feeds;
 
-/// <summary>Who holds and who waits for what; the time that leases have left is asked from the leader, who alone knows it.</summary>
+/// <summary>Reports the holders and waiters of locks. The remaining time of leases comes from the leader, which is the only node
+/// that tracks it.</summary>
 internal sealed class LockFeed(TimeProvider time)
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(1);
@@ -20,9 +21,12 @@ internal sealed class LockFeed(TimeProvider time)
         var (left, problem) = leases.Length == 0 ? ([], null)
             : askLeader ? await AskLeaderAsync(serving, leases)
             : ([], "this response comes from local state, and only the leader tracks the remaining time of leases");
+        LockInfo WithRemainingTime(LockInfo held) =>
+            held with { Queue = [.. held.Queue.Select(entry => entry with { Lease = AddLeft(entry.Lease, left) })] };
+
         return new(
-            "locks", time.GetUtcNow().ToUnixTimeMilliseconds(), view.Revision.Value, view.Stat(LeaseId.Directory).Length, count, waiting, problem,
-            [.. locks.Select(held => held with { Queue = [.. held.Queue.Select(place => place with { Lease = AddLeft(place.Lease, left) })] })]);
+            "locks", time.GetUtcNow().ToUnixTimeMilliseconds(), view.Revision.Value, view.Stat(LeaseId.Directory).Length,
+            count, waiting, problem, [.. locks.Select(WithRemainingTime)]);
     }
 
     private static LeaseInfo? AddLeft(LeaseInfo? lease, Dictionary<string, int> left) =>

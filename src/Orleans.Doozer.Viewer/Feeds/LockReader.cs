@@ -4,8 +4,8 @@ using Orleans.Doozer.Viewer.Api;
 
 namespace Orleans.Doozer.Viewer.Feeds;
 
-/// <summary>Reads who holds and who waits for what from the store's files (<see cref="LockFile"/>). However many there are, it tells the first of them, and
-/// counts the others.</summary>
+/// <summary>Reads the holders and waiters of locks from the store's files (<see cref="LockFile"/>). It lists a bounded number of
+/// them and only counts the rest.</summary>
 internal sealed class LockReader(StoreView view)
 {
     private const int LocksMax = 100;
@@ -14,12 +14,16 @@ internal sealed class LockReader(StoreView view)
     private const int TextMax = 256;
     private const string Elections = LockQueueFiles.EscapedElectionPrefix;
 
-    /// <summary>Those for which somebody waits first, then by name.</summary>
+    /// <summary>Returns the totals and the first locks: contended locks first, then ordered by name.</summary>
     public (int Count, int Waiting, IReadOnlyList<LockInfo> Shown) Read()
     {
         var queues = ListQueues(LockFile.Locks).Concat(ListQueues(LockFile.Semaphores)).ToList();
-        var shown = queues.OrderByDescending(queue => queue.Waiting > 0).ThenBy(queue => queue.Path, StringComparer.Ordinal).Take(LocksMax);
-        var others = new[] { LockFile.Locks, LockFile.Semaphores }.Sum(directory => Math.Max(0, CountNames(directory) - CountedMax));
+        var shown = queues
+            .OrderByDescending(queue => queue.Waiting > 0)
+            .ThenBy(queue => queue.Path, StringComparer.Ordinal)
+            .Take(LocksMax);
+        var others = new[] { LockFile.Locks, LockFile.Semaphores }
+            .Sum(directory => Math.Max(0, CountNames(directory) - CountedMax));
         return (queues.Count + others, queues.Sum(queue => queue.Waiting ?? 0), [.. shown.Select(Describe)]);
     }
 
@@ -33,7 +37,7 @@ internal sealed class LockReader(StoreView view)
         var own = CountNames(path) - (shared > 0 ? 1 : 0);
         if (isSemaphore)
         {
-            // How many may hold it is known to its clients only.
+            // Only a semaphore's clients know its capacity, so holders and waiters cannot be distinguished.
             return new(path, own, null);
         }
 
@@ -74,11 +78,18 @@ internal sealed class LockReader(StoreView view)
             since?.ToUnixTimeMilliseconds(), Shorten(owner), lease.IsNone ? null : Describe(lease));
     }
 
-    private LeaseInfo Describe(LeaseId lease) => view.GetEntry(lease.Path) is { } file
-        ? new(lease.ToString(), Shorten(LeaseFile.ReadOwner(file.Value.Span)), LeaseFile.TryReadTime(file.Value.Span, out var timeMs) ? timeMs : null)
-        : new(lease.ToString(), null, null);
+    private LeaseInfo Describe(LeaseId lease)
+    {
+        if (view.GetEntry(lease.Path) is not { } file)
+        {
+            return new(lease.ToString(), null, null);
+        }
 
-    /// <summary>Nothing that an earlier leader left behind: what counts is bound to the lease of the one who leads.</summary>
+        var owner = Shorten(LeaseFile.ReadOwner(file.Value.Span));
+        return new(lease.ToString(), owner, LeaseFile.TryReadTime(file.Value.Span, out var timeMs) ? timeMs : null);
+    }
+
+    /// <summary>Returns the value attached to the current leader's lease. A value from an earlier leader is ignored.</summary>
     private PublishedValue? FindPublished(string election, LeaseId lease)
     {
         var path = DoozerPath.Combine(LockFile.Leaders, election);
@@ -93,9 +104,9 @@ internal sealed class LockReader(StoreView view)
 
     private static string Shorten(string text) => text.Length <= TextMax ? text : text[..TextMax];
 
-    /// <summary>How many want one lock.</summary>
-    /// <param name="Path">Its directory.</param>
-    /// <param name="Count">How many hold it or wait.</param>
-    /// <param name="Waiting">How many of them wait; null for a semaphore.</param>
+    /// <summary>The size of one lock's queue.</summary>
+    /// <param name="Path">The lock's directory.</param>
+    /// <param name="Count">The number of holders and waiters.</param>
+    /// <param name="Waiting">The number of waiters, or null for a semaphore.</param>
     private sealed record Queue(string Path, int Count, int? Waiting);
 }

@@ -4,7 +4,7 @@ using Orleans.Doozer.Runtime.Diagnostics;
 
 namespace Orleans.Doozer.Viewer.Feeds;
 
-/// <summary>What one page was told of the protocol: each event once, each count from its last frame on.</summary>
+/// <summary>One page's position in the Paxos feed. Each event is sent once, and counts are relative to the last frame.</summary>
 internal sealed class PaxosCursor
 {
     private const int EventsPerNode = 400;
@@ -38,11 +38,15 @@ internal sealed class PaxosCursor
             return node;
         }
 
-        // At first: what is kept. After the node's silo started anew its numbers and counts begin again.
+        // The first frame starts with the retained events. So does the first after a silo restart, which resets the numbers.
         var told = _told.TryGetValue(account.Node, out var before) && before.Last <= account.Last
             ? before
             : (Last: account.Last - account.Events.Count, Counts: account.Counts);
-        var fresh = account.Events.Where(happened => happened.Number > told.Last).TakeLast(EventsPerNode).Select(Describe).ToList();
+        var fresh = account.Events
+            .Where(happened => happened.Number > told.Last)
+            .TakeLast(EventsPerNode)
+            .Select(Describe)
+            .ToList();
         _told[account.Node] = (account.Last, account.Counts);
         return node with
         {
@@ -64,7 +68,7 @@ internal sealed class PaxosCursor
         var counts = new Dictionary<string, long>(StringComparer.Ordinal);
         for (var kind = 0; kind < Math.Min(now.Count, Names.Length); kind++)
         {
-            // They begin at 0 again when the node had stopped to look.
+            // Counts restart at 0 after the node has stopped recording.
             var count = kind < before.Count && now[kind] >= before[kind] ? now[kind] - before[kind] : now[kind];
             if (count > 0)
             {
@@ -80,7 +84,7 @@ internal sealed class PaxosCursor
         happened.At.ToUnixTimeMilliseconds(),
         // A newer version may know kinds that this one does not.
         (int)happened.Kind < Names.Length ? Names[(int)happened.Kind] : "unknown",
-        happened.IsIncoming is { } incoming ? incoming ? "in" : "out" : null,
+        happened.IsIncoming switch { true => "in", false => "out", null => null },
         JsonNames.Of(happened.Peer),
         JsonNames.Of(happened.Ballot),
         happened.Slot == Slot.Zero ? null : happened.Slot.Value,

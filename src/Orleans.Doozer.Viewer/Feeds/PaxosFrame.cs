@@ -34,5 +34,5 @@ internal sealed record PaxosNode
 }
 
 internal sealed record PaxosEvent(
-    long N, long At, string Kind, string? Way, string? Peer, string? Ballot, long? Slot, string? Promised, int? Bytes, int? Entries,
-    bool? Granted, IReadOnlyList<string>? Voters);
+    long N, long At, string Kind, string? Way, string? Peer, string? Ballot, long? Slot, string? Promised, int? Bytes,
+    int? Entries, bool? Granted, IReadOnlyList<string>? Voters);

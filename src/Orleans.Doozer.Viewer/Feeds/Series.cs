@@ -9,7 +9,7 @@ internal sealed record SeriesPoint(
     long At, long Writes, long WriteFailures, double? WriteP50, double? WriteP99, long Reads, double? ReadP50, double? ReadP99,
     long WatchEvents, long Syncs, double? SyncP50, double? SyncP99, long Revisions);
 
-/// <summary>The last five minutes of this node, second by second, from the instruments of <see cref="DoozerMetrics"/>.</summary>
+/// <summary>Records this node's <see cref="DoozerMetrics"/> for the last five minutes, with one point per second.</summary>
 internal sealed class Series : IDisposable
 {
     private const int Kept = 300;
@@ -24,7 +24,7 @@ internal sealed class Series : IDisposable
     private long _watchEvents;
     private long _revision;
 
-    /// <summary>The points after a moment, in order.</summary>
+    /// <summary>Returns the points after a Unix time in milliseconds, oldest first.</summary>
     public SeriesFrame After(long at)
     {
         lock (_lock)
@@ -33,7 +33,7 @@ internal sealed class Series : IDisposable
         }
     }
 
-    /// <summary>A second is over.</summary>
+    /// <summary>Adds the point for the second that has just elapsed.</summary>
     public void Advance(ServingNode? serving, DateTimeOffset now)
     {
         if (serving is null)
@@ -48,8 +48,12 @@ internal sealed class Series : IDisposable
         var (reads, readP50, readP99) = _reads.Take();
         var (syncs, syncP50, syncP99) = _syncs.Take();
         var point = new SeriesPoint(
-            now.ToUnixTimeMilliseconds(), writes, Interlocked.Exchange(ref _failures, 0), writeP50, writeP99, reads, readP50, readP99,
-            Interlocked.Exchange(ref _watchEvents, 0), syncs, syncP50, syncP99, _revision == 0 ? 0 : Math.Max(0, revision - _revision));
+            now.ToUnixTimeMilliseconds(),
+            writes, Interlocked.Exchange(ref _failures, 0), writeP50, writeP99,
+            reads, readP50, readP99,
+            Interlocked.Exchange(ref _watchEvents, 0),
+            syncs, syncP50, syncP99,
+            _revision == 0 ? 0 : Math.Max(0, revision - _revision));
         _revision = revision;
         lock (_lock)
         {

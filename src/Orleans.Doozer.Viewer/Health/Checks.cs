@@ -5,10 +5,10 @@ using Orleans.Doozer.Runtime.Diagnostics;
 
 namespace Orleans.Doozer.Viewer.Health;
 
-/// <summary>The named checks. Anybody may ask, so what costs something is asked at most once a second for all.</summary>
+/// <summary>The named health checks. Probes are unauthenticated, so expensive checks run at most once a second.</summary>
 internal sealed class Checks(ViewerNode node, DoozerViewerOptions options, TimeProvider time)
 {
-    // A follower that serves is always some slots behind; this much is what disqualifies a candidate too.
+    // A healthy follower always lags by a few slots. This is the same lag that disqualifies a candidate.
     private const long LagSlots = 1024;
     private static readonly TimeSpan Fresh = TimeSpan.FromSeconds(1);
     private readonly SharedAsk<HealthCheckResult> _loop = new(Fresh, time);
@@ -29,7 +29,8 @@ internal sealed class Checks(ViewerNode node, DoozerViewerOptions options, TimeP
         Add(checks, "certificate", HealthRoutes.Ready, check => Task.FromResult(check.Certificate()));
     }
 
-    private static void Add(IHealthChecksBuilder checks, string name, string tag, Func<Checks, Task<HealthCheckResult>> check) =>
+    private static void Add(
+        IHealthChecksBuilder checks, string name, string tag, Func<Checks, Task<HealthCheckResult>> check) =>
         checks.Add(new HealthCheckRegistration(name, services => new Check(check, services), failureStatus: null, tags: [tag]));
 
     private static HealthCheckResult NotReady => Bad("the node is not ready");
@@ -89,12 +90,21 @@ internal sealed class Checks(ViewerNode node, DoozerViewerOptions options, TimeP
         ? HasNone(serving, NodeProblems.DiskFull, NodeProblems.DiskFailing)
         : HealthCheckResult.Healthy();
 
-    private HealthCheckResult CaughtUp() => node.State.Serving?.Store.Status is not { HasJoined: true } status ? Joined()
-        : status.Decided - status.Applied is var lag && lag > LagSlots ? Bad($"this node is {lag} slots behind")
-        : HealthCheckResult.Healthy();
+    private HealthCheckResult CaughtUp()
+    {
+        if (node.State.Serving?.Store.Status is not { HasJoined: true } status)
+        {
+            return Joined();
+        }
+
+        var lag = status.Decided - status.Applied;
+        return lag > LagSlots ? Bad($"this node is {lag} slots behind") : HealthCheckResult.Healthy();
+    }
 
     private HealthCheckResult Certificate() => options.Cluster?.Expires is { } end && end <= time.GetUtcNow()
-        ? Bad($"this node's certificate expired on {end:yyyy-MM-dd}; connections fail. Replace the file; it reloads automatically") : HealthCheckResult.Healthy();
+        ? Bad($"this node's certificate expired on {end:yyyy-MM-dd}; connections fail. "
+            + "Replace the file; it reloads automatically")
+        : HealthCheckResult.Healthy();
 
     private Task<HealthCheckResult> QuorumAsync() => node.State.Serving is { } serving
         ? _quorum.GetAsync(serving, async () =>
@@ -118,7 +128,8 @@ internal sealed class Checks(ViewerNode node, DoozerViewerOptions options, TimeP
 
     private sealed class Check(Func<Checks, Task<HealthCheckResult>> check, IServiceProvider services) : IHealthCheck
     {
-        public Task<HealthCheckResult> CheckHealthAsync(HealthCheckContext context, CancellationToken cancellationToken = default) =>
+        public Task<HealthCheckResult> CheckHealthAsync(
+            HealthCheckContext context, CancellationToken cancellationToken = default) =>
             check(services.GetRequiredService<Checks>());
     }
 }

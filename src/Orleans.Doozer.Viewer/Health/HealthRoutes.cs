@@ -8,7 +8,7 @@ using Orleans.Doozer.Viewer.Access;
 
 namespace Orleans.Doozer.Viewer.Health;
 
-/// <summary><c>/livez</c> and <c>/readyz</c>, in the form that Kubernetes uses for its own.</summary>
+/// <summary>Serves <c>/livez</c> and <c>/readyz</c> in the format of the Kubernetes health endpoints.</summary>
 internal static class HealthRoutes
 {
     public const string Live = "livez";

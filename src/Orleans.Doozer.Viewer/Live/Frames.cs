@@ -2,13 +2,13 @@ using Orleans.Doozer.Viewer.Api;
 
 namespace Orleans.Doozer.Viewer.Live;
 
-/// <summary>Whatever a page may send; which fields belong to which type is in http-api.md.</summary>
+/// <summary>Any message that a page can send. http-api.md lists the fields of each message type.</summary>
 internal sealed record PageMessage(
     string? Type, string? Id, string? Glob, long? From, string? Mode, string[]? Directories, string[]? On);
 
 internal sealed record StateFrame(string Type, string State, long Revision, long OldestRevision, long Behind);
 
-/// <summary>What became of the children of one directory; <c>Many</c> instead of the entries when they are too many.</summary>
+/// <summary>The changed entries of one directory. If there are too many, <c>Many</c> is set and they are omitted.</summary>
 internal sealed record DirectoryChange(string Directory, int Count, bool? Many, IReadOnlyList<TreeEntry>? Entries);
 
 internal sealed record TreeFrame(string Type, long Next, long At, IReadOnlyList<DirectoryChange> Changes);

@@ -3,24 +3,24 @@ using Orleans.Doozer.Grains;
 namespace Orleans.Doozer.Viewer.Live;
 
 /// <summary>
-/// Where a page stands in the store's history. Nothing is queued for a page: what it has not taken yet is read from the history when
-/// it can take more, so a slow one costs nothing but the place where it stands.
+/// A page's position in the store's history. Events are not queued per page; they are read from the history when the page is
+/// ready for more, so a slow page costs only this cursor.
 /// </summary>
 internal sealed class HistoryCursor(ServingNode serving, string glob, Revision next, TimeProvider time)
 {
     private long _caughtUpAt = time.GetTimestamp();
     private long _toldAt = time.GetTimestamp();
 
-    /// <summary>The first revision that the page was not told of.</summary>
+    /// <summary>Gets the first revision that has not been sent to the page.</summary>
     public Revision Next { get; private set; } = next;
 
-    /// <summary>How many revisions lie before the page.</summary>
+    /// <summary>Gets the number of revisions by which the page lags.</summary>
     public long Behind => Math.Max(0, serving.Store.Current.Revision.Value - Next.Value + 1);
 
-    /// <summary>Whether the page was told its place long ago.</summary>
+    /// <summary>Gets whether it is time to notify the page of its position again.</summary>
     public bool IsProgressDue => time.GetElapsedTime(_toldAt) > TimeSpan.FromSeconds(5);
 
-    /// <summary>How long it is since the page was seen to have been told all there was; asked for at least every second.</summary>
+    /// <summary>Returns the time since the page was last seen to be caught up. It is called at least once a second.</summary>
     public TimeSpan MeasureLag()
     {
         if (Behind == 0)
@@ -31,8 +31,8 @@ internal sealed class HistoryCursor(ServingNode serving, string glob, Revision n
         return time.GetElapsedTime(_caughtUpAt);
     }
 
-    /// <summary>The next changes that match, at once; and moves on behind them.</summary>
-    /// <exception cref="DoozerTooLateException">They are no longer kept.</exception>
+    /// <summary>Returns the next matching changes without waiting, and advances past them.</summary>
+    /// <exception cref="DoozerTooLateException">The changes have been compacted.</exception>
     public async Task<DoozerEvent[]> ReadAsync(int limit, CancellationToken cancellationToken)
     {
         if (Behind == 0)
@@ -51,9 +51,9 @@ internal sealed class HistoryCursor(ServingNode serving, string glob, Revision n
         return reply.Events;
     }
 
-    /// <summary>Goes on further ahead, or back.</summary>
+    /// <summary>Moves the cursor forward or backward.</summary>
     public void MoveTo(Revision revision) => Next = revision;
 
-    /// <summary>The page was told its place.</summary>
+    /// <summary>Records that the page has been notified of its position.</summary>
     public void Told() => _toldAt = time.GetTimestamp();
 }

@@ -1,15 +1,15 @@
 namespace Orleans.Doozer.Viewer.Live;
 
-/// <summary>Something that a page follows in the store's history.</summary>
+/// <summary>A page's subscription to the store's history: the tree or a watch.</summary>
 internal interface ISource
 {
-    /// <summary>The page's name for it; null for the tree.</summary>
+    /// <summary>Gets the ID that the page assigned, or null for the tree.</summary>
     string? Id { get; }
 
-    /// <summary>Where it stands.</summary>
+    /// <summary>Gets the position in the history.</summary>
     HistoryCursor Cursor { get; }
 
-    /// <summary>The next frames, ready to send; none when there is nothing to tell.</summary>
-    /// <exception cref="DoozerTooLateException">The history that it needs is gone.</exception>
+    /// <summary>Returns the next serialized frames, or none if there is nothing to send.</summary>
+    /// <exception cref="DoozerTooLateException">The required history has been compacted.</exception>
     Task<IReadOnlyList<byte[]>> ReadAsync(CancellationToken cancellationToken);
 }

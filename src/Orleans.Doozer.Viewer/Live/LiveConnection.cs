@@ -8,11 +8,12 @@ using Orleans.Doozer.Viewer.Feeds;
 namespace Orleans.Doozer.Viewer.Live;
 
 /// <summary>
-/// One open page. A loop sends what there is, at most ten frames a second for each thing followed, and only when the page has taken what
-/// was sent before: the next frame is made of what is in the store then.
+/// The WebSocket connection of one page. A loop sends at most ten frames a second per subscription. It builds each frame from the
+/// store's current state only after the previous send has completed, so frames never queue up.
 /// </summary>
 internal sealed class LiveConnection(
-    WebSocket socket, ServingNode serving, FeedPump feeds, SessionInfo hello, TimeSpan sendTimeout, TimeProvider time, CancellationToken abort)
+    WebSocket socket, ServingNode serving, FeedPump feeds, SessionInfo hello, TimeSpan sendTimeout, TimeProvider time,
+    CancellationToken abort)
 {
     private static readonly TimeSpan FrameInterval = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan StateInterval = TimeSpan.FromSeconds(1);
@@ -27,8 +28,8 @@ internal sealed class LiveConnection(
     private long? _stateAt;
     private string _state = "";
 
-    /// <summary>Takes the page's messages until it closes.</summary>
-    /// <exception cref="JsonException">It sent what is no message.</exception>
+    /// <summary>Processes the page's messages until it closes the connection.</summary>
+    /// <exception cref="JsonException">The page sent an invalid message.</exception>
     public async Task ReceiveAsync()
     {
         var reader = new PageReader(socket);
@@ -41,13 +42,13 @@ internal sealed class LiveConnection(
         }
     }
 
-    /// <summary>Sends until the connection ends.</summary>
+    /// <summary>Sends frames until the connection closes.</summary>
     public async Task SendAsync(CancellationToken cancellationToken)
     {
         await SendFrameAsync(JsonSerializer.SerializeToUtf8Bytes(hello with { Type = "hello" }, ViewerJson.Shapes.SessionInfo));
         while (!cancellationToken.IsCancellationRequested)
         {
-            // Taken before anything is looked at: what changes meanwhile ends the wait at once.
+            // The task is captured before any state is read, so a concurrent change interrupts the wait immediately.
             List<Task> wake = [_wanted.Changed];
             while (_refusals.Reader.TryRead(out var refusal))
             {
@@ -70,7 +71,7 @@ internal sealed class LiveConnection(
 
     private static TimeSpan Shorter(TimeSpan left, TimeSpan right) => left < right ? left : right;
 
-    /// <returns>How long there is nothing to do.</returns>
+    /// <returns>The time that the loop may sleep.</returns>
     private async Task<TimeSpan> SendSourcesAsync(List<Task> wake, CancellationToken cancellationToken)
     {
         var sources = _wanted.Sources;
@@ -82,7 +83,7 @@ internal sealed class LiveConnection(
         var rest = FrameInterval - (_framedAt is { } framed ? time.GetElapsedTime(framed) : FrameInterval);
         if (sources.All(source => source.Cursor.Behind == 0) && sources.All(source => !source.Cursor.IsProgressDue))
         {
-            // A wait for the store's next change is left standing over several rounds.
+            // A pending wait for the store's next change is reused across iterations.
             if (_news is not { IsCompleted: false })
             {
                 await (_news ?? Task.CompletedTask);
@@ -126,15 +127,17 @@ internal sealed class LiveConnection(
         catch (DoozerException exception)
         {
             _wanted.Remove(source);
-            var frame = new ErrorFrame("error", source.Id, ViewerException.From(exception.Code, exception.Message).Code, exception.Message);
+            var code = ViewerException.From(exception.Code, exception.Message).Code;
+            var frame = new ErrorFrame("error", source.Id, code, exception.Message);
             await SendFrameAsync(JsonSerializer.SerializeToUtf8Bytes(frame, ViewerJson.Shapes.ErrorFrame));
         }
     }
 
-    /// <summary>Waits for a revision that nobody was told of, from before the look that found none.</summary>
+    /// <summary>Waits for the first unsent revision. Watching from that revision catches changes since the last check.</summary>
     private async Task WaitForNewsAsync(long next, CancellationToken cancellationToken)
     {
-        var reply = await serving.Store.WatchAsync(new WatchRequest(Glob.Everything.Pattern, new(next), LongestWait, 1), cancellationToken);
+        var request = new WatchRequest(Glob.Everything.Pattern, new(next), LongestWait, 1);
+        var reply = await serving.Store.WatchAsync(request, cancellationToken);
         if (reply.Status.Error is not (DoozerErrorCode.None or DoozerErrorCode.TooLate))
         {
             throw DoozerException.From(reply.Status.Error, reply.Status.Detail);
@@ -172,7 +175,7 @@ internal sealed class LiveConnection(
 
     private async Task SendFrameAsync(byte[] frame)
     {
-        // A cancelled sending aborts the socket: the page takes nothing and must connect again.
+        // Canceling a send aborts the socket, so a page that does not read must reconnect.
         using var patience = CancellationTokenSource.CreateLinkedTokenSource(abort);
         patience.CancelAfter(sendTimeout);
         await socket.SendAsync(frame.AsMemory(), WebSocketMessageType.Text, endOfMessage: true, patience.Token);

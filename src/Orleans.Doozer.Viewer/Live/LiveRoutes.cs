@@ -11,10 +11,11 @@ using Orleans.Doozer.Viewer.Feeds;
 
 namespace Orleans.Doozer.Viewer.Live;
 
-/// <summary>Lets pages connect, and ends their connections for one of four reasons that they know.</summary>
+/// <summary>Accepts the pages' WebSocket connections, and closes them with a status code that gives the reason.</summary>
 internal sealed partial class LiveRoutes(
-    DoozerViewerOptions options, ViewerNode node, Rights rights, SessionStore sessions, SessionRoutes session, ClusterFeed cluster, LockFeed locks,
-    PaxosFeed paxos, Series series, TimeProvider time, IHostApplicationLifetime lifetime, ILogger<LiveRoutes> logger)
+    DoozerViewerOptions options, ViewerNode node, Rights rights, SessionStore sessions, SessionRoutes session,
+    ClusterFeed cluster, LockFeed locks, PaxosFeed paxos, Series series, TimeProvider time, IHostApplicationLifetime lifetime,
+    ILogger<LiveRoutes> logger)
 {
     private const int NotAMessage = 4400;
     private const int SessionEnded = 4401;
@@ -37,7 +38,9 @@ internal sealed partial class LiveRoutes(
             if (Interlocked.Increment(ref _sockets) > options.MaxSockets)
             {
                 throw new ViewerException(
-                    StatusCodes.Status429TooManyRequests, "tooMany", $"this node has reached its limit of {options.MaxSockets} WebSocket connections; close a page");
+                    StatusCodes.Status429TooManyRequests,
+                    "tooMany",
+                    $"this node has reached its limit of {options.MaxSockets} WebSocket connections; close a page");
             }
 
             await RunAsync(context, serving, context.Features.GetRequiredFeature<Caller>());
@@ -50,19 +53,19 @@ internal sealed partial class LiveRoutes(
 
     private async Task RunAsync(HttpContext context, ServingNode serving, Caller caller)
     {
-        // Not disposed: the secret may be taken back just when the page leaves. Without a timer it holds nothing but memory.
-        var refused = new CancellationTokenSource();
-        using var guest = caller.Secret is { } secret ? rights.WhileAllowed(secret, refused.Cancel) : null;
-        var sessionEnd = caller.Session is { } name ? sessions.EndOf(name) : refused.Token;
+        // The source is not disposed, because the secret may be revoked as the page disconnects. It holds only memory.
+        var revoked = new CancellationTokenSource();
+        using var registration = caller.Secret is { } secret ? rights.WhileAllowed(secret, revoked.Cancel) : null;
+        var sessionEnd = caller.Session is { } name ? sessions.EndOf(name) : revoked.Token;
         using var socket = await context.WebSockets.AcceptWebSocketAsync();
         using var end = CancellationTokenSource.CreateLinkedTokenSource(
             context.RequestAborted, sessionEnd, serving.Stopped, lifetime.ApplicationStopping);
 
-        // What is cancelled in the middle aborts the socket; the end lets both loops finish, and say why it closes.
+        // Canceling a socket operation aborts the socket, so "abort" is separate from "end", which allows a close handshake.
         using var abort = CancellationTokenSource.CreateLinkedTokenSource(context.RequestAborted);
+        var feeds = new FeedPump(serving, cluster, locks, paxos, series, time);
         var connection = new LiveConnection(
-            socket, serving, new FeedPump(serving, cluster, locks, paxos, series, time), session.Describe(caller, csrf: null), options.SendTimeout, time,
-            abort.Token);
+            socket, serving, feeds, session.Describe(caller, csrf: null), options.SendTimeout, time, abort.Token);
         var sending = connection.SendAsync(end.Token);
         var receiving = connection.ReceiveAsync();
         await Task.WhenAny(sending, receiving);
@@ -90,14 +93,15 @@ internal sealed partial class LiveRoutes(
         await FinishAsync(socket.CloseOutputAsync((WebSocketCloseStatus)code, shown, cancellationToken));
     }
 
-    /// <summary>Waits for a loop's end. That it was cancelled, that the page vanished or broke the rules is no fault of ours.</summary>
+    /// <summary>Awaits a loop. Cancellation, a disconnect and a protocol violation by the page are not server errors.</summary>
     private async Task FinishAsync(Task loop)
     {
         try
         {
             await loop;
         }
-        catch (Exception exception) when (exception is OperationCanceledException or WebSocketException or JsonException or IOException)
+        catch (Exception exception)
+            when (exception is OperationCanceledException or WebSocketException or JsonException or IOException)
         {
             LogEnded(exception.Message);
         }

@@ -4,14 +4,14 @@ using Orleans.Doozer.Viewer.Api;
 
 namespace Orleans.Doozer.Viewer.Live;
 
-/// <summary>Reads what a page sends.</summary>
+/// <summary>Reads a page's messages from its WebSocket.</summary>
 internal sealed class PageReader(WebSocket socket)
 {
     private const int BytesMax = 64 * 1024;
     private readonly byte[] _buffer = new byte[BytesMax];
 
-    /// <summary>The next message; null when the page has closed.</summary>
-    /// <exception cref="JsonException">It is none.</exception>
+    /// <summary>Returns the next message, or null if the page has closed the connection.</summary>
+    /// <exception cref="JsonException">The message is invalid.</exception>
     public async Task<PageMessage?> ReadAsync(CancellationToken cancellationToken)
     {
         var length = 0;

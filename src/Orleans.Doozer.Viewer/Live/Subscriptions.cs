@@ -2,7 +2,7 @@ using System.Text.Json;
 
 namespace Orleans.Doozer.Viewer.Live;
 
-/// <summary>What one page wants to be told. The page's messages change it, the sending loop reads it.</summary>
+/// <summary>The subscriptions of one page. The receiving loop changes them, and the sending loop reads them.</summary>
 internal sealed class Subscriptions(ServingNode serving, TimeProvider time)
 {
     private const int DirectoriesMax = 500;
@@ -14,7 +14,7 @@ internal sealed class Subscriptions(ServingNode serving, TimeProvider time)
     private FeedKinds _feeds;
     private TaskCompletionSource _changed = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-    /// <summary>Completes when it changes after the call.</summary>
+    /// <summary>Gets a task that completes at the next change of the subscriptions.</summary>
     public Task Changed => Volatile.Read(ref _changed).Task;
 
     public FeedKinds Feeds
@@ -28,7 +28,7 @@ internal sealed class Subscriptions(ServingNode serving, TimeProvider time)
         }
     }
 
-    /// <summary>What the page follows now.</summary>
+    /// <summary>Gets the current tree and watch subscriptions.</summary>
     public IReadOnlyList<ISource> Sources
     {
         get
@@ -40,9 +40,9 @@ internal sealed class Subscriptions(ServingNode serving, TimeProvider time)
         }
     }
 
-    /// <summary>Takes a message of the page.</summary>
-    /// <returns>The refusal to send; null when it was taken.</returns>
-    /// <exception cref="JsonException">It is no message of ours.</exception>
+    /// <summary>Applies a message from the page.</summary>
+    /// <returns>The error frame to send, or null if the message was accepted.</returns>
+    /// <exception cref="JsonException">The message type is unknown.</exception>
     public ErrorFrame? Take(PageMessage message)
     {
         var refusal = message.Type switch
@@ -57,7 +57,7 @@ internal sealed class Subscriptions(ServingNode serving, TimeProvider time)
         return refusal;
     }
 
-    /// <summary>Ends what can go on no more.</summary>
+    /// <summary>Removes a failed subscription, unless the page has already replaced it.</summary>
     public void Remove(ISource source)
     {
         lock (_lock)
@@ -90,7 +90,7 @@ internal sealed class Subscriptions(ServingNode serving, TimeProvider time)
 
         lock (_lock)
         {
-            // Without a place of its own it goes on where the one before stood.
+            // Without a start revision, the subscription resumes from the position of the previous one.
             var next = message.From is { } from ? new Revision(Math.Max(from, 1)) : _tree?.Cursor.Next ?? Now;
             _tree = directories.Length == 0
                 ? null
@@ -114,7 +114,10 @@ internal sealed class Subscriptions(ServingNode serving, TimeProvider time)
 
         if (!Glob.TryParse(message.Glob, out var glob))
         {
-            return Refuse(id, "badPath", "invalid glob; use a path in which ? matches one character, * any characters except /, and ** any characters");
+            return Refuse(
+                id,
+                "badPath",
+                "invalid glob; use a path in which ? matches one character, * any characters except /, and ** any characters");
         }
 
         lock (_lock)
@@ -174,7 +177,7 @@ internal sealed class Subscriptions(ServingNode serving, TimeProvider time)
     private Revision Now => serving.Store.Current.Revision.Next;
 }
 
-/// <summary>What is sent at intervals.</summary>
+/// <summary>The feeds, which are sent periodically.</summary>
 [Flags]
 internal enum FeedKinds
 {

@@ -5,8 +5,8 @@ using Orleans.Doozer.Viewer.Api;
 namespace Orleans.Doozer.Viewer.Live;
 
 /// <summary>
-/// The directories that are open on a page: of what changed in or below them it tells the state that is there now. However many changes
-/// there were, a child is one entry; so a frame is bounded by what is open, not by what happens.
+/// Sends the current state of entries that changed in or below a page's open directories. Changes to one child are coalesced into
+/// one entry, so the frame size depends on the open directories and not on the write rate.
 /// </summary>
 internal sealed class TreeSource(ServingNode serving, HistoryCursor cursor, IReadOnlyCollection<string> directories) : ISource
 {
@@ -49,7 +49,7 @@ internal sealed class TreeSource(ServingNode serving, HistoryCursor cursor, IRea
 
     private void Touch(Dictionary<string, HashSet<string>> touched, string path)
     {
-        // Each directory above the path has one child on the way to it.
+        // In each ancestor directory, the changed child is the one that leads to the path.
         for (var child = path; child.Length > 1;)
         {
             var directory = DoozerPath.Parent(child);
@@ -80,9 +80,10 @@ internal sealed class TreeSource(ServingNode serving, HistoryCursor cursor, IRea
             var count = stat.IsDirectory ? stat.Length : 0;
             var many = names.Count > EntriesPerDirectory || names.Count > room;
             room -= many ? 0 : names.Count;
-            changes.Add(new(
-                directory, count, many ? true : null,
-                many ? null : [.. names.Order(StringComparer.Ordinal).Select(name => StoreReader.Describe(view, directory, name))]));
+            IReadOnlyList<TreeEntry>? entries = many
+                ? null
+                : [.. names.Order(StringComparer.Ordinal).Select(name => StoreReader.Describe(view, directory, name))];
+            changes.Add(new(directory, count, many ? true : null, entries));
         }
 
         return changes;

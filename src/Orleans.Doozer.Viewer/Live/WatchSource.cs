@@ -3,14 +3,14 @@ using Orleans.Doozer.Viewer.Api;
 
 namespace Orleans.Doozer.Viewer.Live;
 
-/// <summary>The changes that match a glob: each of them, or of several of one file only the newest.</summary>
+/// <summary>Sends the changes that match a glob: either all of them, or only the newest change of each file.</summary>
 internal sealed class WatchSource(ServingNode serving, HistoryCursor cursor, string id, bool isLatestOnly) : ISource
 {
     private const int EventsPerFrame = 500;
     private const int ReadsPerFrame = 20;
     private const int BytesPerFrame = 384 * 1024;
 
-    // A second of a busy store. Somebody who looks at a stream cannot read more; what was left out is told.
+    // This is about one second of a busy store, and more than a person can read. The page is notified of skipped revisions.
     private const int WaitingMax = 5000;
 
     public string Id => id;
@@ -20,14 +20,17 @@ internal sealed class WatchSource(ServingNode serving, HistoryCursor cursor, str
     public async Task<IReadOnlyList<byte[]>> ReadAsync(CancellationToken cancellationToken)
     {
         var room = BytesPerFrame;
-        var events = isLatestOnly ? await ReadLatestAsync(room, cancellationToken) : [.. (await cursor.ReadAsync(EventsPerFrame, cancellationToken))
-            .Select(change => EventWriter.Describe(change, ref room))];
+        var events = isLatestOnly
+            ? await ReadLatestAsync(room, cancellationToken)
+            : [.. (await cursor.ReadAsync(EventsPerFrame, cancellationToken))
+                .Select(change => EventWriter.Describe(change, ref room))];
         var frames = new List<byte[]>();
         if (events.Count > 0 || cursor.IsProgressDue)
         {
             cursor.Told();
             frames.Add(JsonSerializer.SerializeToUtf8Bytes(
-                new("events", id, cursor.Next.Value, serving.Store.Current.Revision.Value, events), ViewerJson.Shapes.EventsFrame));
+                new("events", id, cursor.Next.Value, serving.Store.Current.Revision.Value, events),
+                ViewerJson.Shapes.EventsFrame));
         }
 
         if (!isLatestOnly && cursor.Behind > WaitingMax)

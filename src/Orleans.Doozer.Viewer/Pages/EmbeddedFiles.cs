@@ -6,8 +6,8 @@ using Microsoft.Net.Http.Headers;
 
 namespace Orleans.Doozer.Viewer.Pages;
 
-/// <summary>The page's files, which lie in the assembly, with an ETag of what they hold: a browser asks each time, and gets them only
-/// when they changed.</summary>
+/// <summary>Serves the web UI's embedded files. Each has a content hash as its ETag, so a browser revalidates on every load and
+/// downloads only changed files.</summary>
 internal sealed class EmbeddedFiles
 {
     private const string Folder = "wwwroot/";
@@ -25,7 +25,12 @@ internal sealed class EmbeddedFiles
             using var stream = assembly.GetManifestResourceStream(name)!;
             var bytes = new byte[stream.Length];
             stream.ReadExactly(bytes);
-            var type = name == Description ? "text/plain" : types.TryGetContentType(name, out var known) ? known : "application/octet-stream";
+            var type = types.TryGetContentType(name, out var known) ? known : "application/octet-stream";
+            if (name == Description)
+            {
+                type = "text/plain";
+            }
+
             var isText = type.StartsWith("text/", StringComparison.Ordinal) || type.EndsWith("json", StringComparison.Ordinal);
             var tag = new EntityTagHeaderValue($"\"{Convert.ToHexString(SHA256.HashData(bytes), 0, 12)}\"");
             _files.Add(
@@ -33,19 +38,20 @@ internal sealed class EmbeddedFiles
         }
     }
 
-    /// <summary>The page itself.</summary>
+    /// <summary>Gets the response for index.html.</summary>
     public IResult Index => Answer(_files[Page]);
 
-    /// <summary>What http-api.md says.</summary>
+    /// <summary>Gets the response for the API reference, http-api.md.</summary>
     public IResult Api => Answer(_files[Description]);
 
-    /// <summary>A file by its name below wwwroot.</summary>
-    /// <exception cref="ViewerException">There is none.</exception>
+    /// <summary>Returns the response for a file, given its path relative to wwwroot.</summary>
+    /// <exception cref="ViewerException">The file does not exist.</exception>
     public IResult Get(string name) => name != Description && _files.TryGetValue(name, out var file)
         ? Answer(file)
         : throw ViewerException.NotFound("this page does not exist");
 
-    private static FileContentHttpResult Answer(EmbeddedFile file) => TypedResults.Bytes(file.Bytes, file.Type, entityTag: file.Tag);
+    private static FileContentHttpResult Answer(EmbeddedFile file) =>
+        TypedResults.Bytes(file.Bytes, file.Type, entityTag: file.Tag);
 
     private sealed record EmbeddedFile(byte[] Bytes, string Type, EntityTagHeaderValue Tag);
 }

@@ -4,10 +4,11 @@ using Orleans.Doozer.Viewer.Api;
 
 namespace Orleans.Doozer.Viewer.Pages;
 
-/// <summary>The page, under every address that it gives its views; and its files.</summary>
+/// <summary>Serves the single-page application at each of its client-side routes, and its static files.</summary>
 internal sealed class PageRoutes(EmbeddedFiles files)
 {
-    private static readonly string[] Views = ["/", "/tree/{**path}", "/events", "/history/{**path}", "/locks", "/jobs", "/cluster", "/paxos", "/charts", "/signin"];
+    private static readonly string[] Views =
+        ["/", "/tree/{**path}", "/events", "/history/{**path}", "/locks", "/jobs", "/cluster", "/paxos", "/charts", "/signin"];
 
     public void Map(IEndpointRouteBuilder routes)
     {

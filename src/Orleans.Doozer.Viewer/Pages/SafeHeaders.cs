@@ -2,7 +2,7 @@ using Microsoft.AspNetCore.Http;
 
 namespace Orleans.Doozer.Viewer.Pages;
 
-/// <summary>What browsers are told with every answer: run and load nothing but our own files, show us in no frame, guess no types.</summary>
+/// <summary>Adds security headers to every response: only same-origin resources, no framing and no MIME sniffing.</summary>
 internal sealed class SafeHeaders(RequestDelegate next)
 {
     private const string Policy =
@@ -19,7 +19,7 @@ internal sealed class SafeHeaders(RequestDelegate next)
         headers["Cross-Origin-Opener-Policy"] = "same-origin";
         headers["Cross-Origin-Resource-Policy"] = "same-origin";
 
-        // Files are kept, and asked about each time; what the store says is not.
+        // Static files are cached and revalidated on each use; store data is never cached.
         headers.CacheControl = context.Request.Path.StartsWithSegments("/api") ? "no-store" : "no-cache";
         return next(context);
     }
