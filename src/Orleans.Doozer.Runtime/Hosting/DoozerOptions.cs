@@ -38,7 +38,7 @@ public sealed class DoozerOptions
         set => _address = value;
     }
 
-    /// <summary>Where the silo is, once that is known.</summary>
+    /// <summary>Gets or sets the silo's endpoint, which is null until the silo has been created.</summary>
     internal string? SiloEndpoint { get; set; }
 
     /// <summary>Gets or sets the registered placement policy with <see cref="Stores"/>; null if there is nothing to
@@ -96,7 +96,9 @@ public sealed class DoozerOptions
 
     /// <summary>Gets or sets the maximum total size in bytes of in-flight writes on this node. Further writes are rejected. The
     /// default is 256 MiB, capped at one sixteenth of the available memory, and lower if that is below 192 MiB.</summary>
-    public long MaxPendingBytes { get; set; } = Math.Max(2L << 20, Math.Min(ProcessLimits.ShareOfMemory(16, 256L << 20), ProcessLimits.ShareOfMemory(4, 1L << 40) - (36L << 20)));
+    public long MaxPendingBytes { get; set; } = Math.Max(
+        2L << 20,
+        Math.Min(ProcessLimits.ShareOfMemory(16, 256L << 20), ProcessLimits.ShareOfMemory(4, 1L << 40) - (36L << 20)));
 
     /// <summary>Gets or sets the maximum number of concurrent watches on this node. Further watches are rejected. The default is
     /// 200,000.</summary>

@@ -3,7 +3,7 @@ using Orleans.Doozer;
 
 namespace Orleans.Hosting;
 
-/// <summary>Says in one sentence what is wrong with the settings, before anything starts.</summary>
+/// <summary>Validates the options before the silo starts, and reports the first problem in one sentence.</summary>
 internal sealed class DoozerOptionsValidator(IOptions<DoozerOptions> options) : IConfigurationValidator
 {
     public void ValidateConfiguration()
@@ -31,7 +31,8 @@ internal sealed class DoozerOptionsValidator(IOptions<DoozerOptions> options) : 
 
         if (!IsName(options.ClusterName))
         {
-            return $"the cluster name '{options.ClusterName}' must be ASCII letters, digits, '.', '-' and '_', and not empty (doozerd: -c)";
+            return $"the cluster name '{options.ClusterName}' must be ASCII letters, digits, '.', '-' and '_', and not empty "
+                + "(doozerd: -c)";
         }
 
         return DescribeNumbers(options);
@@ -56,7 +57,8 @@ internal sealed class DoozerOptionsValidator(IOptions<DoozerOptions> options) : 
         { Placement.PolicyName: not { Length: > 0 and <= 256 } } =>
             "the Name of the placement policy must have 1 to 256 characters",
         { Pulse.Ticks: < 0 } => "Pulse must not be negative; zero disables it (doozerd: --pulse)",
-        { VoterTimeout: var timeout, Times.HeartbeatMs: var beat } when timeout != TimeSpan.Zero && timeout.TotalMilliseconds < 1.5 * beat =>
+        { VoterTimeout: var timeout, Times.HeartbeatMs: var heartbeatMs }
+            when timeout != TimeSpan.Zero && timeout.TotalMilliseconds < 1.5 * heartbeatMs =>
             "VoterTimeout must be at least one and a half times Times.HeartbeatMs, or healthy voters lose their votes",
         _ => options.Times.Describe(),
     };

@@ -33,10 +33,12 @@ public static class DoozerSiloBuilderExtensions
         services.AddSingleton<IConfigurationValidator, DoozerOptionsValidator>();
         services.AddSingleton<NodeLocator>();
         services.AddSingleton<SiloConnections>();
-        services.AddOptions<SiloConnectionOptions>().Configure<SiloConnections>((options, connections) => connections.Watch(options));
+        services.AddOptions<SiloConnectionOptions>()
+            .Configure<SiloConnections>((options, connections) => connections.Watch(options));
 
-        // A host that restarts its silo inside the process, or votes elsewhere too, brings these with it.
-        services.TryAddSingleton(provider => new NodeFault(() => provider.GetService<IHostApplicationLifetime>()?.StopApplication()));
+        // A host that restarts its silo in-process, or that also votes outside the silo, registers its own instances of these.
+        services.TryAddSingleton(
+            provider => new NodeFault(() => provider.GetService<IHostApplicationLifetime>()?.StopApplication()));
         services.TryAddSingleton(provider => OpenIdentity(provider.GetRequiredService<IOptions<DoozerOptions>>().Value));
         services.TryAddSingleton<DoozerMetrics>();
         services.TryAddSingleton<AuditTrail>();

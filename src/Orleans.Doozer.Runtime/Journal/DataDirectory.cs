@@ -6,8 +6,8 @@ using Orleans.Doozer.Consensus;
 namespace Orleans.Doozer.Runtime.Journal;
 
 /// <summary>
-/// A node's data directory: nobody else's while it is open, and the home of its identity. A directory that is gone is a node that is
-/// gone; a new directory is a new node, whose votes nobody remembers and nobody misses.
+/// A node's data directory, which holds its identity and is locked exclusively while it is open. A lost directory is a lost node.
+/// A new directory gets a new identity, so the cluster expects no earlier votes from it.
 /// </summary>
 public sealed class DataDirectory : IDisposable
 {
@@ -25,20 +25,21 @@ public sealed class DataDirectory : IDisposable
         _adoption = cluster is null ? null : Task.FromResult(cluster);
     }
 
-    /// <summary>The full path.</summary>
+    /// <summary>Gets the full path.</summary>
     public string Path { get; }
 
-    /// <summary>The identity that was drawn when the directory was made.</summary>
+    /// <summary>Gets the node id, which was generated randomly when the directory was created.</summary>
     public NodeId Node { get; }
 
-    /// <summary>The cluster the node belongs to; null until it created or joined one.</summary>
-    public string? ClusterId => Volatile.Read(ref _adoption) is { IsCompletedSuccessfully: true } adoption ? adoption.Result : null;
+    /// <summary>Gets the id of the node's cluster, or null until the node has bootstrapped or joined one.</summary>
+    public string? ClusterId =>
+        Volatile.Read(ref _adoption) is { IsCompletedSuccessfully: true } adoption ? adoption.Result : null;
 
     /// <summary>Whether opening the directory migrated its journal from format 3.</summary>
     internal bool WasMigrated { get; private init; }
 
     /// <summary>Opens a data directory, or creates it with a new identity. Migrates a journal of format 3.</summary>
-    /// <exception cref="JournalException">It cannot be used; the message says why and the remedy.</exception>
+    /// <exception cref="JournalException">The directory cannot be used. The message gives the cause and the remedy.</exception>
     public static DataDirectory Open(string path)
     {
         ArgumentException.ThrowIfNullOrWhiteSpace(path);
@@ -84,21 +85,22 @@ public sealed class DataDirectory : IDisposable
         }
     }
 
-    /// <summary>A name for a new cluster: 128 random bits.</summary>
+    /// <summary>Generates a cluster id from 128 random bits.</summary>
     public static string NewClusterId() => Convert.ToHexStringLower(RandomNumberGenerator.GetBytes(16));
 
-    /// <summary>Makes the directory belong to a cluster, for ever; its journal must be open. Completes once that is durable; the same
-    /// cluster again is fine.</summary>
-    /// <exception cref="JournalException">It belongs to another cluster, or cannot be written.</exception>
+    /// <summary>Assigns the directory to a cluster permanently, and completes when that is durable. The journal must be open.
+    /// Repeating the call with the same cluster has no effect.</summary>
+    /// <exception cref="JournalException">The directory belongs to another cluster or cannot be written.</exception>
     public async Task AdoptClusterAsync(string clusterId, CancellationToken cancellationToken)
     {
         ArgumentException.ThrowIfNullOrWhiteSpace(clusterId);
         Task<string> adoption;
         lock (_gate)
         {
-            // The first one counts: whoever comes while it is written waits for it.
+            // The first call wins. Concurrent callers wait for its write.
             adoption = _adoption ??= WriteClusterAsync(
-                _writer ?? throw new InvalidOperationException($"The journal of the data directory '{Path}' is not open."), clusterId);
+                _writer ?? throw new InvalidOperationException($"The journal of the data directory '{Path}' is not open."),
+                clusterId);
         }
 
         var cluster = await adoption.WaitAsync(cancellationToken);
@@ -110,7 +112,7 @@ public sealed class DataDirectory : IDisposable
         }
     }
 
-    /// <summary>Gives the directory free, once its journal is closed too.</summary>
+    /// <summary>Releases the directory's lock, or defers that until its journal is closed.</summary>
     public void Dispose()
     {
         lock (_gate)
@@ -123,7 +125,7 @@ public sealed class DataDirectory : IDisposable
         }
     }
 
-    /// <summary>A journal begins to write.</summary>
+    /// <summary>Registers the writer of the directory's only open journal.</summary>
     internal void Attach(JournalWriter writer)
     {
         lock (_gate)
@@ -138,7 +140,7 @@ public sealed class DataDirectory : IDisposable
         }
     }
 
-    /// <summary>The journal is closed. The lock outlives it: nobody may write beside a journal that still does.</summary>
+    /// <summary>Unregisters a closed journal. The lock is held until now, so that no other writer can overlap with it.</summary>
     internal void Detach(JournalWriter writer)
     {
         lock (_gate)
@@ -151,7 +153,7 @@ public sealed class DataDirectory : IDisposable
         }
     }
 
-    /// <summary>Makes the directory, if there is none, for this user alone.</summary>
+    /// <summary>Creates the directory if it does not exist. On Unix, only the current user can access it.</summary>
     public static void MakeDirectory(string path)
     {
         if (OperatingSystem.IsWindows())
@@ -160,7 +162,7 @@ public sealed class DataDirectory : IDisposable
         }
         else if (!Directory.Exists(path))
         {
-            // What is in the store is nobody else's business on this machine.
+            // Other users of this machine must not read the store's contents.
             Directory.CreateDirectory(path, UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute);
         }
     }

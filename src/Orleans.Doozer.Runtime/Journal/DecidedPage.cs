@@ -2,7 +2,7 @@ using Orleans.Doozer.Consensus;
 
 namespace Orleans.Doozer.Runtime.Journal;
 
-/// <summary>Collects entries for <see cref="IJournal.ReadDecided"/> while they follow each other and fit.</summary>
+/// <summary>Collects consecutive entries for <see cref="IJournal.ReadDecided"/>, up to a size limit.</summary>
 internal sealed class DecidedPage(Slot from, int maxBytes)
 {
     private readonly List<AcceptedEntry> _entries = [];
@@ -11,7 +11,7 @@ internal sealed class DecidedPage(Slot from, int maxBytes)
 
     public IReadOnlyList<AcceptedEntry> Entries => _entries;
 
-    /// <summary>Takes the next entry; false when the page ends before it.</summary>
+    /// <summary>Adds an entry, or returns false if it is not the next slot or the page is full.</summary>
     public bool TryAdd(AcceptedEntry entry)
     {
         _bytes += entry.Batch.Length;

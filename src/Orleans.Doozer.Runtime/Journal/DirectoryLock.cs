@@ -6,9 +6,10 @@ using Microsoft.Win32.SafeHandles;
 namespace Orleans.Doozer.Runtime.Journal;
 
 /// <summary>
-/// Keeps every other process, and every other open in this one, out of a data directory: two nodes with one identity would vote twice.
-/// FileShare.None is flock(LOCK_EX) on Linux and macOS: it belongs to the open file, so a second open here is refused as well, and it
-/// ends with the process however that ends. The file is never deleted: a lock on a deleted file keeps nobody out.
+/// Locks a data directory against other processes and against a second open in this process, because two nodes with one identity
+/// would vote twice. FileShare.None is flock(LOCK_EX) on Linux and macOS. That lock belongs to the open file, so it also rejects
+/// a second open in this process, and it is released however the process exits. The file is never deleted, because a lock on a
+/// deleted file excludes no other process.
 /// </summary>
 internal sealed class DirectoryLock : IDisposable
 {
@@ -25,7 +26,7 @@ internal sealed class DirectoryLock : IDisposable
             $"The data directory '{directory}' is in use by {Holder(path)}. Stop it, or give this node another data directory.");
         try
         {
-            // Some file systems, and DOTNET_SYSTEM_IO_DISABLEFILELOCKING, make .NET go on without a lock and without a word.
+            // On some file systems, and with DOTNET_SYSTEM_IO_DISABLEFILELOCKING, .NET silently continues without a lock.
             using (var second = TryOpen(path))
             {
                 if (second is not null)
@@ -51,8 +52,8 @@ internal sealed class DirectoryLock : IDisposable
     /// <inheritdoc/>
     public void Dispose() => _file.Dispose();
 
-    // Null when another holds it. "In use" is EWOULDBLOCK (11 on Linux, 35 on macOS) or a sharing violation on Windows; every other
-    // IOException is the caller's to explain.
+    // Returns null if the file is already locked: EWOULDBLOCK (11 on Linux, 35 on macOS) or a sharing violation on Windows. The
+    // caller reports any other IOException.
     private static FileStream? TryOpen(string path)
     {
         try
@@ -73,7 +74,7 @@ internal sealed class DirectoryLock : IDisposable
             : $"another process (pid {pid})";
     }
 
-    // .NET asks for a shared lock even to read, and the holder refuses it; a bare open(2) asks for none.
+    // .NET requests a shared lock even to read, which conflicts with the holder's lock. A plain open(2) requests none.
     private static string ReadUnlocked(string path)
     {
         if (OperatingSystem.IsWindows())

@@ -1,19 +1,20 @@
 namespace Orleans.Doozer.Runtime.Journal;
 
-/// <summary>How much a journal may still write.</summary>
+/// <summary>How much disk space the journal has left.</summary>
 internal enum Room
 {
-    /// <summary>As much as it likes.</summary>
+    /// <summary>Writes are not restricted.</summary>
     Enough,
 
-    /// <summary>What is under way, and nothing new.</summary>
+    /// <summary>Only the reserve is left. In-flight writes may finish, but no new ones should start.</summary>
     Little,
 
-    /// <summary>Nothing. A write that fails for want of room leaves open what the disk holds, and a node must end then.</summary>
+    /// <summary>Writes must wait. A write that fails for lack of space leaves the disk's contents unknown, which forces the node
+    /// to stop.</summary>
     None,
 }
 
-/// <summary>Holds some room on the disk back: what was begun before it was full is finished there.</summary>
+/// <summary>Keeps some disk space in reserve, so that writes that began before the disk filled up can finish.</summary>
 internal sealed class DiskRoom
 {
     private const long MostBytes = 32L << 20;
@@ -36,7 +37,7 @@ internal sealed class DiskRoom
         }
         catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
         {
-            // The disk does not tell: the write will.
+            // The free space is unknown. If there is a real problem, the write reports it.
             return Room.Enough;
         }
     }

@@ -3,63 +3,65 @@ using Orleans.Doozer.Consensus;
 namespace Orleans.Doozer.Runtime.Journal;
 
 /// <summary>
-/// The durable memory of a node: the votes, logs and base snapshots of all its stores. One writer; writes become durable in the order
-/// in which they were appended, several with one sync. After an error nothing more is written and every completion fails: the node
-/// stops, it never guesses.
+/// A node's durable storage for the votes, logs and base snapshots of all its stores. It has one writer. Writes become durable in
+/// the order in which they were appended, and several share one sync. After an error, nothing more is written and every
+/// completion fails, so the node stops instead of guessing what the disk holds.
 /// </summary>
 public interface IJournal : IAsyncDisposable
 {
-    /// <summary>Whether its disk has no room for more than what is under way. What is appended all the same may have to wait, and so does whoever awaits
-    /// it; it goes on by itself when there is room again.</summary>
+    /// <summary>Gets whether the disk has space only for in-flight writes. Further writes and their completions may have to wait;
+    /// they resume automatically when space is freed.</summary>
     bool IsFull { get; }
 
     /// <summary>Gets whether too much data is waiting for a disk that is slow, full or hung. <see cref="Append"/> still works, so
     /// callers must apply backpressure until the backlog has been written.</summary>
     bool IsBacklogged => false;
 
-    /// <summary>What is wrong with its disk while it can still write; null when nothing is known to be.</summary>
+    /// <summary>Gets a description of a disk problem that does not yet prevent writes, or null if none is known.</summary>
     string? Problem => null;
 
-    /// <summary>What is known of a store; empty for one that was never written. Called once for each store, before its first write.</summary>
+    /// <summary>Loads a store's persisted state, which is empty if the store was never written. Call it once for each store,
+    /// before the store's first write.</summary>
     /// <exception cref="JournalException">A record is damaged; the message names it and the remedy.</exception>
     PersistedState Load(string store);
 
-    /// <summary>Decided entries of a store's log, in order and without holes, as of one moment: only what is durable together with the
-    /// <see cref="DecidedWrite"/> that covers it. Reads the disk.</summary>
-    /// <param name="store">Whose.</param>
-    /// <param name="from">The first slot.</param>
-    /// <param name="to">The last, at most.</param>
-    /// <param name="maxBytes">About how much; at least one entry, if there is one.</param>
-    /// <returns>Nothing when slot <paramref name="from"/> is truncated, or not known to be decided yet.</returns>
+    /// <summary>Reads consecutive decided entries of a store's log from disk, as of one point in time. An entry is returned only
+    /// if both it and the <see cref="DecidedWrite"/> that covers it are durable.</summary>
+    /// <param name="store">The store's name.</param>
+    /// <param name="from">The first slot to read.</param>
+    /// <param name="to">The highest slot to read.</param>
+    /// <param name="maxBytes">The approximate size limit. The first entry is returned even if it is larger.</param>
+    /// <returns>An empty list if slot <paramref name="from"/> is truncated or not yet known to be decided.</returns>
     /// <exception cref="JournalException">A record is damaged.</exception>
     IReadOnlyList<AcceptedEntry> ReadDecided(string store, Slot from, Slot to, int maxBytes);
 
     /// <summary>Queues writes. Never blocks on the disk.</summary>
-    /// <param name="store">Whose.</param>
-    /// <param name="writes">In order.</param>
-    /// <param name="completed">Called once on the journal's thread when all are durable (null) or with the error that stopped the
-    /// journal; null when nobody waits, and then the writes ask for no sync of their own. It must be short.</param>
+    /// <param name="store">The store's name.</param>
+    /// <param name="writes">The writes, in order.</param>
+    /// <param name="completed">Called once on the journal's thread: with null when all writes are durable, or with the error that
+    /// stopped the journal. It must return quickly. Without a callback, the writes do not trigger a sync of their own.</param>
     void Append(string store, IReadOnlyList<JournalWrite> writes, Action<JournalException?>? completed);
 
-    /// <summary>The chunks of a store's base snapshot with the slot it covers; null when there is none. Read lazily, in order.</summary>
+    /// <summary>Returns the slot and the chunks of a store's base snapshot, or null if it has none. The chunks are read lazily,
+    /// in order.</summary>
     /// <exception cref="JournalException">A chunk is damaged.</exception>
     (Slot Slot, IEnumerable<byte[]> Chunks)? LoadSnapshot(string store);
 
-    /// <summary>Replaces a store's base snapshot in one step: after a crash either the old or the new one is whole. The chunks are
-    /// enumerated on the journal's side and off its writer's path, so a large snapshot does not delay votes.</summary>
+    /// <summary>Replaces a store's base snapshot atomically: a crash leaves either the old or the new one intact. The journal
+    /// enumerates the chunks off its writer thread, so a large snapshot does not delay votes.</summary>
     Task SaveSnapshotAsync(string store, Slot slot, IEnumerable<byte[]> chunks, CancellationToken cancellationToken);
 
-    /// <summary>Reads a small named record; null when it was never written.</summary>
+    /// <summary>Reads a small named record, or returns null if it was never written.</summary>
     byte[]? GetRecord(string name);
 
     /// <summary>Writes a small named record; completes when it is durable.</summary>
     Task PutRecordAsync(string name, byte[] value, CancellationToken cancellationToken);
 }
 
-/// <summary>The journal cannot read or write. The message says what and the remedy; the node stops.</summary>
+/// <summary>The journal cannot read or write, so the node must stop. The message gives the cause and the remedy.</summary>
 public sealed class JournalException : Exception
 {
-    /// <summary>Makes the error.</summary>
+    /// <summary>Initializes the exception with a message and an optional cause.</summary>
     public JournalException(string message, Exception? inner = null)
         : base(message, inner)
     {

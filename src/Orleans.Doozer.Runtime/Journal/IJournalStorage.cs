@@ -2,13 +2,14 @@ using Orleans.Doozer.Consensus;
 
 namespace Orleans.Doozer.Runtime.Journal;
 
-/// <summary>Where <see cref="JournalWriter"/> writes. Only its thread calls; what throws has stopped the journal.</summary>
+/// <summary>The storage behind <see cref="JournalWriter"/>. Only the writer thread calls its methods, and any exception stops the
+/// journal.</summary>
 internal interface IJournalStorage : IDisposable
 {
-    /// <summary>Whether something is left that nobody needs: truncated log entries, replaced snapshots.</summary>
+    /// <summary>Gets whether obsolete data is waiting for removal: truncated log entries or replaced snapshots.</summary>
     bool HasCleaning { get; }
 
-    /// <summary>What is wrong, though it can still write; null when nothing is known to be. Any thread may ask.</summary>
+    /// <summary>Gets a problem that does not yet prevent writes, or null if none is known. Any thread may read it.</summary>
     string? Problem { get; }
 
     /// <summary>Writes to a store's log and marks.</summary>
@@ -17,24 +18,24 @@ internal interface IJournalStorage : IDisposable
     /// <summary>Writes a named record.</summary>
     void PutRecord(string name, byte[] value);
 
-    /// <summary>Returns once everything since the last call is durable; a crash leaves all of it or nothing.</summary>
+    /// <summary>Makes all writes since the last call durable, atomically.</summary>
     void Commit();
 
-    /// <summary>Nothing more is written, not even at closing: after an error nobody knows what the disk holds.</summary>
+    /// <summary>Prevents further writes, even on close, because the disk's contents are unknown after an error.</summary>
     void Abandon();
 
-    /// <summary>A number for a new snapshot; null when the store's snapshot covers a later slot.</summary>
+    /// <summary>Allocates a generation for a new snapshot, or returns null if the current snapshot covers a later slot.</summary>
     long? NewGeneration(string store, Slot slot);
 
-    /// <summary>Writes a piece of a snapshot that nobody sees yet.</summary>
+    /// <summary>Writes a chunk of a snapshot that is not visible yet.</summary>
     void WriteChunk(string store, long generation, int chunk, Slot slot, byte[] bytes);
 
-    /// <summary>Makes a snapshot the store's.</summary>
+    /// <summary>Makes a fully written snapshot the store's visible snapshot.</summary>
     void SwitchSnapshot(string store, long generation, Slot slot, int chunks);
 
-    /// <summary>Forgets a snapshot that was not finished.</summary>
+    /// <summary>Discards an unfinished snapshot.</summary>
     void DropSnapshot(string store, long generation);
 
-    /// <summary>Removes a little of what nobody needs.</summary>
+    /// <summary>Removes a small, bounded amount of obsolete data.</summary>
     void Clean();
 }

@@ -4,37 +4,41 @@ using Microsoft.Data.Sqlite;
 
 namespace Orleans.Doozer.Runtime.Journal;
 
-/// <summary>The database file: how it is opened, its format and its tables.</summary>
+/// <summary>Opens the database file and defines its format and schema.</summary>
 internal static class JournalDatabase
 {
     public const string FileName = "journal.db";
 
-    /// <summary>The version this code writes. A reader of a newer one would overlook promises, so it refuses.</summary>
+    /// <summary>The format that this version writes. Newer formats are rejected, because it could miss their promises.</summary>
     public const long Format = 5;
 
-    // "Dooz": tells our file from any other SQLite database (and to file(1)).
+    // "Dooz" in ASCII. It distinguishes a journal from other SQLite databases, also for file(1).
     private const long ApplicationId = 0x446F6F7A;
 
-    // A page and what stands before it.
+    // A WAL frame is a page and its header.
     private const int LogFrameBytes = 4096 + 24;
 
-    // Keys are never NULL. Small rows are clustered by key. Batches and chunks are not: in a tree that is ordered by whole rows SQLite reads a
-    // row's overflow pages to compare its key, which was a hundred reads for one append. A batch comes last in its row: what stands before it
-    // is read without those pages.
-    private const string Schema = """
-        CREATE TABLE log(id INTEGER PRIMARY KEY, round INTEGER NOT NULL, node TEXT NOT NULL, decided INTEGER NOT NULL, checksum INTEGER NOT NULL,
-            batch BLOB NOT NULL);
-        CREATE TABLE acceptor(store TEXT NOT NULL PRIMARY KEY, number INTEGER NOT NULL, round INTEGER NOT NULL, node TEXT NOT NULL,
-            truncated INTEGER NOT NULL, decided INTEGER NOT NULL, checksum INTEGER NOT NULL) WITHOUT ROWID;
-        CREATE TABLE snapshot(store TEXT NOT NULL, generation INTEGER NOT NULL, chunk INTEGER NOT NULL, slot INTEGER NOT NULL,
-            bytes BLOB NOT NULL, checksum INTEGER NOT NULL, PRIMARY KEY(store, generation, chunk));
-        CREATE TABLE snapshot_head(store TEXT NOT NULL PRIMARY KEY, generation INTEGER NOT NULL, slot INTEGER NOT NULL,
-            chunks INTEGER NOT NULL, checksum INTEGER NOT NULL) WITHOUT ROWID;
-        CREATE TABLE record(name TEXT NOT NULL PRIMARY KEY, value BLOB NOT NULL, checksum INTEGER NOT NULL) WITHOUT ROWID;
-        CREATE VIEW entry AS SELECT acceptor.store AS store, log.id & 17592186044415 AS slot, log.round AS round, log.node AS node,
-            log.decided AS decided, log.batch AS batch FROM log JOIN acceptor ON acceptor.number = log.id >> 44;
-        CREATE VIEW identity AS SELECT substr(name, 10) AS name, CAST(value AS TEXT) AS value FROM record WHERE name LIKE 'identity/%';
-        """;
+    // Keys are never NULL. Small rows are clustered by key (WITHOUT ROWID). Batches and chunks are not, because in such a table
+    // SQLite reads a row's overflow pages to compare its key, which cost 100 reads per append. The batch is the last column, so
+    // that the other columns can be read without those pages.
+    private const string Schema =
+        "CREATE TABLE log(id INTEGER PRIMARY KEY, round INTEGER NOT NULL, node TEXT NOT NULL, decided INTEGER NOT NULL, "
+        + "checksum INTEGER NOT NULL,\n"
+        + "    batch BLOB NOT NULL);\n"
+        + "CREATE TABLE acceptor(store TEXT NOT NULL PRIMARY KEY, number INTEGER NOT NULL, round INTEGER NOT NULL, "
+        + "node TEXT NOT NULL,\n"
+        + "    truncated INTEGER NOT NULL, decided INTEGER NOT NULL, checksum INTEGER NOT NULL) WITHOUT ROWID;\n"
+        + "CREATE TABLE snapshot(store TEXT NOT NULL, generation INTEGER NOT NULL, chunk INTEGER NOT NULL, "
+        + "slot INTEGER NOT NULL,\n"
+        + "    bytes BLOB NOT NULL, checksum INTEGER NOT NULL, PRIMARY KEY(store, generation, chunk));\n"
+        + "CREATE TABLE snapshot_head(store TEXT NOT NULL PRIMARY KEY, generation INTEGER NOT NULL, slot INTEGER NOT NULL,\n"
+        + "    chunks INTEGER NOT NULL, checksum INTEGER NOT NULL) WITHOUT ROWID;\n"
+        + "CREATE TABLE record(name TEXT NOT NULL PRIMARY KEY, value BLOB NOT NULL, checksum INTEGER NOT NULL) WITHOUT ROWID;\n"
+        + "CREATE VIEW entry AS SELECT acceptor.store AS store, log.id & 17592186044415 AS slot, log.round AS round, "
+        + "log.node AS node,\n"
+        + "    log.decided AS decided, log.batch AS batch FROM log JOIN acceptor ON acceptor.number = log.id >> 44;\n"
+        + "CREATE VIEW identity AS SELECT substr(name, 10) AS name, CAST(value AS TEXT) AS value FROM record "
+        + "WHERE name LIKE 'identity/%';";
 
     /// <summary>Opens the one connection that writes. The caller holds the directory's lock.</summary>
     /// <param name="directory">The data directory.</param>
@@ -52,7 +56,7 @@ internal static class JournalDatabase
         var connection = Connect(directory, SqliteOpenMode.ReadWriteCreate);
         try
         {
-            // First of all, and before anything is written: is it ours?
+            // Verify that the file is a journal before anything is written to it.
             isNew = CheckFormat(connection, directory, alsoAccepted);
             if (Pragma(connection, "journal_mode=WAL") is not "wal")
             {
@@ -60,8 +64,8 @@ internal static class JournalDatabase
                     $"The file system of '{directory}' does not support a write-ahead log. Use a local disk.");
             }
 
-            // FULL syncs the log at every commit; NORMAL would lose promises with the power. The next two are for macOS, where
-            // fsync alone leaves the data in the drive's memory.
+            // FULL syncs the WAL at every commit; NORMAL would lose promises in a power failure. The next two pragmas are for
+            // macOS, where fsync alone leaves the data in the drive's cache.
             Pragma(connection, "synchronous=FULL");
             Pragma(connection, "fullfsync=1");
             Pragma(connection, "checkpoint_fullfsync=1");
@@ -76,7 +80,7 @@ internal static class JournalDatabase
         }
     }
 
-    /// <summary>Opens a connection that only reads; it never delays the writer.</summary>
+    /// <summary>Opens a read-only connection, which never delays the writer.</summary>
     public static SqliteConnection OpenReader(string directory)
     {
         var connection = Connect(directory, SqliteOpenMode.ReadWrite);
@@ -84,7 +88,7 @@ internal static class JournalDatabase
         return connection;
     }
 
-    /// <summary>Makes the tables and first records of a new database in one step.</summary>
+    /// <summary>Creates the tables and the node id record of a new database in one transaction.</summary>
     public static void Create(SqliteConnection connection, string node)
     {
         using var transaction = connection.BeginTransaction();
@@ -105,13 +109,15 @@ internal static class JournalDatabase
         transaction.Commit();
     }
 
-    /// <summary>Fills the write-ahead log of an open database with zeros as far as it will grow. A commit that makes the file longer waits a quarter longer
-    /// for the disk, and a node that seldom writes has a thousand of them before it. SQLite reads no further than the last whole commit.</summary>
-    /// <param name="directory">The data directory. Nobody may write to its database meanwhile.</param>
-    /// <param name="pages">After how many pages the log begins anew.</param>
+    /// <summary>Preallocates the WAL of an open database by filling it with zeros up to its working size. A commit that extends
+    /// the file takes 25% longer, and a node that rarely writes would otherwise have 1,000 such commits ahead of it. The zeros
+    /// are harmless, because SQLite reads no further than the last complete commit.</summary>
+    /// <param name="directory">The data directory. Its database must not be written during the call.</param>
+    /// <param name="pages">The number of pages after which the WAL is checkpointed and restarts.</param>
     public static void FillLog(string directory, int pages)
     {
-        using var log = File.OpenHandle(Path.Combine(directory, FileName + "-wal"), FileMode.Open, FileAccess.Write, FileShare.ReadWrite);
+        using var log = File.OpenHandle(
+            Path.Combine(directory, FileName + "-wal"), FileMode.Open, FileAccess.Write, FileShare.ReadWrite);
         var zeros = new byte[LogFrameBytes * 64];
         for (var (at, end) = (RandomAccess.GetLength(log), (long)LogFrameBytes * pages); at < end; at += zeros.Length)
         {
@@ -119,7 +125,7 @@ internal static class JournalDatabase
         }
     }
 
-    /// <summary>Sets or asks a pragma; its first value as text.</summary>
+    /// <summary>Sets or queries a pragma, and returns its first value as text.</summary>
     public static string Pragma(SqliteConnection connection, string pragma)
     {
         using var command = connection.CreateCommand();
@@ -129,7 +135,7 @@ internal static class JournalDatabase
 
     private static SqliteConnection Connect(string directory, SqliteOpenMode mode)
     {
-        // No pool: a closed journal leaves no open file behind, so that its directory can be moved or locked by another.
+        // Pooling is off so that a closed journal leaves no file open, and its directory can be moved or locked again.
         var text = new SqliteConnectionStringBuilder
         {
             DataSource = Path.Combine(directory, FileName),

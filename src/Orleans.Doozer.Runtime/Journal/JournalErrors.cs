@@ -3,7 +3,7 @@ using Orleans.Doozer.Runtime.Diagnostics;
 
 namespace Orleans.Doozer.Runtime.Journal;
 
-/// <summary>The words of the journal's errors: what happened in one sentence, and what to do about it.</summary>
+/// <summary>Creates the journal's exceptions. Each message states the failure and the remedy.</summary>
 internal static class JournalErrors
 {
     public const string Replace = "Move the data directory away and join again as a new node; never edit it.";
@@ -26,7 +26,7 @@ internal static class JournalErrors
     public static JournalException Closed(string place) =>
         new($"The journal in '{place}' is closed. The node is stopping; use another node.");
 
-    /// <summary>Why a journal stopped or could not be read.</summary>
+    /// <summary>Translates an exception from a read or write into a <see cref="JournalException"/>.</summary>
     public static JournalException From(Exception cause, string place) => cause switch
     {
         JournalException known => known,
@@ -36,14 +36,17 @@ internal static class JournalErrors
             cause),
     };
 
-    /// <summary>Whether nothing can be written because there is no room. A start needs some for files that SQLite maps into memory, and then calls it an I/O error.</summary>
+    /// <summary>Determines whether the disk is too full for any write. At startup, SQLite needs space for its memory-mapped
+    /// files, and reports a lack of it as an I/O error.</summary>
     public static bool IsFull(string place) => DiskSpace.FreeBytes(place) < LeastFree;
 
     private static string Describe(SqliteException error, string place) => error.SqliteErrorCode switch
     {
-        SqliteFull or SqliteIoError or SqliteCannotOpen when error.SqliteErrorCode == SqliteFull || IsFull(place) => $"The journal in '{place}' cannot write: its disk is full. Free space there and restart the node.",
+        SqliteFull or SqliteIoError or SqliteCannotOpen when error.SqliteErrorCode == SqliteFull || IsFull(place) =>
+            $"The journal in '{place}' cannot write: its disk is full. Free space there and restart the node.",
         SqliteIoError =>
-            $"The journal in '{place}' cannot read or write: the disk reports an I/O error (SQLite {error.SqliteExtendedErrorCode}). "
+            $"The journal in '{place}' cannot read or write: "
+            + $"the disk reports an I/O error (SQLite {error.SqliteExtendedErrorCode}). "
             + "Check the disk and restart the node; if the error recurs, replace the disk and join again as a new node.",
         SqliteCorrupt or SqliteNotADatabase => $"The database of the journal in '{place}' is damaged: {error.Message}. {Replace}",
         SqliteReadOnly or SqliteCannotOpen =>

@@ -1,28 +1,28 @@
 namespace Orleans.Doozer.Runtime.Journal;
 
-/// <summary>The journals of data directories that nobody uses now.</summary>
+/// <summary>File operations on the journal of a data directory that is not in use.</summary>
 public static class JournalFile
 {
-    /// <summary>Whether there is a journal in a directory.</summary>
+    /// <summary>Determines whether a directory contains a journal.</summary>
     public static bool Exists(string directory) => File.Exists(PathIn(directory));
 
     /// <summary>
-    /// Puts the journal of one directory into another, in one step: whenever the process ends, that one has its old journal or the new one, whole.
+    /// Moves a journal to another directory atomically: after a crash, the target has either its old journal or the new one.
     /// </summary>
-    /// <param name="from">Where it is; this directory is deleted.</param>
-    /// <param name="to">Where it belongs.</param>
-    /// <param name="kept">The file name under which the journal that was there stays; null when there was none.</param>
+    /// <param name="from">The source directory, which is deleted afterwards.</param>
+    /// <param name="to">The target directory.</param>
+    /// <param name="kept">The file name under which the target's old journal is kept, or null if it has none.</param>
     /// <exception cref="JournalException">A journal is still open; nothing has changed.</exception>
     public static void Move(string from, string to, string? kept)
     {
         var (file, next) = (PathIn(to), PathIn(from));
         if (Array.Find([file + "-wal", next + "-wal"], File.Exists) is { } open)
         {
-            // SQLite would take it for the log of whatever database lies beside it.
+            // SQLite would apply the leftover WAL to whichever database is next to it.
             throw new JournalException($"'{open}' still exists, so its journal was not closed. Nothing has changed; try again.");
         }
 
-        // The directory is synced with the first commit in the new journal, because that makes a log.
+        // The first commit in the new journal syncs the directory, because it creates a WAL file.
         if (kept is null)
         {
             File.Move(next, file);
@@ -35,8 +35,9 @@ public static class JournalFile
         Directory.Delete(from, recursive: true);
     }
 
-    /// <summary>Deletes the journal of a node that has joined a cluster and got nothing of it yet: it stores nothing, and never voted.</summary>
-    /// <returns>False when it has something.</returns>
+    /// <summary>Deletes the journal of a node that joined a cluster but has not received a snapshot yet. Such a node stores
+    /// nothing and has never voted.</summary>
+    /// <returns>False if the journal has a snapshot and was kept.</returns>
     /// <exception cref="JournalException">The directory is in use, or its journal is damaged.</exception>
     public static bool DeleteIfEmpty(string directory)
     {

@@ -2,7 +2,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Orleans.Doozer.Runtime.Journal;
 
-/// <summary>What the journal logs.</summary>
+/// <summary>The journal's log messages.</summary>
 internal static partial class JournalLog
 {
     [LoggerMessage(EventId = 2001, Level = LogLevel.Information,

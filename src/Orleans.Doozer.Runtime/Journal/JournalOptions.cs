@@ -1,45 +1,45 @@
 namespace Orleans.Doozer.Runtime.Journal;
 
-/// <summary>The journal's constants, and where tests look inside.</summary>
+/// <summary>The journal's tuning constants and test hooks.</summary>
 internal sealed record JournalOptions
 {
     public static JournalOptions Default { get; } = new();
 
-    /// <summary>How long writes for which nobody waits may stay in memory when nothing else is committed.</summary>
+    /// <summary>How long writes without a waiter may stay in memory when nothing else triggers a commit.</summary>
     public TimeSpan LazyFlush { get; init; } = TimeSpan.FromSeconds(1);
 
-    /// <summary>The memory of unwritten data above which the journal is backlogged.</summary>
+    /// <summary>The size of the unwritten data in memory above which the journal is backlogged.</summary>
     public long MaxBacklogBytes { get; init; } = 64L << 20;
 
-    /// <summary>The rows of a truncated log that one commit removes: about 1 ms, so that votes hardly wait.</summary>
+    /// <summary>The number of truncated log rows that one commit deletes. It takes about 1 ms, so votes barely wait.</summary>
     public int TruncateRows { get; init; } = 1_000;
 
-    /// <summary>Pages of the WAL after which they are copied into the database file; 0 is never (tests that copy files).</summary>
+    /// <summary>The number of WAL pages that triggers a checkpoint. Tests that copy the files use 0 for never.</summary>
     public int CheckpointPages { get; init; } = 1_000;
 
-    /// <summary>The most pages the database may have; 0 is no limit (tests of a full disk).</summary>
+    /// <summary>The maximum number of database pages, or 0 for no limit. Tests use it to simulate a full disk.</summary>
     public int MaxPages { get; init; }
 
-    /// <summary>How much room there is to write; null to ask the disk.</summary>
+    /// <summary>Reports how much disk space is left. If it is null, the journal queries the file system.</summary>
     public Func<Room>? Room { get; init; }
 
-    /// <summary>How long a journal without room waits before it looks again.</summary>
+    /// <summary>How often a journal with a full disk checks for free space.</summary>
     public TimeSpan RoomPause { get; init; } = TimeSpan.FromMilliseconds(500);
 
-    /// <summary>Called on the journal's thread with the time that each sync took; it must be short.</summary>
+    /// <summary>Called on the journal's thread with the duration of each sync. It must return quickly.</summary>
     public Action<TimeSpan>? Synced { get; init; }
 
-    /// <summary>Called on the journal's thread at each step: the moments at which a test lets the machine "crash".</summary>
+    /// <summary>Called on the journal's thread at each <see cref="JournalStep"/>, so that tests can simulate a crash.</summary>
     public Action<JournalStep>? Probe { get; init; }
 }
 
-/// <summary>The moments of the writer thread.</summary>
+/// <summary>The points in the writer thread's loop at which a test can intervene.</summary>
 internal enum JournalStep
 {
-    /// <summary>The votes of a batch are taken, not yet committed.</summary>
+    /// <summary>The votes of a batch are written but not yet committed.</summary>
     BeforeCommit,
 
-    /// <summary>The votes of a batch are committed, nobody knows it yet.</summary>
+    /// <summary>The votes of a batch are committed, but their completions have not run yet.</summary>
     AfterCommit,
 
     /// <summary>A piece of a snapshot is written, not yet committed.</summary>
@@ -48,6 +48,6 @@ internal enum JournalStep
     /// <summary>A piece of a snapshot is committed.</summary>
     AfterPieceCommit,
 
-    /// <summary>Some of what nobody needs any more is removed and committed.</summary>
+    /// <summary>A removal of obsolete data is committed.</summary>
     AfterClean,
 }

@@ -2,20 +2,20 @@ using System.Text;
 
 namespace Orleans.Doozer.Runtime.Journal;
 
-/// <summary>The small named records; the directory's identity is two of them.</summary>
+/// <summary>The journal's small named records. Two of them hold the data directory's identity.</summary>
 internal static class JournalRecords
 {
-    /// <summary>Names with it are the directory's own.</summary>
+    /// <summary>The name prefix that is reserved for the data directory's own records.</summary>
     public const string Reserved = "identity/";
 
     public const string Node = Reserved + "node";
 
     public const string Cluster = Reserved + "cluster";
 
-    /// <summary>Writes one; <see cref="Bind"/> says what.</summary>
+    /// <summary>The statement that writes a record. <see cref="Bind"/> sets its parameters.</summary>
     public const string Put = "INSERT OR REPLACE INTO record(name, value, checksum) VALUES (?1, ?2, ?3)";
 
-    /// <summary>Refuses names that are the directory's.</summary>
+    /// <summary>Rejects empty and reserved names.</summary>
     public static void RequireName(string name)
     {
         ArgumentException.ThrowIfNullOrEmpty(name);

@@ -3,23 +3,23 @@ using Microsoft.Extensions.Logging;
 namespace Orleans.Doozer.Runtime.Journal;
 
 /// <summary>
-/// The one thread that writes a journal. It takes everything that was queued while it committed into the next commit, then runs the
-/// completions in order. Its own thread, because a sync on a pool thread starves the silo's probes. Votes go first; between two
-/// commits of votes at most one piece of a snapshot is written, or a little of what nobody needs is removed.
+/// The single thread that writes a journal. Writes that are queued during a commit share the next commit, after which their
+/// completions run in order. The thread is dedicated, because a sync on a pool thread starves the silo's probes. Votes have
+/// priority: between two vote commits, it writes at most one piece of a snapshot or removes a little obsolete data.
 /// </summary>
 internal sealed class JournalWriter(
     IJournalStorage storage, string place, JournalOptions options, ILogger logger, Action<JournalException>? faulted)
 {
     private static readonly TimeSpan SlowSync = TimeSpan.FromMilliseconds(500);
 
-    // One line for so many pauses: half a minute.
+    // A full disk is logged again after this many pauses, which is every 30 seconds.
     private const int FullNotice = 60;
 
     // The approximate memory of a queued write apart from its payload, including the replies that wait for it.
     private const long WorkBytes = 1024;
     private readonly TaskCompletionSource _stopped = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-    // Monitor, not Lock: the thread waits on it.
+    // This is an object instead of a Lock because the thread calls Monitor.Wait on it.
     private readonly object _gate = new();
     private readonly Queue<Work> _pieces = new();
     private readonly SyncClock _clock = new(place, TimeProvider.System);
@@ -34,24 +34,23 @@ internal sealed class JournalWriter(
     private bool _isFull;
     private JournalException? _fault;
 
-    // After an error nobody knows what the disk holds; and a node that stops leaves it to the next start.
+    // After an error, the disk's contents are unknown. A node that is stopping leaves the cleanup to its next start.
     private bool NeedsCleaning => !_stopping && _fault is null && storage.HasCleaning;
 
-    /// <summary>Whether its disk has no room for more than what is under way.</summary>
+    /// <summary>See <see cref="IJournal.IsFull"/>.</summary>
     public bool IsFull => AskForRoom() != Room.Enough;
 
     /// <summary>See <see cref="IJournal.IsBacklogged"/>.</summary>
     public bool IsBacklogged => Volatile.Read(ref _backlogBytes) > options.MaxBacklogBytes;
 
-    /// <summary>What is wrong with its disk while it can still write; null when nothing is known to be.</summary>
+    /// <summary>See <see cref="IJournal.Problem"/>.</summary>
     public string? Problem => storage.Problem ?? _clock.Problem;
 
     public void Start() => new Thread(Run) { IsBackground = true, Name = "doozer-journal" }.Start();
 
-    /// <summary>Writes with the next commit. What nobody waits for asks for none: it rides along, or is written after a while.</summary>
-    /// <param name="write">The write.</param>
-    /// <param name="completed">Told when it is durable.</param>
-    /// <param name="bytes">How much memory it takes until then.</param>
+    /// <summary>Queues a write for the next commit. A write without a <paramref name="completed"/> callback does not normally
+    /// trigger a commit: it joins another one or is flushed after a delay. Until then, its <paramref name="bytes"/> count toward
+    /// the backlog.</summary>
     public void Append(Action<IJournalStorage> write, Action<JournalException?>? completed, long bytes = 0)
     {
         lock (_gate)
@@ -70,7 +69,7 @@ internal sealed class JournalWriter(
         }
     }
 
-    /// <summary>Writes with the next commit and waits for it.</summary>
+    /// <summary>Queues a write for the next commit, and completes when it is durable.</summary>
     public Task AppendAsync(Action<IJournalStorage> write)
     {
         var done = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -78,7 +77,7 @@ internal sealed class JournalWriter(
         return done.Task;
     }
 
-    /// <summary>Writes a piece of a snapshot between the votes, in a commit of its own: in one with votes it makes the slowest writes slower.</summary>
+    /// <summary>Writes a piece of a snapshot in its own commit. Sharing a commit with votes would raise tail latency.</summary>
     public Task WritePieceAsync(Action<IJournalStorage> write)
     {
         var done = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -92,7 +91,7 @@ internal sealed class JournalWriter(
         return done.Task;
     }
 
-    /// <summary>Writes what is queued, then ends.</summary>
+    /// <summary>Commits the queued writes and stops the thread.</summary>
     public Task StopAsync()
     {
         lock (_gate)
@@ -130,7 +129,7 @@ internal sealed class JournalWriter(
         {
             if (_batch.Count == 0)
             {
-                // Nobody writes; yet people should read in the log that nobody could.
+                // A full disk should be logged even while there are no writes.
                 LookForRoom();
             }
 
@@ -153,14 +152,14 @@ internal sealed class JournalWriter(
         }
         catch (Exception error)
         {
-            // All that was promised is committed; what a failed closing leaves, the next start recovers.
+            // Everything that was acknowledged is committed, and the next start recovers from a failed close.
             JournalLog.CallbackThrew(logger, place, error);
         }
 
         _stopped.SetResult();
     }
 
-    // Waits until there is something to do, or until what nobody waits for has waited long enough; false at the end.
+    // Waits until there is work or the lazy flush is due. Returns false when the writer is stopping and has no work left.
     private bool Take(out Work? piece)
     {
         lock (_gate)
@@ -205,12 +204,12 @@ internal sealed class JournalWriter(
             }
         }
 
-        // After a fault the outcome of this batch is unknown; then everybody hears the fault, and nobody may rely on anything.
+        // After a fault, the outcome of this batch is unknown, so every completion receives the fault.
         var outcome = _fault;
         batch.ForEach(work => Complete(work, outcome));
     }
 
-    // Nobody is told anything meanwhile: a vote that is not kept is none.
+    // No completion runs during the wait, because a vote counts only once it is durable.
     private void WaitForRoom()
     {
         for (var pauses = 1; LookForRoom() == Room.None && !Volatile.Read(ref _stopping); pauses++)
@@ -256,7 +255,7 @@ internal sealed class JournalWriter(
         }
     }
 
-    // Somebody's completion that throws would have its effects half done: a bug, after which this node must not vote.
+    // A completion that throws leaves its effects half done. That is a bug, after which this node must not vote.
     private void Complete(in Work work, JournalException? outcome)
     {
         try
@@ -273,8 +272,8 @@ internal sealed class JournalWriter(
         }
     }
 
-    // Nothing is written after the first error: SQLite may have lost what the kernel no longer holds, and to try again could
-    // acknowledge it (the fsync error of 2018).
+    // Nothing is written after the first error. The kernel may have dropped the data of a failed fsync, and a retry could then
+    // succeed and acknowledge the lost data ("fsyncgate", 2018).
     private void Stop(Exception error)
     {
         if (_fault is not null)
@@ -295,6 +294,6 @@ internal sealed class JournalWriter(
         }
     }
 
-    /// <summary>What somebody queued.</summary>
+    /// <summary>A queued write and its completion.</summary>
     private readonly record struct Work(Action<IJournalStorage> Write, Action<JournalException?>? Completed);
 }

@@ -3,36 +3,33 @@ using SQLitePCL;
 
 namespace Orleans.Doozer.Runtime.Journal;
 
-/// <summary>Copies the write-ahead log into the database file, so that it begins anew. SQLite would do that by itself, but tells nobody when it fails: the log
-/// grows then until the disk is full.</summary>
-/// <param name="connection">The one that writes.</param>
-/// <param name="place">The data directory.</param>
-/// <param name="options">After how many pages, and how much room there is.</param>
+/// <summary>Checkpoints the write-ahead log (WAL) on the writer's connection, so that the WAL can restart. SQLite's automatic
+/// checkpoints fail silently, which would let the WAL grow until the disk is full.</summary>
 internal sealed class LogCopy(SqliteConnection connection, string place, JournalOptions options)
 {
-    // In terms of the pages after which it is copied: 64 MB.
+    // The WAL's size limit as a multiple of the checkpoint interval. It is 64 MB by default.
     private const int MostTimes = 16;
     private const long PauseMs = 5_000;
-    private long _due = options.CheckpointPages;    // what an earlier process left is copied first
+    private long _due = options.CheckpointPages;    // The first commit checkpoints any pages that an earlier process left.
     private long _failed;
     private long _length;
     private long _triedMs;
     private volatile string? _problem;
 
-    /// <summary>Why the log grows; null while it does not.</summary>
+    /// <summary>Gets the reason why the WAL keeps growing, or null if checkpoints work.</summary>
     public string? Problem => _problem;
 
     private long MostPages => (long)MostTimes * options.CheckpointPages;
 
-    /// <summary>Call it after each commit.</summary>
-    /// <exception cref="JournalException">The log has grown as far as it may.</exception>
+    /// <summary>Runs a checkpoint if one is due. Call it after each commit.</summary>
+    /// <exception cref="JournalException">Checkpoints fail and the WAL must not grow further.</exception>
     public void Committed()
     {
         var database = connection.Handle!;
         _ = raw.sqlite3_db_status(database, raw.SQLITE_DBSTATUS_CACHE_WRITE, out var pages, out _, 1);
         _due += pages;
 
-        // After a problem it looks again soon, also where little is written: the disk may be well.
+        // After a problem, retry soon even if little is written, because the disk may have recovered.
         var isDue = _due >= options.CheckpointPages || (_problem is not null && Environment.TickCount64 - _triedMs > PauseMs);
         if (options.CheckpointPages == 0 || !isDue)
         {
@@ -47,12 +44,13 @@ internal sealed class LogCopy(SqliteConnection connection, string place, Journal
         }
         else
         {
-            Failed(JournalErrors.From(
-                new SqliteException(raw.sqlite3_errmsg(database).utf8_to_string(), result & 0xFF, raw.sqlite3_extended_errcode(database)), place), result & 0xFF);
+            var message = raw.sqlite3_errmsg(database).utf8_to_string();
+            var error = new SqliteException(message, result & 0xFF, raw.sqlite3_extended_errcode(database));
+            Failed(JournalErrors.From(error, place), result & 0xFF);
         }
     }
 
-    /// <summary>Whoever reads an old state keeps the log from beginning anew, however much is copied.</summary>
+    /// <summary>Records a checkpoint. An open read transaction keeps the WAL from restarting, however much is copied.</summary>
     private void Copied(bool isWhole, long length)
     {
         _due = isWhole ? 0 : _due;
@@ -64,7 +62,8 @@ internal sealed class LogCopy(SqliteConnection connection, string place, Journal
         _length = length;
     }
 
-    /// <summary>What was committed is safe in the log, so it may go on for a while: the disk may be well again at the next time.</summary>
+    /// <summary>Records a failed checkpoint. Committed data is safe in the WAL, so the journal continues for a while in case the
+    /// disk recovers.</summary>
     private void Failed(JournalException error, int code)
     {
         _failed += _due;

@@ -5,8 +5,9 @@ using Orleans.Doozer.Consensus;
 namespace Orleans.Doozer.Runtime.Journal;
 
 /// <summary>
-/// The journal of a node without a disk: what it holds ends with the process, and so must the node's identity. The same writer as on
-/// a disk: completions come in order, on its thread, and never while <see cref="Append"/> is still running on the caller's.
+/// The journal of a node without a disk. Its contents are lost when the process exits, so the node's identity must not outlive
+/// the process either. It uses the same writer as the disk journal: completions run in order on the writer's thread, never inline
+/// in <see cref="Append"/>.
 /// </summary>
 public sealed class MemoryJournal : IJournal
 {
@@ -14,12 +15,13 @@ public sealed class MemoryJournal : IJournal
     private readonly JournalWriter _writer;
     private readonly SnapshotSaver _saver;
 
-    /// <summary>Makes an empty journal.</summary>
-    /// <param name="logger">Told of the fault.</param>
-    /// <param name="faulted">Called once when a completion threw and the journal stopped: nothing else can stop it.</param>
+    /// <summary>Creates an empty journal.</summary>
+    /// <param name="logger">Logs a fault.</param>
+    /// <param name="faulted">Called once if a completion throws, which is the only fault that can stop this journal.</param>
     public MemoryJournal(ILogger<MemoryJournal>? logger = null, Action<JournalException>? faulted = null)
     {
-        _writer = new JournalWriter(_storage, "memory", JournalOptions.Default, logger ?? NullLogger<MemoryJournal>.Instance, faulted);
+        _writer = new JournalWriter(
+            _storage, "memory", JournalOptions.Default, logger ?? NullLogger<MemoryJournal>.Instance, faulted);
         _saver = new SnapshotSaver(_writer);
         _writer.Start();
     }

@@ -3,7 +3,7 @@ using Orleans.Doozer.Consensus;
 
 namespace Orleans.Doozer.Runtime.Journal;
 
-/// <summary>The storage of <see cref="MemoryJournal"/>. The journal's thread writes under the lock under which others read.</summary>
+/// <summary>The storage of <see cref="MemoryJournal"/>. One lock protects the journal thread's writes and all reads.</summary>
 internal sealed class MemoryStorage : IJournalStorage
 {
     private readonly Lock _gate = new();
@@ -82,8 +82,14 @@ internal sealed class MemoryStorage : IJournalStorage
                 }
             }
 
-            while (target.Log.Count > 0 && target.Log.First().Key is var first && first <= target.Marks.TruncatedTo)
+            while (target.Log.Count > 0)
             {
+                var first = target.Log.First().Key;
+                if (first > target.Marks.TruncatedTo)
+                {
+                    break;
+                }
+
                 target.Log.Remove(first);
             }
         }
@@ -105,7 +111,7 @@ internal sealed class MemoryStorage : IJournalStorage
     {
     }
 
-    // It needs no numbers: there is no crash that could leave half a snapshot.
+    // Generations are not needed here, because a crash cannot leave half a snapshot in memory.
     public long? NewGeneration(string store, Slot slot)
     {
         lock (_gate)

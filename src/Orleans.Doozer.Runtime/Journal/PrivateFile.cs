@@ -1,18 +1,25 @@
 namespace Orleans.Doozer.Runtime.Journal;
 
-/// <summary>Files for the node's own user alone, whatever its directory allows: the store may hold secrets. SQLite gives its log the rights of its
-/// database. A link is never followed: somebody else may have put it there, to have root write to the file behind it.</summary>
+/// <summary>Restricts files to the node's user, whatever their directory allows, because the store may hold secrets. SQLite gives
+/// its WAL the permissions of the database. Symbolic links are never followed, because another user could plant one to make root
+/// write to its target.</summary>
 internal static class PrivateFile
 {
     private const UnixFileMode Owner = UnixFileMode.UserRead | UnixFileMode.UserWrite;
     private const UnixFileMode Others = UnixFileMode.OtherRead | UnixFileMode.OtherWrite;
 
-    /// <summary>Opens a file for this process alone, or makes it.</summary>
-    /// <exception cref="JournalException">It is a link; nothing was written.</exception>
+    /// <summary>Opens or creates a file for exclusive use.</summary>
+    /// <exception cref="JournalException">The path is a symbolic link. Nothing was written.</exception>
     public static FileStream Open(string path)
     {
         RequireNoLink(path);
-        var options = new FileStreamOptions { Mode = FileMode.OpenOrCreate, Access = FileAccess.ReadWrite, Share = FileShare.None, BufferSize = 0 };
+        var options = new FileStreamOptions
+        {
+            Mode = FileMode.OpenOrCreate,
+            Access = FileAccess.ReadWrite,
+            Share = FileShare.None,
+            BufferSize = 0,
+        };
         if (!OperatingSystem.IsWindows())
         {
             options.UnixCreateMode = Owner;
@@ -21,8 +28,8 @@ internal static class PrivateFile
         return new FileStream(path, options);
     }
 
-    /// <summary>Makes a file unless it is there, and takes it from all others.</summary>
-    /// <exception cref="JournalException">It is a link; nothing was written.</exception>
+    /// <summary>Creates a file if it does not exist, and makes it private to its owner.</summary>
+    /// <exception cref="JournalException">The path is a symbolic link. Nothing was written.</exception>
     public static void Require(string path)
     {
         RequireIfThere(path);
@@ -32,14 +39,15 @@ internal static class PrivateFile
         }
     }
 
-    /// <summary>Takes a file from all others, if there is one.</summary>
-    /// <exception cref="JournalException">It is a link; nothing was written.</exception>
+    /// <summary>Makes a file private to its owner if it exists and is world-readable or world-writable.</summary>
+    /// <exception cref="JournalException">The path is a symbolic link. Nothing was written.</exception>
     public static void RequireIfThere(string path)
     {
         RequireNoLink(path);
         if (File.Exists(path) && !OperatingSystem.IsWindows() && (File.GetUnixFileMode(path) & Others) != 0)
         {
-            // Made by an earlier version. A group may have been given the file on purpose, by Kubernetes for instance.
+            // An earlier version created the file. Group access alone is left as it is, because it may be deliberate, as it is in
+            // Kubernetes.
             File.SetUnixFileMode(path, Owner);
         }
     }

@@ -5,17 +5,19 @@ using System.Text;
 namespace Orleans.Doozer.Runtime.Journal;
 
 /// <summary>
-/// The checksums of the tables: XxHash3 over the table's letter, the key and the content, every text and blob behind its length. The
-/// key is part of it so that a record which turns up at another key is damaged too. Not for several threads at once.
+/// Computes row checksums: XxHash3 over the table's letter, the key and the content, with each text and blob prefixed by its
+/// length. Including the key detects a record that appears under another key. Instances are not thread-safe.
 /// </summary>
 internal sealed class RecordHash
 {
     private readonly XxHash3 _hash = new();
 
-    public long Log(ReadOnlySpan<byte> store, long key, long round, ReadOnlySpan<byte> node, long decided, ReadOnlySpan<byte> batch) =>
+    public long Log(
+        ReadOnlySpan<byte> store, long key, long round, ReadOnlySpan<byte> node, long decided, ReadOnlySpan<byte> batch) =>
         Start('L').Add(store).Add(key).Add(round).Add(node).Add(decided).Add(batch).Value();
 
-    public long Acceptor(ReadOnlySpan<byte> store, long number, long round, ReadOnlySpan<byte> node, long truncated, long decided) =>
+    public long Acceptor(
+        ReadOnlySpan<byte> store, long number, long round, ReadOnlySpan<byte> node, long truncated, long decided) =>
         Start('A').Add(store).Add(number).Add(round).Add(node).Add(truncated).Add(decided).Value();
 
     public long Head(ReadOnlySpan<byte> store, long generation, long slot, long chunks) =>

@@ -1,13 +1,13 @@
 namespace Orleans.Doozer.Runtime.Journal;
 
-/// <summary>The snapshots somebody reads: a replaced one is kept until its readers are through. Any thread.</summary>
+/// <summary>Counts the readers of each snapshot, so that a replaced one is kept until they finish. It is thread-safe.</summary>
 internal sealed class SnapshotPins
 {
     private readonly Lock _gate = new();
     private readonly Dictionary<(string Store, long Generation), int> _readers = [];
     private readonly Dictionary<string, long> _retired = new(StringComparer.Ordinal);
 
-    /// <summary>Keeps a snapshot; false when its removal has begun.</summary>
+    /// <summary>Protects a snapshot from removal, or returns false if its removal has begun.</summary>
     public bool TryPin(string store, long generation)
     {
         lock (_gate)
@@ -33,7 +33,7 @@ internal sealed class SnapshotPins
         }
     }
 
-    /// <summary>Whether a snapshot may be removed now.</summary>
+    /// <summary>Determines whether a snapshot has no readers and may be removed.</summary>
     public bool IsFree(string store, long generation)
     {
         lock (_gate)
@@ -42,7 +42,7 @@ internal sealed class SnapshotPins
         }
     }
 
-    /// <summary>Its removal begins unless somebody reads it; nobody can pin it, or an older one, from now on.</summary>
+    /// <summary>Marks a snapshot for removal unless it has readers. Afterwards, it and older ones cannot be pinned.</summary>
     public bool TryRetire(string store, long generation)
     {
         lock (_gate)

@@ -4,8 +4,8 @@ using Orleans.Doozer.Consensus;
 namespace Orleans.Doozer.Runtime.Journal;
 
 /// <summary>
-/// Saves base snapshots, one at a time for each store. The chunks are made on a pool thread while the one before is written: at most
-/// two are in memory, and the journal's thread never makes one.
+/// Saves base snapshots, one at a time for each store. A pool thread encodes each chunk while the previous one is written, so at
+/// most two chunks are in memory and the journal's thread never encodes one.
 /// </summary>
 internal sealed class SnapshotSaver(JournalWriter writer)
 {
@@ -61,7 +61,7 @@ internal sealed class SnapshotSaver(JournalWriter writer)
         }
     }
 
-    // What was written of an unfinished snapshot is invisible and goes away; at the latest the next start removes it.
+    // The chunks of an unfinished snapshot are invisible. They are removed in the background, or at the next start.
     private async Task DropAsync(string store, long generation, Task written)
     {
         try
@@ -71,7 +71,7 @@ internal sealed class SnapshotSaver(JournalWriter writer)
         }
         catch (JournalException)
         {
-            // The journal stopped; its fault is reported by what brought us here.
+            // The journal has stopped. The caller rethrows the original exception.
         }
     }
 }

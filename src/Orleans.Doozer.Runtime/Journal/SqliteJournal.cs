@@ -5,8 +5,8 @@ using Orleans.Doozer.Consensus;
 namespace Orleans.Doozer.Runtime.Journal;
 
 /// <summary>
-/// The journal of a node with a disk: one SQLite database in WAL mode that syncs at every commit. Any thread may call; one thread of
-/// its own writes.
+/// The journal of a node with a disk: one SQLite database in WAL mode that syncs at every commit. It is thread-safe, and a
+/// dedicated thread performs all writes.
 /// </summary>
 public sealed class SqliteJournal : IJournal
 {
@@ -16,8 +16,8 @@ public sealed class SqliteJournal : IJournal
     private readonly SnapshotPins _pins = new();
 
     /// <summary>Opens the journal of a data directory; the directory must outlive it.</summary>
-    /// <param name="directory">The open directory; at most one journal at a time.</param>
-    /// <param name="logger">Told of the opening, slow syncs and the fault.</param>
+    /// <param name="directory">The open directory, which allows one journal at a time.</param>
+    /// <param name="logger">Logs the opening, slow syncs and a fault.</param>
     /// <param name="faulted">Called once, on the journal's thread, when the journal stopped because of an error.</param>
     /// <exception cref="JournalException">The database cannot be opened or is damaged.</exception>
     public SqliteJournal(DataDirectory directory, ILogger<SqliteJournal> logger, Action<JournalException>? faulted = null)
@@ -49,8 +49,8 @@ public sealed class SqliteJournal : IJournal
                 JournalLog.Migrated(logger, directory.Path, Format3Migration.BackupName);
             }
 
-            JournalLog.Opened(
-                logger, directory.Path, directory.Node.Value, directory.ClusterId ?? "none yet; if this node had data before, start it with that data directory");
+            var cluster = directory.ClusterId ?? "none yet; if this node had data before, start it with that data directory";
+            JournalLog.Opened(logger, directory.Path, directory.Node.Value, cluster);
         }
         catch (Exception error)
         {
@@ -83,16 +83,23 @@ public sealed class SqliteJournal : IJournal
     /// <summary>Queues writes. The list must not change until they are durable.</summary>
     /// <inheritdoc/>
     public void Append(string store, IReadOnlyList<JournalWrite> writes, Action<JournalException?>? completed) =>
-        _writer.Append(storage => storage.Write(store, writes), completed, writes.OfType<AcceptWrite>().Sum(write => (long)write.Entry.Batch.Length));
+        _writer.Append(
+            storage => storage.Write(store, writes),
+            completed,
+            writes.OfType<AcceptWrite>().Sum(write => (long)write.Entry.Batch.Length));
 
     /// <inheritdoc/>
-    /// <remarks>The chunks stay readable while they are enumerated, also when the snapshot is replaced meanwhile. One that was replaced
-    /// before the enumeration begins may be gone: then that throws <see cref="InvalidOperationException"/>; load again.</remarks>
-    public (Slot Slot, IEnumerable<byte[]> Chunks)? LoadSnapshot(string store) =>
-        Read(reader => reader.Heads().FirstOrDefault(visible => visible.Store == store)) is { } head ? (head.Slot, ReadChunks(head)) : null;
+    /// <remarks>The chunks stay readable during an enumeration, even if the snapshot is replaced. If it was replaced before the
+    /// enumeration begins, that may throw <see cref="InvalidOperationException"/>, and the caller must load it again.</remarks>
+    public (Slot Slot, IEnumerable<byte[]> Chunks)? LoadSnapshot(string store)
+    {
+        var head = Read(reader => reader.Heads().FirstOrDefault(visible => visible.Store == store));
+        return head is null ? null : (head.Slot, ReadChunks(head));
+    }
 
     /// <inheritdoc/>
-    /// <remarks>A cancelled wait leaves the rest to the journal: on a full disk a piece waits until there is room, or the journal closes.</remarks>
+    /// <remarks>Cancellation returns immediately and leaves the cleanup to the journal. On a full disk, a queued piece waits
+    /// until there is space or the journal closes.</remarks>
     /// <exception cref="ArgumentOutOfRangeException">The store's snapshot covers a later slot.</exception>
     public Task SaveSnapshotAsync(string store, Slot slot, IEnumerable<byte[]> chunks, CancellationToken cancellationToken) =>
         _saver.SaveAsync(store, slot, chunks, cancellationToken).WaitAsync(cancellationToken);
@@ -101,14 +108,14 @@ public sealed class SqliteJournal : IJournal
     public byte[]? GetRecord(string name) => Read(reader => reader.Record(name));
 
     /// <inheritdoc/>
-    /// <remarks>A cancelled wait leaves it open whether the record is written.</remarks>
+    /// <remarks>After a cancellation, the record may or may not be written.</remarks>
     public Task PutRecordAsync(string name, byte[] value, CancellationToken cancellationToken)
     {
         JournalRecords.RequireName(name);
         return _writer.AppendAsync(storage => storage.PutRecord(name, value)).WaitAsync(cancellationToken);
     }
 
-    /// <summary>Writes what is queued and closes. Snapshots that are being saved are given up.</summary>
+    /// <summary>Commits the queued writes and closes the journal. Unfinished snapshots are abandoned.</summary>
     public async ValueTask DisposeAsync()
     {
         await _writer.StopAsync();
@@ -129,12 +136,13 @@ public sealed class SqliteJournal : IJournal
         }
     }
 
-    // No transaction is held while the caller works on a chunk: a reader of hours would let the WAL grow for hours.
+    // No transaction is held while the caller processes a chunk, because the WAL would grow for as long as a slow reader takes.
     private IEnumerable<byte[]> ReadChunks(SnapshotHead head)
     {
         if (!_pins.TryPin(head.Store, head.Generation))
         {
-            throw new InvalidOperationException($"The base snapshot of store '{head.Store}' was replaced before it was read; load it again.");
+            throw new InvalidOperationException(
+                $"The base snapshot of store '{head.Store}' was replaced before it was read; load it again.");
         }
 
         try

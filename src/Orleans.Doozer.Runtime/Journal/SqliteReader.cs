@@ -4,12 +4,12 @@ using Orleans.Doozer.Consensus;
 
 namespace Orleans.Doozer.Runtime.Journal;
 
-/// <summary>The reading half of <see cref="SqliteJournal"/>: every record's checksum is compared before anybody sees it.</summary>
+/// <summary>The reading half of <see cref="SqliteJournal"/>. It verifies each record's checksum before returning it.</summary>
 internal sealed class SqliteReader(SqliteConnection connection, string place)
 {
     private readonly RecordHash _hash = new();
 
-    /// <summary>A store's log and marks, as of one moment.</summary>
+    /// <summary>Reads a store's log and marks as of one point in time.</summary>
     public PersistedState Load(string store)
     {
         using var transaction = connection.BeginTransaction(deferred: true);
@@ -23,10 +23,10 @@ internal sealed class SqliteReader(SqliteConnection connection, string place)
             promised, truncated, decided, [.. Log(acceptor, truncated.Next, LogKey.LastSlot).Select(row => row.Entry)]);
     }
 
-    /// <summary>What <see cref="IJournal.ReadDecided"/> says.</summary>
+    /// <summary>Implements <see cref="IJournal.ReadDecided"/>.</summary>
     public IReadOnlyList<AcceptedEntry> ReadDecided(string store, Slot from, Slot to, int maxBytes)
     {
-        // One transaction: the mark and the entries must be of one moment, or an entry that lost could pass for decided.
+        // The decided mark and the entries must come from one transaction, or a superseded entry could be returned as decided.
         using var transaction = connection.BeginTransaction(deferred: true);
         var page = new DecidedPage(from, maxBytes);
         if (Acceptor(store) is { } acceptor && from > acceptor.Marks.TruncatedTo)
@@ -43,23 +43,28 @@ internal sealed class SqliteReader(SqliteConnection connection, string place)
         return page.Entries;
     }
 
-    /// <summary>The marks of all stores, in the order of their numbers.</summary>
+    /// <summary>Reads the marks of all stores, ordered by store number.</summary>
     public IReadOnlyList<AcceptorRow> Acceptors()
     {
-        // The numbers have no gaps: a store that is missing, or a log whose store is, would be a lost promise.
+        // Store numbers have no gaps. A missing acceptor row, or a log row without one, would mean a lost promise.
         var found = new List<AcceptorRow>();
         foreach (var row in AcceptorRows())
         {
             found.Add(row.Number == found.Count ? WithNewest(row) : throw Missing(found.Count));
         }
 
-        using var strangers = Prepare("SELECT id FROM log WHERE id < 0 UNION ALL SELECT id FROM log WHERE id >= ?1 LIMIT 1");
-        return strangers.Bind(1, LogKey.Of(found.Count, Slot.Zero)).Step() ? throw Missing(LogKey.StoreOf(strangers.Long(0))) : found;
+        using var orphans = Prepare("SELECT id FROM log WHERE id < 0 UNION ALL SELECT id FROM log WHERE id >= ?1 LIMIT 1");
+        if (orphans.Bind(1, LogKey.Of(found.Count, Slot.Zero)).Step())
+        {
+            throw Missing(LogKey.StoreOf(orphans.Long(0)));
+        }
+
+        return found;
 
         JournalException Missing(int number) => JournalErrors.Missing(place, $"acceptor(number {number})");
     }
 
-    /// <summary>The visible snapshots of all stores.</summary>
+    /// <summary>Lists the visible snapshot of each store.</summary>
     public IEnumerable<SnapshotHead> Heads()
     {
         using var heads = Prepare("SELECT store, generation, slot, chunks, checksum FROM snapshot_head");
@@ -72,7 +77,7 @@ internal sealed class SqliteReader(SqliteConnection connection, string place)
         }
     }
 
-    /// <summary>The snapshots of which there is anything.</summary>
+    /// <summary>Lists every snapshot generation that has at least one chunk.</summary>
     public IEnumerable<(string Store, long Generation)> Generations()
     {
         using var rows = Prepare("SELECT DISTINCT store, generation FROM snapshot");
@@ -84,7 +89,8 @@ internal sealed class SqliteReader(SqliteConnection connection, string place)
 
     public byte[] Chunk(SnapshotHead head, long chunk)
     {
-        using var chunks = Prepare("SELECT slot, bytes, checksum FROM snapshot WHERE store = ?1 AND generation = ?2 AND chunk = ?3");
+        using var chunks = Prepare(
+            "SELECT slot, bytes, checksum FROM snapshot WHERE store = ?1 AND generation = ?2 AND chunk = ?3");
         var store = Encoding.UTF8.GetBytes(head.Store);
         var record = $"snapshot(store '{head.Store}', generation {head.Generation}, chunk {chunk}, slot {head.Slot})";
         if (!chunks.BindText(1, store).Bind(2, head.Generation).Bind(3, chunk).Step())
@@ -93,12 +99,12 @@ internal sealed class SqliteReader(SqliteConnection connection, string place)
         }
 
         var bytes = chunks.Bytes(1).ToArray();
-        return chunks.Long(0) == head.Slot.Value && _hash.Chunk(store, head.Generation, chunk, head.Slot.Value, bytes) == chunks.Long(2)
-            ? bytes
-            : throw JournalErrors.Damaged(place, record);
+        var isIntact = chunks.Long(0) == head.Slot.Value
+            && _hash.Chunk(store, head.Generation, chunk, head.Slot.Value, bytes) == chunks.Long(2);
+        return isIntact ? bytes : throw JournalErrors.Damaged(place, record);
     }
 
-    /// <summary>A named record's value; null when there is none.</summary>
+    /// <summary>Reads a named record, or returns null if it does not exist.</summary>
     public byte[]? Record(string name)
     {
         using var records = Prepare("SELECT value, checksum FROM record WHERE name = ?1");
@@ -108,12 +114,15 @@ internal sealed class SqliteReader(SqliteConnection connection, string place)
         }
 
         var value = records.Bytes(0).ToArray();
-        return records.Long(1) == _hash.Record(name, value) ? value : throw JournalErrors.Damaged(place, $"record(name '{name}')");
+        return records.Long(1) == _hash.Record(name, value)
+            ? value
+            : throw JournalErrors.Damaged(place, $"record(name '{name}')");
     }
 
     private static NodeId Node(string text) => text.Length == 0 ? NodeId.None : NodeId.Parse(text);
 
-    private AcceptorRow? Acceptor(string store) => AcceptorRows().FirstOrDefault(row => row.Store == store) is { } found ? WithNewest(found) : null;
+    private AcceptorRow? Acceptor(string store) =>
+        AcceptorRows().FirstOrDefault(row => row.Store == store) is { } found ? WithNewest(found) : null;
 
     /// <summary>Reads the rows of the acceptor table without consulting the log.</summary>
     public IEnumerable<AcceptorRow> AcceptorRows()
@@ -121,14 +130,19 @@ internal sealed class SqliteReader(SqliteConnection connection, string place)
         using var rows = Prepare("SELECT store, number, round, node, truncated, decided, checksum FROM acceptor ORDER BY number");
         while (rows.Step())
         {
-            var (name, number, round, truncated, decided) = (rows.Text(0), rows.Long(1), rows.Long(2), rows.Long(4), rows.Long(5));
-            yield return _hash.Acceptor(rows.Bytes(0), number, round, rows.Bytes(3), truncated, decided) == rows.Long(6)
-                ? new AcceptorRow(name, (int)number, new(new Ballot(round, Node(rows.Text(3))), new Slot(truncated), new Slot(decided)), Slot.Zero)
-                : throw JournalErrors.Damaged(place, $"acceptor(store '{name}')");
+            var (name, number, round) = (rows.Text(0), rows.Long(1), rows.Long(2));
+            var (truncated, decided) = (rows.Long(4), rows.Long(5));
+            if (_hash.Acceptor(rows.Bytes(0), number, round, rows.Bytes(3), truncated, decided) != rows.Long(6))
+            {
+                throw JournalErrors.Damaged(place, $"acceptor(store '{name}')");
+            }
+
+            var marks = new StoreMarks(new Ballot(round, Node(rows.Text(3))), new Slot(truncated), new Slot(decided));
+            yield return new AcceptorRow(name, (int)number, marks, Slot.Zero);
         }
     }
 
-    // The newest row of the log may say that more is decided than the store's own row does.
+    // The newest log row may carry a higher decided mark than the acceptor row.
     private AcceptorRow WithNewest(AcceptorRow row)
     {
         var (entry, decided) = Log(row, Slot.Zero, LogKey.LastSlot, "DESC LIMIT 1").FirstOrDefault();
@@ -137,7 +151,8 @@ internal sealed class SqliteReader(SqliteConnection connection, string place)
 
     private IEnumerable<(AcceptedEntry Entry, Slot Decided)> Log(AcceptorRow store, Slot from, Slot to, string order = "")
     {
-        using var log = Prepare("SELECT id, round, node, decided, checksum, batch FROM log WHERE id BETWEEN ?1 AND ?2 ORDER BY id " + order);
+        using var log = Prepare(
+            "SELECT id, round, node, decided, checksum, batch FROM log WHERE id BETWEEN ?1 AND ?2 ORDER BY id " + order);
         log.Bind(1, LogKey.Of(store.Number, from)).Bind(2, LogKey.Of(store.Number, to));
         var utf8 = Encoding.UTF8.GetBytes(store.Store);
         var node = NodeId.None;
@@ -149,7 +164,7 @@ internal sealed class SqliteReader(SqliteConnection connection, string place)
                 throw JournalErrors.Damaged(place, $"log(store '{store.Store}', slot {LogKey.SlotOf(key)})");
             }
 
-            // Nearly always the same leader: then its name is kept once.
+            // Consecutive entries nearly always have the same leader, so they share one instance of its id.
             node = name == node.Value ? node : Node(name);
             yield return (new AcceptedEntry(LogKey.SlotOf(key), new Ballot(round, node), batch), new Slot(decided));
         }
@@ -158,8 +173,8 @@ internal sealed class SqliteReader(SqliteConnection connection, string place)
     private SqliteStatement Prepare(string sql) => new(connection, sql);
 }
 
-/// <summary>Which snapshot of a store is visible.</summary>
+/// <summary>Identifies the visible snapshot of a store.</summary>
 internal sealed record SnapshotHead(string Store, long Generation, Slot Slot, long Chunks);
 
-/// <summary>What is known of a store without its log: its number, its marks, and the highest slot in the log, if any.</summary>
+/// <summary>A store's metadata: its number, its marks, and the highest slot in its log, if any.</summary>
 internal sealed record AcceptorRow(string Store, int Number, StoreMarks Marks, Slot Highest);

@@ -4,7 +4,7 @@ using SQLitePCL;
 namespace Orleans.Doozer.Runtime.Journal;
 
 /// <summary>
-/// A prepared statement without the allocations of ADO.NET: a vote binds spans and steps. Columns are valid until the next step.
+/// A prepared statement that binds spans and avoids ADO.NET's allocations. Column values are valid until the next step.
 /// </summary>
 internal sealed class SqliteStatement : IDisposable
 {
@@ -32,12 +32,12 @@ internal sealed class SqliteStatement : IDisposable
 
     public SqliteStatement BindBlob(int index, ReadOnlySpan<byte> bytes)
     {
-        // An empty span has no address, and SQLite would take that for NULL.
+        // An empty span has a null pointer, which SQLite would bind as NULL.
         Check(bytes.IsEmpty ? raw.sqlite3_bind_zeroblob(_statement, index, 0) : raw.sqlite3_bind_blob(_statement, index, bytes));
         return this;
     }
 
-    /// <summary>To the next row; false when there is none, and then the statement is ready for its next use.</summary>
+    /// <summary>Advances to the next row. If there is none, resets the statement for reuse and returns false.</summary>
     public bool Step()
     {
         var result = raw.sqlite3_step(_statement);
@@ -57,8 +57,8 @@ internal sealed class SqliteStatement : IDisposable
         return false;
     }
 
-    /// <summary>Runs a statement that answers no rows.</summary>
-    /// <returns>How many rows it changed.</returns>
+    /// <summary>Runs a statement that returns no rows.</summary>
+    /// <returns>The number of rows changed.</returns>
     public int Execute()
     {
         Step();
@@ -67,7 +67,7 @@ internal sealed class SqliteStatement : IDisposable
 
     public long Long(int column) => raw.sqlite3_column_int64(_statement, column);
 
-    /// <summary>A blob, or a text as UTF-8.</summary>
+    /// <summary>Reads a blob column, or a text column as UTF-8.</summary>
     public ReadOnlySpan<byte> Bytes(int column) => raw.sqlite3_column_blob(_statement, column);
 
     public string Text(int column) => System.Text.Encoding.UTF8.GetString(Bytes(column));

@@ -4,10 +4,10 @@ using Orleans.Doozer.Consensus;
 
 namespace Orleans.Doozer.Runtime.Journal;
 
-/// <summary>Snapshots, and the removal of what nobody needs any more.</summary>
+/// <summary>Writes snapshots and removes obsolete data.</summary>
 internal sealed partial class SqliteStorage
 {
-    // The chunks of a replaced snapshot that one commit removes: votes wait for it.
+    // The number of obsolete chunks that one commit deletes. It is small because votes wait for that commit.
     private const int SnapshotRows = 4;
 
     private readonly HashSet<Store> _truncated = [];
@@ -50,10 +50,12 @@ internal sealed partial class SqliteStorage
 
     public void Clean()
     {
-        // A bounded number of rows; the next commit goes on.
+        // Each call deletes a bounded number of rows, and the next call continues.
         if (_truncated.FirstOrDefault() is { Number: { } number } store)
         {
-            _deleteLog.Bind(1, LogKey.Of(number, Slot.Zero)).Bind(2, LogKey.Of(number, store.Marks.TruncatedTo)).Bind(3, _options.TruncateRows);
+            _deleteLog.Bind(1, LogKey.Of(number, Slot.Zero))
+                .Bind(2, LogKey.Of(number, store.Marks.TruncatedTo))
+                .Bind(3, _options.TruncateRows);
             if (Run(_deleteLog) < _options.TruncateRows)
             {
                 _truncated.Remove(store);
@@ -62,7 +64,7 @@ internal sealed partial class SqliteStorage
             return;
         }
 
-        // Above the head is what was never finished; nobody can have it.
+        // A generation above the head was never finished, so it cannot have readers.
         var index = _replaced.FindIndex(
             old => old.Generation > old.Store.Head.Generation || _pins.TryRetire(old.Store.Name, old.Generation));
         if (index >= 0)
@@ -82,23 +84,32 @@ internal sealed partial class SqliteStorage
             connection,
             "INSERT OR REPLACE INTO snapshot(store, generation, chunk, slot, bytes, checksum) VALUES (?1, ?2, ?3, ?4, ?5, ?6)");
         _head = new SqliteStatement(
-            connection, "INSERT OR REPLACE INTO snapshot_head(store, generation, slot, chunks, checksum) VALUES (?1, ?2, ?3, ?4, ?5)");
+            connection,
+            "INSERT OR REPLACE INTO snapshot_head(store, generation, slot, chunks, checksum) VALUES (?1, ?2, ?3, ?4, ?5)");
         _deleteLog = new SqliteStatement(
             connection, "DELETE FROM log WHERE id IN (SELECT id FROM log WHERE id BETWEEN ?1 AND ?2 ORDER BY id LIMIT ?3)");
         _deleteChunks = new SqliteStatement(
             connection,
-            "DELETE FROM snapshot WHERE rowid IN (SELECT rowid FROM snapshot WHERE store = ?1 AND generation = ?2 ORDER BY chunk LIMIT ?3)");
+            "DELETE FROM snapshot WHERE rowid IN "
+            + "(SELECT rowid FROM snapshot WHERE store = ?1 AND generation = ?2 ORDER BY chunk LIMIT ?3)");
     }
 
     private SqliteStatement[] SnapshotStatements() => [_chunk, _head, _deleteLog, _deleteChunks];
 
-    // The marks and heads of all stores, and what a crash left of truncated logs and unfinished or replaced snapshots.
+    // Loads the marks and heads of all stores, and schedules the removal of any truncated log rows and unfinished or replaced
+    // snapshots that a crash left behind.
     private void ReadStores(SqliteReader reader)
     {
         foreach (var row in reader.Acceptors())
         {
             _nextNumber = row.Number + 1;
-            var store = new Store(row.Store) { Number = row.Number, Marks = row.Marks, Written = row.Marks, Highest = row.Highest };
+            var store = new Store(row.Store)
+            {
+                Number = row.Number,
+                Marks = row.Marks,
+                Written = row.Marks,
+                Highest = row.Highest,
+            };
             _stores.Add(row.Store, store);
             if (row.Marks.TruncatedTo > Slot.Zero)
             {

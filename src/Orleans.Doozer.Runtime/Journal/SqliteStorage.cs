@@ -5,7 +5,7 @@ using SQLitePCL;
 
 namespace Orleans.Doozer.Runtime.Journal;
 
-/// <summary>The writing half of <see cref="SqliteJournal"/>: log, marks and records. Only the journal's thread calls it.</summary>
+/// <summary>The writing half of <see cref="SqliteJournal"/>. Only the journal's thread calls its methods.</summary>
 internal sealed partial class SqliteStorage : IJournalStorage
 {
     private const int NoCheckpointOnClose = 1006;
@@ -43,7 +43,8 @@ internal sealed partial class SqliteStorage : IJournalStorage
             connection, "INSERT OR REPLACE INTO log(id, round, node, decided, checksum, batch) VALUES (?1, ?2, ?3, ?4, ?5, ?6)");
         _marks = new SqliteStatement(
             connection,
-            "INSERT OR REPLACE INTO acceptor(store, number, round, node, truncated, decided, checksum) VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7)");
+            "INSERT OR REPLACE INTO acceptor(store, number, round, node, truncated, decided, checksum) "
+            + "VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7)");
         _record = new SqliteStatement(connection, JournalRecords.Put);
         PrepareSnapshots(connection);
         ReadStores(new SqliteReader(connection, place));
@@ -104,7 +105,7 @@ internal sealed partial class SqliteStorage : IJournalStorage
         _connection.Dispose();
     }
 
-    // The first change begins the transaction: a commit without one costs nothing.
+    // The first change begins the transaction, so a commit without changes costs nothing.
     private int Run(SqliteStatement change)
     {
         if (!_isBegun)
@@ -116,15 +117,16 @@ internal sealed partial class SqliteStorage : IJournalStorage
         return change.Execute();
     }
 
-    // What is decided rises with every slot, so it rides in the row of the store's highest slot: a commit of votes and that mark writes one page.
-    // Only what no such row carries is written to acceptor: a promise, a truncation, a mark with nothing after it.
+    // The decided mark rises with every slot, so it is stored in the log row of the store's highest slot, and a commit of votes
+    // and that mark writes one page. The acceptor row is written only for a promise, a truncation, or a decided mark that no
+    // new log row carries.
     private void WriteStore(Store store)
     {
-        // A log without the store's row in acceptor would be a lost promise: the row is there from the first commit on.
+        // A log without an acceptor row would look like a lost promise, so the store's first commit writes that row.
         store.Number ??= _nextNumber++;
         foreach (var entry in store.Accepted)
         {
-            // The base snapshot covers the others: they have no place in the log.
+            // The base snapshot covers the truncated slots, so they do not belong in the log.
             if (entry.Slot > store.Marks.TruncatedTo)
             {
                 WriteEntry(store, entry);
@@ -156,7 +158,8 @@ internal sealed partial class SqliteStorage : IJournalStorage
         var (promised, truncated, decided) = store.Marks;
         var (number, node) = (store.Number!.Value, Encoding.UTF8.GetBytes(promised.Node.Value));
         Run(_marks.BindText(1, store.Utf8).Bind(2, number).Bind(3, promised.Round).BindText(4, node).Bind(5, truncated.Value)
-            .Bind(6, decided.Value).Bind(7, _hash.Acceptor(store.Utf8, number, promised.Round, node, truncated.Value, decided.Value)));
+            .Bind(6, decided.Value)
+            .Bind(7, _hash.Acceptor(store.Utf8, number, promised.Round, node, truncated.Value, decided.Value)));
         if (truncated > (store.Written ?? default).TruncatedTo)
         {
             _truncated.Add(store);
@@ -175,19 +178,20 @@ internal sealed partial class SqliteStorage : IJournalStorage
         return store;
     }
 
-    /// <summary>What the thread remembers of a store.</summary>
+    /// <summary>The writer thread's in-memory state for one store.</summary>
     private sealed class Store(string name)
     {
         public string Name { get; } = name;
 
         public byte[] Utf8 { get; } = Encoding.UTF8.GetBytes(name);
 
-        /// <summary>Its number in the keys of its log; null until it has a row in acceptor. They count up without gaps.</summary>
+        /// <summary>The store's number in log keys, or null until it has an acceptor row. Numbers are consecutive.</summary>
         public int? Number { get; set; }
 
         public StoreMarks Marks { get; set; }
 
-        /// <summary>The marks as acceptor and the row of the highest slot have them together; null until there is a row in acceptor.</summary>
+        /// <summary>The marks on disk, combined from the acceptor row and the log row of the highest slot. It is null until there
+        /// is an acceptor row.</summary>
         public StoreMarks? Written { get; set; }
 
         /// <summary>The highest slot that was ever written to its log.</summary>
@@ -196,7 +200,7 @@ internal sealed partial class SqliteStorage : IJournalStorage
         /// <summary>The entries of this commit.</summary>
         public List<AcceptedEntry> Accepted { get; } = [];
 
-        /// <summary>The visible snapshot; generation 0 is none.</summary>
+        /// <summary>The visible snapshot. Generation 0 means that there is none.</summary>
         public (long Generation, Slot Slot) Head { get; set; }
 
         public long LastGeneration { get; set; }

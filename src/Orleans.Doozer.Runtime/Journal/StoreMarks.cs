@@ -2,10 +2,10 @@ using Orleans.Doozer.Consensus;
 
 namespace Orleans.Doozer.Runtime.Journal;
 
-/// <summary>What a journal holds of a store beside its log. Every mark only rises: a late write must not take back a promise.</summary>
+/// <summary>A store's persisted state apart from its log. Marks never decrease, so a late write cannot undo a promise.</summary>
 internal readonly record struct StoreMarks(Ballot Promised, Slot TruncatedTo, Slot DecidedTo)
 {
-    /// <summary>The marks after a write that is no log entry.</summary>
+    /// <summary>Returns the marks after a write other than a log entry.</summary>
     public StoreMarks With(JournalWrite write) => write switch
     {
         PromiseWrite promise => this with { Promised = Ballot.Max(Promised, promise.Promised) },

@@ -1,6 +1,6 @@
 namespace Orleans.Doozer.Runtime.Journal;
 
-/// <summary>How long the disk takes for a commit. One thread commits, any may ask.</summary>
+/// <summary>Measures commit latency to detect a slow or hung disk. One thread commits; any thread may read the result.</summary>
 internal sealed class SyncClock(string place, TimeProvider time)
 {
     private const long None = -1;
@@ -9,15 +9,20 @@ internal sealed class SyncClock(string place, TimeProvider time)
     private long _begun = None;
     private long _slow = None;
 
-    /// <summary>What to say of a disk that takes seconds: nobody should rest on its votes. Null while it does not.</summary>
+    /// <summary>Gets a warning if commits take seconds, so that the cluster should not depend on this node's votes; otherwise
+    /// null.</summary>
     public string? Problem
     {
         get
         {
             var (begun, slow) = (Volatile.Read(ref _begun), Volatile.Read(ref _slow));
-            return begun != None && time.GetElapsedTime(begun) is var waits && waits > TooLong
-                ? $"The disk of '{place}' has not responded for {waits.TotalSeconds:0} s. Check the disk."
-                : slow != None && time.GetElapsedTime(slow) < Memory
+            var pending = begun == None ? TimeSpan.Zero : time.GetElapsedTime(begun);
+            if (pending > TooLong)
+            {
+                return $"The disk of '{place}' has not responded for {pending.TotalSeconds:0} s. Check the disk.";
+            }
+
+            return slow != None && time.GetElapsedTime(slow) < Memory
                 ? $"The disk of '{place}' took more than {TooLong.TotalSeconds:0} s for a write. Check the disk and its load."
                 : null;
         }

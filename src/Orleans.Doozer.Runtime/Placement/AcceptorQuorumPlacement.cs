@@ -15,7 +15,7 @@ public sealed class AcceptorQuorumPlacement : PlacementStrategy;
 [AttributeUsage(AttributeTargets.Class)]
 public sealed class AcceptorQuorumPlacementAttribute() : PlacementAttribute(new AcceptorQuorumPlacement());
 
-/// <summary>The fallback behind <see cref="NodeGrainDirectory"/>, which normally answers first: the same rule.</summary>
+/// <summary>Applies the same rule as <see cref="NodeGrainDirectory"/>, which normally resolves the grain first.</summary>
 internal sealed class AcceptorQuorumPlacementDirector(NodeLocator nodes) : IPlacementDirector
 {
     public Task<SiloAddress> OnAddActivation(PlacementStrategy strategy, PlacementTarget target, IPlacementContext context) =>

@@ -3,8 +3,8 @@ using Orleans.GrainDirectory;
 namespace Orleans.Doozer.Runtime.Placement;
 
 /// <summary>
-/// A grain directory that stores nothing and asks nobody: the owner of a node-bound grain follows from its key and the membership. The
-/// runtime kills an activation that appears on any other silo and forwards its messages.
+/// A grain directory that stores nothing and makes no remote calls, because the silo of a node-bound grain follows from its key
+/// and the membership. Orleans deactivates an activation on any other silo and forwards its messages.
 /// </summary>
 internal sealed class NodeGrainDirectory(NodeLocator nodes) : IGrainDirectory
 {
@@ -25,7 +25,7 @@ internal sealed class NodeGrainDirectory(NodeLocator nodes) : IGrainDirectory
     {
         var owner = nodes.Locate(address.GrainId);
 
-        // The very address must come back when it is right: another activation id would make the runtime register again and again.
+        // A correct address must be returned unchanged. A different activation id would make Orleans register it repeatedly.
         return owner.Equals(address.SiloAddress)
             ? address
             : new GrainAddress { GrainId = address.GrainId, SiloAddress = owner };

@@ -4,14 +4,14 @@ using Orleans.Doozer.Grains;
 namespace Orleans.Doozer.Runtime.Placement;
 
 /// <summary>
-/// Finds the silo of a node: the active silo whose name is the node id, the newest generation where an old process still lingers.
-/// Orleans' membership is a hint about who can be reached; it never decides a quorum.
+/// Finds a node's silo: the active silo whose name is the node id, with the newest generation if an old process is still listed.
+/// Orleans' membership is only a hint about which nodes are reachable; it never decides a quorum.
 /// </summary>
 public sealed class NodeLocator(IClusterMembershipService membership)
 {
     private volatile Found _found = new(null, []);
 
-    /// <summary>The silo of the node that a grain's key names.</summary>
+    /// <summary>Returns the silo of the node in a grain's key.</summary>
     /// <exception cref="DoozerUnavailableException">That node is not active now.</exception>
     public SiloAddress Locate(GrainId grain)
     {
@@ -21,14 +21,15 @@ public sealed class NodeLocator(IClusterMembershipService membership)
             throw new DoozerException(DoozerErrorCode.Other, $"the grain key '{key}' does not contain a node id");
         }
 
-        // Not an OrleansException on purpose: the runtime would retry it for most of a second, while the caller has other nodes to ask.
+        // This is deliberately not an OrleansException, which Orleans would retry for most of a second while the caller could
+        // try other nodes.
         return Find(node) ?? throw new DoozerUnavailableException($"node {node} is not currently active in this cluster");
     }
 
-    /// <summary>The silo of a node; null when it is not active.</summary>
+    /// <summary>Returns the silo of a node, or null if the node is not active.</summary>
     public SiloAddress? Find(string node)
     {
-        // Asked for each message; the membership changes a few times a day.
+        // The result is cached because this runs for every message, and the membership changes only a few times a day.
         var snapshot = membership.CurrentSnapshot;
         var found = _found;
         if (!ReferenceEquals(found.Snapshot, snapshot))
@@ -39,7 +40,7 @@ public sealed class NodeLocator(IClusterMembershipService membership)
         return found.Silos.GetValueOrDefault(node);
     }
 
-    /// <summary>The nodes that are active now.</summary>
+    /// <summary>Lists the nodes that are currently active.</summary>
     public IReadOnlyList<NodeId> ActiveNodes()
     {
         var nodes = new SortedSet<NodeId>();

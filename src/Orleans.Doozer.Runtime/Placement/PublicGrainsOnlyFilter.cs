@@ -5,8 +5,8 @@ using Orleans.Doozer.Runtime.Grains;
 namespace Orleans.Doozer.Runtime.Placement;
 
 /// <summary>
-/// A gateway lets any client call any grain. This filter refuses external clients at the store's inner grains: a forged vote would
-/// break the store for everybody. Other grains of the application are left alone, unless the silo is there for the store only.
+/// Rejects calls from external clients to the store's internal grains. An Orleans gateway lets any client call any grain, and a
+/// forged vote would corrupt the store. The application's own grains are not restricted, unless the silo hosts only the store.
 /// </summary>
 internal sealed class PublicGrainsOnlyFilter(IOptions<DoozerOptions> options) : IIncomingGrainCallFilter
 {
@@ -25,9 +25,10 @@ internal sealed class PublicGrainsOnlyFilter(IOptions<DoozerOptions> options) : 
         return context.Invoke();
     }
 
-    /// <summary>A silo's own code outside of grains, such as a store's loop, calls as the client that the silo hosts. Without a source
-    /// the call comes from this very process. A hostile program could forge that name, as it could forge anything on Orleans' ports: the
-    /// filter guards against mistakes, the network against enemies.</summary>
+    /// <summary>Determines whether a call comes from an external client. Silo code outside grains, such as a replica's step,
+    /// calls as the silo's hosted client, and a call without a source comes from this process. An attacker could forge the hosted
+    /// client's name, like anything else on Orleans' ports, so this filter only guards against mistakes. Network security must
+    /// keep attackers out.</summary>
     private static bool IsExternal(GrainId? source) =>
         source is { } caller && caller.IsClient() && !caller.Key.AsSpan().StartsWith("hosted-"u8);
 

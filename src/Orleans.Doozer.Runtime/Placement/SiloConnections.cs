@@ -4,12 +4,12 @@ using Orleans.Configuration;
 namespace Orleans.Doozer.Runtime.Placement;
 
 /// <summary>
-/// Tells that a connection between this silo and another one has closed: the kernel sees to that when a process ends, however it ends. Whose it was is not
-/// known here. Two silos share one connection, and the silo that accepted it is not told who opened it.
+/// Reports that a connection to another silo has closed, which the kernel does however the remote process exits. The remote silo
+/// is not identified, because two silos share one connection and the accepting side does not learn here which silo opened it.
 /// </summary>
 internal sealed class SiloConnections
 {
-    /// <summary>Happens after Orleans has seen it too: what it sends from now on needs another connection.</summary>
+    /// <summary>Occurs after Orleans has noticed the close, so any later message needs a new connection.</summary>
     public event Action? Closed;
 
     public void Watch(SiloConnectionOptions options)
@@ -20,7 +20,7 @@ internal sealed class SiloConnections
 
     private void Watch(IConnectionBuilder connections) => connections.Use(next => connection =>
     {
-        // The callbacks of a token run in the reverse order, so this one after Orleans' own.
+        // A token's callbacks run in reverse order of registration, so this one runs after Orleans' own.
         connection.ConnectionClosed.UnsafeRegister(static watch => ((SiloConnections)watch!).Closed?.Invoke(), this);
         return next(connection);
     });

@@ -12,7 +12,7 @@ internal sealed class ReplicaRunner : IAsyncDisposable
 {
     private const int InputsPerStep = 512;
 
-    // An operator cannot replace a cluster in less time.
+    // A shorter pause is safe, because an operator cannot replace a cluster in that time.
     private const long LongPauseMs = 5_000;
     private readonly StoreHost _host;
     private readonly StoreHostServices _services;

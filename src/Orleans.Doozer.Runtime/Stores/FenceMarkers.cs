@@ -19,7 +19,13 @@ public static class FenceMarkers
     /// <exception cref="JournalException">The node is fenced.</exception>
     public static void RequireNone(string? directory, bool restores)
     {
-        if (directory is null || PathIn(directory) is var file && !File.Exists(file))
+        if (directory is null)
+        {
+            return;
+        }
+
+        var file = PathIn(directory);
+        if (!File.Exists(file))
         {
             return;
         }

@@ -9,14 +9,24 @@ namespace Orleans.Doozer.Runtime.Stores;
 /// <summary>Reaches other nodes through their grains.</summary>
 internal sealed class GrainPeers(IGrainFactory grains, NodeLocator locator) : IPeers
 {
-    // The grain factory looks at attributes each time.
+    // The references are cached because the grain factory inspects attributes on every call.
     private readonly ConcurrentDictionary<(string Store, NodeId Node), GrainPeer> _known = [];
 
     /// <inheritdoc/>
-    /// <remarks>A node that is down gets no calls: each would fail with an exception and a line in Orleans' log. And somebody may have asked under a name that
-    /// he made up: nothing is kept for it.</remarks>
-    public IPeer? Find(string store, NodeId node) => node.IsNone || locator.Find(node.Value) is null ? null
-        : _known.GetOrAdd((store, node), static (key, grains) => new GrainPeer(grains, NodeGrainKeys.Create(key.Store, key.Node.Value)), grains);
+    /// <remarks>An inactive node gets no calls, because each would throw and add a line to Orleans' log. Nothing is cached for it
+    /// either, because its id may come from a request with a made-up sender.</remarks>
+    public IPeer? Find(string store, NodeId node)
+    {
+        if (node.IsNone || locator.Find(node.Value) is null)
+        {
+            return null;
+        }
+
+        return _known.GetOrAdd(
+            (store, node),
+            static (key, grains) => new GrainPeer(grains, NodeGrainKeys.Create(key.Store, key.Node.Value)),
+            grains);
+    }
 
     private sealed class GrainPeer(IGrainFactory grains, string key) : IPeer
     {

@@ -4,14 +4,14 @@ using Orleans.Doozer.Runtime.Grains;
 
 namespace Orleans.Doozer.Runtime.Stores;
 
-/// <summary>The other nodes, as the host of a store reaches them.</summary>
+/// <summary>The transport from a store's host to the other nodes.</summary>
 internal interface IPeers
 {
-    /// <summary>The way to a node's part in a store; null when there is none now.</summary>
+    /// <summary>Returns a proxy for a node's replica of a store, or null if the node is not active.</summary>
     IPeer? Find(string store, NodeId node);
 }
 
-/// <summary>Another node's part in a store. A call that fails is a lost message.</summary>
+/// <summary>Another node's replica of a store. A failed call is treated as a lost message.</summary>
 internal interface IPeer
 {
     Task<Message[]> AcceptAsync(Envelope envelope, Accept[] accepts);

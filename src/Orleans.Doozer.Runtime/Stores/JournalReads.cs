@@ -5,22 +5,22 @@ using Orleans.Doozer.Runtime.Journal;
 namespace Orleans.Doozer.Runtime.Stores;
 
 /// <summary>
-/// Reads decided slots, which are no longer in memory, out of the journal for nodes that fetch them: outside the replica's steps,
-/// and one page at a time, so that many nodes that lag cost this one a page's memory.
+/// Serves fetches of decided slots that are no longer in memory by reading the journal. Reads run outside the replica's steps and
+/// one page at a time, so any number of lagging nodes cost this node only one page of memory.
 /// </summary>
 internal sealed class JournalReads(string store, IJournal journal) : IAsyncDisposable
 {
     private readonly SemaphoreSlim _reading = new(1);
     private bool _stopped;
 
-    /// <summary>The answer with its entries.</summary>
+    /// <summary>Reads the requested entries and returns the reply that contains them.</summary>
     /// <exception cref="JournalException">A record is damaged.</exception>
     public async Task<Fetched> ReadAsync(JournalRead wanted)
     {
         await _reading.WaitAsync();
         try
         {
-            // Without entries it is asked for again, of another node.
+            // A peer that receives no entries retries with another node.
             return _stopped
                 ? wanted.Answer
                 : wanted.Answer with
@@ -34,13 +34,13 @@ internal sealed class JournalReads(string store, IJournal journal) : IAsyncDispo
         }
     }
 
-    /// <summary>Reads nothing any more; completes when nothing is being read, so that the journal may be closed.</summary>
+    /// <summary>Stops reading, and completes when no read is in progress, so that the journal can be closed.</summary>
     public async ValueTask DisposeAsync()
     {
         await _reading.WaitAsync();
         _stopped = true;
 
-        // Not disposed: who comes late is answered too.
+        // The semaphore is not disposed, so that late callers still get a reply.
         _reading.Release();
     }
 }

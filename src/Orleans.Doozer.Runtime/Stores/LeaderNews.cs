@@ -3,10 +3,11 @@ using Orleans.Doozer.Consensus;
 
 namespace Orleans.Doozer.Runtime.Stores;
 
-/// <summary>Tells the operator who leads, and that nobody does when that lasts: for a moment it belongs to every restart.</summary>
-/// <param name="store">The store.</param>
-/// <param name="logger">The log.</param>
-/// <param name="locate">Finds the silo of a voter, where they are an application's own: no port is open there that 'doozer' could ask.</param>
+/// <summary>Logs leader changes, and warns if there is no leader for long. A brief gap is normal during a restart.</summary>
+/// <param name="store">The store's name.</param>
+/// <param name="logger">Receives the messages.</param>
+/// <param name="locate">Finds a voter's address. It is set for an application's own silos, which have no client port for
+/// 'doozer status'.</param>
 internal sealed class LeaderNews(string store, ILogger logger, Func<NodeId, string?>? locate = null)
 {
     private const long LongMs = 10_000;
@@ -14,7 +15,7 @@ internal sealed class LeaderNews(string store, ILogger logger, Func<NodeId, stri
     private long? _missingSinceMs;
     private bool _hasWarned;
 
-    /// <summary>Looks at what the replica knows now.</summary>
+    /// <summary>Compares the replica's current leader with the last one logged.</summary>
     public void Look(NodeId leader, Ballot ballot, VotingConfiguration? voters, long nowMs)
     {
         if (!leader.IsNone)

@@ -3,8 +3,9 @@ using Orleans.Doozer.Consensus;
 namespace Orleans.Doozer.Runtime.Stores;
 
 /// <summary>
-/// Finds out at once that the leader's process has ended, which its silence would tell only after some hundred milliseconds. Whenever a connection with
-/// another silo closes, it asks the leader something. A leader that lives is reached, if need be over a new connection. Of one that has ended the port is closed.
+/// Detects immediately that the leader's process has exited, which missed heartbeats would reveal only after several hundred
+/// milliseconds. Whenever a silo connection closes, it probes the leader. A live leader is reachable, over a new connection if
+/// necessary, while the port of a dead one is closed.
 /// </summary>
 internal sealed class LeaderWatch(StoreHost host, StoreHostServices services)
 {
@@ -13,28 +14,30 @@ internal sealed class LeaderWatch(StoreHost host, StoreHostServices services)
 
     public void Look() => _ = LookAsync();
 
-    /// <summary>Asks until there is an answer or another leader. A question may be lost with a connection that closes. And words that the leader said before
-    /// its end may be heard after it, so that the replica follows it again.</summary>
+    /// <summary>Probes until the leader replies or changes. One probe is not enough: it may be lost with a closing connection,
+    /// and a delayed message from the dead leader may make the replica follow it again.</summary>
     private async Task LookAsync()
     {
         var leader = host.Leader;
         for (var asked = 0; asked < Questions && leader.Node != host.Self && !leader.Changed.IsCancellationRequested; asked++)
         {
-            if (services.Peers.Find(host.Store, leader.Node) is not { } way)
+            if (services.Peers.Find(host.Store, leader.Node) is not { } peer)
             {
                 return;
             }
 
             try
             {
-                await way.AskAsync(services.Envelope, new HighestAcceptedQuery(0)).WaitAsync(Patience, services.Time, leader.Changed);
+                await peer.AskAsync(services.Envelope, new HighestAcceptedQuery(0))
+                    .WaitAsync(Patience, services.Time, leader.Changed);
                 return;
             }
             catch (OrleansMessageRejectionException)
             {
-                // It was not delivered. A leader that is only slow would let it wait.
+                // The probe was undeliverable. A leader that is merely slow would cause a timeout instead.
                 host.Post(new ActionInput((replica, nowMs, effects) => replica.PeerEnded(leader.Node, nowMs, effects)));
-                await Task.Delay(Patience, services.Time, leader.Changed).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                await Task.Delay(Patience, services.Time, leader.Changed)
+                    .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             }
             catch (Exception exception)
             {

@@ -8,8 +8,8 @@ using Orleans.Doozer.Runtime.Placement;
 namespace Orleans.Doozer.Runtime.Stores;
 
 /// <summary>
-/// Does for one store what a node's operator would do by hand: writes the node's own entries under /ctl, looks for a node to copy the
-/// state from, and tells now and then how far it is. Whether it votes is the leader's business.
+/// Performs a node's background tasks for one store: writes the node's own files under /ctl, finds a node to copy the state from,
+/// and periodically publishes the applied revision. The leader decides whether the node votes.
 /// </summary>
 internal sealed class NodeAgent(StoreHost host, StoreNode node, StoreHostServices services)
     : IAsyncDisposable
@@ -20,10 +20,10 @@ internal sealed class NodeAgent(StoreHost host, StoreNode node, StoreHostService
     private static readonly string Version =
         typeof(NodeAgent).Assembly.GetName().Version?.ToString(3) ?? "0";
 
-    // The leader gives a vote within 2 s.
+    // The leader assigns a vote within 2 s.
     private static readonly TimeSpan VotePatience = TimeSpan.FromSeconds(10);
 
-    // A host has 30 s for its end.
+    // The host allows 30 s for the whole shutdown.
     private static readonly TimeSpan HeirPatience = TimeSpan.FromSeconds(15);
     private static readonly TimeSpan HeirPause = TimeSpan.FromMilliseconds(50);
 
@@ -37,13 +37,13 @@ internal sealed class NodeAgent(StoreHost host, StoreNode node, StoreHostService
     private string _disk = "ok";
     private long _diskSince;
 
-    /// <summary>Whether the first entries of the store are all there.</summary>
+    /// <summary>Gets whether all of the store's bootstrap entries are written.</summary>
     public bool HasFounded => node.Current.Revision.Value >= Genesis().Count;
 
     private string Address => services.Options.Address;
 
-    /// <summary>Writes the first entries of a store that this node founds. Nobody else can have written before the last of them, so the
-    /// revision tells which are there: a founder that crashed between them goes on where it was.</summary>
+    /// <summary>Writes the first entries of a store that this node bootstraps. No other write can precede the last of them, so
+    /// the revision shows how many exist, and a bootstrap node that crashed partway resumes from there.</summary>
     public async Task FoundAsync(CancellationToken cancellationToken)
     {
         var genesis = Genesis();
@@ -53,36 +53,42 @@ internal sealed class NodeAgent(StoreHost host, StoreNode node, StoreHostService
             await SetAsync(command.Write.Path, command.Write.Value, Revision.Missing, cancellationToken);
         }
 
-        // Before the first client comes: what it writes has a time.
+        // The format is written before the first client arrives, so that client writes get timestamps.
         await WriteFormatAsync(cancellationToken);
     }
 
     public void Start() => _loop = Task.Run(RunAsync);
 
-    /// <summary>Waits until a node that had no data has its vote, if one is free. Whoever replaces disks, or deploys silos that keep nothing, goes on with the next one as
-    /// soon as this one answers, and a second vote that is gone would stop the store for good.</summary>
+    /// <summary>Waits until a node that started without data has a vote, if one is free. A rolling disk replacement or deployment
+    /// of in-memory silos moves on as soon as this silo responds, and losing a second vote would stop the store
+    /// permanently.</summary>
     public async Task AwaitVoteAsync(CancellationToken cancellationToken)
     {
         using var patience = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         patience.CancelAfter(VotePatience);
         while (!patience.IsCancellationRequested && LacksVote())
         {
-            await Task.Delay(HeirPause, services.Time, patience.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await Task.Delay(HeirPause, services.Time, patience.Token)
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }
 
-    /// <summary>Whether a node that forgets its vote when it stops has to give it away before: without it no majority would be left, and none would ever come
-    /// back.</summary>
-    public static bool NeedsHeir(NodeId self, IReadOnlyList<NodeId> voters, IReadOnlyList<NodeId> active) => voters.Contains(self)
-        && active.Any(node => !voters.Contains(node)) && !new VotingConfiguration(voters).IsQuorum(voter => voter != self && active.Contains(voter));
+    /// <summary>Determines whether an in-memory voter must transfer its vote before it stops, because the store would otherwise
+    /// lose its majority permanently.</summary>
+    public static bool NeedsHeir(NodeId self, IReadOnlyList<NodeId> voters, IReadOnlyList<NodeId> active) =>
+        voters.Contains(self)
+        && active.Any(node => !voters.Contains(node))
+        && !new VotingConfiguration(voters).IsQuorum(voter => voter != self && active.Contains(voter));
 
-    /// <summary>Gives the vote of a store in memory to a node that has none, and returns when that counts. The leader would do so too, but waits until it has known
-    /// the other one for a while.</summary>
+    /// <summary>Transfers an in-memory node's vote to a non-voter, and waits for the change to take effect. The leader would do
+    /// the same, but only after it has known the other node for a while.</summary>
     public async Task GiveVoteAwayAsync(CancellationToken cancellationToken)
     {
         using var patience = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         patience.CancelAfter(HeirPatience);
-        while (services.Options.InMemory && !patience.IsCancellationRequested && NeedsHeir(host.Self, host.Status.Voters, services.Locator.ActiveNodes()))
+        while (services.Options.InMemory
+            && !patience.IsCancellationRequested
+            && NeedsHeir(host.Self, host.Status.Voters, services.Locator.ActiveNodes()))
         {
             try
             {
@@ -90,11 +96,13 @@ internal sealed class NodeAgent(StoreHost host, StoreNode node, StoreHostService
             }
             catch (Exception exception)
             {
-                // The leader has not heard the other one yet, or there is none. Whatever it is, the node goes on to stop: it has a lead to give up.
+                // The leader has not heard from the other node yet, or there is no leader. No error may abort the shutdown,
+                // because this node may still have to give up its leadership.
                 StoreLog.RegistrationFailed(services.Logger, host.Store, exception.Message);
             }
 
-            await Task.Delay(HeirPause, services.Time, patience.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await Task.Delay(HeirPause, services.Time, patience.Token)
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }
 
@@ -109,7 +117,9 @@ internal sealed class NodeAgent(StoreHost host, StoreNode node, StoreHostService
     {
         var status = host.Status;
         return host.Machine is null
-            || (!status.IsVoter && !ControlFiles.IsStandby(node.Current, host.Self) && status.Voters.Except(services.Locator.ActiveNodes()).Any());
+            || (!status.IsVoter
+                && !ControlFiles.IsStandby(node.Current, host.Self)
+                && status.Voters.Except(services.Locator.ActiveNodes()).Any());
     }
 
     private IReadOnlyList<Command> Genesis() =>
@@ -133,7 +143,7 @@ internal sealed class NodeAgent(StoreHost host, StoreNode node, StoreHostService
         }
         catch (OperationCanceledException) when (_stop.IsCancellationRequested)
         {
-            // The node stops.
+            // The node is stopping.
         }
     }
 
@@ -149,7 +159,7 @@ internal sealed class NodeAgent(StoreHost host, StoreNode node, StoreHostService
         }
     }
 
-    /// <summary>A disk that hangs says nothing itself. Of one that is full the journal tells.</summary>
+    /// <summary>Logs disk problems, which a hung journal thread cannot do. The journal logs a full disk itself.</summary>
     private void LookAtDisk()
     {
         var problem = services.Journal.IsFull ? null : services.Journal.Problem;
@@ -187,7 +197,7 @@ internal sealed class NodeAgent(StoreHost host, StoreNode node, StoreHostService
         }
         catch (Exception exception) when (exception is not OperationCanceledException || !_stop.IsCancellationRequested)
         {
-            // Whatever went wrong (no leader, a lost race, a full store), the next round looks at the state anew, a tick later.
+            // After any failure (no leader, a lost race, a full store), the next tick starts again from the current state.
             StoreLog.RegistrationFailed(services.Logger, host.Store, exception.Message);
         }
     }
@@ -200,13 +210,13 @@ internal sealed class NodeAgent(StoreHost host, StoreNode node, StoreHostService
             return;
         }
 
-        // Without a leader nothing can be written; a follower that is behind would only repeat what was done long ago.
+        // Nothing can be written without a leader, and a lagging follower would only repeat writes that are long done.
         var status = host.Status;
         if (host.Leader.Node.IsNone || status.IsBehind)
         {
             if (host.Leader.Node.IsNone)
             {
-                // Also a voter: the others that it knows may all have been replaced while it was away.
+                // This applies to a voter too, because all the peers that it knows may have been replaced while it was down.
                 AskForState();
             }
 
@@ -227,7 +237,9 @@ internal sealed class NodeAgent(StoreHost host, StoreNode node, StoreHostService
         var view = node.Current;
         var slots = ControlFiles.VoterSlots(view);
         var heir = services.Locator.ActiveNodes().FirstOrDefault(other =>
-            slots.All(slot => slot.Voter != other) && ControlFiles.Address(view, other) is not null && !ControlFiles.IsStandby(view, other));
+            slots.All(slot => slot.Voter != other)
+            && ControlFiles.Address(view, other) is not null
+            && !ControlFiles.IsStandby(view, other));
         if (slots.FirstOrDefault(slot => slot.Voter == host.Self) is { Path: not null } own && !heir.IsNone)
         {
             await SetAsync(own.Path, Encoding.UTF8.GetBytes(heir.Value), own.Revision, cancellationToken);
@@ -280,7 +292,8 @@ internal sealed class NodeAgent(StoreHost host, StoreNode node, StoreHostService
         }
     }
 
-    /// <summary>Tells the leader, who gives the votes, how the disk is: once it has been so for a while, for each change takes a revision.</summary>
+    /// <summary>Publishes the disk's state for the leader, which assigns the votes. The state must have lasted for a while,
+    /// because each change uses a revision.</summary>
     private async Task TellDiskAsync(CancellationToken cancellationToken)
     {
         var disk = services.Journal.IsFull ? "full" : services.Journal.Problem is null ? "ok" : "failing";
@@ -322,7 +335,7 @@ internal sealed class NodeAgent(StoreHost host, StoreNode node, StoreHostService
         }
     }
 
-    /// <summary>Sets a file; false when another write came first.</summary>
+    /// <summary>Sets a file, or returns false if another write came first.</summary>
     private async Task<bool> SetAsync(
         string path, ReadOnlyMemory<byte> value, Revision expected, CancellationToken cancellationToken)
     {

@@ -1,21 +1,21 @@
 namespace Orleans.Doozer.Runtime.Stores;
 
 /// <summary>
-/// What happens when this node must not go on: its disk failed, or a safety property was found broken. The reason is kept and the
-/// application is asked to stop; until it does, the node neither votes nor serves.
+/// Handles a fatal error, such as a failed disk or a violated safety property. It records the reason and asks the application to
+/// stop. Until the application does, the node neither votes nor serves requests.
 /// </summary>
 /// <param name="stop">Asks the application to stop.</param>
 public sealed class NodeFault(Action stop)
 {
     private Exception? _reason;
 
-    /// <summary>Told first: what the node still serves ends with it.</summary>
+    /// <summary>Occurs before the application is asked to stop, so that the stores stop serving immediately.</summary>
     internal event Action<Exception>? Reported;
 
-    /// <summary>Why the node stopped; null while it runs.</summary>
+    /// <summary>Gets the error that stopped the node, or null while it runs.</summary>
     public Exception? Reason => Volatile.Read(ref _reason);
 
-    /// <summary>Stops the application, once.</summary>
+    /// <summary>Records a fatal error and stops the application. Only the first call has an effect.</summary>
     public void Report(Exception reason)
     {
         if (Interlocked.CompareExchange(ref _reason, reason, null) is null)

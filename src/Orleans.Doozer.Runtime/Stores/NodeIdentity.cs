@@ -5,7 +5,8 @@ using Orleans.Doozer.Runtime.Journal;
 namespace Orleans.Doozer.Runtime.Stores;
 
 /// <summary>
-/// Who this node is, in which cluster: from its data directory, which it holds locked, or new at each start when it keeps nothing.
+/// The ids of this node and its cluster. They come from the data directory, which this object keeps locked. An in-memory node
+/// gets a new identity at each start.
 /// </summary>
 public sealed class NodeIdentity : IDisposable
 {
@@ -17,17 +18,17 @@ public sealed class NodeIdentity : IDisposable
         Directory = directory;
     }
 
-    /// <summary>The node.</summary>
+    /// <summary>Gets this node's id.</summary>
     public NodeId Self { get; }
 
-    /// <summary>The data directory; null for a node in memory.</summary>
+    /// <summary>Gets the data directory, or null for an in-memory node.</summary>
     public DataDirectory? Directory { get; }
 
-    /// <summary>The cluster; null until the node has created or joined one.</summary>
+    /// <summary>Gets the cluster id, or null until the node has bootstrapped or joined a cluster.</summary>
     public string? ClusterId => Directory is null ? Volatile.Read(ref _memoryCluster) : Directory.ClusterId;
 
-    /// <summary>Opens the identity that the options name.</summary>
-    /// <exception cref="JournalException">The data directory cannot be used; the message says why and the remedy.</exception>
+    /// <summary>Opens the identity in the configured data directory, or generates one for an in-memory node.</summary>
+    /// <exception cref="JournalException">The directory cannot be used. The message gives the cause and the remedy.</exception>
     public static NodeIdentity Open(DoozerOptions options)
     {
         if (options.InMemory)
@@ -39,8 +40,9 @@ public sealed class NodeIdentity : IDisposable
         return new NodeIdentity(directory.Node, directory);
     }
 
-    /// <summary>Makes the node belong to a cluster, for ever; completes once that is durable. Its journal must be open.</summary>
-    /// <exception cref="JournalException">It belongs to another one.</exception>
+    /// <summary>Assigns the node to a cluster permanently, and completes when that is durable. Its journal must be
+    /// open.</summary>
+    /// <exception cref="JournalException">The node belongs to another cluster.</exception>
     public async Task AdoptClusterAsync(string clusterId, CancellationToken cancellationToken)
     {
         if (Directory is not null)

@@ -8,7 +8,7 @@ using Orleans.Doozer.Runtime.Journal;
 
 namespace Orleans.Doozer.Runtime.Stores;
 
-/// <summary>The node's journal, opened on its identity, and the record that this node bootstrapped its cluster.</summary>
+/// <summary>Owns the node's journal, and records whether this node bootstrapped its cluster.</summary>
 public sealed class NodeJournal : INodeRecords, IAsyncDisposable
 {
     private const string BootstrapRecord = "founder";
@@ -20,11 +20,15 @@ public sealed class NodeJournal : INodeRecords, IAsyncDisposable
         _identity = identity;
         metrics.ShowDisk(() => DiskSpace.FreeBytes(identity.Directory?.Path));
         Journal = identity.Directory is { } directory
-            ? new SqliteJournal(directory, loggers.CreateLogger<SqliteJournal>(), fault.Report, JournalOptions.Default with { Synced = metrics.Synced })
+            ? new SqliteJournal(
+                directory,
+                loggers.CreateLogger<SqliteJournal>(),
+                fault.Report,
+                JournalOptions.Default with { Synced = metrics.Synced })
             : new MemoryJournal(loggers.CreateLogger<MemoryJournal>(), fault.Report);
     }
 
-    /// <summary>The journal.</summary>
+    /// <summary>Gets the open journal.</summary>
     public IJournal Journal { get; }
 
     string INodeRecords.Node => _identity.Self.Value;
@@ -78,11 +82,12 @@ public sealed class NodeJournal : INodeRecords, IAsyncDisposable
         await Journal.PutRecordAsync(BootstrapRecord, Encoding.UTF8.GetBytes(clusterId), cancellationToken);
     }
 
-    /// <summary>Writes what a store begins with; this node is its only voter.</summary>
+    /// <summary>Saves a store's initial snapshot, with this node as its only voter.</summary>
     internal Task SaveFirstStateAsync(string store, CapturedState state, CancellationToken cancellationToken)
     {
         ConfigurationChange[] first = [new(state.Slot.Next, new VotingConfiguration([_identity.Self]))];
-        return Journal.SaveSnapshotAsync(store, state.Slot, SnapshotCodec.Encode(state, first, Backup.ChunkBytes), cancellationToken);
+        var chunks = SnapshotCodec.Encode(state, first, Backup.ChunkBytes);
+        return Journal.SaveSnapshotAsync(store, state.Slot, chunks, cancellationToken);
     }
 
     /// <inheritdoc/>
@@ -90,5 +95,6 @@ public sealed class NodeJournal : INodeRecords, IAsyncDisposable
 
     byte[]? INodeRecords.GetRecord(string name) => Journal.GetRecord(name);
 
-    Task INodeRecords.PutRecordAsync(string name, byte[] value, CancellationToken cancellationToken) => Journal.PutRecordAsync(name, value, cancellationToken);
+    Task INodeRecords.PutRecordAsync(string name, byte[] value, CancellationToken cancellationToken) =>
+        Journal.PutRecordAsync(name, value, cancellationToken);
 }

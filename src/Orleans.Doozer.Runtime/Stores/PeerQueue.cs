@@ -4,24 +4,22 @@ using Orleans.Doozer.Consensus;
 namespace Orleans.Doozer.Runtime.Stores;
 
 /// <summary>
-/// How much of each peer waits here. One that sends faster than this node can take, or a node that waits for its disk, would else
-/// fill the memory; and the others keep their share.
+/// Limits the queued bytes of each peer. Otherwise, a peer that sends faster than this node or its disk can process would exhaust
+/// the memory. The limit is per peer, so that one peer cannot starve the others.
 /// </summary>
 internal sealed class PeerQueue
 {
-    /// <summary>What may wait of one peer, in bytes, about: a hundred times what a leader has under way, where there is memory.</summary>
+    /// <summary>The approximate limit per peer in bytes. Given enough memory, it is 100 times a leader's in-flight
+    /// data.</summary>
     public static readonly long Limit = ProcessLimits.ShareOfMemory(8, 128L << 20);
 
     private const int MostPeers = 1024;
     private const int Overhead = 1024;
     private readonly ConcurrentDictionary<NodeId, Share> _shares = [];
-    private readonly Share _rest = new();       // of all that came after so many names: somebody makes them up
+    private readonly Share _rest = new();       // Shared by all ids beyond the peer limit, which must be made up.
 
-    /// <summary>Carries out what a peer asks for.</summary>
-    /// <param name="from">The peer.</param>
-    /// <param name="length">Of its request.</param>
-    /// <param name="request">What to do.</param>
-    /// <exception cref="DoozerUnavailableException">Too much waits already.</exception>
+    /// <summary>Runs a peer's request, and counts its <paramref name="length"/> in bytes against the peer's limit.</summary>
+    /// <exception cref="DoozerUnavailableException">The peer's limit is exceeded.</exception>
     public async Task<T> RunAsync<T>(NodeId from, long length, Func<Task<T>> request)
     {
         var (share, bytes) = Enter(from, length);
@@ -35,12 +33,16 @@ internal sealed class PeerQueue
         }
     }
 
-    /// <summary>Takes a message in.</summary>
-    /// <returns>What it takes; <see cref="Leave"/> gives it back.</returns>
-    /// <exception cref="DoozerUnavailableException">Too much waits already.</exception>
+    /// <summary>Counts a message against its sender's limit.</summary>
+    /// <returns>The reservation, which <see cref="Leave"/> releases.</returns>
+    /// <exception cref="DoozerUnavailableException">The peer's limit is exceeded.</exception>
     public (Share Share, long Bytes) Enter(NodeId from, long length)
     {
-        var share = _shares.TryGetValue(from, out var found) ? found : _shares.Count < MostPeers ? _shares.GetOrAdd(from, _ => new()) : _rest;
+        if (!_shares.TryGetValue(from, out var share))
+        {
+            share = _shares.Count < MostPeers ? _shares.GetOrAdd(from, _ => new()) : _rest;
+        }
+
         var bytes = Overhead + length;
         if (Interlocked.Add(ref share.Bytes, bytes) > Limit)
         {
@@ -54,7 +56,7 @@ internal sealed class PeerQueue
     /// <summary>Releases the share of a message that a step has taken.</summary>
     public static void Leave(Share share, long bytes) => Interlocked.Add(ref share.Bytes, -bytes);
 
-    /// <summary>What waits of one peer.</summary>
+    /// <summary>The queued bytes of one peer.</summary>
     internal sealed class Share
     {
         public long Bytes;

@@ -3,8 +3,8 @@ using Orleans.Doozer.Consensus;
 namespace Orleans.Doozer.Runtime.Stores;
 
 /// <summary>
-/// Carries a replica's messages to other nodes and the answers back to the replica. A call that fails or times out is a
-/// lost message: the protocol sends again what it still needs. Only a step may call it.
+/// Sends a replica's messages to other nodes and delivers their replies to the replica. A call that fails or times out is a lost
+/// message, and the protocol resends any that it still needs. Only a step may call it.
 /// </summary>
 internal sealed class PeerSender(StoreHost host, StoreHostServices services)
 {
@@ -12,12 +12,12 @@ internal sealed class PeerSender(StoreHost host, StoreHostServices services)
     private readonly Dictionary<NodeId, Peer> _peers = [];
     private readonly List<Peer> _touched = [];
 
-    /// <summary>Takes a message; it leaves with <see cref="Flush"/>.</summary>
+    /// <summary>Buffers a message until <see cref="Flush"/>.</summary>
     public void Add(Outgoing outgoing)
     {
         if (!_peers.TryGetValue(outgoing.To, out var peer))
         {
-            // Somebody may have asked under a name that he made up: nothing is kept for it.
+            // No state is kept for an unknown node, because its id may come from a request with a made-up sender.
             if (services.Peers.Find(host.Store, outgoing.To) is null)
             {
                 return;
@@ -42,13 +42,13 @@ internal sealed class PeerSender(StoreHost host, StoreHostServices services)
         }
     }
 
-    /// <summary>Sends what was added: all Accepts for a peer in one call.</summary>
+    /// <summary>Sends the buffered messages. All Accept messages for a peer share one call.</summary>
     public void Flush()
     {
         var envelope = services.Envelope;
         foreach (var peer in _touched)
         {
-            if (services.Peers.Find(host.Store, peer.Node) is not { } way)
+            if (services.Peers.Find(host.Store, peer.Node) is not { } proxy)
             {
                 peer.Accepts.Clear();
                 peer.Others.Clear();
@@ -57,14 +57,14 @@ internal sealed class PeerSender(StoreHost host, StoreHostServices services)
 
             if (peer.Accepts.Count > 0 && peer.Begin(OutstandingCalls))
             {
-                _ = ReceiveAllAsync(peer, way.AcceptAsync(envelope, [.. peer.Accepts]));
+                _ = ReceiveAllAsync(peer, proxy.AcceptAsync(envelope, [.. peer.Accepts]));
             }
 
             foreach (var message in peer.Others)
             {
                 if (peer.Begin(OutstandingCalls))
                 {
-                    _ = ReceiveAsync(peer, way.AskAsync(envelope, message));
+                    _ = ReceiveAsync(peer, proxy.AskAsync(envelope, message));
                 }
             }
 
@@ -134,7 +134,7 @@ internal sealed class PeerSender(StoreHost host, StoreHostServices services)
 
         public List<Message> Others { get; } = [];
 
-        /// <summary>Whether another call may be under way: a peer that does not answer must not collect calls without end.</summary>
+        /// <summary>Counts a call, or returns false at the limit, so that calls to an unresponsive peer cannot pile up.</summary>
         public bool Begin(int limit)
         {
             if (Interlocked.Increment(ref _outstanding) <= limit)

@@ -35,8 +35,8 @@ internal sealed class ReadGate(StoreHost host, StoreHostServices services)
         }
         else
         {
-            // Under load, stepping at once would give every read a group of its own. This one stays open until the pool gets to
-            // it.
+            // Under load, stepping immediately would give every read its own group. This group stays open until the thread pool
+            // runs the step.
             host.Schedule(group);
         }
 

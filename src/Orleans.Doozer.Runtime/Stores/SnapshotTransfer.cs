@@ -6,12 +6,12 @@ using Orleans.Doozer.Runtime.Journal;
 
 namespace Orleans.Doozer.Runtime.Stores;
 
-/// <summary>Base snapshots of one store: written behind the head, read by nodes that are too far behind, fetched when this node is.
-/// All of it runs outside the replica's steps.</summary>
+/// <summary>Saves one store's base snapshots, serves them to nodes that lag too far, and fetches one when this node does. All of
+/// this runs outside the replica's steps.</summary>
 internal sealed class SnapshotTransfer(StoreHost host, StoreHostServices services) : IAsyncDisposable
 {
-    // Small, because a vote waits for the chunk that is being written (journal README); and what one transfer may take of a link that
-    // also carries votes: about 32 MiB a second.
+    // Chunks are small because a vote waits for the chunk that is being written (see the journal's README). A transfer is limited
+    // to about 32 MiB per second because its link also carries votes.
     private const int ChunkBytes = 128 * 1024;
     private const int ChunksPerSecond = 256;
     private const long SmallStore = 64 << 20;
@@ -25,14 +25,14 @@ internal sealed class SnapshotTransfer(StoreHost host, StoreHostServices service
     private int _next;
     private long _asked;
 
-    /// <summary>Writes a base snapshot; the log below it is cut once it is durable.</summary>
+    /// <summary>Starts saving a base snapshot. The log below it is truncated once it is durable.</summary>
     public void BeginSave(CapturedState state, IReadOnlyList<ConfigurationChange> configurations) =>
         Begin(SaveAsync(state, configurations), replica => replica.SnapshotFailed());
 
-    /// <summary>Copies a node's base snapshot and continues from it.</summary>
+    /// <summary>Starts copying another node's base snapshot, from which the replica then continues.</summary>
     public void BeginFetch(NodeId source) => Begin(FetchAsync(source), replica => replica.InstallFailed());
 
-    /// <summary>A chunk of this node's base snapshot, for a node that copies it from the first to the last.</summary>
+    /// <summary>Reads a chunk of this node's base snapshot for a node that copies the chunks in order.</summary>
     public async Task<SnapshotChunk> ReadChunkAsync(NodeId reader, int chunk)
     {
         await _reading.WaitAsync(_stop.Token);
@@ -45,7 +45,7 @@ internal sealed class SnapshotTransfer(StoreHost host, StoreHostServices service
 
             if (chunk == 0)
             {
-                // Two nodes that took the snapshot from each other would start over for ever: the first goes on while it asks.
+                // Readers that preempt each other would restart forever, so an active reader keeps the snapshot.
                 if (_chunks is not null && _reader != reader && services.Time.GetElapsedTime(_asked) < ReaderSilence)
                 {
                     throw new DoozerUnavailableException(
@@ -72,11 +72,12 @@ internal sealed class SnapshotTransfer(StoreHost host, StoreHostServices service
                 _chunks = null;
             }
 
-            return new SnapshotChunk(services.ClusterId!, _slot, bytes, host.Machine is { } machine ? StoreFormat.Of(machine.Current) : StoreFormat.First);
+            var format = host.Machine is { } machine ? StoreFormat.Of(machine.Current) : StoreFormat.First;
+            return new SnapshotChunk(services.ClusterId!, _slot, bytes, format);
         }
         catch (JournalException exception) when (!_stop.IsCancellationRequested)
         {
-            // It could not start again from that disk.
+            // This node could not restart from an unreadable snapshot.
             host.Fault(exception);
             throw;
         }
@@ -86,18 +87,19 @@ internal sealed class SnapshotTransfer(StoreHost host, StoreHostServices service
         }
     }
 
-    /// <summary>Gives up what is under way; completes when none of it uses the journal any more.</summary>
+    /// <summary>Cancels the transfers in progress, and completes when they no longer use the journal.</summary>
     public async ValueTask DisposeAsync()
     {
         await _stop.CancelAsync();
         await _underWay;
 
-        // Not disposed: who comes late finds it cancelled.
+        // The token source and the semaphore are not disposed, so that late callers see a cancellation.
         await _reading.WaitAsync();
         _chunks?.Dispose();
     }
 
-    private void Begin(Task transfer, Action<Replica> failed) => _underWay = Task.WhenAll(_underWay, FinishAsync(transfer, failed));
+    private void Begin(Task transfer, Action<Replica> failed) =>
+        _underWay = Task.WhenAll(_underWay, FinishAsync(transfer, failed));
 
     private async Task FinishAsync(Task transfer, Action<Replica> failed)
     {
@@ -105,9 +107,10 @@ internal sealed class SnapshotTransfer(StoreHost host, StoreHostServices service
         {
             await transfer;
         }
-        catch (Exception exception) when (exception is NewerStoreException or OrleansConfigurationException or OutOfMemoryException)
+        catch (Exception exception)
+            when (exception is NewerStoreException or OrleansConfigurationException or OutOfMemoryException)
         {
-            // It would be the same at every node that it asks.
+            // A retry with any other node would fail in the same way.
             services.OnFault(exception);
         }
         catch (Exception exception)
@@ -145,7 +148,7 @@ internal sealed class SnapshotTransfer(StoreHost host, StoreHostServices service
         host.Post(new ActionInput((replica, now, effects) => replica.Install(snapshot, now, effects)));
     }
 
-    // Tried out before it is on the disk: with one from which no replica can start this node would never start again.
+    // The snapshot is validated before it is saved, because an unusable one on disk would keep this node from ever starting.
     private StoreSnapshot Decode(Slot slot, List<byte[]> chunks)
     {
         var snapshot = SnapshotCodec.Decode(chunks);
@@ -168,7 +171,8 @@ internal sealed class SnapshotTransfer(StoreHost host, StoreHostServices service
         var room = Math.Max(services.Options.MaxStoreBytes, SmallStore) * 4;
         while (true)
         {
-            var chunk = await grain.FetchSnapshot(new Envelope(services.ClusterId, host.Self), chunks.Count).WaitAsync(_stop.Token);
+            var chunk = await grain.FetchSnapshot(new Envelope(services.ClusterId, host.Self), chunks.Count)
+                .WaitAsync(_stop.Token);
             StoreFormat.RequireReadable(chunk.Format);
             if (chunk.Bytes is null)
             {

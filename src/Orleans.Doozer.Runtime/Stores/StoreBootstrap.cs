@@ -18,7 +18,7 @@ internal sealed class StoreBootstrap(
 {
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(100);
 
-    // Orleans keeps this type to itself.
+    // This type is internal to Orleans, so it is matched by name.
     private const string TableOfOneSilo = "SystemTargetBasedMembershipTable";
 
     private enum Answer
@@ -69,7 +69,8 @@ internal sealed class StoreBootstrap(
         {
             var answers = await AskOthersAsync(store);
             var silent = answers.Keys.Where(node => answers[node] == Answer.Silent).ToList();
-            if (LastHeartbeat(rows, silent) is var heartbeat && heartbeat > lastHeartbeat)
+            var heartbeat = LastHeartbeat(rows, silent);
+            if (heartbeat > lastHeartbeat)
             {
                 (lastHeartbeat, silentSince) = (heartbeat, time.GetTimestamp());
             }
@@ -79,27 +80,32 @@ internal sealed class StoreBootstrap(
         }
     }
 
-    /// <summary>Warns that this node created a store without a way to see whether other silos have one.</summary>
-    /// <param name="store">The store.</param>
-    /// <param name="silos">The list of silos, where there is one.</param>
+    /// <summary>Warns if this node bootstrapped a store without being able to see whether other silos have one.</summary>
     public void WarnIfAlone(string store, ISiloList? silos)
     {
         if (silos is { Count: 1 } && !options.RefuseOtherGrains)
         {
-            StoreLog.FoundedAlone(logger, store, "the list of silos names only this one", "give UseDoozerClustering the same list of all silos on each of them");
+            StoreLog.FoundedAlone(
+                logger,
+                store,
+                "the list of silos names only this one",
+                "give UseDoozerClustering the same list of all silos on each of them");
         }
         else if (table.GetType().Name == TableOfOneSilo && !options.InMemory)
         {
             StoreLog.FoundedAlone(
-                logger, store, "the membership table is in the memory of one silo (UseLocalhostClustering)", "use a table that outlives each of them, such as that of UseDoozerClustering");
+                logger,
+                store,
+                "the membership table is in the memory of one silo (UseLocalhostClustering)",
+                "use a table that outlives each of them, such as that of UseDoozerClustering");
         }
     }
 
-    // A silo may be out of reach for this one only, with the store on its disk.
+    // A silo that still writes heartbeats may be unreachable only from this one, and may have the store on its disk.
     private static DateTime LastHeartbeat(MembershipTableData rows, List<NodeId> silent) => rows.Members.Select(row => row.Item1)
         .Where(row => silent.Exists(node => node.Value == row.SiloName)).Select(row => row.IAmAliveTime).DefaultIfEmpty().Max();
 
-    // Until it is active it answers nobody, and for a moment it is not in the table yet.
+    // Only the Dead status counts. A starting silo does not respond until it is active, and is briefly missing from the table.
     private static bool HasDied(MembershipTableData rows, NodeId node) =>
         rows.Members.Any(row => row.Item1.SiloName == node.Value && row.Item1.Status == SiloStatus.Dead);
 
@@ -113,7 +119,7 @@ internal sealed class StoreBootstrap(
             }
             catch (Exception exception) when (exception is not OperationCanceledException)
             {
-                // It has answered a moment ago, and an exception here would end the silo.
+                // The table responded a moment ago, so retry. An exception here would stop the silo.
                 StoreLog.TableSilent(logger, store, exception.Message);
                 await Task.Delay(Pause, time, cancellationToken);
             }
@@ -156,7 +162,8 @@ internal sealed class StoreBootstrap(
     {
         try
         {
-            var status = await grains.GetGrain<IKeyStoreGrain>(NodeGrainKeys.Create(store, node.Value)).Status(new Envelope(identity.ClusterId, identity.Self));
+            var grain = grains.GetGrain<IKeyStoreGrain>(NodeGrainKeys.Create(store, node.Value));
+            var status = await grain.Status(new Envelope(identity.ClusterId, identity.Self));
             return status.HasJoined ? Answer.HasStore : Answer.HasNone;
         }
         catch (Exception exception) when (exception is TimeoutException or DoozerUnavailableException or SiloUnavailableException)
@@ -165,7 +172,7 @@ internal sealed class StoreBootstrap(
         }
         catch (Exception exception)
         {
-            // A silo without this store, or without any.
+            // The silo does not host this store, or hosts no store at all.
             StoreLog.HasNoStore(logger, store, node, exception.Message);
             return Answer.HasNone;
         }

@@ -147,7 +147,7 @@ internal sealed class StoreHost : IAsyncDisposable
         return await Task.WhenAll(replies);
     }
 
-    /// <summary>Proposes commands with this node as the leader. Completes when the fate of each is known here.</summary>
+    /// <summary>Proposes commands with this node as the leader. Completes when the outcome of each is known here.</summary>
     public Task<ProposeReply> ProposeAsync(ProposeRequest request)
     {
         if (request.Commands.Length == 0)

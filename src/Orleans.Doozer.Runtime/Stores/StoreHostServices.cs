@@ -8,24 +8,25 @@ using Orleans.Doozer.Runtime.Watches;
 
 namespace Orleans.Doozer.Runtime.Stores;
 
-/// <summary>What a store's host and its helpers need from the node.</summary>
+/// <summary>The node-wide dependencies of a store's host and its helpers.</summary>
 internal sealed class StoreHostServices(
     NodeIdentity identity, IGrainFactory grains, NodeLocator locator, IJournal journal, DoozerOptions options, TimeProvider time,
     ILogger logger, DoozerMetrics metrics, ulong seed, Action<Exception> onFault)
 {
     public NodeId Self => identity.Self;
 
-    /// <summary>The cluster; null until the node has created or joined one.</summary>
+    /// <summary>Gets the cluster id, or null until the node has bootstrapped or joined a cluster.</summary>
     public string? ClusterId => identity.ClusterId;
 
     public NodeIdentity Identity => identity;
 
-    /// <summary>How this node names itself to others.</summary>
+    /// <summary>Gets the envelope that identifies this node to its peers.</summary>
     public Envelope Envelope => new(ClusterId, Self);
 
     public IPeers Peers { get; init; } = new GrainPeers(grains, locator);
 
-    /// <summary>Whether a node that stood still may go on; null where no other cluster can take the place of its own.</summary>
+    /// <summary>Gets the check whether this node may resume after a long pause, or null if no other cluster can replace its
+    /// own.</summary>
     public Func<Task<bool>>? MayGoOn { get; init; }
 
     /// <summary>Gets the store's directory grains. Without them, watches read the history after every write.</summary>
@@ -33,7 +34,6 @@ internal sealed class StoreHostServices(
 
     public IGrainFactory Grains => grains;
 
-    /// <summary>Where the nodes are.</summary>
     public NodeLocator Locator => locator;
 
     public IJournal Journal => journal;

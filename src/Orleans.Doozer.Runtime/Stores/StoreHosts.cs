@@ -15,13 +15,15 @@ using Orleans.Doozer.Runtime.Watches;
 namespace Orleans.Doozer.Runtime.Stores;
 
 /// <summary>
-/// All that this node is: its identity, its journal and one host for each store. It belongs to the silo, opens before the first grain
-/// can be called and closes after the last.
+/// The root of a node, with its identity, its journal and one host for each store. It is part of the silo's lifecycle: it opens
+/// before the first grain call and closes after the last.
 /// </summary>
 internal sealed class StoreHosts : IStoreNodes, IStoreInspectors, ILifecycleParticipant<ISiloLifecycle>, IAsyncDisposable
 {
-    // When the membership table answers, and before this silo is in it: who sees the silo there finds its stores open and entered.
-    private const int OpenStage = (ServiceLifecycleStage.RuntimeGrainServices + ServiceLifecycleStage.AfterRuntimeGrainServices) / 2;
+    // At this stage the membership table is available but does not list this silo yet. A peer that sees the silo in the table
+    // therefore finds its stores open and registered.
+    private const int OpenStage =
+        (ServiceLifecycleStage.RuntimeGrainServices + ServiceLifecycleStage.AfterRuntimeGrainServices) / 2;
     private readonly Dictionary<string, StoreHost> _hosts = new(StringComparer.Ordinal);
     private readonly Dictionary<string, StoreNode> _nodes = new(StringComparer.Ordinal);
     private readonly Dictionary<string, StoreInspector> _inspectors = new(StringComparer.Ordinal);
@@ -44,9 +46,21 @@ internal sealed class StoreHosts : IStoreNodes, IStoreInspectors, ILifecyclePart
     private readonly StoreBootstrap _founding;
 
     public StoreHosts(
-        NodeIdentity identity, NodeJournal journal, IGrainFactory grains, NodeLocator locator, SiloConnections connections, IOptions<DoozerOptions> options,
-        TimeProvider time, NodeFault fault, DoozerMetrics metrics, AuditTrail audit, IMembershipTable table, ILocalSiloDetails silo, ILogger<StoreHosts> logger,
-        ISiloList? silos = null, NodeWords? words = null)
+        NodeIdentity identity,
+        NodeJournal journal,
+        IGrainFactory grains,
+        NodeLocator locator,
+        SiloConnections connections,
+        IOptions<DoozerOptions> options,
+        TimeProvider time,
+        NodeFault fault,
+        DoozerMetrics metrics,
+        AuditTrail audit,
+        IMembershipTable table,
+        ILocalSiloDetails silo,
+        ILogger<StoreHosts> logger,
+        ISiloList? silos = null,
+        NodeWords? words = null)
     {
         _identity = identity;
         _journal = journal;
@@ -75,7 +89,8 @@ internal sealed class StoreHosts : IStoreNodes, IStoreInspectors, ILifecyclePart
 
     public IStoreNode Get(string store) => _nodes.TryGetValue(store, out var node) ? node : throw NoSuchStore(store);
 
-    public StoreInspector GetInspector(string store) => _inspectors.TryGetValue(store, out var inspector) ? inspector : throw NoSuchStore(store);
+    public StoreInspector GetInspector(string store) =>
+        _inspectors.TryGetValue(store, out var inspector) ? inspector : throw NoSuchStore(store);
 
     IStoreInspector IStoreInspectors.Inspect(string store) => GetInspector(store);
 
@@ -125,7 +140,7 @@ internal sealed class StoreHosts : IStoreNodes, IStoreInspectors, ILifecyclePart
 
             if (founds && !agent.HasFounded)
             {
-                // There is nobody else yet.
+                // This node is the only voter, so it can elect itself before the silo is active.
                 host.StartClock();
                 await agent.FoundAsync(cancellationToken);
             }
@@ -136,7 +151,7 @@ internal sealed class StoreHosts : IStoreNodes, IStoreInspectors, ILifecyclePart
         _metrics.Show(() => _nodes.Values.Select(node => node.Status));
     }
 
-    private async Task<(StoreHost Host, bool Founds)> OpenWithinMemoryAsync(
+    private async Task<(StoreHost Host, bool Bootstraps)> OpenWithinMemoryAsync(
         string store, StoreHostServices services, bool isFounder, CancellationToken cancellationToken)
     {
         try
@@ -145,14 +160,15 @@ internal sealed class StoreHosts : IStoreNodes, IStoreInspectors, ILifecyclePart
         }
         catch (Exception exception) when (exception.GetBaseException() is OutOfMemoryException)
         {
-            throw new OrleansConfigurationException(ProcessLimits.DescribeLack(0, DiskSpace.DataBytes(_identity.Directory?.Path) ?? 0, memory: 0)!);
+            var dataBytes = DiskSpace.DataBytes(_identity.Directory?.Path) ?? 0;
+            throw new OrleansConfigurationException(ProcessLimits.DescribeLack(0, dataBytes, memory: 0)!);
         }
     }
 
-    private async Task<(StoreHost Host, bool Founds)> OpenAsync(
+    private async Task<(StoreHost Host, bool Bootstraps)> OpenAsync(
         string store, StoreHostServices services, bool isFounder, CancellationToken cancellationToken)
     {
-        // The log must not fill a small disk: nobody could free what it takes.
+        // The log must not fill a small disk, because users cannot free the space that it takes.
         var disk = DiskSpace.Room(_identity.Directory?.Path)?.Total ?? long.MaxValue;
         var historyBytes = Math.Min(_options.HistoryBytes, Math.Max(1L << 20, disk / 8));
         var options = new ReplicaOptions
@@ -171,19 +187,23 @@ internal sealed class StoreHosts : IStoreNodes, IStoreInspectors, ILifecyclePart
             State = new StateMachineOptions { History = _options.History, HistoryBytes = historyBytes },
             SnapshotSlots = Math.Max(1000, _options.History / 4),
 
-            // A snapshot holds the answers of the last 100,000 requests, however small the store: at a high rate of writes one for
-            // every quarter of the history took a tenth of the processor and a good part of the disk.
+            // However small the store is, a snapshot holds the results of the last 100,000 requests. At a high write rate, one
+            // snapshot per quarter of the history used 10% of the CPU and much of the disk.
             SnapshotRevisions = Math.Max(1000, _options.History),
             SnapshotBytes = historyBytes / 4,
 
-            // What others write comes here too, however little memory this node has.
+            // This node receives every write in the cluster, however little memory it has.
             LogMemoryBytes = ProcessLimits.ShareOfMemory(16, 16L << 20),
             WaitingBytes = ProcessLimits.ShareOfMemory(8, 64L << 20),
         };
         var saved = _journal.Journal.LoadSnapshot(store);
-        if (saved is { } kept && SnapshotCodec.ReadSize(kept.Chunks) is var (files, bytes) && ProcessLimits.DescribeLack(files, bytes) is { } lack)
+        if (saved is { } kept)
         {
-            throw new OrleansConfigurationException(lack);
+            var (files, bytes) = SnapshotCodec.ReadSize(kept.Chunks);
+            if (ProcessLimits.DescribeLack(files, bytes) is { } lack)
+            {
+                throw new OrleansConfigurationException(lack);
+            }
         }
 
         var persisted = _journal.Journal.Load(store);
@@ -237,7 +257,7 @@ internal sealed class StoreHosts : IStoreNodes, IStoreInspectors, ILifecyclePart
     {
         try
         {
-            // Another start would find nobody who remembers, once this leader is gone.
+            // Once the current leader is gone, no node could detect the lost votes at a later start, so fence the journal now.
             await (reason is ForgottenVotesException ? _journal.FenceAsync(reason.Message) : Task.CompletedTask);
         }
         catch (JournalException exception)
@@ -254,5 +274,6 @@ internal sealed class StoreHosts : IStoreNodes, IStoreInspectors, ILifecyclePart
 
     private DoozerException NoSuchStore(string store) => new(
         DoozerErrorCode.Other,
-        $"there is no store '{(store.Length <= 64 ? store : store[..64])}' on node {Self}; it has: {string.Join(", ", _options.Stores)}");
+        $"there is no store '{(store.Length <= 64 ? store : store[..64])}' on node {Self}; "
+        + $"it has: {string.Join(", ", _options.Stores)}");
 }

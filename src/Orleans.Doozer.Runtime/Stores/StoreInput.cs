@@ -16,9 +16,10 @@ internal abstract class StoreInput
     protected static DoozerUnavailableException Stopped() => new("this node has stopped; use another one");
 }
 
-/// <summary>A message of a peer or of this node itself, with whoever waits for its answer, if it has one.</summary>
+/// <summary>A message from a peer or from this node, with the caller that waits for its reply, if any.</summary>
 internal sealed class MessageInput(
-    NodeId from, Message message, TaskCompletionSource<Message>? caller, PeerQueue.Share? share = null, long bytes = 0) : StoreInput
+    NodeId from, Message message, TaskCompletionSource<Message>? caller, PeerQueue.Share? share = null, long bytes = 0)
+    : StoreInput
 {
     public NodeId From => from;
 
@@ -26,7 +27,7 @@ internal sealed class MessageInput(
 
     public TaskCompletionSource<Message>? Caller => caller;
 
-    /// <summary>It waits no longer.</summary>
+    /// <summary>Releases the message's share of its sender's queue limit.</summary>
     public void Taken()
     {
         if (share is not null)
@@ -38,7 +39,7 @@ internal sealed class MessageInput(
     public override void Abandon() => caller?.TrySetException(Stopped());
 }
 
-/// <summary>Commands to propose, in one call that is answered when the fate of all is known.</summary>
+/// <summary>The commands of one propose call, which completes when all their outcomes are known.</summary>
 internal sealed class ProposeInput(byte[][] commands) : StoreInput
 {
     private readonly TaskCompletionSource<ProposeReply> _reply = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -59,7 +60,7 @@ internal sealed class ProposeInput(byte[][] commands) : StoreInput
         }
     }
 
-    /// <summary>What was not answered may or may not happen.</summary>
+    /// <summary>Reports the unanswered commands as unknown, because they may still be applied.</summary>
     public override void Abandon()
     {
         for (var i = 0; i < _results.Length && _open > 0; i++)
@@ -74,7 +75,7 @@ internal sealed class ProposeInput(byte[][] commands) : StoreInput
     }
 }
 
-/// <summary>A request about leases; completes with what <see cref="LeaseAnswer"/> says.</summary>
+/// <summary>A lease request, which completes with the result in its <see cref="LeaseAnswer"/>.</summary>
 internal sealed class LeaseInput(LeaseRequest request) : StoreInput
 {
     public LeaseRequest Request => request;
@@ -103,34 +104,35 @@ internal sealed class ReadInput : StoreInput
     public override void Abandon() => Readers.TrySetException(Stopped());
 }
 
-/// <summary>Time passes.</summary>
+/// <summary>A timer tick.</summary>
 internal sealed class TickInput : StoreInput
 {
     public static TickInput Instance { get; } = new();
 }
 
-/// <summary>Something that happens to the replica now and then.</summary>
+/// <summary>An infrequent action to run on the replica during a step.</summary>
 internal sealed class ActionInput(Action<Replica, long, Effects> run) : StoreInput
 {
     public void Run(Replica replica, long nowMs, Effects effects) => run(replica, nowMs, effects);
 }
 
-/// <summary>Who leads.</summary>
-/// <param name="Node">The leader; none when nobody is known to lead.</param>
-/// <param name="Ballot">Its ballot.</param>
-/// <param name="Source">Owned by the host, which cancels it when this is no longer so.</param>
+/// <summary>The leader as this node currently knows it.</summary>
+/// <param name="Node">The leader, or <see cref="NodeId.None"/> if none is known.</param>
+/// <param name="Ballot">The leader's ballot.</param>
+/// <param name="Source">Owned by the host, which cancels it when this view becomes outdated.</param>
 internal sealed record LeaderView(NodeId Node, Ballot Ballot, CancellationTokenSource Source)
 {
-    /// <summary>Cancelled when this is no longer so.</summary>
+    /// <summary>Gets a token that is canceled when this view becomes outdated.</summary>
     public CancellationToken Changed { get; } = Source.Token;
 
-    /// <summary>The timestamp at which this became so; null for the view that a host starts with.</summary>
+    /// <summary>Gets the timestamp at which this view was published, or null for the host's initial view.</summary>
     public long? Since { get; init; }
 }
 
-/// <summary>How the replica stands.</summary>
+/// <summary>The replica's progress and role.</summary>
 internal sealed record ReplicaStatus(
-    bool HasJoined, Slot Applied, Slot Decided, Slot Accepted, Ballot Promised, IReadOnlyList<NodeId> Voters, bool IsVoter, bool IsBehind)
+    bool HasJoined, Slot Applied, Slot Decided, Slot Accepted, Ballot Promised, IReadOnlyList<NodeId> Voters, bool IsVoter,
+    bool IsBehind)
 {
     public static ReplicaStatus Empty { get; } = new(false, Slot.Zero, Slot.Zero, Slot.Zero, Ballot.Zero, [], false, false);
 }

@@ -5,15 +5,15 @@ using Orleans.Doozer.Consensus.Identity;
 namespace Orleans.Doozer.Runtime.Stores;
 
 /// <summary>
-/// Stores a <see cref="StoreRow"/> in Orleans' membership table, whichever provider keeps it. Orleans sees a silo that is long
-/// dead, so every version of every silo leaves the row alone.
+/// Stores a <see cref="StoreRow"/> in Orleans' membership table, with any provider. The row looks like a dead silo, so silos of
+/// every version leave it alone.
 /// </summary>
 internal static class StoreRows
 {
     private const string NamePrefix = "doozer:";
     private const string Memory = "memory";
 
-    // Orleans deletes the row of a dead silo a week after its last heartbeat.
+    // Orleans deletes the row of a dead silo a week after its last heartbeat, so the heartbeat is in the far future.
     private static readonly DateTime Always = new(9999, 1, 1, 0, 0, 0, DateTimeKind.Utc);
 
     /// <summary>Finds the newest row of a store.</summary>
