@@ -259,12 +259,12 @@ internal sealed class NodeAgent(StoreHost host, StoreNode node, StoreHostService
     private async Task RegisterAsync(bool isVoter, CancellationToken cancellationToken)
     {
         await WriteFormatAsync(cancellationToken);
-        await WriteOwnAsync("addr", Address, cancellationToken);
-        await WriteOwnAsync("hostname", Environment.MachineName, cancellationToken);
-        await WriteOwnAsync("version", Version, cancellationToken);
+        await WriteOwnAsync(NodeFileNames.Address, Address, cancellationToken);
+        await WriteOwnAsync(NodeFileNames.HostName, Environment.MachineName, cancellationToken);
+        await WriteOwnAsync(NodeFileNames.Version, Version, cancellationToken);
         if (services.Options.Zone is { Length: > 0 } zone)
         {
-            await WriteOwnAsync("zone", zone, cancellationToken);
+            await WriteOwnAsync(NodeFileNames.Zone, zone, cancellationToken);
         }
 
         // This follows the zone and the host, because rebalancing waits for it and must not see an incomplete member.
@@ -283,12 +283,12 @@ internal sealed class NodeAgent(StoreHost host, StoreNode node, StoreHostService
         await TellDiskAsync(cancellationToken);
         if (isVoter)
         {
-            await WriteOwnAsync("writable", "true", cancellationToken);
-            await WriteAsync($"/ctl/ns/{services.Options.ClusterName}/{host.Self}", Address, cancellationToken);
+            await WriteOwnAsync(NodeFileNames.Writable, "true", cancellationToken);
+            await WriteAsync(ControlPaths.AddressOf(services.Options.ClusterName, host.Self.Value), Address, cancellationToken);
         }
-        else if (node.Current.Get(ControlFiles.NodeFile(host.Self, "writable")).Revision.IsFile)
+        else if (node.Current.Get(ControlFiles.NodeFile(host.Self, NodeFileNames.Writable)).Revision.IsFile)
         {
-            await WriteOwnAsync("writable", "false", cancellationToken);
+            await WriteOwnAsync(NodeFileNames.Writable, "false", cancellationToken);
         }
     }
 
@@ -331,7 +331,7 @@ internal sealed class NodeAgent(StoreHost host, StoreNode node, StoreHostService
         {
             _pulsed = services.Time.GetTimestamp();
             await WriteOwnAsync(
-                "applied", node.Current.Revision.Value.ToString(CultureInfo.InvariantCulture), cancellationToken);
+                NodeFileNames.Applied, node.Current.Revision.Value.ToString(CultureInfo.InvariantCulture), cancellationToken);
         }
     }
 
