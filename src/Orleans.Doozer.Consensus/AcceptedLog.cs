@@ -1,21 +1,23 @@
 namespace Orleans.Doozer.Consensus;
 
 /// <summary>
-/// The accepted entries by slot; it may have holes. Constant time by slot. The oldest decided entries are released: then the journal alone has
-/// them, until they are truncated there too.
+/// The accepted entries, indexed by slot in constant time. The log may have holes. The oldest decided entries are released from
+/// memory and remain only in the journal, until it is truncated too.
 /// </summary>
 public sealed class AcceptedLog
 {
     private const int EntryOverhead = 64;
     private AcceptedEntry?[] _ring = new AcceptedEntry?[1024];
 
-    /// <summary>Slots up to here are gone, in the journal too.</summary>
+    /// <summary>Gets the last slot that was removed from both memory and the journal.</summary>
     public Slot TruncatedTo { get; private set; }
 
-    /// <summary>Slots up to here are not in memory: at least those up to <see cref="TruncatedTo"/>. All of them are decided.</summary>
+    /// <summary>
+    /// Gets the last slot released from memory, which is at least <see cref="TruncatedTo"/>. All slots up to it are decided.
+    /// </summary>
     public Slot ReleasedTo { get; private set; }
 
-    /// <summary>What the entries in memory take, in bytes, about.</summary>
+    /// <summary>Gets the approximate size of the entries in memory, in bytes.</summary>
     public long Bytes { get; private set; }
 
     /// <summary>The highest slot that holds an entry, or <see cref="ReleasedTo"/>.</summary>
@@ -48,9 +50,10 @@ public sealed class AcceptedLog
         Highest = Slot.Max(Highest, slot);
     }
 
-    /// <summary>Lets go of the oldest entries, until the others take no more than <paramref name="keepBytes"/>.</summary>
-    /// <param name="to">None above it: these may not be decided.</param>
-    /// <param name="keepBytes">What may stay.</param>
+    /// <summary>
+    /// Releases the oldest entries until the rest fit in <paramref name="keepBytes"/>. Entries above <paramref name="to"/>
+    /// stay, because they may be undecided.
+    /// </summary>
     public void Release(Slot to, long keepBytes)
     {
         while (Bytes > keepBytes && ReleasedTo < to && ReleasedTo < Highest)
@@ -62,8 +65,10 @@ public sealed class AcceptedLog
         }
     }
 
-    /// <summary>The entries from <paramref name="from"/> on, in order, up to <paramref name="to"/> and about
-    /// <paramref name="maxBytes"/>.</summary>
+    /// <summary>
+    /// Returns the entries from <paramref name="from"/> to <paramref name="to"/> in order, limited to about
+    /// <paramref name="maxBytes"/>.
+    /// </summary>
     /// <returns>The entries, and whether others follow.</returns>
     public (AcceptedEntry[] Entries, bool More) Page(Slot from, Slot to, int maxBytes)
     {

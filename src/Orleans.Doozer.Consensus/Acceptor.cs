@@ -1,8 +1,8 @@
 namespace Orleans.Doozer.Consensus;
 
 /// <summary>
-/// The safety kernel: one node's vote in a store's Paxos instances (Paxos Made Simple, sections 2.2 and 3). Everything it answers
-/// rests on the writes it has emitted so far: the host lets no answer leave before they are durable, also an answer that wrote nothing.
+/// The safety kernel: one node's vote in a store's Paxos instances (Paxos Made Simple, sections 2.2 and 3). Every reply depends
+/// on all writes emitted so far. The host must not send a reply before they are durable, even if that reply added no write.
 /// </summary>
 public sealed class Acceptor
 {
@@ -10,7 +10,7 @@ public sealed class Acceptor
     private readonly AcceptedLog _log = new();
     private long _voted;
 
-    /// <summary>Continues from what the journal kept.</summary>
+    /// <summary>Restores the acceptor from the journal's state.</summary>
     public Acceptor(PersistedState state)
     {
         Promised = state.Promised;
@@ -26,16 +26,16 @@ public sealed class Acceptor
         _voted = _log.Highest.Value;
     }
 
-    /// <summary>No ballot below it is accepted any more. Never falls, not even across restarts.</summary>
+    /// <summary>Gets the promised ballot. Lower ballots are rejected. It never decreases, even across restarts.</summary>
     public Ballot Promised { get; private set; }
 
     /// <summary>What was accepted, per slot.</summary>
     public AcceptedLog Log => _log;
 
-    /// <summary>Phase 1: promises the ballot and tells what was accepted.</summary>
+    /// <summary>Handles phase 1: promises the ballot and reports the accepted entries.</summary>
     public Message Receive(Prepare prepare, List<JournalWrite> writes)
     {
-        // Answering below the promise would let an older proposer choose without having seen what a newer one may have decided.
+        // Replying below the promise would let an older proposer choose without seeing what a newer one may have decided.
         if (prepare.Ballot < Promised)
         {
             return new Rejected(prepare.Ballot, Promised);
@@ -52,13 +52,13 @@ public sealed class Acceptor
     {
         var entry = accept.Entry;
 
-        // The promise of phase 1: a higher ballot's proposer was told what this acceptor had accepted; it must stay all there is.
+        // Keeps the phase 1 promise: a higher ballot's proposer relies on the reported entries being complete.
         if (entry.Ballot < Promised)
         {
             return new Rejected(entry.Ballot, Promised);
         }
 
-        // The slot was decided, and its batch is not here to compare with. A vote for anything now could only contradict it.
+        // The slot is decided and its batch is no longer in memory for comparison, so a new vote could contradict it.
         if (entry.Slot <= _log.ReleasedTo)
         {
             return new AlreadyDecided(entry.Ballot, _log.ReleasedTo);
@@ -67,13 +67,14 @@ public sealed class Acceptor
         var held = _log[entry.Slot];
         if (held is not null && held.Ballot == entry.Ballot)
         {
-            // One ballot carries one batch per slot, for ever: a second one could give the slot two majorities. It gets no vote, and the first keeps its.
+            // A ballot has only one batch per slot, or the slot could get two majorities. A second batch gets no vote, and the
+            // vote for the first one stands.
             return held.Batch.AsSpan().SequenceEqual(entry.Batch)
                 ? new Accepted(entry.Ballot, entry.Slot)
                 : new Untrue($"ballot {entry.Ballot} proposed two batches in slot {entry.Slot}");
         }
 
-        // Accepting is promising (an Accept may overtake its Prepare), or a lower ballot could be accepted after this one.
+        // Accepting implies promising (an Accept may overtake its Prepare). Otherwise a lower ballot could be accepted later.
         Promise(entry.Ballot, writes);
         Invariant.Require(held is null || held.Ballot < entry.Ballot, "an accepted ballot must never decrease");
         _log.Put(entry);
@@ -81,14 +82,19 @@ public sealed class Acceptor
         return new Accepted(entry.Ballot, entry.Slot);
     }
 
-    /// <summary>The highest slot for which a vote of this node may have left. Higher than the truth would only make a reader wait longer; what was accepted while
-    /// the disk is full may never be decided, and he would wait for ever.</summary>
+    /// <summary>
+    /// Gets the highest slot for which this node may have sent a vote. Too high a value is safe but delays reads. Entries
+    /// accepted while the disk is full must not count: they may never be decided, so a read would wait forever.
+    /// </summary>
     public Slot Voted => Slot.Max(new(Volatile.Read(ref _voted)), _log.ReleasedTo);
 
-    /// <summary>A vote leaves now: told before it does, by whichever thread has seen it durable. Otherwise a reader could miss what it helped to decide.</summary>
+    /// <summary>
+    /// Records a vote. The thread that sees the vote become durable must call this before sending it; otherwise a read could
+    /// miss a write that the vote helped to decide.
+    /// </summary>
     public void VoteLeaves(Slot slot)
     {
-        // Two threads may tell at once: the lower slot must not take the place of the higher one.
+        // Two threads may call this concurrently, and the lower slot must not overwrite the higher one.
         for (var known = Volatile.Read(ref _voted); known < slot.Value;)
         {
             var before = Interlocked.CompareExchange(ref _voted, slot.Value, known);
@@ -96,12 +102,12 @@ public sealed class Acceptor
         }
     }
 
-    /// <summary>Tells a reader up to where this node has voted.</summary>
+    /// <summary>Reports the highest voted slot to a reader.</summary>
     public HighestAccepted Receive(HighestAcceptedQuery query) => new(query.Round, Voted);
 
     /// <summary>
-    /// Keeps a batch that is known to be decided, so that the log holds the decided batch of each applied slot. It needs no regard for
-    /// the promise: a decided batch is the only one that any later ballot can propose, so one more copy contradicts nobody.
+    /// Stores a decided batch, so that the log holds the decided batch of every applied slot. The promise need not be checked:
+    /// later ballots can propose only the decided batch, so another copy of it causes no conflict.
     /// </summary>
     public void Learn(AcceptedEntry decided, List<JournalWrite> writes)
     {
@@ -117,12 +123,14 @@ public sealed class Acceptor
         }
     }
 
-    /// <summary>Lets go of the oldest entries in memory, until the others take no more than <paramref name="keepBytes"/>.</summary>
-    /// <param name="applied">None above it. An undecided entry must be told to whoever prepares; a decided one's slot is answered like a truncated one's.</param>
-    /// <param name="keepBytes">What may stay.</param>
+    /// <summary>
+    /// Releases the oldest entries from memory until the rest fit in <paramref name="keepBytes"/>. Entries above
+    /// <paramref name="applied"/> stay, because promises must report undecided entries. Requests for a released slot are
+    /// answered like those for a truncated one.
+    /// </summary>
     public void Release(Slot applied, long keepBytes) => _log.Release(applied, keepBytes);
 
-    /// <summary>Removes the slots that the base snapshot, by now durable, covers.</summary>
+    /// <summary>Removes the slots covered by the base snapshot, which must already be durable.</summary>
     public void Truncate(Slot to, List<JournalWrite> writes)
     {
         if (to > _log.TruncatedTo)

@@ -25,7 +25,7 @@ public sealed class ConfigurationSchedule
     /// <summary>The configuration in force for <paramref name="slot"/>. The caller must have applied slot - alpha.</summary>
     public VotingConfiguration For(Slot slot) => ChangeFor(slot).Configuration;
 
-    /// <summary>The same, with the first slot that it governs.</summary>
+    /// <summary>Returns the configuration in force for <paramref name="slot"/>, with the first slot that it governs.</summary>
     public ConfigurationChange ChangeFor(Slot slot)
     {
         for (var i = _changes.Count - 1; i >= 0; i--)
@@ -39,7 +39,9 @@ public sealed class ConfigurationSchedule
         throw new InvariantViolationException($"no configuration is known for slot {slot}; the first is from {_changes[0].From}");
     }
 
-    /// <summary>The distinct configurations in force for the slots from <paramref name="first"/> to <paramref name="last"/>.</summary>
+    /// <summary>
+    /// Returns the distinct configurations in force for the slots from <paramref name="first"/> to <paramref name="last"/>.
+    /// </summary>
     public IReadOnlyList<VotingConfiguration> Between(Slot first, Slot last)
     {
         var found = new List<VotingConfiguration> { For(first) };
@@ -55,7 +57,7 @@ public sealed class ConfigurationSchedule
     }
 
     /// <summary>Schedules a configuration if it differs from the latest.</summary>
-    /// <returns>Whether it does.</returns>
+    /// <returns>Whether the configuration was scheduled.</returns>
     public bool Schedule(Slot from, VotingConfiguration configuration)
     {
         if (configuration.Equals(Latest.Configuration))
@@ -68,14 +70,16 @@ public sealed class ConfigurationSchedule
         return true;
     }
 
-    /// <summary>What was scheduled by the slots up to <paramref name="slot"/>: what a snapshot of that slot carries.</summary>
+    /// <summary>
+    /// Returns the changes that a snapshot of <paramref name="slot"/> must contain: those scheduled by then and still needed.
+    /// </summary>
     public IReadOnlyList<ConfigurationChange> WindowAt(Slot slot, long alpha)
     {
         var first = _changes.FindLastIndex(change => change.From <= slot.Next);
         return _changes[Math.Max(first, 0)..].FindAll(change => change.From <= slot + alpha);
     }
 
-    /// <summary>Forgets what no slot above <paramref name="slot"/> needs.</summary>
+    /// <summary>Discards the changes that no slot above <paramref name="slot"/> needs.</summary>
     public void Forget(Slot slot)
     {
         var first = _changes.FindLastIndex(change => change.From <= slot.Next);

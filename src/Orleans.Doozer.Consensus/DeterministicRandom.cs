@@ -1,6 +1,8 @@
 namespace Orleans.Doozer.Consensus;
 
-/// <summary>A small generator (SplitMix64) whose sequence is fixed by its seed on every platform and version, so that runs replay.</summary>
+/// <summary>
+/// A SplitMix64 generator. Its sequence depends only on the seed, on every platform and version, so runs can be replayed.
+/// </summary>
 public sealed class DeterministicRandom(ulong seed)
 {
     private ulong _state = seed;

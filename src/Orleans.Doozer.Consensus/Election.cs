@@ -27,8 +27,10 @@ public sealed record ConsensusTimes
     /// accordingly.</summary>
     public long RestMs => Math.Max(HeartbeatMs, Math.Min(ElectionMinMs, LeaderSilenceMs / 3));
 
-    /// <summary>What is wrong with them; null when a cluster works with them. They must also suit its network: whoever is silent for less than a message
-    /// takes is not missed.</summary>
+    /// <summary>
+    /// Returns a description of the first invalid option, or null if all are valid. The options must also suit the network: a
+    /// timeout must be longer than the message latency.
+    /// </summary>
     public string? Describe() => this switch
     {
         { HeartbeatMs: var beat, ElectionMinMs: var silence } when beat is < 1 or > LongestMs || silence < 2 * beat =>
@@ -47,8 +49,8 @@ public sealed record ConsensusTimes
 }
 
 /// <summary>
-/// Decides when a voter should try to lead: after a randomized silence, and only when a majority misses the leader too (pre-vote).
-/// It draws no ballot and changes nobody's promise.
+/// Decides when a voter should campaign: after a randomized election timeout, and only if a majority has also lost contact with
+/// the leader (pre-vote). It chooses no ballot and changes no promise.
 /// </summary>
 public sealed class Election(ConsensusTimes times, DeterministicRandom random)
 {
@@ -63,18 +65,19 @@ public sealed class Election(ConsensusTimes times, DeterministicRandom random)
     private NodeId _preferred;
     private long _preferredMs = long.MinValue / 2;
 
-    /// <summary>Which attempt at a pre-vote is under way or was the last.</summary>
+    /// <summary>Gets the number of the current or most recent pre-vote attempt.</summary>
     public long Round { get; private set; }
 
-    /// <summary>Whether the answers to a pre-vote are awaited.</summary>
+    /// <summary>Gets whether a pre-vote is in progress.</summary>
     public bool IsAsking { get; private set; }
 
-    /// <summary>How much longer than usual the leader may be silent, as it said.</summary>
+    /// <summary>Gets the extension of the election timeout that an idle leader announced.</summary>
     public long RestMs { get; private set; }
 
-    /// <summary>The leader spoke.</summary>
-    /// <param name="nowMs">When.</param>
-    /// <param name="restMs">After how long it speaks again if nothing happens; 0 for as soon as usual. No more is believed than this node's own settings allow.</param>
+    /// <summary>
+    /// Records a message from the leader and restarts the election timeout. <paramref name="restMs"/> is the leader's idle
+    /// heartbeat interval, or 0 for the normal one; it is capped by this node's own options.
+    /// </summary>
     public void HeardLeader(long nowMs, long restMs = 0)
     {
         Postpone(nowMs);
@@ -83,9 +86,12 @@ public sealed class Election(ConsensusTimes times, DeterministicRandom random)
         _deadline += RestMs;
     }
 
-    /// <summary>The leader said that it leads no longer, or its process seems to have ended: this node looks for another as if it had been silent for long.
-    /// Not at the same moment as the others, or they would compete. They may learn of it later, and deny their votes until then: so it asks again every few
-    /// milliseconds, for as long as the shortest silence. A node that has just started leaves the lead to the others: it would be slow at first.</summary>
+    /// <summary>
+    /// Starts a fast election because the leader resigned or its process appears to have exited. A random delay keeps the
+    /// voters from competing. Other voters may notice later and deny the pre-vote until then, so it is repeated every few
+    /// milliseconds for one minimum election timeout. A node that has just started waits longer, because it would be a slow
+    /// leader at first.
+    /// </summary>
     public void LeaderLeft(long nowMs)
     {
         _lastHeard = long.MinValue / 2;
@@ -97,10 +103,12 @@ public sealed class Election(ConsensusTimes times, DeterministicRandom random)
         }
     }
 
-    /// <summary>Whether it does not wait for a silence, because the leader left a moment ago.</summary>
+    /// <summary>
+    /// Determines whether a fast election is in progress, which skips the timeout because the leader just left.
+    /// </summary>
     public bool IsHurried(long nowMs) => nowMs < _hurryEndMs;
 
-    /// <summary>Starts the silence anew. A pre-vote that is under way is over.</summary>
+    /// <summary>Restarts the election timeout and cancels any pre-vote in progress.</summary>
     public void Postpone(long nowMs)
     {
         _bornMs ??= nowMs;
@@ -110,10 +118,10 @@ public sealed class Election(ConsensusTimes times, DeterministicRandom random)
         _deadline = nowMs + random.Between(times.ElectionMinMs, times.ElectionMaxMs);
     }
 
-    /// <summary>When the silence will have been long enough.</summary>
+    /// <summary>Gets the time at which the election timeout expires.</summary>
     public long DueMs => _deadline;
 
-    /// <summary>Whether the silence was long enough. The first call starts it.</summary>
+    /// <summary>Determines whether the election timeout has expired. The first call starts it.</summary>
     public bool IsDue(long nowMs)
     {
         if (_deadline == long.MinValue)
@@ -124,11 +132,13 @@ public sealed class Election(ConsensusTimes times, DeterministicRandom random)
         return nowMs >= _deadline;
     }
 
-    /// <summary>Whether this node misses the leader, so that it would vote for another.</summary>
+    /// <summary>Determines whether the leader has been silent for long enough that this node would vote for another.</summary>
     public bool MissesLeader(long nowMs) => nowMs - _lastHeard >= times.ElectionMinMs + RestMs;
 
-    /// <summary>Whether this node helps a candidate to a majority. Of two that ask one after the other it helps the first until that one should lead: both
-    /// would have a majority, and the second would unseat the first.</summary>
+    /// <summary>
+    /// Determines whether this node supports a candidate. It supports only the first one until that candidate has had time to
+    /// win. Otherwise two could both get a majority, and the second would unseat the first.
+    /// </summary>
     public bool Prefers(NodeId candidate, long nowMs)
     {
         var isOver = nowMs - _preferredMs >= times.RetryMs;
@@ -140,7 +150,9 @@ public sealed class Election(ConsensusTimes times, DeterministicRandom random)
         return isOver || candidate == _preferred;
     }
 
-    /// <summary>Begins a pre-vote; in a hurry it asks again, and what was granted stays so.</summary>
+    /// <summary>
+    /// Begins a pre-vote. During a fast election it repeats the current one and keeps the grants received so far.
+    /// </summary>
     public PreVote Ask(Slot applied, long nowMs)
     {
         if (IsHurried(nowMs))
@@ -149,7 +161,7 @@ public sealed class Election(ConsensusTimes times, DeterministicRandom random)
         }
         else
         {
-            // Voters help only the first of those that ask. With times that hardly differ it could always be another one that comes too late.
+            // Voters support only the first candidate. With a narrow timeout range, the votes could split in every attempt.
             Postpone(nowMs);
             _deadline += random.Between(0, times.RetryMs);
         }
@@ -178,8 +190,8 @@ public sealed class Election(ConsensusTimes times, DeterministicRandom random)
         return new PreVote(Round, applied, leader);
     }
 
-    /// <summary>Counts an answer.</summary>
-    /// <returns>Whether a majority of each configuration has now granted this attempt; then it is over.</returns>
+    /// <summary>Counts a pre-vote reply.</summary>
+    /// <returns>Whether a majority of each configuration has now granted this attempt, which completes it.</returns>
     public bool Count(NodeId from, PreVoteReply reply, IReadOnlyList<VotingConfiguration> configurations)
     {
         if (!IsAsking || reply.Round != Round || !reply.Granted)

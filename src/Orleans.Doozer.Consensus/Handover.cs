@@ -1,9 +1,9 @@
 namespace Orleans.Doozer.Consensus;
 
 /// <summary>
-/// Before a leader proposes in the first slot of new voters, a quorum of them must hold all slots before it, durably. Without that the
-/// new voters could decide slots while only voters that have just left hold the ones before: those, whom nobody thinks of as needed any
-/// more, would take the store with them.
+/// Keeps a leader from proposing in a new configuration's first slot until a quorum of that configuration durably holds all
+/// earlier slots. Otherwise the earlier slots might exist only on voters that were just removed, and shutting those down, which
+/// appears safe, would lose the store.
 /// </summary>
 public sealed class Handover(ConsensusTimes times)
 {
@@ -11,14 +11,19 @@ public sealed class Handover(ConsensusTimes times)
     private Slot _from;
     private RetryTimer? _retry;
 
-    /// <summary>Forgets what was heard: this node leads anew.</summary>
+    /// <summary>Discards the replies received so far, because this node has begun a new leadership term.</summary>
     public void Begin() => (_from, _retry) = (Slot.Zero, null);
 
-    /// <summary>Whether slots that the change governs may be proposed in. Once one of them is decided, its leader had made sure.</summary>
+    /// <summary>
+    /// Determines whether the leader may propose in the slots that the change governs. If one of them is already decided, its
+    /// leader passed this barrier.
+    /// </summary>
     public bool IsDone(ConfigurationChange change, Slot applied) =>
         applied >= change.From || (change.From == _from && change.Configuration.IsQuorum(_holders.Contains));
 
-    /// <summary>Asks the new voters how far they are, when all before their first slot is applied here; again after a while.</summary>
+    /// <summary>
+    /// Queries the new voters' progress, with retries, once all slots before their first one are applied locally.
+    /// </summary>
     public void Ask(ConfigurationChange change, Slot applied, long nowMs, List<Outgoing> outbox)
     {
         if (applied.Next != change.From)
@@ -46,7 +51,7 @@ public sealed class Handover(ConsensusTimes times)
         }
     }
 
-    /// <summary>Takes an answer.</summary>
+    /// <summary>Records a voter's progress.</summary>
     public void Receive(NodeId from, AppliedReply reply)
     {
         if (_from > Slot.Zero && reply.Applied.Next >= _from)

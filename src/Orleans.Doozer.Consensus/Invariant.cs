@@ -4,11 +4,14 @@ using System.Runtime.CompilerServices;
 
 namespace Orleans.Doozer.Consensus;
 
-/// <summary>Assertions that stay on in release builds. A broken one is a bug, and a node that has one must stop, not vote.</summary>
+/// <summary>
+/// Assertions that stay enabled in release builds. A violation is a bug, so the node must stop instead of voting.
+/// </summary>
 public static class Invariant
 {
     /// <summary>Throws when <paramref name="condition"/> does not hold.</summary>
-    /// <exception cref="InvariantViolationException">It does not hold; the host stops the node and reports the reason.</exception>
+    /// <exception cref="InvariantViolationException">The condition is false. The host stops the node and reports the
+    /// reason.</exception>
     public static void Require([DoesNotReturnIf(false)] bool condition, string reason)
     {
         if (!condition)
@@ -17,10 +20,11 @@ public static class Invariant
         }
     }
 
-    /// <summary>Throws when <paramref name="condition"/> does not hold; only then is the reason put together.</summary>
-    /// <exception cref="InvariantViolationException">It does not hold.</exception>
+    /// <summary>Throws when <paramref name="condition"/> is false, and formats the reason only in that case.</summary>
+    /// <exception cref="InvariantViolationException">The condition is false.</exception>
     public static void Require(
-        [DoesNotReturnIf(false)] bool condition, [InterpolatedStringHandlerArgument(nameof(condition))] ref InvariantReason reason)
+        [DoesNotReturnIf(false)] bool condition,
+        [InterpolatedStringHandlerArgument(nameof(condition))] ref InvariantReason reason)
     {
         if (!condition)
         {
@@ -29,13 +33,16 @@ public static class Invariant
     }
 }
 
-/// <summary>The text of <see cref="Invariant"/>'s reason, which costs nothing while the condition holds. For the compiler.</summary>
+/// <summary>
+/// The interpolated string handler of <see cref="Invariant"/>, which costs nothing while the condition holds. For compiler use
+/// only.
+/// </summary>
 [InterpolatedStringHandler]
 public ref struct InvariantReason
 {
     private DefaultInterpolatedStringHandler _text;
 
-    /// <summary>Begins a text if the condition does not hold.</summary>
+    /// <summary>Starts formatting if the condition is false.</summary>
     public InvariantReason(int literalLength, int formattedCount, bool condition, out bool isNeeded)
     {
         isNeeded = !condition;
@@ -51,9 +58,11 @@ public ref struct InvariantReason
     internal string ToStringAndClear() => _text.ToStringAndClear();
 }
 
-/// <summary>A property on which safety rests does not hold. The host throws away the step that broke it and stops the node.</summary>
+/// <summary>A safety invariant was violated. The host discards the step that violated it and stops the node.</summary>
 public sealed class InvariantViolationException(string reason) : Exception(reason);
 
-/// <summary>This node has confirmed what its disk does not know: it was started with an old copy of it. Others count on what is missing, so it must never
-/// vote again under its name.</summary>
+/// <summary>
+/// The node acknowledged votes that its disk lacks, so it was started with an old copy of its data. Other nodes rely on the
+/// missing votes, so it must never vote again with this id.
+/// </summary>
 public sealed class ForgottenVotesException(string reason) : Exception(reason);

@@ -1,21 +1,21 @@
 namespace Orleans.Doozer.Consensus;
 
 /// <summary>
-/// Knows which batches are decided and hands them over in the order of their slots. It learns from the leader's own count of votes,
-/// from fetched entries, and from the leader's announcement together with the own acceptor's log.
+/// Tracks which batches are decided and delivers them in slot order. It learns from the leader's own vote count, from fetched
+/// entries, and from the leader's announcements combined with the local acceptor's log.
 /// </summary>
 public sealed class Learner(Slot applied)
 {
     private readonly SortedDictionary<Slot, AcceptedEntry> _decided = [];
     private Ballot _announcedBallot = Ballot.Zero;
 
-    /// <summary>Every slot up to here was handed over.</summary>
+    /// <summary>Gets the last slot that was delivered and applied.</summary>
     public Slot Applied { get; private set; } = applied;
 
-    /// <summary>Every slot up to here was decided, says the leader of the newest announced ballot.</summary>
+    /// <summary>Gets the last decided slot according to the leader of the newest announced ballot.</summary>
     public Slot DecidedTo { get; private set; } = applied;
 
-    /// <summary>Every slot up to here is decided somewhere, under whatever ballot: how far there is to catch up.</summary>
+    /// <summary>Gets the last slot known to be decided on any node, under any ballot. It is the catch-up target.</summary>
     public Slot KnownTo { get; private set; } = applied;
 
     /// <summary>Learns a decided entry: a majority accepted it under one ballot, or a replica that applied it sent it.</summary>
@@ -27,10 +27,10 @@ public sealed class Learner(Slot applied)
         }
     }
 
-    /// <summary>The leader of a ballot says that all slots up to <paramref name="decidedTo"/> are decided.</summary>
+    /// <summary>Records a leader's announcement that all slots up to <paramref name="decidedTo"/> are decided.</summary>
     public void Announce(Ballot ballot, Slot decidedTo)
     {
-        // Only the newest leader's word counts, and only for its own ballot: what another ballot decided is fetched instead.
+        // Only the newest leader's announcement counts, and only for its own ballot. Other ballots' decisions are fetched.
         if (ballot > _announcedBallot)
         {
             _announcedBallot = ballot;
@@ -46,16 +46,19 @@ public sealed class Learner(Slot applied)
             return;
         }
 
-        // Nobody has more than the leader. Who claimed to would else keep this node looking for slots that do not exist.
+        // No node is ahead of the leader. A false claim would otherwise keep this node fetching slots that do not exist.
         KnownTo = DecidedTo;
     }
 
-    /// <summary>Some replica has applied up to <paramref name="slot"/>. It does not say under which ballots, so nothing of the own log
-    /// may be applied because of it.</summary>
+    /// <summary>
+    /// Records that some replica has applied up to <paramref name="slot"/>. The ballots are unknown, so this does not allow any
+    /// entry of the local log to be applied.
+    /// </summary>
     public void Heard(Slot slot) => KnownTo = Slot.Max(KnownTo, slot);
 
-    /// <summary>The next decided entry, or null when it is not here (yet).</summary>
-    /// <param name="log">The own acceptor's log.</param>
+    /// <summary>
+    /// Returns the next decided entry, or null if it is not available yet. <paramref name="log"/> is the local acceptor's log.
+    /// </summary>
     public AcceptedEntry? Next(AcceptedLog log)
     {
         var slot = Applied.Next;
@@ -64,12 +67,12 @@ public sealed class Learner(Slot applied)
             return entry;
         }
 
-        // The own acceptor may hold, for a decided slot, a batch that lost. Only the batch of the ballot whose leader announced the
-        // decision is sure to be the decided one: that leader proposed one batch in the slot, and it knows the slot to be decided.
+        // The local acceptor may hold a losing batch for a decided slot. Only a batch of the announcing leader's ballot is
+        // certain to be the decided one: that leader proposed one batch in the slot, and it knows that the slot is decided.
         return slot <= DecidedTo && log[slot] is { } held && held.Ballot == _announcedBallot ? held : null;
     }
 
-    /// <summary>The entry of slot <see cref="Applied"/> + 1 was applied.</summary>
+    /// <summary>Records that the slot after <see cref="Applied"/> was applied.</summary>
     public void MarkApplied(Slot slot)
     {
         Invariant.Require(slot == Applied.Next, "slots must be applied in order and without gaps");
@@ -79,7 +82,7 @@ public sealed class Learner(Slot applied)
         _decided.Remove(slot);
     }
 
-    /// <summary>A snapshot covers everything up to <paramref name="slot"/>.</summary>
+    /// <summary>Advances to <paramref name="slot"/>, which an installed snapshot covers.</summary>
     public void Install(Slot slot)
     {
         Invariant.Require(slot > Applied, "a snapshot must advance the state");

@@ -1,33 +1,40 @@
 namespace Orleans.Doozer.Consensus;
 
 /// <summary>
-/// What nodes say to each other. Every message may be lost, doubled, delayed or overtaken, so each carries what its receiver needs to
-/// judge it alone: a ballot, a slot or a round. The envelope around it carries cluster id, store and sender.
+/// A message between nodes. Any message may be lost, duplicated, delayed or reordered, so each carries what the receiver needs
+/// to evaluate it in isolation: a ballot, a slot or a round. Its envelope carries the cluster id, the store and the sender.
 /// </summary>
 [GenerateSerializer, Immutable, Alias("doozer.Message")]
 public abstract record Message
 {
-    /// <summary>Whether it is an answer that may leave only when all that its sender wrote before is durable. Other answers tell what a
-    /// majority made durable, or promise nothing.</summary>
+    /// <summary>
+    /// Gets whether this reply may be sent only after all of the sender's earlier writes are durable. Other replies report what
+    /// a majority has made durable, or promise nothing.
+    /// </summary>
     public virtual bool RestsOnDisk => false;
 }
 
-/// <summary>A message that is answered by exactly one other, and may simply be sent again when no answer comes.</summary>
+/// <summary>A message that has exactly one reply and can safely be resent if none arrives.</summary>
 [GenerateSerializer, Immutable, Alias("doozer.PeerRequest")]
 public abstract record PeerRequest : Message;
 
-/// <summary>Phase 1a. Sender: a candidate to each voter, its own acceptor first. Receiver (acceptor): promises to refuse lower ballots
-/// and tells what it accepted from <paramref name="From"/> on; in pages, each asked for by the same Prepare further on.</summary>
+/// <summary>
+/// Phase 1a, sent by a candidate to each voter, starting with its own acceptor. The acceptor promises to reject lower ballots
+/// and reports its accepted entries starting at <paramref name="From"/>. Each further page is requested by a Prepare with a
+/// later slot.
+/// </summary>
 [GenerateSerializer, Immutable, Alias("doozer.Prepare")]
 public sealed record Prepare([property: Id(0)] Ballot Ballot, [property: Id(1)] Slot From) : PeerRequest;
 
-/// <summary>Phase 1b. Sender: an acceptor, once the promise is durable. Receiver (candidate or leader): adopts, per slot, the batch of
-/// the highest ballot.</summary>
+/// <summary>
+/// Phase 1b, sent by an acceptor once its promise is durable. For each slot, the candidate or leader adopts the batch with the
+/// highest ballot.
+/// </summary>
 /// <param name="Ballot">The promised ballot.</param>
-/// <param name="From">The first slot this page tells about.</param>
-/// <param name="Entries">What was accepted from there on, in order of slots.</param>
-/// <param name="ReleasedTo">Slots up to here are decided, and their acceptor tells nothing of them: who still needs them must fetch them.</param>
-/// <param name="More">Whether there are entries after these; the promise counts when there are none.</param>
+/// <param name="From">The first slot that this page covers.</param>
+/// <param name="Entries">The accepted entries from that slot on, in slot order.</param>
+/// <param name="ReleasedTo">Slots up to this one are decided and omitted. A node that lacks them must fetch them.</param>
+/// <param name="More">Whether more pages follow. The promise counts only after the last page.</param>
 [GenerateSerializer, Immutable, Alias("doozer.Promise")]
 public sealed record Promise(
     [property: Id(0)] Ballot Ballot,
@@ -40,14 +47,16 @@ public sealed record Promise(
     public override bool RestsOnDisk => true;
 }
 
-/// <summary>Phase 2a. Sender: the leader to every voter of the slot, its own acceptor included; again while a voter is silent.
-/// Receiver (acceptor): accepts unless it promised a higher ballot; then its replica takes the rest as it does a heartbeat's.</summary>
-/// <param name="Entry">The slot, the leader's ballot, the batch.</param>
-/// <param name="DecidedTo">All slots up to here are decided: while one write follows another, nobody has to be told apart.</param>
+/// <summary>
+/// Phase 2a, sent by the leader to every voter of the slot, including itself, and resent until the voter replies. The acceptor
+/// accepts unless it has promised a higher ballot, and its replica then also treats the message as a heartbeat.
+/// </summary>
+/// <param name="Entry">The slot, the leader's ballot and the batch.</param>
+/// <param name="DecidedTo">The last decided slot. Under steady writes, this saves a separate announcement.</param>
 [GenerateSerializer, Immutable, Alias("doozer.Accept")]
 public sealed record Accept([property: Id(0)] AcceptedEntry Entry, [property: Id(1)] Slot DecidedTo) : PeerRequest;
 
-/// <summary>Phase 2b. Sender: an acceptor, once the batch is durable. Receiver (leader): counts the vote.</summary>
+/// <summary>Phase 2b, sent by an acceptor once the batch is durable. The leader counts the vote.</summary>
 [GenerateSerializer, Immutable, Alias("doozer.Accepted")]
 public sealed record Accepted([property: Id(0)] Ballot Ballot, [property: Id(1)] Slot Slot) : Message
 {
@@ -55,36 +64,46 @@ public sealed record Accepted([property: Id(0)] Ballot Ballot, [property: Id(1)]
     public override bool RestsOnDisk => true;
 }
 
-/// <summary>Sender: an acceptor asked about a ballot below its promise. Receiver: gives the ballot up and draws above
-/// <paramref name="Promised"/> next time.</summary>
+/// <summary>
+/// An acceptor's reply to a ballot below its promise. The proposer abandons the ballot and chooses its next one above
+/// <paramref name="Promised"/>.
+/// </summary>
 [GenerateSerializer, Immutable, Alias("doozer.Rejected")]
 public sealed record Rejected([property: Id(0)] Ballot Ballot, [property: Id(1)] Ballot Promised) : Message;
 
-/// <summary>Sender: an acceptor asked to accept in a slot that was decided and whose batch it has released from memory. Receiver: if it
-/// has not applied all up to <paramref name="ReleasedTo"/>, it gives up leading and catches up; otherwise its Accept came late.</summary>
+/// <summary>
+/// An acceptor's reply to an Accept for a decided slot whose batch it has released from memory. A leader that has not applied
+/// up to <paramref name="ReleasedTo"/> steps down and catches up; otherwise the Accept merely arrived late.
+/// </summary>
 [GenerateSerializer, Immutable, Alias("doozer.AlreadyDecided")]
 public sealed record AlreadyDecided([property: Id(0)] Ballot Ballot, [property: Id(1)] Slot ReleasedTo) : Message;
 
-/// <summary>Sender: a reader to the acceptors of every configuration that may be in force. Receiver: answers at once.</summary>
+/// <summary>Sent by a reader to the acceptors of every configuration that may be in force. They reply immediately.</summary>
 [GenerateSerializer, Immutable, Alias("doozer.HighestAcceptedQuery")]
 public sealed record HighestAcceptedQuery([property: Id(0)] long Round) : PeerRequest;
 
-/// <summary>Sender: an acceptor. Receiver (reader): with a majority, every write acknowledged before the round began lies at or below
-/// the highest answer.</summary>
+/// <summary>
+/// An acceptor's reply to a reader. Every write acknowledged before the round began is at or below the highest slot that a
+/// majority of replies reports.
+/// </summary>
 [GenerateSerializer, Immutable, Alias("doozer.HighestAccepted")]
 public sealed record HighestAccepted([property: Id(0)] long Round, [property: Id(1)] Slot Slot) : Message;
 
-/// <summary>Sender: the leader to voters and followers, regularly and when slots were decided. Receiver (replica): does not start an
-/// election; applies its own accepted entries up to <paramref name="DecidedTo"/> that carry this ballot, fetches the others.</summary>
+/// <summary>
+/// Sent by the leader to voters and non-voters, periodically and when slots are decided. The receiver postpones its election,
+/// applies its accepted entries of this ballot up to <paramref name="DecidedTo"/>, and fetches the others.
+/// </summary>
 /// <param name="Ballot">The leader's ballot.</param>
 /// <param name="DecidedTo">All slots up to here are decided.</param>
-/// <param name="ConfigurationFrom">Since which slot the configuration of <paramref name="DecidedTo"/> is in force: must agree.</param>
-/// <param name="Hash">The leader's chain hash after <paramref name="DecidedTo"/>: must agree.</param>
-/// <param name="Round">Comes back with the answer, which so shows that it was given after the round began.</param>
-/// <param name="IsLast">The sender leads no longer: nobody need wait for its silence.</param>
-/// <param name="Confirmed">The last slot in which the receiver has accepted a batch under this ballot, 0 if it has only promised; null if its leader
-/// has heard neither. A receiver that knows less was started with an old copy of its disk.</param>
-/// <param name="RestMs">After how long the leader speaks again if nothing happens; 0 for as soon as usual. Only where all members can read it.</param>
+/// <param name="ConfigurationFrom">The first slot of the latest configuration as of <paramref name="DecidedTo"/>. Replicas must
+/// agree on it.</param>
+/// <param name="Hash">The leader's chain hash after <paramref name="DecidedTo"/>. Replicas must agree on it.</param>
+/// <param name="Round">Echoed in the reply, which proves that the reply was sent after the round began.</param>
+/// <param name="IsLast">The sender has resigned, so receivers need not wait for the election timeout.</param>
+/// <param name="Confirmed">The last slot that the receiver accepted under this ballot, 0 if it has only promised, or null if
+/// the leader has seen neither. A receiver whose log has less was started with an old copy of its disk.</param>
+/// <param name="RestMs">The time until the next heartbeat if the leader stays idle, or 0 for the normal interval. Set only
+/// where all members can read it.</param>
 /// <param name="OffersLeadership">The receiver should take over once it has applied <paramref name="DecidedTo"/>. Set only where
 /// all members can read it.</param>
 [GenerateSerializer, Immutable, Alias("doozer.Heartbeat")]
@@ -99,19 +118,28 @@ public sealed record Heartbeat(
     [property: Id(7)] long RestMs = 0,
     [property: Id(8)] bool OffersLeadership = false) : PeerRequest;
 
-/// <summary>Sender: a replica that follows. Receiver (leader): knows that it is heard and how far the follower is; fills the slots up
-/// to the follower's highest accepted one, in which a dead leader's entry may linger.</summary>
+/// <summary>
+/// A follower's reply, which reports its liveness and progress. The leader fills the slots up to the follower's highest
+/// accepted one, where a failed leader's entry may remain.
+/// </summary>
 [GenerateSerializer, Immutable, Alias("doozer.HeartbeatReply")]
 public sealed record HeartbeatReply(
-    [property: Id(0)] Ballot Ballot, [property: Id(1)] Slot Applied, [property: Id(2)] Slot HighestAccepted, [property: Id(3)] long Round) : Message;
+    [property: Id(0)] Ballot Ballot,
+    [property: Id(1)] Slot Applied,
+    [property: Id(2)] Slot HighestAccepted,
+    [property: Id(3)] long Round) : Message;
 
-/// <summary>Sender: the leader to every voter of a configuration that is about to come into force, itself included; again while one is
-/// silent or behind. Receiver (replica): tells how far it is.</summary>
+/// <summary>
+/// Asks a replica for its applied slot. The leader sends it to every voter of an upcoming configuration, including itself, and
+/// resends it while a voter is silent or behind.
+/// </summary>
 [GenerateSerializer, Immutable, Alias("doozer.AppliedQuery")]
 public sealed record AppliedQuery : PeerRequest;
 
-/// <summary>Sender: a replica, once all that it applied is durable. Receiver (leader): with a quorum that holds all slots before the
-/// new voters' first one, proposes there.</summary>
+/// <summary>
+/// Sent by a replica once everything that it applied is durable. The leader proposes in the new configuration's first slot once
+/// a quorum holds all earlier slots.
+/// </summary>
 [GenerateSerializer, Immutable, Alias("doozer.AppliedReply")]
 public sealed record AppliedReply([property: Id(0)] Slot Applied) : Message
 {
@@ -119,34 +147,38 @@ public sealed record AppliedReply([property: Id(0)] Slot Applied) : Message
     public override bool RestsOnDisk => true;
 }
 
-/// <summary>Sender: a voter that misses the leader, before it draws a ballot. Receiver (replica): would it vote? So a cut-off node
-/// cannot unseat a healthy leader.</summary>
-/// <param name="Round">Which of the sender's attempts.</param>
-/// <param name="Applied">How far the sender is.</param>
+/// <summary>
+/// Sent by a voter that has lost contact with the leader, before it chooses a ballot. It asks whether the receiver would vote
+/// for it, so that a partitioned node cannot unseat a healthy leader.
+/// </summary>
+/// <param name="Round">The number of the sender's attempt.</param>
+/// <param name="Applied">The sender's last applied slot.</param>
 /// <param name="OfferedBy">The ballot of the leader that offered leadership to the sender, or zero. That leader's followers grant
 /// the pre-vote although they still hear it.</param>
 [GenerateSerializer, Immutable, Alias("doozer.PreVote")]
 public sealed record PreVote(
     [property: Id(0)] long Round, [property: Id(1)] Slot Applied, [property: Id(2)] Ballot OfferedBy = default) : PeerRequest;
 
-/// <summary>Sender: a replica. Receiver (would-be candidate): goes on with a majority.</summary>
-/// <param name="Round">The attempt.</param>
-/// <param name="Granted">Whether the receiver misses the leader too and the candidate is not far behind it.</param>
-/// <param name="Promised">The receiver's promise: the candidate draws above it.</param>
+/// <summary>The reply to a pre-vote. The candidate proceeds once a majority has granted it.</summary>
+/// <param name="Round">The number of the attempt.</param>
+/// <param name="Granted">Whether the receiver has also lost the leader, and the candidate is not far behind it.</param>
+/// <param name="Promised">The receiver's promise. The candidate chooses a higher ballot.</param>
 [GenerateSerializer, Immutable, Alias("doozer.PreVoteReply")]
 public sealed record PreVoteReply(
     [property: Id(0)] long Round, [property: Id(1)] bool Granted, [property: Id(2)] Ballot Promised) : Message;
 
-/// <summary>Sender: a replica that lacks decided slots. Receiver (any replica): answers with what it applied, from
-/// <paramref name="From"/> on; 0 asks for a snapshot.</summary>
+/// <summary>
+/// Sent by a replica that lacks decided slots. Any replica replies with its applied entries starting at
+/// <paramref name="From"/>. Slot 0 requests a snapshot.
+/// </summary>
 [GenerateSerializer, Immutable, Alias("doozer.Fetch")]
 public sealed record Fetch([property: Id(0)] Slot From) : PeerRequest;
 
-/// <summary>Sender: a replica. Receiver: learns the entries as decided.</summary>
+/// <summary>The reply to a fetch. The receiver learns the entries as decided.</summary>
 /// <param name="Entries">Decided entries in order, without holes, at most about 1 MiB; empty when there is nothing newer.</param>
-/// <param name="DecidedTo">How far the sender is.</param>
-/// <param name="SnapshotNeeded">The asked slots are gone here: fetch the base snapshot.</param>
-/// <param name="Leader">Who leads, as far as the sender knows: how a node that the leader does not speak to yet finds it.</param>
+/// <param name="DecidedTo">The sender's last applied slot.</param>
+/// <param name="SnapshotNeeded">The sender has truncated the requested slots, so the receiver must fetch a snapshot.</param>
+/// <param name="Leader">The leader known to the sender. A node that gets no heartbeats yet finds the leader this way.</param>
 /// <param name="Ballot">That leader's ballot.</param>
 [GenerateSerializer, Immutable, Alias("doozer.Fetched")]
 public sealed record Fetched(
@@ -156,12 +188,12 @@ public sealed record Fetched(
     [property: Id(3)] NodeId Leader,
     [property: Id(4)] Ballot Ballot) : Message;
 
-/// <summary>What a node makes of a message that cannot be true: its sender is broken or lies. Nothing has changed, and this never leaves the node: the
-/// host tells its operator, and the sender gets no answer.</summary>
-/// <param name="Reason">What is wrong with it.</param>
+/// <summary>
+/// The result of receiving an invalid message from a faulty or malicious sender. No state has changed. This result is never
+/// sent: the host reports it to the operator, and the sender gets no reply.
+/// </summary>
+/// <param name="Reason">Why the message is invalid.</param>
 public sealed record Untrue(string Reason) : Message;
 
-/// <summary>A message on its way out.</summary>
-/// <param name="To">For whom.</param>
-/// <param name="Message">What.</param>
+/// <summary>A message to send, and its destination.</summary>
 public readonly record struct Outgoing(NodeId To, Message Message);

@@ -1,8 +1,8 @@
 namespace Orleans.Doozer.Consensus;
 
 /// <summary>
-/// Phase 1 of one ballot: who was asked, who has promised, and what they had accepted. It stays open while the ballot leads, because
-/// voters of later configurations promise later.
+/// Phase 1 of one ballot: the voters that were asked, those that promised, and the entries that they had accepted. It stays
+/// open while the ballot leads, because voters of later configurations promise later.
 /// </summary>
 internal sealed class PromiseRound(ConsensusTimes times)
 {
@@ -11,10 +11,10 @@ internal sealed class PromiseRound(ConsensusTimes times)
     private readonly SortedDictionary<Slot, AcceptedEntry> _adopted = [];
     private Ballot _ballot;
 
-    /// <summary>The highest slot in which somebody had accepted something.</summary>
+    /// <summary>Gets the highest slot in which any voter had accepted an entry.</summary>
     public Slot HighestAdopted { get; private set; }
 
-    /// <summary>Whether a node has promised, all pages read.</summary>
+    /// <summary>Determines whether all pages of a node's promise have arrived.</summary>
     public bool Has(NodeId node) => _promised.Contains(node);
 
     /// <summary>Starts over for a ballot.</summary>
@@ -27,11 +27,10 @@ internal sealed class PromiseRound(ConsensusTimes times)
         HighestAdopted = Slot.Zero;
     }
 
-    /// <summary>Asks a voter unless it was asked already.</summary>
-    /// <param name="voter">Whom.</param>
-    /// <param name="from">The first slot that was not proposed under this ballot: nothing before it matters any more.</param>
-    /// <param name="nowMs">The time.</param>
-    /// <param name="outbox">Where the request goes.</param>
+    /// <summary>
+    /// Sends Prepare to a voter that was not asked yet. <paramref name="from"/> is the first slot not yet proposed under this
+    /// ballot; earlier slots no longer matter.
+    /// </summary>
     public void Ask(NodeId voter, Slot from, long nowMs, List<Outgoing> outbox)
     {
         if (!_promised.Contains(voter) && !_asked.ContainsKey(voter))
@@ -41,16 +40,14 @@ internal sealed class PromiseRound(ConsensusTimes times)
         }
     }
 
-    /// <summary>Takes a page of a promise.</summary>
-    /// <param name="from">Who promised.</param>
-    /// <param name="promise">The page.</param>
-    /// <param name="next">The first slot that was not proposed under this ballot.</param>
-    /// <param name="nowMs">The time.</param>
-    /// <param name="outbox">Where the request for the next page goes.</param>
+    /// <summary>
+    /// Processes one page of a promise and requests the next. <paramref name="next"/> is the first slot not yet proposed under
+    /// this ballot.
+    /// </summary>
     /// <returns>Whether the node's promise is now complete.</returns>
     public bool Receive(NodeId from, Promise promise, Slot next, long nowMs, List<Outgoing> outbox)
     {
-        // A page that was not asked for now (a late or doubled answer) could leave a gap that looks like "nothing accepted".
+        // A late or duplicate page could leave a gap that looks like "nothing accepted".
         if (!_asked.TryGetValue(from, out var pending) || promise.From != pending.From)
         {
             return false;
@@ -74,10 +71,10 @@ internal sealed class PromiseRound(ConsensusTimes times)
         return true;
     }
 
-    /// <summary>The batch that must be proposed in a slot, if somebody had accepted one.</summary>
+    /// <summary>Takes the batch that must be proposed in a slot, or returns null if no voter had accepted one.</summary>
     public byte[]? TakeAdopted(Slot slot) => _adopted.Remove(slot, out var entry) ? entry.Batch : null;
 
-    /// <summary>Asks again who did not answer.</summary>
+    /// <summary>Resends Prepare to the voters that have not replied.</summary>
     public void Tick(long nowMs, List<Outgoing> outbox)
     {
         foreach (var (voter, pending) in _asked)
@@ -91,7 +88,7 @@ internal sealed class PromiseRound(ConsensusTimes times)
 
     private void Adopt(AcceptedEntry entry, Slot next)
     {
-        // A slot already proposed in under this ballot had its quorum of promises then; one ballot carries one batch per slot.
+        // A slot already proposed under this ballot had its quorum of promises then, and a ballot has only one batch per slot.
         if (entry.Slot < next || (_adopted.TryGetValue(entry.Slot, out var held) && held.Ballot >= entry.Ballot))
         {
             return;

@@ -1,12 +1,12 @@
 namespace Orleans.Doozer.Consensus;
 
-/// <summary>What a proposer is doing.</summary>
+/// <summary>The phase of a proposer.</summary>
 public enum ProposerPhase
 {
-    /// <summary>Nothing; another node leads, or none.</summary>
+    /// <summary>It is not proposing. Another node leads, or there is no leader.</summary>
     Idle,
 
-    /// <summary>Its own acceptor is promising the new ballot; nobody else has heard of it yet.</summary>
+    /// <summary>The local acceptor is promising the new ballot, which no other node has seen yet.</summary>
     OwnPromise,
 
     /// <summary>Phase 1: the voters are promising.</summary>
@@ -17,9 +17,9 @@ public enum ProposerPhase
 }
 
 /// <summary>
-/// A distinguished proposer (Paxos Made Simple, section 3): phase 1 once per ballot for all slots, then phase 2 for slot after slot,
-/// several in flight. It proposes in a slot only when a quorum of that slot's configuration has promised its ballot, and only what
-/// those promises leave open.
+/// A distinguished proposer (Paxos Made Simple, section 3). It runs phase 1 once per ballot for all slots, then phase 2 for
+/// each slot, with several in flight. It proposes in a slot only after a quorum of that slot's configuration has promised its
+/// ballot, and proposes only a batch that those promises allow.
 /// </summary>
 public sealed class Proposer(NodeId self, ConsensusTimes times, long alpha)
 {
@@ -29,20 +29,22 @@ public sealed class Proposer(NodeId self, ConsensusTimes times, long alpha)
     private Slot _applied;
     private VotingConfiguration? _promised;   // the last configuration of which a quorum is known to have promised this ballot
 
-    /// <summary>What it is doing.</summary>
+    /// <summary>Gets the current phase.</summary>
     public ProposerPhase Phase { get; private set; }
 
     /// <summary>The ballot of this attempt, or of the last one.</summary>
     public Ballot Ballot { get; private set; } = Ballot.Zero;
 
-    /// <summary>The highest ballot heard of; the next attempt draws above it.</summary>
+    /// <summary>Gets the highest ballot seen. The next attempt chooses a higher one.</summary>
     public Ballot HighestSeen { get; private set; } = Ballot.Zero;
 
     /// <summary>The next slot to propose in.</summary>
     public Slot Next { get; private set; } = new(1);
 
-    /// <summary>Up to here, slots without commands are filled with empty batches: recovered holes, or a change of voters to bring into
-    /// force.</summary>
+    /// <summary>
+    /// Gets the last slot that must be proposed even if no commands are waiting. Empty batches fill recovered holes and bring a
+    /// configuration change into force.
+    /// </summary>
     public Slot FillTo { get; private set; }
 
     /// <summary>How many proposals are not decided yet.</summary>
@@ -51,17 +53,14 @@ public sealed class Proposer(NodeId self, ConsensusTimes times, long alpha)
     /// <summary>Whether it leads.</summary>
     public bool IsLeading => Phase == ProposerPhase.Leading;
 
-    /// <summary>Notes a ballot that somebody uses.</summary>
+    /// <summary>Records a ballot that some node uses.</summary>
     public void Saw(Ballot ballot) => HighestSeen = Ballot.Max(HighestSeen, ballot);
 
     /// <summary>
-    /// Draws a new ballot and asks the own acceptor to promise it. Only after that promise is durable does the ballot leave the node:
-    /// so also a crashed and restarted node never draws it again.
+    /// Chooses a ballot above <paramref name="ownPromise"/> and asks the local acceptor to promise it. Other nodes see the
+    /// ballot only after that promise is durable, so a node never reuses it, even after a crash. Phase 1 covers all slots after
+    /// <paramref name="applied"/>.
     /// </summary>
-    /// <param name="ownPromise">The own acceptor's promise.</param>
-    /// <param name="applied">The last applied slot; phase 1 covers all slots after it.</param>
-    /// <param name="nowMs">The time.</param>
-    /// <param name="outbox">Where messages go.</param>
     public void Begin(Ballot ownPromise, Slot applied, long nowMs, List<Outgoing> outbox)
     {
         Saw(ownPromise);
@@ -78,14 +77,14 @@ public sealed class Proposer(NodeId self, ConsensusTimes times, long alpha)
         _promises.Ask(self, Next, nowMs, outbox);
     }
 
-    /// <summary>Gives the attempt up. What was proposed may still be decided, by whoever leads next.</summary>
+    /// <summary>Abandons the attempt. The next leader may still decide the proposals in flight.</summary>
     public void Stop()
     {
         Phase = ProposerPhase.Idle;
         _inFlight.Clear();
     }
 
-    /// <summary>Takes a promise; with a quorum it leads.</summary>
+    /// <summary>Processes a promise, and starts leading once a quorum has promised.</summary>
     public void Receive(NodeId from, Promise promise, ConfigurationSchedule schedule, long nowMs, List<Outgoing> outbox)
     {
         if (Phase == ProposerPhase.Idle || promise.Ballot != Ballot)
@@ -93,7 +92,7 @@ public sealed class Proposer(NodeId self, ConsensusTimes times, long alpha)
             return;
         }
 
-        // The voter has forgotten slots that this node would take for empty: the caller must have stopped this attempt.
+        // This node would mistake the voter's released slots for empty ones, so the caller must have stopped this attempt.
         Invariant.Require(promise.ReleasedTo < Next, "a promise that omits decided slots must not be used");
         var complete = _promises.Receive(from, promise, Next, nowMs, outbox);
         FillTo = Slot.Max(FillTo, _promises.HighestAdopted);
@@ -113,12 +112,14 @@ public sealed class Proposer(NodeId self, ConsensusTimes times, long alpha)
         }
     }
 
-    /// <summary>Whether a voter's promise shows that slots this node still needs were decided and are not told there.</summary>
+    /// <summary>Determines whether a promise omits decided slots that this node still needs.</summary>
     public bool IsBehind(Promise promise) =>
         Phase != ProposerPhase.Idle && promise.Ballot == Ballot && promise.ReleasedTo >= Next;
 
-    /// <summary>Asks the voters of all configurations that are known to come into force: called when the own acceptor has promised and
-    /// whenever an applied slot names other voters.</summary>
+    /// <summary>
+    /// Requests promises from the voters of all known upcoming configurations. Called once the local acceptor has promised, and
+    /// whenever an applied slot changes the voters.
+    /// </summary>
     public void AskVoters(ConfigurationSchedule schedule, Slot applied, long nowMs, List<Outgoing> outbox)
     {
         if (Phase is not (ProposerPhase.Preparing or ProposerPhase.Leading))
@@ -135,9 +136,10 @@ public sealed class Proposer(NodeId self, ConsensusTimes times, long alpha)
         }
     }
 
-    /// <summary>Whether it may propose in <see cref="Next"/> now.</summary>
-    /// <param name="schedule">The configurations.</param>
-    /// <param name="applied">The last applied slot: the configuration of a slot is known once slot - alpha is applied.</param>
+    /// <summary>
+    /// Determines whether the proposer may propose in <see cref="Next"/> now. A slot's configuration is known only once
+    /// <paramref name="applied"/> has reached that slot minus alpha.
+    /// </summary>
     public bool CanPropose(ConfigurationSchedule schedule, Slot applied)
     {
         if (!IsLeading || Next - applied > alpha)
@@ -154,7 +156,7 @@ public sealed class Proposer(NodeId self, ConsensusTimes times, long alpha)
         return ReferenceEquals(configuration, _promised);
     }
 
-    /// <summary>Whether the next slot is spoken for: it was accepted by somebody, or must be filled.</summary>
+    /// <summary>Gets whether the next slot is reserved for a recovered batch or an empty one.</summary>
     public bool MustFill => Next <= FillTo;
 
     /// <summary>Fills slots with empty batches up to <paramref name="slot"/>.</summary>
@@ -172,7 +174,7 @@ public sealed class Proposer(NodeId self, ConsensusTimes times, long alpha)
         _inFlight.Add(Next, proposal);
         Next = Next.Next;
 
-        // All of them: to ask only a majority saves a tenth at most, and a slow voter would hold up each write.
+        // Sending to only a majority would save at most 10%, and one slow voter would then delay every write.
         foreach (var voter in proposal.Votes.Configuration.Voters)
         {
             outbox.Add(new(voter, new Accept(entry, _applied)));
@@ -200,26 +202,34 @@ public sealed class Proposer(NodeId self, ConsensusTimes times, long alpha)
         return proposal.Entry;
     }
 
-    /// <summary>What a voter has confirmed under this ballot: the last slot in which it accepted, 0 if it has only promised, null if neither is known.</summary>
+    /// <summary>
+    /// Returns the last slot that a voter accepted under this ballot, 0 if it has only promised, or null if neither is known.
+    /// </summary>
     public Slot? ConfirmedBy(NodeId voter) =>
         _confirmed.TryGetValue(voter, out var slot) ? slot : _promises.Has(voter) ? Slot.Zero : null;
 
     /// <summary>
-    /// All slots up to <paramref name="slot"/> are applied: nothing is proposed there any more, and what is needs no more votes. They may have been
-    /// decided under an earlier ballot of this node's, and waited for a hole before them to be filled; a voter that has released them could not
-    /// even vote on them.
+    /// Records that all slots up to <paramref name="slot"/> are applied, so they need no further proposals or votes. They may
+    /// have been decided under an earlier ballot of this node and have waited for a hole to be filled. A voter that has
+    /// released them could not vote on them anyway.
     /// </summary>
     public void Applied(Slot slot)
     {
         _applied = slot;
         Next = Slot.Max(Next, slot.Next);
-        while (_inFlight.Count > 0 && _inFlight.First().Key is var first && first <= slot)
+        while (_inFlight.Count > 0)
         {
+            var first = _inFlight.First().Key;
+            if (first > slot)
+            {
+                break;
+            }
+
             _inFlight.Remove(first);
         }
     }
 
-    /// <summary>A voter promised a higher ballot.</summary>
+    /// <summary>Records that a voter has promised a higher ballot.</summary>
     /// <returns>Whether this ends the current attempt.</returns>
     public bool Receive(Rejected rejected)
     {
@@ -227,7 +237,7 @@ public sealed class Proposer(NodeId self, ConsensusTimes times, long alpha)
         return Phase != ProposerPhase.Idle && rejected.Ballot == Ballot && rejected.Promised > Ballot;
     }
 
-    /// <summary>Sends again what was not answered.</summary>
+    /// <summary>Resends unanswered requests.</summary>
     public void Tick(long nowMs, List<Outgoing> outbox)
     {
         if (Phase == ProposerPhase.Idle)

@@ -1,21 +1,21 @@
 namespace Orleans.Doozer.Consensus;
 
-/// <summary>Counts the voters of one configuration that said yes to one thing, each once.</summary>
+/// <summary>Counts the distinct voters of one configuration that approved one request.</summary>
 public sealed class Quorum(VotingConfiguration configuration)
 {
     private readonly SortedSet<NodeId> _yes = [];
 
-    /// <summary>Whose voters count.</summary>
+    /// <summary>Gets the configuration whose voters count.</summary>
     public VotingConfiguration Configuration { get; } = configuration;
 
-    /// <summary>Whether a majority said yes.</summary>
+    /// <summary>Gets whether a majority has approved.</summary>
     public bool IsReached => _yes.Count >= Configuration.QuorumSize;
 
-    /// <summary>Whether <paramref name="node"/> said yes.</summary>
+    /// <summary>Determines whether <paramref name="node"/> has approved.</summary>
     public bool Has(NodeId node) => _yes.Contains(node);
 
-    /// <summary>Counts a yes. A node that does not vote here is not counted, the same node twice counts once.</summary>
-    /// <returns>Whether a majority has now said yes.</returns>
+    /// <summary>Counts an approval. Non-voters and duplicates are ignored.</summary>
+    /// <returns>Whether a majority has now approved.</returns>
     public bool Add(NodeId node)
     {
         if (Configuration.Contains(node))

@@ -1,12 +1,14 @@
 namespace Orleans.Doozer.Consensus;
 
-/// <summary>When to send an unanswered message again: after the retry time, then twice as long each time, up to eight times.</summary>
+/// <summary>
+/// Schedules resends of an unanswered message. The delay starts at the retry time and doubles, up to eight times that.
+/// </summary>
 public sealed class RetryTimer(ConsensusTimes times, long nowMs)
 {
     private long _delay = times.RetryMs;
     private long _due = nowMs + times.RetryMs;
 
-    /// <summary>Whether it is time; then the next, longer wait has begun.</summary>
+    /// <summary>Determines whether a resend is due, and if so starts the next, longer delay.</summary>
     public bool IsDue(long now)
     {
         if (now < _due)

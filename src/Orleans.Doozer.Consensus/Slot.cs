@@ -1,7 +1,9 @@
 namespace Orleans.Doozer.Consensus;
 
-/// <summary>A position in the log; the first is 1, 0 is before the first. It holds one batch of commands. Not a revision: a slot may
-/// hold none, one or many changes.</summary>
+/// <summary>
+/// A position in the log, which holds one batch of commands. The first slot is 1. A slot is not a revision: it may hold any
+/// number of changes, including none.
+/// </summary>
 /// <param name="Value">The position, 0 or more.</param>
 [GenerateSerializer, Immutable, Alias("doozer.Slot")]
 public readonly record struct Slot([property: Id(0)] long Value) : IComparable<Slot>
@@ -15,28 +17,28 @@ public readonly record struct Slot([property: Id(0)] long Value) : IComparable<S
     /// <inheritdoc/>
     public int CompareTo(Slot other) => Value.CompareTo(other.Value);
 
-    /// <summary>The slot <paramref name="count"/> further on.</summary>
+    /// <summary>Advances a slot by <paramref name="count"/>.</summary>
     public static Slot operator +(Slot slot, long count) => new(slot.Value + count);
 
-    /// <summary>How many slots lie between two.</summary>
+    /// <summary>Returns the distance between two slots.</summary>
     public static long operator -(Slot left, Slot right) => left.Value - right.Value;
 
-    /// <summary>Earlier.</summary>
+    /// <summary>Determines whether the left slot is earlier.</summary>
     public static bool operator <(Slot left, Slot right) => left.Value < right.Value;
 
-    /// <summary>Later.</summary>
+    /// <summary>Determines whether the left slot is later.</summary>
     public static bool operator >(Slot left, Slot right) => left.Value > right.Value;
 
-    /// <summary>Not later.</summary>
+    /// <summary>Determines whether the left slot is earlier or equal.</summary>
     public static bool operator <=(Slot left, Slot right) => left.Value <= right.Value;
 
-    /// <summary>Not earlier.</summary>
+    /// <summary>Determines whether the left slot is later or equal.</summary>
     public static bool operator >=(Slot left, Slot right) => left.Value >= right.Value;
 
-    /// <summary>The earlier of two.</summary>
+    /// <summary>Returns the earlier of two slots.</summary>
     public static Slot Min(Slot left, Slot right) => left <= right ? left : right;
 
-    /// <summary>The later of two.</summary>
+    /// <summary>Returns the later of two slots.</summary>
     public static Slot Max(Slot left, Slot right) => left >= right ? left : right;
 
     /// <inheritdoc/>

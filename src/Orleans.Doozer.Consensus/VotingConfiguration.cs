@@ -5,7 +5,7 @@ public sealed class VotingConfiguration : IEquatable<VotingConfiguration>
 {
     private readonly NodeId[] _voters;
 
-    /// <summary>Makes a configuration; the same node twice counts once.</summary>
+    /// <summary>Creates a configuration. Duplicate nodes count once.</summary>
     public VotingConfiguration(IEnumerable<NodeId> voters)
     {
         _voters = [.. new SortedSet<NodeId>(voters)];
