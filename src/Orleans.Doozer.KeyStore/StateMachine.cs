@@ -33,7 +33,7 @@ public sealed class StateMachine
         RequestTable requests,
         IReadOnlyList<KeyValuePair<string, StoredFile>> leased)
     {
-        // Its own: others may go on from the same view.
+        // The table is copied, because other state machines may start from the same view.
         _authors = new(view.Authors);
         view = view.With(_authors);
         TimeMs = timeMs;
@@ -70,40 +70,49 @@ public sealed class StateMachine
     public Slot BaseSlot => _slots.First;
 
     /// <summary>
-    /// The slot to make the next base snapshot of: the newest one whose state is kept and after which
-    /// <see cref="StateMachineOptions.History"/> revisions or more than <see cref="StateMachineOptions.HistoryBytes"/> lie, so that a
-    /// restart, which replays the log after it, gets the whole history back;
-    /// but as soon as one is kept there, not more than <see cref="StateMachineOptions.LogSlots"/> back.
-    /// <see cref="BaseSlot"/> when there is none yet.
+    /// Gets the slot for the next base snapshot: the newest retained state that is followed by at least
+    /// <see cref="StateMachineOptions.History"/> revisions or more than <see cref="StateMachineOptions.HistoryBytes"/>. A
+    /// restart replays the log after it, and so recovers the whole history. It also advances to the next retained state when it
+    /// is more than <see cref="StateMachineOptions.LogSlots"/> behind. It is <see cref="BaseSlot"/> if no state qualifies yet.
     /// </summary>
     public Slot SnapshotCandidate { get; private set; }
 
     /// <summary>The limits.</summary>
     public StateMachineOptions Options { get; }
 
-    /// <summary>Whether a client has written anything since the store was made. For the thread that applies.</summary>
+    /// <summary>Gets whether a client has written since the store was created. Only the applying thread may read it.</summary>
     internal bool IsUsed => _requests.Window.Count > 0;
 
-    /// <summary>The leases after <see cref="Applied"/>. For the thread that applies.</summary>
+    /// <summary>Gets the leases as of <see cref="Applied"/>. Only the applying thread may read them.</summary>
     internal LeaseTable Leases { get; } = new();
 
-    /// <summary>The edit of the tree (<see cref="NameMap"/>) that is under way. When the numbers are used up, every change copies.</summary>
+    /// <summary>
+    /// Gets the current edit number of the tree (<see cref="NameMap"/>). Once the numbers are exhausted it is 0, and every
+    /// change copies.
+    /// </summary>
     private uint Edit => _edits <= uint.MaxValue ? (uint)_edits : 0;
 
     private SlotState StateNow => new(Current, TimeMs, _authors.Names, ChainHash, _requests.Window, History.LogBytes);
 
-    /// <summary>Goes on from a snapshot.</summary>
+    /// <summary>Restores a state machine from a snapshot.</summary>
     public static StateMachine Restore(StoreSnapshot snapshot, StateMachineOptions options) =>
-        new(options, snapshot.View, snapshot.TimeMs, snapshot.ChainHash, new(snapshot.RequestLimit, snapshot.Requests, snapshot.Forgotten), snapshot.Leased);
+        new(
+            options,
+            snapshot.View,
+            snapshot.TimeMs,
+            snapshot.ChainHash,
+            new(snapshot.RequestLimit, snapshot.Requests, snapshot.Forgotten),
+            snapshot.Leased);
 
     /// <summary>Creates a store that begins with the effects of some commands, one revision for each. Its first slot is the
     /// position of <paramref name="files"/>, or 0; requests from before that slot count as forgotten.</summary>
     /// <param name="commands">The commands.</param>
     /// <param name="options">The limits.</param>
-    /// <param name="files">What is there before them, none of it bound to a lease; null for nothing.</param>
+    /// <param name="files">The initial files, none of them attached to a lease, or null for none.</param>
     /// <param name="timeMs">The wall clock, in milliseconds since 1970; 0 for none.</param>
     /// <exception cref="InvariantViolationException">A command is refused.</exception>
-    public static StateMachine CreateGenesis(IReadOnlyList<Command> commands, StateMachineOptions options, StoreView? files = null, long timeMs = 0)
+    public static StateMachine CreateGenesis(
+        IReadOnlyList<Command> commands, StateMachineOptions options, StoreView? files = null, long timeMs = 0)
     {
         files ??= StoreView.Empty;
         var requests = new RequestTable(options.Requests, [], forgotten: files.Position);
@@ -123,10 +132,10 @@ public sealed class StateMachine
         return machine;
     }
 
-    /// <summary>Applies the batch of the next slot.</summary>
-    /// <param name="slot">The slot.</param>
-    /// <param name="batch">The batch.</param>
-    /// <param name="commands">What is in it, if somebody has decoded it already.</param>
+    /// <summary>
+    /// Applies the batch of the next slot. <paramref name="commands"/> are its commands, if the caller has already decoded
+    /// them.
+    /// </summary>
     /// <returns>One outcome for each command.</returns>
     /// <exception cref="InvariantViolationException">It is not the next slot, or its batch cannot be read; nothing was
     /// changed.</exception>
@@ -143,8 +152,10 @@ public sealed class StateMachine
         return outcomes;
     }
 
-    /// <summary>The state exactly as it was after <see cref="SnapshotCandidate"/>, <see cref="Applied"/> or another slot whose state is
-    /// kept and not released. Costs nothing and never changes; another thread may encode it.</summary>
+    /// <summary>
+    /// Captures the exact state after <see cref="SnapshotCandidate"/>, <see cref="Applied"/> or another slot whose state is
+    /// still retained. Nothing is copied, and the result is immutable, so another thread may encode it.
+    /// </summary>
     /// <exception cref="InvariantViolationException">The state after that slot is not kept.</exception>
     public CapturedState CaptureAt(Slot slot)
     {
@@ -156,11 +167,13 @@ public sealed class StateMachine
     public long RevisionsToFree =>
         _slots[SnapshotCandidate].View.Revision.Value - _slots.FirstRevision.Value;
 
-    /// <summary>How many bytes of the log.</summary>
+    /// <summary>Gets how many bytes of the log a base snapshot of <see cref="SnapshotCandidate"/> would free.</summary>
     public long BytesToFree => _slots[SnapshotCandidate].LogBytes - _slots.FirstBytes;
 
-    /// <summary>The snapshot of a slot is durable: what only older snapshots would need is forgotten. <see cref="BaseSlot"/> becomes
-    /// the newest slot up to it whose state is kept.</summary>
+    /// <summary>
+    /// Discards what only snapshots before <paramref name="slot"/> would need, once that slot's snapshot is durable.
+    /// <see cref="BaseSlot"/> becomes the newest slot up to it whose state is retained.
+    /// </summary>
     public void ForgetBelow(Slot slot)
     {
         if (slot > Applied)
@@ -172,8 +185,11 @@ public sealed class StateMachine
         SnapshotCandidate = Slot.Max(SnapshotCandidate, BaseSlot);
     }
 
-    /// <summary>No state before that of <paramref name="slot"/>, at most <see cref="SnapshotCandidate"/>, will be captured any more. An old
-    /// state keeps every value alive that was replaced since; the log after <see cref="BaseSlot"/> is what a restart needs.</summary>
+    /// <summary>
+    /// Releases the states before <paramref name="slot"/> or <see cref="SnapshotCandidate"/>, whichever is earlier, so they can
+    /// no longer be captured. An old state keeps alive every value replaced since, and a restart needs only the log after
+    /// <see cref="BaseSlot"/>.
+    /// </summary>
     public void ReleaseStatesBefore(Slot slot) => _slots.Release(slot < SnapshotCandidate ? slot : SnapshotCandidate);
 
     private CommandOutcome[] ApplyCommands(Slot slot, ReadOnlyMemory<byte> batch, Command[]? commands = null)
@@ -232,7 +248,7 @@ public sealed class StateMachine
         var holds = CommandRules.Hold(view, transaction.If);
         var writes = holds ? transaction.Then : transaction.Else;
 
-        // All changes are made or none: until the last is judged, the tree before the first must stay as it is.
+        // A transaction is atomic, so the original tree must stay unchanged until its last write is validated.
         var edit = writes is [var only] && !IsEndOfLease(only, out _) && !ControlRules.IsVote(only.Path) ? Edit : 0;
         var after = view;
         var stamp = new Stamp(TimeMs, writes.Length > 0 ? _authors.NumberOf(command.Author, view.Revision.Next) : 0);
@@ -247,7 +263,8 @@ public sealed class StateMachine
                 }
             }
 
-            if (Change(write, slot, edit, command, stamp, ref after) is var error and not DoozerErrorCode.None)
+            var error = Change(write, slot, edit, command, stamp, ref after);
+            if (error != DoozerErrorCode.None)
             {
                 return new(error, view.Revision, Duplicate: false);
             }
@@ -290,7 +307,10 @@ public sealed class StateMachine
         return write.Kind == WriteKind.Delete && LeaseId.TryParsePath(write.Path, out lease);
     }
 
-    /// <summary>What vanishes with a lease that ends now, in byte order: what the same transaction bound to it, or took from it, counts.</summary>
+    /// <summary>
+    /// Returns the files to delete with a lease, in byte order, allowing for those that the same transaction attached or
+    /// detached.
+    /// </summary>
     private SortedSet<string> BoundTo(LeaseId lease)
     {
         var files = new SortedSet<string>(Leases.Find(lease)?.Files ?? [], StringComparer.Ordinal);
@@ -302,7 +322,7 @@ public sealed class StateMachine
         return files;
     }
 
-    /// <summary>What is changed from now on leaves alone the states that were made before.</summary>
+    /// <summary>Starts a new edit, so that later changes do not modify earlier states.</summary>
     private void BeginEdit() => _edits++;
 
     private ulong Chain(Slot slot, ReadOnlySpan<byte> batch)

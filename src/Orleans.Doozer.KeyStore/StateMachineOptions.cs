@@ -3,36 +3,48 @@ namespace Orleans.Doozer.KeyStore;
 /// <summary>The limits of a <see cref="StateMachine"/>.</summary>
 public sealed record StateMachineOptions
 {
-    /// <summary>The last so many revisions stay readable and watchable: 100,000. More costs memory, 200 bytes and the replaced value each
-    /// (more where the files are many), and a longer start. May differ between nodes.</summary>
+    /// <summary>
+    /// Gets how many recent revisions stay readable and watchable. Each costs 200 bytes plus the replaced value (more in a
+    /// store with many files), and lengthens startup. It may differ between nodes. The default is 100,000.
+    /// </summary>
     public int History { get; init; } = 100_000;
 
-    /// <summary>A revision that more than so many bytes of the log came after is kept no longer: 256 MiB. The newest state can be read
-    /// all the same. It bounds what <see cref="History"/> takes of memory and disk when values are large or commands fail. May differ
-    /// between nodes.</summary>
+    /// <summary>
+    /// Gets how many bytes of log may follow a revision before it is dropped. The newest state is always readable. This bounds
+    /// the memory and disk that <see cref="History"/> uses when values are large or commands fail. It may differ between nodes.
+    /// The default is 256 MiB.
+    /// </summary>
     public long HistoryBytes { get; init; } = 256L << 20;
 
-    /// <summary>So many request ids are remembered with their answers: 100,000, about 120 bytes each. A new store takes this into
-    /// its replicated state; a store that is restored keeps what its snapshot says, because all nodes must agree.</summary>
+    /// <summary>
+    /// Gets how many request ids are remembered with their results, at about 120 bytes each. A new store copies this into its
+    /// replicated state; a restored store keeps its snapshot's value, because all nodes must agree. The default is 100,000.
+    /// </summary>
     public int Requests { get; init; } = 100_000;
 
-    /// <summary>The whole state is kept after every so many revisions, and slots: the states between are made again when somebody asks
-    /// for them, and the log is freed up to one of these. One in twenty of <see cref="History"/>. More often makes reads of old revisions
-    /// faster and costs memory and collections: the changed paths of the tree.</summary>
+    /// <summary>
+    /// Gets the interval, in revisions and in slots, at which a full state is retained. States in between are rebuilt on
+    /// demand, and the log is truncated only at a retained state. A shorter interval speeds up reads of old revisions, but the
+    /// changed tree paths cost memory and garbage collection time. The default is 5% of <see cref="History"/>.
+    /// </summary>
     public int WholeStateRevisions
     {
         get => field > 0 ? field : Math.Max(1, History / 20);
         init;
     }
 
-    /// <summary>For the log, also after so many bytes of it: one in twenty of <see cref="HistoryBytes"/>.</summary>
+    /// <summary>
+    /// Gets the interval in log bytes at which a full state is also retained: 5% of <see cref="HistoryBytes"/>.
+    /// </summary>
     public long WholeStateBytes => Math.Max(1, HistoryBytes / 20);
 
-    /// <summary>The newest <see cref="StoreFormat"/> that this program reads. Only tests have another.</summary>
+    /// <summary>Gets the newest <see cref="StoreFormat"/> that this program reads. Only tests change it.</summary>
     public int Format { get; init; } = StoreFormat.Newest;
 
-    /// <summary>At most about so many slots of the log are kept for the history, so that slots without changes do not make the log grow
-    /// without end: four times <see cref="History"/>.</summary>
+    /// <summary>
+    /// Gets the approximate maximum number of log slots kept for the history, so that slots without changes cannot grow the log
+    /// without bound. The default is four times <see cref="History"/>.
+    /// </summary>
     public int LogSlots
     {
         get => field > 0 ? field : (int)Math.Min(4L * History, int.MaxValue);

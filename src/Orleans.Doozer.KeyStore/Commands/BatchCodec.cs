@@ -4,8 +4,9 @@ using Orleans.Doozer.Consensus;
 namespace Orleans.Doozer.KeyStore;
 
 /// <summary>
-/// A slot's batch: encoded commands one after the other, each behind its length in four bytes, little endian. The leader copies
-/// each command once and encodes nothing again. Since <see cref="StoreFormat.Stamps"/> the leader's time comes first, behind a length that none can be: -1.
+/// Encodes a slot's batch: a sequence of encoded commands, each prefixed with its length (4 bytes, little endian). The leader
+/// copies each command once and does not re-encode it. Since <see cref="StoreFormat.Stamps"/>, the batch starts with the
+/// leader's time, marked by the impossible length -1.
 /// </summary>
 public static class BatchCodec
 {
@@ -16,9 +17,9 @@ public static class BatchCodec
     /// <summary>The batch without commands: no bytes.</summary>
     public static byte[] Empty { get; } = [];
 
-    /// <summary>Puts encoded commands together.</summary>
-    /// <param name="commands">The commands.</param>
-    /// <param name="timeMs">The leader's wall clock, in milliseconds since 1970; 0 for none.</param>
+    /// <summary>
+    /// Concatenates encoded commands. <paramref name="timeMs"/> is the leader's wall clock in Unix milliseconds, or 0 for none.
+    /// </summary>
     public static byte[] Encode(IReadOnlyList<byte[]> commands, long timeMs = 0)
     {
         var length = 0;
@@ -53,18 +54,21 @@ public static class BatchCodec
 
     /// <summary>The time that the leader put into a batch, in milliseconds since 1970; 0 for none.</summary>
     public static long TimeOf(ReadOnlySpan<byte> batch) =>
-        batch.Length >= TimeBytes && BinaryPrimitives.ReadInt32LittleEndian(batch) == TimeMark ? BinaryPrimitives.ReadInt64LittleEndian(batch[LengthBytes..]) : 0;
+        batch.Length >= TimeBytes && BinaryPrimitives.ReadInt32LittleEndian(batch) == TimeMark
+            ? BinaryPrimitives.ReadInt64LittleEndian(batch[LengthBytes..])
+            : 0;
 
-    /// <summary>Takes a batch of the log apart into slices of its own memory.</summary>
-    /// <exception cref="InvariantViolationException">A length does not fit, or the time makes no sense.</exception>
+    /// <summary>Splits a batch from the log into commands without copying them.</summary>
+    /// <exception cref="InvariantViolationException">A length or the timestamp is invalid.</exception>
     public static IReadOnlyList<ReadOnlyMemory<byte>> Decode(ReadOnlyMemory<byte> batch, int newest = StoreFormat.Newest) =>
         TryDecode(batch, newest) ?? throw new InvariantViolationException(
             "a batch in the log cannot be decoded: it has an invalid length or timestamp");
 
-    /// <summary>The same for a batch that is not in the log yet; null when it cannot be decoded.</summary>
+    /// <summary>Splits a batch that is not in the log yet, or returns null if it cannot be decoded.</summary>
     public static ReadOnlyMemory<byte>[]? TryDecode(ReadOnlyMemory<byte> batch, int newest = StoreFormat.Newest)
     {
-        if (TimeOf(batch.Span) is var timeMs and not 0)
+        var timeMs = TimeOf(batch.Span);
+        if (timeMs != 0)
         {
             if (newest < StoreFormat.Stamps || timeMs is < 0 or > StoreTime.LastMs || batch.Length == TimeBytes)
             {

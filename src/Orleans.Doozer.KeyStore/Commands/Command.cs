@@ -2,19 +2,24 @@ using Orleans.Doozer.Grains;
 
 namespace Orleans.Doozer.KeyStore;
 
-/// <summary>A transaction that was asked for, as the log holds it. A single write is one with one change.</summary>
-/// <param name="Request">Names it over all retries, so that it happens once; null for what the nodes themselves write.</param>
-/// <param name="Transaction">What to do.</param>
+/// <summary>A requested transaction as stored in the log. A single write is a transaction with one change.</summary>
+/// <param name="Request">Identifies the request across retries, so that it is applied once. Null for the nodes' own
+/// writes.</param>
+/// <param name="Transaction">The conditions and writes.</param>
 public sealed record Command(RequestId? Request, DoozerTransaction Transaction)
 {
-    /// <summary>Whose it is; null when nobody said, or the nodes do it themselves. Only where the store's format has come to <see cref="StoreFormat.Stamps"/>.</summary>
+    /// <summary>
+    /// Gets the author, or null if none was given or a node issued the command. Requires <see cref="StoreFormat.Stamps"/>.
+    /// </summary>
     public string? Author { get; init; }
 
     /// <summary>Whether it has <see cref="StoreFormat.Legacy"/>, which had no rules for leases or for files below
     /// <c>/ctl</c>.</summary>
     internal bool IsLegacy { get; init; }
 
-    /// <summary>A single write by Doozer's rule: only if the file is not newer than <paramref name="expected"/>.</summary>
+    /// <summary>
+    /// Creates a single write with Doozer's rule: it succeeds only if the file is not newer than <paramref name="expected"/>.
+    /// </summary>
     public Command(RequestId? request, WriteKind kind, string path, ReadOnlyMemory<byte> value, Revision expected)
         : this(request, DoozerTransaction.OfOne(new(kind, path, value), expected, CompareKind.NotNewer))
     {

@@ -17,7 +17,11 @@ public static class CommandCodec
     /// <summary>Encodes a command.</summary>
     public static byte[] Encode(Command command)
     {
-        var message = new CommandMessage { Version = (uint)(command.Author is null ? StoreFormat.First : StoreFormat.Stamps), Author = command.Author ?? "" };
+        var message = new CommandMessage
+        {
+            Version = (uint)(command.Author is null ? StoreFormat.First : StoreFormat.Stamps),
+            Author = command.Author ?? "",
+        };
         if (command.Request is { } id)
         {
             var (low, high) = ToHalves(id.Client);
@@ -43,16 +47,20 @@ public static class CommandCodec
         return message.ToByteArray();
     }
 
-    /// <summary>Decodes a command of the log.</summary>
-    /// <param name="bytes">The command.</param>
-    /// <param name="newest">The newest <see cref="StoreFormat"/> that may be in it.</param>
-    /// <exception cref="InvariantViolationException">This program cannot read it. A decided command must not be skipped: the node
-    /// would go on with another state than the others.</exception>
+    /// <summary>
+    /// Decodes a command from the log. <paramref name="newest"/> is the newest <see cref="StoreFormat"/> that it may use.
+    /// </summary>
+    /// <exception cref="InvariantViolationException">This version cannot read the command. A decided command must not be
+    /// skipped, because the node's state would diverge from the others.</exception>
     public static Command Decode(ReadOnlyMemory<byte> bytes, int newest = StoreFormat.Newest) =>
         Read(bytes.Span, newest, out var problem) ?? throw new InvariantViolationException($"a command in the log {problem}");
 
-    /// <summary>Decodes a command that is not in the log yet; false when this program cannot read it, or it needs a newer format than it may.</summary>
-    public static bool TryDecode(ReadOnlySpan<byte> bytes, [NotNullWhen(true)] out Command? command, int newest = StoreFormat.Newest) =>
+    /// <summary>
+    /// Decodes a command that is not in the log yet. Returns false if it is unreadable or needs a format above
+    /// <paramref name="newest"/>.
+    /// </summary>
+    public static bool TryDecode(
+        ReadOnlySpan<byte> bytes, [NotNullWhen(true)] out Command? command, int newest = StoreFormat.Newest) =>
         (command = Read(bytes, newest, out _)) is not null;
 
     private static Command? Read(ReadOnlySpan<byte> bytes, int newest, out string? problem)
@@ -74,14 +82,21 @@ public static class CommandCodec
             return null;
         }
 
-        // Unknown fields were dropped; then the rest is shorter. A newer program would have meant something by them.
+        // The parser drops unknown fields, which shortens the message. They had a meaning in a newer version, so it is
+        // rejected.
         problem = message.Version < StoreFormat.First || message.Version > newest
             ? $"has version {message.Version}, but this node reads version {newest}; upgrade it"
             : message.CalculateSize() != bytes.Length || !IsKnown(message) ? Unreadable
             : null;
-        return problem is null
-            ? new(ToRequestId(message.Request), ToTransaction(message)) { Author = message.Author.Length == 0 ? null : message.Author }
-            : null;
+        if (problem is not null)
+        {
+            return null;
+        }
+
+        return new(ToRequestId(message.Request), ToTransaction(message))
+        {
+            Author = message.Author.Length == 0 ? null : message.Author,
+        };
     }
 
     private static void AddTo(RepeatedField<WriteMessage> messages, DoozerWrite[] writes)

@@ -2,8 +2,10 @@ using Orleans.Doozer.Consensus;
 
 namespace Orleans.Doozer.KeyStore;
 
-/// <summary>The rules for writes, as functions from a view and what is asked for to the change that it makes. Those for single files are Doozer's
-/// (its store/node.go).</summary>
+/// <summary>
+/// The rules for writes, as functions from a view and a write to the resulting change. The rules for single files are Doozer's
+/// (store/node.go).
+/// </summary>
 internal static class CommandRules
 {
     /// <summary>Whether all conditions hold.</summary>
@@ -20,14 +22,10 @@ internal static class CommandRules
         return true;
     }
 
-    /// <summary>Judges a write; a refused one changes nothing.</summary>
-    /// <param name="view">The state before.</param>
-    /// <param name="write">What to do.</param>
-    /// <param name="slot">The slot of the command.</param>
-    /// <param name="leases">The leases before the command.</param>
-    /// <param name="command">The command that contains the write.</param>
-    /// <param name="stamp">When, and by whom.</param>
-    /// <param name="record">The change; null when it is refused.</param>
+    /// <summary>
+    /// Validates a write against the view and the leases that precede it. <paramref name="record"/> is the resulting change, or
+    /// null if the write is rejected.
+    /// </summary>
     public static DoozerErrorCode Judge(
         StoreView view, DoozerWrite write, Slot slot, LeaseTable leases, Command command, Stamp stamp, out HistoryRecord? record)
     {
@@ -39,7 +37,7 @@ internal static class CommandRules
             return DoozerErrorCode.None;
         }
 
-        // The length is a constant here, whatever a node's configuration says: all nodes must come to the same result.
+        // The length limit is a constant, regardless of a node's configuration, because all nodes must reach the same result.
         var path = write.Kind == WriteKind.Append ? DoozerWrite.AppendedPath(write.Path, revision) : write.Path;
         if (!DoozerPath.IsValid(path))
         {
@@ -57,10 +55,16 @@ internal static class CommandRules
 
         if (error == DoozerErrorCode.None)
         {
-            // A rewritten file keeps its path's text, so the history of a busy file holds it once.
+            // An overwritten file reuses its path string, so the history of a busy file holds only one copy.
             record = write.Kind == WriteKind.Delete
                 ? new FilelessRecord(DoozerEventKind.Delete, key ?? path, StoredFile.From(item), revision, slot, stamp)
-                : new HistoryRecord(DoozerEventKind.Set, key ?? path, new(write.Value.Span, revision, write.Lease, stamp), StoredFile.From(item), revision, slot);
+                : new HistoryRecord(
+                    DoozerEventKind.Set,
+                    key ?? path,
+                    new(write.Value.Span, revision, write.Lease, stamp),
+                    StoredFile.From(item),
+                    revision,
+                    slot);
         }
 
         return error;
@@ -70,7 +74,7 @@ internal static class CommandRules
     {
         if (!DoozerPath.IsValid(compare.Path))
         {
-            // Of a write with a bad path that is the answer, as in Doozer.
+            // The condition passes so that the write reports the bad path, as in Doozer.
             return compare.Kind == CompareKind.NotNewer;
         }
 
@@ -79,7 +83,7 @@ internal static class CommandRules
         var revision = item is NameMap || compare.Path == DoozerPath.Root ? Revision.Directory : file.Revision;
         return compare.Kind switch
         {
-            // What lies below a file cannot be written anyway, and Doozer says so first.
+            // A path below a file cannot be written anyway, and Doozer reports that error first.
             CompareKind.NotNewer => belowFile || compare.Revision >= revision,
             CompareKind.At => compare.Revision == revision,
             CompareKind.Exists => file.Exists,
@@ -92,8 +96,8 @@ internal static class CommandRules
     {
         if (write.Kind == WriteKind.Delete)
         {
-            // Below a file there is nothing, and deleting nothing succeeds. Doozer then destroyed the file that was in the way; that is a bug which
-            // we do not keep.
+            // Nothing exists below a file, and deleting a missing file succeeds. The original Doozer also destroyed the file at
+            // the parent path; that bug is not reproduced.
             return IsDirectory() ? DoozerErrorCode.IsDirectory : DoozerErrorCode.None;
         }
 

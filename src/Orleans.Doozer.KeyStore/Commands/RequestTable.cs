@@ -3,14 +3,15 @@ using Orleans.Doozer.Grains;
 
 namespace Orleans.Doozer.KeyStore;
 
-/// <summary>What names a request; <see cref="RequestId.Since"/> may differ between retries.</summary>
+/// <summary>Identifies a request. It omits <see cref="RequestId.Since"/>, which may differ between retries.</summary>
 internal readonly record struct RequestKey(Guid Client, long Sequence);
 
-/// <summary>A remembered request: where it was applied and what was answered.</summary>
+/// <summary>A remembered request, with the slot that applied it and its result.</summary>
 internal readonly record struct RequestEntry(RequestKey Key, Slot Slot, CommandOutcome Outcome);
 
-/// <summary>Some remembered requests, in order. Its entries and <see cref="Next"/> are written once, before anybody can know a window
-/// that reaches so far.</summary>
+/// <summary>
+/// A page of remembered requests, in order. Each entry and <see cref="Next"/> is written once, before any window includes it.
+/// </summary>
 internal sealed class RequestPage
 {
     public const int Length = 256;
@@ -20,12 +21,14 @@ internal sealed class RequestPage
     public RequestPage? Next { get; set; }
 }
 
-/// <summary>The requests that were remembered at some moment: <paramref name="Count"/> of them, from <paramref name="Offset"/> in
-/// <paramref name="First"/> on, and the slot of the newest one that was forgotten (0: none was). A few words, yet exact for ever,
-/// because the pages are only added to.</summary>
+/// <summary>
+/// The requests remembered at one moment: <paramref name="Count"/> entries starting at <paramref name="Offset"/> in
+/// <paramref name="First"/>, and the slot of the newest evicted request (0 if none). The window is small and stays valid
+/// forever, because pages are append-only.
+/// </summary>
 internal readonly record struct RequestWindow(RequestPage First, int Offset, int Count, Slot Forgotten)
 {
-    /// <summary>The oldest first.</summary>
+    /// <summary>Gets the entries, oldest first.</summary>
     public IEnumerable<RequestEntry> Entries
     {
         get
@@ -45,10 +48,10 @@ internal readonly record struct RequestWindow(RequestPage First, int Offset, int
 }
 
 /// <summary>
-/// Remembers the last requests and their answers, refusals too, so that a retry is answered as the first attempt was. Part of the
-/// replicated state: the same log gives the same table on every node, so its limit must be the same on all of them as well.
+/// Remembers the latest requests and their results, including errors, so that a retry gets the result of the first attempt. The
+/// table is replicated state: the same log must produce it on every node, so all nodes must use the same limit.
 /// </summary>
-/// <remarks>Values in arrays: a hundred thousand objects would be work for every garbage collection.</remarks>
+/// <remarks>Entries are structs in arrays, because 100,000 objects would slow every garbage collection.</remarks>
 internal sealed class RequestTable
 {
     private readonly Dictionary<RequestKey, CommandOutcome> _byKey = [];     // only ever looked up by key
@@ -85,8 +88,8 @@ internal sealed class RequestTable
     public bool TryFind(RequestKey key, out CommandOutcome answer) => _byKey.TryGetValue(key, out answer);
 
     /// <summary>
-    /// Whether a request that is not here may have been applied and forgotten. Its first attempt came after slot Since; all that
-    /// was applied after the newest forgotten slot is still here; so only an older Since leaves a doubt.
+    /// Determines whether an unknown request may have been applied and evicted. Its first attempt came after slot Since, and
+    /// every request applied after the newest evicted slot is still here, so only an older Since is ambiguous.
     /// </summary>
     public bool MayBeForgotten(in RequestId id) => id.Since < Window.Forgotten.Value;
 

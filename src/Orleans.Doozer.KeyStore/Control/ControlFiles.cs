@@ -7,7 +7,9 @@ namespace Orleans.Doozer.KeyStore;
 /// <summary>Doozer's conventions below <c>/ctl</c>: the cluster's name, its voters and nodes are ordinary files.</summary>
 public static class ControlFiles
 {
-    /// <summary>The CAL slots: a file for each vote; its content is the voter's id, or nothing while the vote is free.</summary>
+    /// <summary>
+    /// The directory of CAL slots. Each file is one vote, and contains the voter's id or is empty while unassigned.
+    /// </summary>
     public const string VotersDirectory = ControlPaths.Voters;
 
     /// <summary>The file with the cluster's name.</summary>
@@ -18,8 +20,9 @@ public static class ControlFiles
     /// <summary>Whether a file belongs to the cluster and not to its users.</summary>
     public static bool Contains(string path) => ControlPaths.Contains(path);
 
-    /// <summary>The nodes that hold a CAL slot, each once, in order of the slots' names. Content that is no node id is
-    /// ignored.</summary>
+    /// <summary>
+    /// Returns the distinct nodes that hold a CAL slot, ordered by slot name. Content that is not a node id is ignored.
+    /// </summary>
     public static IReadOnlyList<NodeId> Voters(StoreView view)
     {
         var voters = new List<NodeId>();
@@ -47,7 +50,7 @@ public static class ControlFiles
         return slots;
     }
 
-    /// <summary>The nodes that ever wrote about themselves, in order.</summary>
+    /// <summary>Returns the nodes that have registered, in order.</summary>
     public static IReadOnlyList<NodeId> Nodes(StoreView view)
     {
         var nodes = new List<NodeId>();
@@ -68,24 +71,31 @@ public static class ControlFiles
     /// <summary>The address that a node wrote for itself; null when it wrote none.</summary>
     public static string? Address(StoreView view, NodeId node) => Text(view, NodeFile(node, NodeFileNames.Address));
 
-    /// <summary>Whether the operator keeps a node from voting: its file <c>standby</c> says <c>true</c>.</summary>
+    /// <summary>
+    /// Determines whether the operator excluded a node from voting by setting its <c>standby</c> file to <c>true</c>.
+    /// </summary>
     public static bool IsStandby(StoreView view, NodeId node) =>
         Text(view, NodeFile(node, NodeFileNames.Standby))?.Trim() == "true";
 
-    /// <summary>The file in which a node says how its disk is, once that was not well: <c>ok</c>, <c>full</c> or <c>failing</c>.</summary>
+    /// <summary>
+    /// The file in which a node reports its disk's state after the first problem: <c>ok</c>, <c>full</c> or <c>failing</c>.
+    /// </summary>
     public const string DiskState = NodeFileNames.DiskState;
 
-    /// <summary>Whether a node says that its disk is full or fails: it cannot keep what it votes for, or not for long.</summary>
+    /// <summary>Determines whether a node reports a full or failing disk, and so cannot reliably persist its votes.</summary>
     public static bool IsDiskBad(StoreView view, NodeId node) => Text(view, NodeFile(node, DiskState)) is "full" or "failing";
 
-    /// <summary>Where the voters are whose disks are so: perhaps why no majority takes writes.</summary>
+    /// <summary>
+    /// Returns the addresses of voters with a full or failing disk, which may explain why no majority accepts writes.
+    /// </summary>
     public static IReadOnlyList<string> VotersWithBadDisks(StoreView view) =>
         [.. Voters(view).Where(voter => IsDiskBad(view, voter)).Select(voter => Address(view, voter) ?? voter.Value)];
 
     /// <summary>A file's text; null when there is no file.</summary>
-    public static string? Text(StoreView view, string path) => view.GetEntry(path) is { } file ? Encoding.UTF8.GetString(file.Value.Span) : null;
+    public static string? Text(StoreView view, string path) =>
+        view.GetEntry(path) is { } file ? Encoding.UTF8.GetString(file.Value.Span) : null;
 
-    /// <summary>Deletes what the store knows of a node that is gone. One that comes back after all writes it again.</summary>
+    /// <summary>Returns the commands that delete a departed node's files. If the node returns, it writes them again.</summary>
     public static IEnumerable<Command> Forget(StoreView view, NodeId node)
     {
         var files = view.Walk(Glob.Parse(NodeFile(node, "**"))).ToList();
@@ -97,8 +107,8 @@ public static class ControlFiles
         return files.Select(file => new Command(null, WriteKind.Delete, file.Path, default, file.Revision));
     }
 
-    /// <summary>What the first node of a new cluster begins with, in Doozer's order (its peer/peer.go).</summary>
-    /// <exception cref="DoozerBadPathException">The name of the cluster cannot be a part of a path.</exception>
+    /// <summary>Returns the commands that bootstrap a cluster, in Doozer's order (peer/peer.go).</summary>
+    /// <exception cref="DoozerBadPathException">The cluster name is not a valid path segment.</exception>
     public static IReadOnlyList<Command> Genesis(
         string clusterName, NodeId self, string address, string hostname, string version) =>
     [
@@ -110,8 +120,9 @@ public static class ControlFiles
         Create(ControlPaths.AddressOf(clusterName, self.Value), address),
     ];
 
-    /// <summary>A new node says that it reads what this version does.</summary>
-    public static Command Reads(NodeId self) => Create(NodeFile(self, StoreFormat.FileName), StoreFormat.Newest.ToString(CultureInfo.InvariantCulture));
+    /// <summary>Returns the command with which a new node records the newest format that it can read.</summary>
+    public static Command Reads(NodeId self) =>
+        Create(NodeFile(self, StoreFormat.FileName), StoreFormat.Newest.ToString(CultureInfo.InvariantCulture));
 
     private static Command Create(string path, string text)
     {

@@ -4,19 +4,19 @@ using Orleans.Doozer.Consensus;
 namespace Orleans.Doozer.KeyStore;
 
 /// <summary>
-/// What may be written below <c>/ctl</c>, so that a store always has a voter that exists. Judged in the log, no door leads around it. Whether a node
-/// has joined only the nodes themselves can say: who copies the tree of another cluster copies its nodes too.
+/// The rules for writes below <c>/ctl</c>, which ensure that a store always has a voter that exists. They are enforced when the
+/// log is applied, so no transport bypasses them. Only nodes may register a member, because a client that copies another
+/// cluster's tree would also copy its nodes.
 /// </summary>
 internal static class ControlRules
 {
-    /// <summary>Whether a write could take away votes.</summary>
+    /// <summary>Determines whether a write to a path could change the voters.</summary>
     public static bool IsVote(string path) => IsBelow(path, ControlFiles.VotersDirectory);
 
-    /// <summary>Whether a file may be written or deleted.</summary>
-    /// <param name="view">The state before, the earlier changes of the same transaction included.</param>
-    /// <param name="write">What to do.</param>
-    /// <param name="path">Where.</param>
-    /// <param name="byNode">Whether a node does it of itself, and no client.</param>
+    /// <summary>
+    /// Checks whether a file may be written or deleted. <paramref name="view"/> includes the transaction's earlier changes.
+    /// <paramref name="byNode"/> is true if a node issued the write itself, rather than a client.
+    /// </summary>
     public static DoozerErrorCode Check(StoreView view, DoozerWrite write, string path, bool byNode)
     {
         if (!ControlFiles.Contains(path))
@@ -32,12 +32,14 @@ internal static class ControlRules
                 : DoozerErrorCode.NoMember;
         }
 
-        // A file where the leases are, or a name of a node that is none of this cluster: a copied tree would bring both.
+        // A copied tree could put a file in place of the lease directory, or add the address of a node from another cluster.
         if (path is ControlFiles.Name or ControlPaths.Leases
             || (IsBelow(path, ControlPaths.Addresses)
                 && IsBelow(path, ControlPaths.AddressesOf(ControlFiles.Text(view, ControlFiles.Name)))))
         {
-            return byNode || (write.Kind == WriteKind.Delete && path != ControlFiles.Name) ? DoozerErrorCode.None : DoozerErrorCode.Reserved;
+            return byNode || (write.Kind == WriteKind.Delete && path != ControlFiles.Name)
+                ? DoozerErrorCode.None
+                : DoozerErrorCode.Reserved;
         }
 
         return IsBelow(path, ControlPaths.Nodes) ? CheckNodeFile(view, write, path, byNode) : DoozerErrorCode.None;
@@ -45,7 +47,8 @@ internal static class ControlRules
 
     /// <summary>Whether a transaction takes away the last vote.</summary>
     public static bool LeavesNoVoter(DoozerWrite[] writes, StoreView before, StoreView after) =>
-        Array.Exists(writes, static write => IsVote(write.Path)) && ControlFiles.Voters(after).Count == 0 && ControlFiles.Voters(before).Count > 0;
+        Array.Exists(writes, static write => IsVote(write.Path))
+            && ControlFiles.Voters(after).Count == 0 && ControlFiles.Voters(before).Count > 0;
 
     private static DoozerErrorCode CheckDelete(StoreView view, string path) =>
         view.Get(path).Value.IsEmpty ? DoozerErrorCode.None : DoozerErrorCode.VoteNeeded;
@@ -58,17 +61,22 @@ internal static class ControlRules
         var isFormat = name == $"{node}/{StoreFormat.FileName}";
         if (byNode)
         {
-            // A node that was silent for long is forgotten; it may have been given a vote just before.
+            // A long-silent node is being deregistered, but it may have received a vote just before.
             return isAddress && write.Kind == WriteKind.Delete && ControlFiles.Voters(view).Any(voter => voter.Value == node)
                 ? DoozerErrorCode.VoteNeeded
                 : (isAddress || isFormat) && IsTooOld(view, write, node, isAddress) ? DoozerErrorCode.Other
                 : DoozerErrorCode.None;
         }
 
-        return !isAddress && !isFormat && (write.Kind == WriteKind.Delete || IsMember(view, node)) ? DoozerErrorCode.None : DoozerErrorCode.Reserved;
+        return !isAddress && !isFormat && (write.Kind == WriteKind.Delete || IsMember(view, node))
+            ? DoozerErrorCode.None
+            : DoozerErrorCode.Reserved;
     }
 
-    /// <summary>Whether a write makes a member of a node that reads less than the others: they may have written what it would stop at.</summary>
+    /// <summary>
+    /// Determines whether a write would leave a member that reads only an older format than the store's. Such a node would stop
+    /// at data that the others may have written.
+    /// </summary>
     private static bool IsTooOld(StoreView view, DoozerWrite write, string node, bool isAddress)
     {
         if (isAddress ? write.Kind == WriteKind.Delete : !IsMember(view, node))
@@ -82,7 +90,8 @@ internal static class ControlRules
         return StoreFormat.Parse(reads) < StoreFormat.Of(view);
     }
 
-    private static bool IsMember(StoreView view, string text) => NodeId.TryParse(text, out var node) && ControlFiles.Address(view, node) is not null;
+    private static bool IsMember(StoreView view, string text) =>
+        NodeId.TryParse(text, out var node) && ControlFiles.Address(view, node) is not null;
 
     private static bool IsBelow(string path, string directory) =>
         path.Length > directory.Length && path[directory.Length] == '/' && path.StartsWith(directory, StringComparison.Ordinal);

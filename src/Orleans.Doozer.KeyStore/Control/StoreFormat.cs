@@ -4,52 +4,59 @@ using Orleans.Doozer.Consensus;
 namespace Orleans.Doozer.KeyStore;
 
 /// <summary>
-/// One number for all that nodes must be able to read: the commands of the log and what they do, snapshots, and what nodes say to each other. A change of
-/// these that the last version would not understand, or would carry out otherwise, takes the next number, and waits until the store has come to it.
+/// A single version number for everything that nodes must be able to read: log commands and their semantics, snapshots, and
+/// peer messages. A change that the previous version would not understand, or would execute differently, gets the next number
+/// and stays disabled until the store reaches it.
 /// </summary>
 /// <remarks>
-/// Each node writes what it reads to <c>/ctl/node/ID/format</c>. The lowest number among the members is the store's: it rises when the last of them runs the
-/// new version, and never falls, because the log refuses a member that reads less (<see cref="ControlRules"/>). So all nodes know it from the log alone, and
-/// at the same slot.
+/// Each node records the newest format that it reads in <c>/ctl/node/ID/format</c>. The store's format is the minimum over all
+/// members. It rises when the last member is upgraded, and never falls, because the log rejects a member with an older format
+/// (<see cref="ControlRules"/>). All nodes therefore derive it from the log alone, at the same slot.
 /// </remarks>
 public static class StoreFormat
 {
     /// <summary>The format of commands and snapshots in migrated data. It is read but never written.</summary>
     public const int Legacy = 1;
 
-    /// <summary>What every version reads, also those whose nodes wrote no number yet.</summary>
+    /// <summary>The format that every version reads, including versions that do not record a format.</summary>
     public const int First = 2;
 
-    /// <summary>From here on batches have a time, commands may have an author, and snapshots keep both.</summary>
+    /// <summary>The first format in which batches have a time, commands may have an author, and snapshots keep both.</summary>
     public const int Stamps = 3;
 
-    /// <summary>From here on a leader to whom nothing happens may speak less often (<see cref="Heartbeat.RestMs"/>). It came with the same version.</summary>
+    /// <summary>
+    /// The first format in which an idle leader may send heartbeats less often (<see cref="Heartbeat.RestMs"/>). It was
+    /// introduced together with <see cref="Stamps"/>.
+    /// </summary>
     public const int Rests = Stamps;
 
     /// <summary>From here on a leader may rebalance votes and transfer leadership
     /// (<see cref="Heartbeat.OffersLeadership"/>).</summary>
     public const int Placement = 4;
 
-    /// <summary>What this version reads.</summary>
+    /// <summary>The newest format that this version reads.</summary>
     public const int Newest = Placement;
 
     /// <summary>The name of the file below <c>/ctl/node/ID</c>.</summary>
     public const string FileName = NodeFileNames.Format;
 
-    /// <summary>What all members of a store can read, and so the newest that may be written.</summary>
+    /// <summary>
+    /// Returns the newest format that all members of a store can read, which is the newest that may be written.
+    /// </summary>
     public static int Of(StoreView view) => ControlFiles.Nodes(view).Where(node => ControlFiles.Address(view, node) is not null)
         .Select(node => Of(view, node)).DefaultIfEmpty(First).Min();
 
-    /// <summary>What a node says that it reads.</summary>
+    /// <summary>Returns the newest format that a node reports it can read.</summary>
     internal static int Of(StoreView view, NodeId node) => Parse(ControlFiles.Text(view, ControlFiles.NodeFile(node, FileName)));
 
-    /// <summary>Reads such a file.</summary>
-    public static int Parse(string? text) => int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var format) ? format : First;
+    /// <summary>Parses a node's format file. Missing or invalid text means <see cref="First"/>.</summary>
+    public static int Parse(string? text) =>
+        int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var format) ? format : First;
 
-    /// <summary>Refuses a store that may hold what a program cannot read.</summary>
-    /// <param name="format">The store's.</param>
-    /// <param name="newest">What the program reads.</param>
-    /// <exception cref="NewerStoreException">It may.</exception>
+    /// <summary>
+    /// Rejects a store whose <paramref name="format"/> is above <paramref name="newest"/>, the newest that this version reads.
+    /// </summary>
+    /// <exception cref="NewerStoreException">The store may contain data that this version cannot read.</exception>
     public static void RequireReadable(int format, int newest = Newest)
     {
         if (format > newest)
@@ -62,5 +69,5 @@ public static class StoreFormat
     }
 }
 
-/// <summary>This version is too old for the store. Nothing is wrong with either.</summary>
+/// <summary>This version is too old for the store. The data is not damaged.</summary>
 public sealed class NewerStoreException(string message) : Exception(message);

@@ -1,13 +1,13 @@
 namespace Orleans.Doozer.KeyStore;
 
 /// <summary>
-/// The newest state of a store and its last revisions, each with the change that made it. One thread writes, any number read without a
-/// lock.
+/// A store's current state and its recent revisions, each with the change that created it. One thread writes, and any number of
+/// threads read without a lock.
 /// </summary>
 /// <remarks>
-/// The worst that a race of a reader with the writer can do is to tell it "too late" a moment early. The head is published after the
-/// records below it. Every <c>stride</c> revisions the whole state is kept; another is made from the nearest one that is there, forward or
-/// backward. The ring is longer by a stride, so that what a slot writes leaves alone what is still kept.
+/// At worst, a reader that races with the writer gets "too late" slightly early. The head is published after the records below
+/// it. A full state is kept every <c>stride</c> revisions; other states are rebuilt forward or backward from the nearest
+/// available one. The ring has one extra stride, so that a slot's writes do not overwrite retained records.
 /// </remarks>
 public sealed class History
 {
@@ -19,7 +19,7 @@ public sealed class History
     private StoreView _current;
     private StoreView? _rebuilt;
     private long _head;
-    private long _floor;        // revisions up to here are kept no longer
+    private long _floor;        // revisions up to this one are no longer retained
     private long _written;      // the writer's own head: a slot's revisions become visible together
 
     internal History(StoreView start, StateMachineOptions options)
@@ -37,20 +37,26 @@ public sealed class History
     /// <summary>The newest revision.</summary>
     public Revision Head => new(Volatile.Read(ref _head));
 
-    /// <summary>The oldest revision whose changes are kept. A watch from before it is too late. After a start from a snapshot it
-    /// is the revision after the snapshot's. It is still to come in a store without changes, and when more than
-    /// <see cref="StateMachineOptions.HistoryBytes"/> of the log changed nothing.</summary>
+    /// <summary>
+    /// Gets the oldest revision whose changes are retained. A watch from an earlier one is too late. After a start from a
+    /// snapshot, it is the revision after the snapshot's. It is a future revision if the store has no changes, or if more than
+    /// <see cref="StateMachineOptions.HistoryBytes"/> of the log changed nothing.
+    /// </summary>
     public Revision Oldest => new(OldestAt(Volatile.Read(ref _floor)));
 
-    /// <summary>The newest state. It is published after <see cref="Head"/>: what it shows can be found here.</summary>
+    /// <summary>
+    /// Gets the newest state. It is published after <see cref="Head"/>, so the history contains every revision that it shows.
+    /// </summary>
     internal StoreView Current => Volatile.Read(ref _current);
 
-    /// <summary>The bytes of all commands so far, also of those that were refused.</summary>
+    /// <summary>Gets the total size of all commands so far, including rejected ones.</summary>
     internal long LogBytes { get; private set; }
 
-    /// <summary>The store exactly as it was at a revision; false when that is no longer kept, or still to come. An old state may have
-    /// to be made from up to half of <see cref="StateMachineOptions.WholeStateRevisions"/> changes; the last one that was made is kept, so that
-    /// reading on in it, or forward from it, costs less.</summary>
+    /// <summary>
+    /// Gets the state at a revision, or returns false if the revision is no longer retained or is in the future. Rebuilding an
+    /// old state replays up to half of <see cref="StateMachineOptions.WholeStateRevisions"/> changes. The last rebuilt state is
+    /// cached, which speeds up further reads at or after its revision.
+    /// </summary>
     public bool TryGetView(Revision revision, [System.Diagnostics.CodeAnalysis.NotNullWhen(true)] out StoreView? view)
     {
         var current = Current;
@@ -60,9 +66,10 @@ public sealed class History
         return view is not null;
     }
 
-    /// <summary>The changes from a revision on, at most about <paramref name="limit"/>.</summary>
-    /// <param name="from">The first revision; 0 or less is 1, as in Doozer.</param>
-    /// <param name="limit">How many changes at most; the changes of one revision stay together, so there may be more.</param>
+    /// <summary>
+    /// Reads at most <paramref name="limit"/> changes starting at revision <paramref name="from"/>. As in Doozer, a revision of
+    /// 0 or less means 1.
+    /// </summary>
     public HistoryPage Read(Revision from, int limit)
     {
         var events = new List<DoozerEvent>();
@@ -71,15 +78,19 @@ public sealed class History
         return new(tooLate, events, next);
     }
 
-    /// <summary>Which files were changed from a revision on: all that is asked of most changes, and without an object for each.</summary>
-    /// <param name="from">The first revision; 0 or less is 1.</param>
-    /// <param name="limit">How many changes at most.</param>
-    /// <param name="changes">They are added here in order.</param>
-    /// <returns>Whether the first revision is no longer kept, and then nothing was added; and where to go on.</returns>
-    public (bool TooLate, Revision Next) ReadPaths(Revision from, int limit, ICollection<(Revision Revision, string Path)> changes) =>
+    /// <summary>
+    /// Reads the paths changed from a revision on, without allocating per change. Most callers need only the paths.
+    /// </summary>
+    /// <param name="from">The first revision; 0 or less means 1.</param>
+    /// <param name="limit">The maximum number of changes.</param>
+    /// <param name="changes">Receives the changes in order.</param>
+    /// <returns>Whether the first revision is no longer retained (nothing is added then), and the revision to resume
+    /// at.</returns>
+    public (bool TooLate, Revision Next) ReadPaths(
+        Revision from, int limit, ICollection<(Revision Revision, string Path)> changes) =>
         Scan(from, limit, changes, static record => (record.Revision, record.Path));
 
-    /// <summary>A command of so many bytes is applied, or refused.</summary>
+    /// <summary>Counts the size of a command, whether it is applied or rejected.</summary>
     internal void Count(int bytes) => LogBytes += bytes;
 
     /// <summary>Adds a revision.</summary>
@@ -92,7 +103,7 @@ public sealed class History
         return isWhole;
     }
 
-    /// <summary>The newest state was also left by a later slot.</summary>
+    /// <summary>Advances the newest state's position to a later slot that changed nothing.</summary>
     internal void MoveHead(StoreView view)
     {
         if (_ring[_written] is { } record)
@@ -109,7 +120,7 @@ public sealed class History
             floor++;
         }
 
-        // A reader takes the floor before the head: with a new floor it has the head that goes with it.
+        // Readers read the floor before the head, so a reader that sees the new floor also sees the matching head.
         Volatile.Write(ref _head, _written);
         Volatile.Write(ref _floor, floor);
         Volatile.Write(ref _current, view);
@@ -118,7 +129,7 @@ public sealed class History
             _ring.Remove(++forgotten);
         }
 
-        // It would keep every value alive that was replaced since.
+        // An expired cached state would keep alive every value that was replaced since.
         if (Volatile.Read(ref _rebuilt)?.Revision.Value <= floor)
         {
             Volatile.Write(ref _rebuilt, null);
@@ -140,7 +151,8 @@ public sealed class History
         {
             if (_ring[next] is not { } record)
             {
-                // The writer went round the ring meanwhile. What was read is right; the next call says that it is too late.
+                // The writer overwrote this record meanwhile. The records read so far are valid; the next call reports "too
+                // late".
                 return (next == first, new(next));
             }
 
@@ -170,13 +182,15 @@ public sealed class History
             view = isEarlier ? change.ApplyTo(view) : change.UndoIn(view);
         }
 
-        // What was the head when it was made may have been left by more slots since.
+        // The source state may have been the head, whose position later slots without changes have advanced since.
         view = view.Position == wanted.Position ? view : view.MoveTo(wanted.Position);
         Volatile.Write(ref _rebuilt, view);
         return view;
     }
 
-    /// <summary>The state at a revision or at the nearest one where it is at hand; null when the writer went round the ring meanwhile.</summary>
+    /// <summary>
+    /// Finds the available state nearest to a revision, or null if the writer overwrote the records meanwhile.
+    /// </summary>
     private StoreView? FindNear(long revision)
     {
         var current = Current;

@@ -3,15 +3,15 @@ using Orleans.Doozer.Consensus;
 namespace Orleans.Doozer.KeyStore;
 
 /// <summary>
-/// One kept revision: the change that made it, and now and then the whole state after it. The state is kept at few of them: the tree nodes
-/// of the others are garbage as soon as the next write has replaced them.
+/// One retained revision: the change that created it and, occasionally, the full state after it. Few records keep the state, so
+/// that most tree nodes become garbage as soon as a write replaces them.
 /// </summary>
-/// <param name="Kind">What happened.</param>
-/// <param name="Path">To which file.</param>
-/// <param name="File">The file after it; none when it is gone, or was never there.</param>
-/// <param name="Previous">The file before it; none when there was none.</param>
+/// <param name="Kind">The kind of change.</param>
+/// <param name="Path">The path of the changed file.</param>
+/// <param name="File">The file after the change, or none if it does not exist.</param>
+/// <param name="Previous">The file before the change, or none if it did not exist.</param>
 /// <param name="Revision">The revision.</param>
-/// <param name="Position">The last slot that left this state.</param>
+/// <param name="Position">The last slot after which the store had this state.</param>
 internal record HistoryRecord(
     DoozerEventKind Kind, string Path, StoredFile File, StoredFile Previous, Revision Revision, Slot Position)
 {
@@ -21,22 +21,27 @@ internal record HistoryRecord(
     /// <summary>The bytes of the log up to it (<see cref="History.LogBytes"/>).</summary>
     public long LogBytes { get; init; }
 
-    /// <summary>When it happened, and who did it.</summary>
+    /// <summary>Gets the time and author of the change.</summary>
     public virtual Stamp Stamp => File.Stamp;
 
     public DoozerEvent ToEvent(AuthorNames authors) =>
-        new(Kind, Path, File.Value, Revision, Previous.At(Path, authors)) { TimeMs = Stamp.TimeMs, Author = authors.Find(Stamp, Revision) };
+        new(Kind, Path, File.Value, Revision, Previous.At(Path, authors))
+        {
+            TimeMs = Stamp.TimeMs,
+            Author = authors.Find(Stamp, Revision),
+        };
 
     /// <summary>The record of a state whose change is not known.</summary>
     public static HistoryRecord Start(StoreView view) =>
         new(DoozerEventKind.Nop, DoozerPath.Root, default, default, view.Revision, view.Position) { Whole = view };
 
-    /// <summary>The state after this revision from the one before it: how it is made, and how it is made again.</summary>
-    /// <param name="before">The state before.</param>
-    /// <param name="edit">What this is published with (<see cref="NameMap"/>); 0 when <paramref name="before"/> may be known to others.</param>
+    /// <summary>
+    /// Applies this change to the preceding state, both originally and in a rebuild. <paramref name="edit"/> is the edit number
+    /// (see <see cref="NameMap"/>), and must be 0 if <paramref name="before"/> may be shared.
+    /// </summary>
     public StoreView ApplyTo(StoreView before, uint edit = 0) => Replace(before, Previous, File, Revision, edit);
 
-    /// <summary>The state before this revision from the one after it, but for the slot that it was in.</summary>
+    /// <summary>Reverts this change. The result is the preceding state, except for its position.</summary>
     public StoreView UndoIn(StoreView after) => Replace(after, File, Previous, new(Revision.Value - 1), edit: 0);
 
     private StoreView Replace(StoreView view, StoredFile old, StoredFile file, Revision revision, uint edit)
@@ -51,7 +56,7 @@ internal record HistoryRecord(
     private long Size(StoredFile file) => file.Exists ? Path.Length + file.Length : 0;
 }
 
-/// <summary>A change that leaves no file, which would have the stamp.</summary>
+/// <summary>A change that leaves no file to hold the stamp, so the record holds it.</summary>
 internal sealed record FilelessRecord(
     DoozerEventKind Kind, string Path, StoredFile Previous, Revision Revision, Slot Position, Stamp Changed)
     : HistoryRecord(Kind, Path, default, Previous, Revision, Position)

@@ -1,8 +1,8 @@
 namespace Orleans.Doozer.KeyStore;
 
 /// <summary>
-/// The records of the last revisions, in one array that is filled in turn. One thread writes, any number read without a lock: a record never
-/// changes, and its revision tells a reader whether the place was used again.
+/// A ring buffer of the latest revisions' records. One thread writes, and any number read without a lock: a record is
+/// immutable, and its revision shows a reader whether the array element was reused.
 /// </summary>
 internal sealed class HistoryRing(long limit)
 {
@@ -10,13 +10,15 @@ internal sealed class HistoryRing(long limit)
 
     private HistoryRecord?[] _records = new HistoryRecord?[Math.Min(FirstLength, limit)];
 
-    /// <summary>The record of a revision; null when it is not here, or no more.</summary>
+    /// <summary>Gets the record of a revision, or null if the ring does not contain it.</summary>
     public HistoryRecord? this[long revision] =>
-        revision >= 0 && Volatile.Read(ref PlaceOf(Volatile.Read(ref _records), revision)) is { } record && record.Revision.Value == revision
+        revision >= 0
+            && Volatile.Read(ref PlaceOf(Volatile.Read(ref _records), revision)) is { } record
+            && record.Revision.Value == revision
             ? record
             : null;
 
-    /// <summary>Puts a record in its place, also over another of the same revision.</summary>
+    /// <summary>Stores a record, replacing any record of the same revision.</summary>
     public void Put(HistoryRecord record)
     {
         var revision = record.Revision.Value;
@@ -28,7 +30,7 @@ internal sealed class HistoryRing(long limit)
         Volatile.Write(ref PlaceOf(_records, revision), record);
     }
 
-    /// <summary>Lets go of a record, if its place was not used again.</summary>
+    /// <summary>Removes a record, unless its array element was reused.</summary>
     public void Remove(long revision)
     {
         if (this[revision] is not null)

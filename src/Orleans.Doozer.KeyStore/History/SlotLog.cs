@@ -2,21 +2,23 @@ using Orleans.Doozer.Consensus;
 
 namespace Orleans.Doozer.KeyStore;
 
-/// <summary>What was the state after a slot, in pointers: enough to make a snapshot of that slot later.</summary>
+/// <summary>References to the state after a slot, which suffice to create a snapshot of that slot later.</summary>
 /// <param name="View">The files.</param>
 /// <param name="TimeMs">The store's time.</param>
-/// <param name="Authors">The numbers of authors.</param>
+/// <param name="Authors">The author ids.</param>
 /// <param name="ChainHash">The hash over the log.</param>
 /// <param name="Requests">The remembered requests.</param>
-/// <param name="LogBytes">The bytes of all commands since this node began: of two slots, the difference lies between them.</param>
-internal readonly record struct SlotState(StoreView View, long TimeMs, AuthorNames Authors, ulong ChainHash, RequestWindow Requests, long LogBytes)
+/// <param name="LogBytes">The total size of all commands since this node started. Only differences are meaningful.</param>
+internal readonly record struct SlotState(
+    StoreView View, long TimeMs, AuthorNames Authors, ulong ChainHash, RequestWindow Requests, long LogBytes)
 {
     public Slot Slot => View.Position;
 }
 
 /// <summary>
-/// The states after some slots, from a base on: one is kept when so many revisions, slots or bytes came since the one before, until
-/// nobody will ask for it. The newest state is there too; unless its turn has come, the next one takes its place.
+/// The states after selected slots, starting at a base. A state is retained when enough revisions, slots or bytes separate it
+/// from the previous one, until it is released. The newest state is always present, but the next one replaces it unless it
+/// qualifies for retention.
 /// </summary>
 internal sealed class SlotLog
 {
@@ -33,13 +35,13 @@ internal sealed class SlotLog
         _states.Add(first);
     }
 
-    /// <summary>The base.</summary>
+    /// <summary>Gets the base slot.</summary>
     public Slot First { get; private set; }
 
-    /// <summary>The revision after it.</summary>
+    /// <summary>Gets the revision after the base slot.</summary>
     public Revision FirstRevision { get; private set; }
 
-    /// <summary>And the bytes up to it.</summary>
+    /// <summary>Gets the size of the log up to the base slot.</summary>
     public long FirstBytes { get; private set; }
 
     /// <summary>The newest slot.</summary>
@@ -77,7 +79,7 @@ internal sealed class SlotLog
     /// <summary>Replaces the newest state by another of the same slot.</summary>
     public void Replace(SlotState state) => _states[^1] = state;
 
-    /// <summary>The first state that is kept for good after a slot.</summary>
+    /// <summary>Finds the first retained state after a slot, ignoring a newest state that will be replaced.</summary>
     public bool TryFindKeptAfter(Slot slot, out SlotState state)
     {
         var index = FindUpTo(slot) + 1;
@@ -96,14 +98,14 @@ internal sealed class SlotLog
         }
     }
 
-    /// <summary>Lets go of the states before the newest one up to <paramref name="slot"/>; the base stays where it is.</summary>
+    /// <summary>Releases the states before the newest one up to <paramref name="slot"/>. The base does not move.</summary>
     public void Release(Slot slot)
     {
         _states.RemoveRange(0, Math.Max(FindUpTo(slot), 0));
         _newestIsKept |= _states.Count == 1;
     }
 
-    /// <summary>The newest of the states after <paramref name="slot"/> or an earlier one; -1 when all are later.</summary>
+    /// <summary>Returns the index of the newest state at or before <paramref name="slot"/>, or -1 if all are later.</summary>
     private int FindUpTo(Slot slot)
     {
         var (low, high) = (0, _states.Count);

@@ -4,28 +4,31 @@ using Orleans.Doozer.Grains;
 namespace Orleans.Doozer.KeyStore;
 
 /// <summary>
-/// The time of the leases, in the leader's memory. To prolong one costs neither a log entry nor a disk write, only a round to a majority, which
-/// all requests that wait share. The rules that keep a lock from having two holders:
+/// Tracks lease deadlines in the leader's memory. A renewal needs no log entry or disk write, only one round trip to a
+/// majority, which all waiting requests share. These rules keep a lock from having two holders:
 /// <list type="bullet">
-/// <item>A lease is prolonged only once a majority has confirmed, after the request came, that this node still leads: so a later leader began after
-/// it, and gives more.</item>
-/// <item>A new leader gives each lease its full time again. Before that it decides all slots in which a leader before it may have proposed an end,
-/// and applies them.</item>
-/// <item>From the moment when its end is proposed a lease is not prolonged any more.</item>
-/// <item>While this node stood still nobody could prolong anything: of that time only <see cref="StandstillMs"/> count. So a node that is always late ends its
-/// leases later, and not never.</item>
-/// <item>While its clock stood still, and it did not, leases were prolonged from too early a time: nothing counts of what the clock then makes up for.</item>
+/// <item>A lease is renewed only after a majority confirms, after the request arrived, that this node still leads. Any later
+/// leader therefore starts after the request and sets a later deadline.</item>
+/// <item>A new leader restarts every lease's full TTL. Before that, it decides and applies all slots in which an earlier leader
+/// may have proposed an expiry.</item>
+/// <item>A lease is not renewed once its expiry has been proposed.</item>
+/// <item>No client can renew while this node is paused, so only <see cref="StandstillMs"/> of a pause counts. A node that is
+/// always late thus expires leases late, but does expire them.</item>
+/// <item>If the clock stops while the node keeps running, renewals start from too early a time. None of the clock's subsequent
+/// jump counts.</item>
 /// </list>
 /// </summary>
 internal sealed class LeaseKeeper(NodeId self)
 {
-    /// <summary>A leader ticks at least so often, however seldom it speaks.</summary>
+    /// <summary>The maximum tick interval of a leader with leases, regardless of its heartbeat interval.</summary>
     public const long TickMs = 75;
 
-    /// <summary>After a longer pause than this the node, or its machine, stood still.</summary>
+    /// <summary>A longer gap between inputs means that the node or its machine was paused.</summary>
     private const long StandstillMs = 2 * TickMs;
 
-    /// <summary>Files that vanish in one batch, about: other writes wait for some milliseconds.</summary>
+    /// <summary>
+    /// The approximate limit of ephemeral files deleted in one batch, which delays other writes by a few milliseconds.
+    /// </summary>
     private const int FilesPerBatch = 1_000;
 
     private readonly PriorityQueue<LeaseId, long> _queue = new();
@@ -38,13 +41,15 @@ internal sealed class LeaseKeeper(NodeId self)
     private long _stoodStillMs;
     private bool _isClockStopped;
 
-    /// <summary>The round that is under way, or the last one: every heartbeat carries it.</summary>
+    /// <summary>Gets the current or most recent confirmation round, which every heartbeat carries.</summary>
     public long Round { get; private set; }
 
-    /// <summary>This node leads. Up to <paramref name="recovered"/> leaders before it may have proposed something.</summary>
+    /// <summary>
+    /// Starts a leadership term. Earlier leaders may have proposed in the slots up to <paramref name="recovered"/>.
+    /// </summary>
     public void Begin(Slot recovered, long nowMs) => (_recovered, _isReady, _seenMs) = (recovered, false, nowMs);
 
-    /// <summary>The lead is lost.</summary>
+    /// <summary>Fails the pending requests and clears the deadlines, because this node lost leadership.</summary>
     public void Forget(Effects effects)
     {
         foreach (var (token, _) in _asking.Concat(_waiting))
@@ -58,7 +63,7 @@ internal sealed class LeaseKeeper(NodeId self)
         (_recovered, _isReady) = (null, false);
     }
 
-    /// <summary>Takes a request. It is answered at once if it only looks.</summary>
+    /// <summary>Submits a request. One that only queries the TTL is answered immediately once the leader is ready.</summary>
     public void Add(long token, LeaseRequest request, LeaseTable leases, long nowMs, Effects effects)
     {
         if (_recovered is null)
@@ -75,7 +80,9 @@ internal sealed class LeaseKeeper(NodeId self)
         }
     }
 
-    /// <summary>Slots were applied. New leases begin to count.</summary>
+    /// <summary>
+    /// Starts the TTL of the leases granted in newly applied slots, or of all leases when recovery completes.
+    /// </summary>
     public void Applied(Slot applied, LeaseTable leases, long nowMs)
     {
         if (!_isReady && applied >= _recovered)
@@ -94,8 +101,8 @@ internal sealed class LeaseKeeper(NodeId self)
         leases.Granted.Clear();
     }
 
-    /// <summary>Begins a round if somebody waits and none is under way.</summary>
-    /// <returns>Whether a heartbeat must leave now.</returns>
+    /// <summary>Starts a round if requests are waiting and none is in progress.</summary>
+    /// <returns>Whether a heartbeat must be sent now.</returns>
     public bool TryStart()
     {
         if (!_isReady || _waiting.Count == 0 || _asking.Count > 0)
@@ -110,7 +117,7 @@ internal sealed class LeaseKeeper(NodeId self)
         return true;
     }
 
-    /// <summary>A node follows this leader still, and said so in answer to a round.</summary>
+    /// <summary>Records a node's confirmation, in reply to a round, that it still follows this leader.</summary>
     public void Heard(NodeId from, long round)
     {
         if (round == Round)
@@ -119,7 +126,7 @@ internal sealed class LeaseKeeper(NodeId self)
         }
     }
 
-    /// <summary>Ends the round when a majority has answered.</summary>
+    /// <summary>Completes the round once a majority has replied.</summary>
     public void Complete(IReadOnlyList<VotingConfiguration> configurations, LeaseTable leases, long nowMs, Effects effects)
     {
         if (_asking.Count == 0 || !configurations.All(configuration => configuration.IsQuorum(_confirmed.Contains)))
@@ -135,14 +142,15 @@ internal sealed class LeaseKeeper(NodeId self)
         _asking.Clear();
     }
 
-    /// <summary>Lets time pass.</summary>
-    /// <returns>The commands that end leases whose time is over, as many as fit into a batch.</returns>
+    /// <summary>Advances time.</summary>
+    /// <returns>The commands that delete expired leases, limited to one batch.</returns>
     public IReadOnlyList<Command> Tick(LeaseTable leases, bool mayEnd, long nowMs)
     {
         _isClockStopped |= nowMs == _seenMs;
         Clock(nowMs);
         var ends = new List<Command>();
-        for (var files = 0; mayEnd && files < FilesPerBatch && _queue.TryPeek(out var id, out var dueMs) && dueMs <= Clock(nowMs);)
+        var files = 0;
+        while (mayEnd && files < FilesPerBatch && _queue.TryPeek(out var id, out var dueMs) && dueMs <= Clock(nowMs))
         {
             _queue.Dequeue();
             if (leases.Find(id) is not { IsEnding: false } lease)
@@ -152,7 +160,7 @@ internal sealed class LeaseKeeper(NodeId self)
 
             if (lease.DueMs > dueMs)
             {
-                // It was prolonged since.
+                // The lease was renewed after it was queued.
                 _queue.Enqueue(id, lease.DueMs);
                 continue;
             }
@@ -165,7 +173,9 @@ internal sealed class LeaseKeeper(NodeId self)
         return ends;
     }
 
-    /// <summary>The first input after a standstill may be any, not a tick: it must not count that time either.</summary>
+    /// <summary>
+    /// Returns the time with pauses excluded. Every input uses it, because the first one after a pause may not be a tick.
+    /// </summary>
     private long Clock(long nowMs)
     {
         var passedMs = nowMs - _seenMs;

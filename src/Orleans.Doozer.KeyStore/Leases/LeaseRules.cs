@@ -1,9 +1,11 @@
 namespace Orleans.Doozer.KeyStore;
 
-/// <summary>What may be bound to a lease.</summary>
+/// <summary>The rules for writing lease files and attaching files to leases.</summary>
 internal static class LeaseRules
 {
-    /// <summary>How many files may be bound to one lease: 10,000. They vanish in one step, for which all writes wait.</summary>
+    /// <summary>
+    /// The maximum number of files attached to one lease. They are deleted in one step, which blocks all writes.
+    /// </summary>
     public const int MaxFiles = 10_000;
 
     /// <summary>Whether the leases allow a file to be written.</summary>
@@ -11,13 +13,13 @@ internal static class LeaseRules
     {
         if (LeaseId.IsBelowDirectory(path))
         {
-            // Anything else there would be a lease that nobody can end.
+            // Any other file in this directory would be a lease that can never be revoked.
             return !LeaseId.TryParsePath(path, out _) ? DoozerErrorCode.BadPath
                 : !write.Lease.IsNone || !LeaseFile.TryReadTime(write.Value.Span, out _) ? DoozerErrorCode.BadLease
                 : DoozerErrorCode.None;
         }
 
-        // In the view: it may have been granted by the same transaction.
+        // The lease is looked up in the view, because the same transaction may have granted it.
         return write.Lease.IsNone ? DoozerErrorCode.None
             : !view.Get(write.Lease.Path).Revision.IsFile ? DoozerErrorCode.LeaseEnded
             : leases.CountFiles(write.Lease) >= MaxFiles ? DoozerErrorCode.LimitExceeded

@@ -1,26 +1,28 @@
 namespace Orleans.Doozer.KeyStore;
 
-/// <summary>Which leases there are and which files are bound to each: found again from the files of a snapshot, so it is no state of its own.</summary>
+/// <summary>
+/// An index of the leases and their attached files. It is rebuilt from a snapshot's files, so it is derived state.
+/// </summary>
 internal sealed class LeaseTable
 {
     private readonly Dictionary<LeaseId, Lease> _leases = [];       // only ever looked up by key
 
-    /// <summary>The leases that were granted, or got another time, since somebody last emptied this.</summary>
+    /// <summary>Gets the leases that were granted or given a new TTL since this list was last cleared.</summary>
     public List<LeaseId> Granted { get; } = [];
 
-    /// <summary>All of them, in no order that means anything.</summary>
+    /// <summary>Gets all leases, in unspecified order.</summary>
     public IEnumerable<LeaseId> All => _leases.Keys;
 
-    /// <summary>A lease that has not ended.</summary>
+    /// <summary>Finds a live lease.</summary>
     public Lease? Find(LeaseId id) => _leases.GetValueOrDefault(id);
 
-    /// <summary>How many files are bound to it.</summary>
+    /// <summary>Counts the files attached to a lease.</summary>
     public int CountFiles(LeaseId id) => Find(id)?.Files.Count ?? 0;
 
-    /// <summary>Takes a file of a snapshot.</summary>
+    /// <summary>Indexes a file from a snapshot.</summary>
     public void Add(string path, StoredFile file) => Replace(path, default, file);
 
-    /// <summary>Takes a change.</summary>
+    /// <summary>Updates the index for a change.</summary>
     public void Apply(HistoryRecord change) => Replace(change.Path, change.Previous, change.File);
 
     private void Replace(string path, StoredFile before, StoredFile after)
@@ -61,21 +63,24 @@ internal sealed class LeaseTable
     }
 }
 
-/// <summary>A lease that has not ended.</summary>
+/// <summary>A live lease.</summary>
 internal sealed class Lease
 {
-    /// <summary>For how long it is given, each time.</summary>
+    /// <summary>Gets or sets the TTL.</summary>
     public int TimeMs { get; set; }
 
-    /// <summary>Of its file.</summary>
+    /// <summary>Gets or sets the revision of the lease's file.</summary>
     public Revision Revision { get; set; }
 
-    /// <summary>What is bound to it, in byte order: all nodes delete in the same order.</summary>
+    /// <summary>Gets the attached files in byte order, so that all nodes delete them in the same order.</summary>
     public SortedSet<string> Files { get; } = new(StringComparer.Ordinal);
 
-    /// <summary>When it ends unless it is prolonged, by the leader's clock; the two are the leader's notes (<see cref="LeaseKeeper"/>).</summary>
+    /// <summary>
+    /// Gets or sets the expiry time on the leader's clock. This and <see cref="IsEnding"/> are local to the leader
+    /// (<see cref="LeaseKeeper"/>) and are not replicated.
+    /// </summary>
     public long DueMs { get; set; }
 
-    /// <summary>Whether its end is proposed.</summary>
+    /// <summary>Gets or sets whether the expiry has been proposed.</summary>
     public bool IsEnding { get; set; }
 }

@@ -3,13 +3,13 @@ using Orleans.Doozer.Consensus;
 namespace Orleans.Doozer.KeyStore;
 
 /// <summary>
-/// Decides when a leader's next batch begins. Each costs the nodes much the same, whether it holds one command or a hundred, so it is worth waiting
-/// until commands have come together; but while one is on the disks, the processors have time for another. So:
+/// Decides when a leader starts its next batch. A batch costs about the same with one command as with a hundred, so it pays to
+/// wait for more. However, while one batch is being written to disk, the CPUs are free for another. The rules are:
 /// <list type="bullet">
-/// <item>The clients of a batch that was applied come back with their next writes within about twice the time that it took: those of other nodes
-/// have a longer way. The next one waits until most of them are here, but no longer than that. If they stay away, those of the next batches are not
-/// waited for, of ever more batches until some come back in time.</item>
-/// <item>Beside a batch that is under way another begins when it holds at least half as many commands.</item>
+/// <item>The clients of an applied batch send their next writes within about twice the batch's duration, since clients of other
+/// nodes have a longer route. The next batch waits for most of them, but no longer than that. If they do not return, the leader
+/// skips the wait for a growing number of batches, until clients return in time.</item>
+/// <item>A batch starts while others are in flight if it holds at least half as many commands.</item>
 /// </list>
 /// A single client never waits.
 /// </summary>
@@ -25,14 +25,14 @@ internal sealed class BatchPace
     private int _answered;
     private int _expected;
 
-    // Clients who did not come back are not waited for after the next batches: after one, then three, seven...
+    // When clients do not return, the wait is skipped for the next 1, 3, 7, ... batches.
     private int _batchesWithoutWait;
     private int _batchesLeft;
 
-    /// <summary>When the next batch begins, whoever is missing; null when nobody is on the way.</summary>
+    /// <summary>Gets the deadline for the next batch, or null if no clients are expected.</summary>
     public long? DueMs { get; private set; }
 
-    /// <summary>A batch of so many commands is proposed.</summary>
+    /// <summary>Records that a batch was proposed.</summary>
     public void Began(Slot slot, int commands, long nowMs)
     {
         if (DueMs is { } dueMs)
@@ -46,10 +46,10 @@ internal sealed class BatchPace
         (_answered, _expected, DueMs) = (0, 0, null);
     }
 
-    /// <summary>All slots up to one are applied, also such as others decided: the clients of their batches are about to be answered.</summary>
-    /// <param name="slot">The last slot.</param>
-    /// <param name="waiting">How many commands wait already.</param>
-    /// <param name="nowMs">The time.</param>
+    /// <summary>
+    /// Records that all slots up to <paramref name="slot"/> are applied, including any that other leaders decided, so their
+    /// clients are about to get replies. <paramref name="waiting"/> is the number of commands already queued.
+    /// </summary>
     public void Applied(Slot slot, int waiting, long nowMs)
     {
         while (_underWay.TryPeek(out var batch) && batch.Slot <= slot)
@@ -64,13 +64,13 @@ internal sealed class BatchPace
 
             _answered += batch.Commands;
 
-            // With a half there are fewer writes, with seven eighths no more.
+            // Waiting for 50% lowers throughput, and waiting for 87.5% does not raise it.
             _expected = (int)((_answered + (long)waiting) * 3 / 4);
             DueMs = Math.Min(DueMs ?? long.MaxValue, nowMs + Math.Min(2 * (nowMs - batch.BeganMs), LongestMs));
         }
     }
 
-    /// <summary>The lead is lost: of what is under way nothing more is told here.</summary>
+    /// <summary>Discards the batches in flight, because this node lost leadership and will not learn their results.</summary>
     public void Forget()
     {
         _underWay.Clear();

@@ -2,8 +2,10 @@ using Orleans.Doozer.Consensus;
 
 namespace Orleans.Doozer.KeyStore;
 
-/// <summary>Fetches decided slots that this node lacks, one request at a time: from the leader, or, while none is known, from the
-/// voters in turn, which is also how a node that nobody speaks to finds out that it is behind.</summary>
+/// <summary>
+/// Fetches the decided slots that this node lacks, one request at a time. It asks the leader or, if none is known, the voters
+/// in turn. That is also how a node that gets no heartbeats discovers that it is behind.
+/// </summary>
 internal sealed class CatchUp(ConsensusTimes times)
 {
     private bool _snapshotUnderWay;
@@ -19,8 +21,8 @@ internal sealed class CatchUp(ConsensusTimes times)
             return;
         }
 
-        // An answer that does not come may mean that the leader is gone or cut off: the next voter is asked. The leader keeps its
-        // turn among them, for the voters that this node knows may be gone for ever.
+        // A missing reply may mean that the leader failed or is partitioned, so the next voter is asked. The leader stays in
+        // the rotation, because the voters that this node knows may be gone permanently.
         var target = leader;
         if (leader.IsNone || _outstanding)
         {
@@ -34,7 +36,7 @@ internal sealed class CatchUp(ConsensusTimes times)
         }
     }
 
-    /// <summary>Asks a node that is known to have more at once.</summary>
+    /// <summary>Immediately fetches from a node that is known to be ahead.</summary>
     public void Continue(Learner learner, NodeId from, long nowMs, List<Outgoing> outbox)
     {
         if (learner.KnownTo > learner.Applied && !_snapshotUnderWay)
@@ -45,7 +47,7 @@ internal sealed class CatchUp(ConsensusTimes times)
 
     public void Answered() => _outstanding = false;
 
-    /// <summary>Whether a snapshot should be fetched now; then one is under way.</summary>
+    /// <summary>Starts a snapshot transfer. Returns false if one is already in progress.</summary>
     public bool WantSnapshot()
     {
         var want = !_snapshotUnderWay;

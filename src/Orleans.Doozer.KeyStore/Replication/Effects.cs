@@ -2,16 +2,18 @@ using Orleans.Doozer.Consensus;
 
 namespace Orleans.Doozer.KeyStore;
 
-/// <summary>What the inputs of a step ask for. <see cref="ReplicaDriver"/> decides in which order it is carried out.</summary>
+/// <summary>
+/// The actions that a step's inputs require. <see cref="ReplicaDriver"/> decides the order in which they run.
+/// </summary>
 public sealed class Effects
 {
-    /// <summary>For the journal, in order.</summary>
+    /// <summary>Gets the journal writes, in order.</summary>
     public List<JournalWrite> Writes { get; } = [];
 
-    /// <summary>For other nodes, or for this one itself (its own acceptor answers like any other).</summary>
+    /// <summary>Gets the messages to send, including those to this node, whose acceptor replies like any other.</summary>
     public List<Outgoing> Messages { get; } = [];
 
-    /// <summary>Commands whose fate is now known here.</summary>
+    /// <summary>Gets the commands that have completed.</summary>
     public List<CommandCompletion> Completions { get; } = [];
 
     /// <summary>Answers to requests about leases.</summary>
@@ -20,13 +22,15 @@ public sealed class Effects
     /// <summary>Readers that may now read <see cref="StateMachine.Current"/>.</summary>
     public List<long> Reads { get; } = [];
 
-    /// <summary>Whom to fetch a snapshot from, because the log this node needs is gone there; null when it needs none.</summary>
+    /// <summary>Gets or sets the node to fetch a snapshot from because it truncated the needed log, or null.</summary>
     public NodeId? SnapshotFrom { get; set; }
 
-    /// <summary>What should become the base snapshot on disk now; null when none is due.</summary>
+    /// <summary>Gets or sets the state to save as the new base snapshot, or null if none is due.</summary>
     public (CapturedState State, IReadOnlyList<ConfigurationChange> Configurations)? SnapshotDue { get; set; }
 
-    /// <summary>When to call <see cref="Replica.Tick"/> even if nothing comes in; null when its usual time will do.</summary>
+    /// <summary>
+    /// Gets or sets when to call <see cref="Replica.Tick"/> even without input, or null for the regular schedule.
+    /// </summary>
     public long? WakeAtMs { get; set; }
 
     /// <summary>Empties it for the next step.</summary>
@@ -43,34 +47,36 @@ public sealed class Effects
     }
 }
 
-/// <summary>What became of a command.</summary>
+/// <summary>How a command completed.</summary>
 public enum CommandFate
 {
-    /// <summary>It was decided and applied; the outcome says with what result.</summary>
+    /// <summary>The command was decided and applied. The outcome holds its result.</summary>
     Applied,
 
-    /// <summary>It was never proposed: another node leads, or none, or too many wait. It may be tried again freely, after a pause.</summary>
+    /// <summary>
+    /// The command was not proposed, because this node does not lead or its queue is full. A retry after a delay is safe.
+    /// </summary>
     NotProposed,
 
-    /// <summary>It was proposed, and this node lost the lead before it was decided. It may still be decided, or not.</summary>
+    /// <summary>The command was proposed, but this node lost leadership before the decision. It may still be decided.</summary>
     Unknown,
 
     /// <summary>It was not proposed: not all members run a version that can read it.</summary>
     Unreadable,
 
-    /// <summary>It was not proposed: it would give the votes to nodes of which no majority answers.</summary>
+    /// <summary>It was not proposed: a majority of the resulting voters would be unresponsive.</summary>
     LosesQuorum,
 }
 
-/// <summary>The fate of one command.</summary>
-/// <param name="Token">The number under which the host handed it in.</param>
-/// <param name="Fate">What became of it.</param>
+/// <summary>The completion of one command.</summary>
+/// <param name="Token">The token with which the host submitted the command.</param>
+/// <param name="Fate">How the command completed.</param>
 /// <param name="Outcome">Its result, when applied.</param>
 /// <param name="Slot">The slot it was decided in, when applied.</param>
 public readonly record struct CommandCompletion(long Token, CommandFate Fate, CommandOutcome Outcome, Slot Slot);
 
-/// <summary>How the leases of a request stand.</summary>
-/// <param name="Token">The number under which the host handed it in.</param>
-/// <param name="RemainingMs">For each lease the milliseconds that are left, -1 when it has ended; null when this node does not lead, and nothing was
-/// prolonged.</param>
+/// <summary>The reply to a lease request.</summary>
+/// <param name="Token">The token with which the host submitted the request.</param>
+/// <param name="RemainingMs">The remaining milliseconds of each lease, or -1 for one that has expired or was revoked. Null if
+/// this node does not lead, in which case nothing was renewed.</param>
 public readonly record struct LeaseAnswer(long Token, int[]? RemainingMs);

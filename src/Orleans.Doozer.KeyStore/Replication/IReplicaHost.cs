@@ -2,29 +2,37 @@ using Orleans.Doozer.Consensus;
 
 namespace Orleans.Doozer.KeyStore;
 
-/// <summary>Carries out the effects of a step, in the order in which a <see cref="ReplicaDriver"/> calls it. The lists are the driver's: what is
-/// needed later is copied.</summary>
+/// <summary>
+/// Executes a step's effects in the order in which <see cref="ReplicaDriver"/> calls it. The driver owns the lists, so the host
+/// must copy anything that it needs later.
+/// </summary>
 public interface IReplicaHost
 {
-    /// <summary>Sends an answer, or completes a <see cref="JournalRead"/> first. One to this node itself becomes an input of a later step. <see cref="Untrue"/>
-    /// is for the operator.</summary>
+    /// <summary>
+    /// Sends a reply, after completing it if it is a <see cref="JournalRead"/>. A reply to this node becomes an input of a
+    /// later step. An <see cref="Untrue"/> is reported to the operator instead.
+    /// </summary>
     void Reply(PendingReply reply);
 
-    /// <summary>Sends messages to other nodes. Those to this node itself are among them only to be seen: the replica has them.</summary>
+    /// <summary>
+    /// Sends messages to other nodes. Messages to this node are included only for observation; the replica already has them.
+    /// </summary>
     void Send(List<Outgoing> messages);
 
-    /// <summary>Appends writes to the journal, in order, and sends the answers once these and all earlier writes are durable, each
-    /// <see cref="Accepted"/> after it told <see cref="Acceptor.VoteLeaves"/>. A host that cannot
-    /// finish a write must stop the node, never skip it. Both lists may be empty.</summary>
+    /// <summary>
+    /// Appends writes to the journal in order, and sends the replies once these and all earlier writes are durable. The host
+    /// must call <see cref="Acceptor.VoteLeaves"/> before it sends each <see cref="Accepted"/>. If it cannot complete a write,
+    /// it must stop the node, never skip the write. Both lists may be empty.
+    /// </summary>
     void Append(List<JournalWrite> writes, List<PendingReply> replies);
 
-    /// <summary>Tells what became of a command.</summary>
+    /// <summary>Reports the completion of a command.</summary>
     void Complete(CommandCompletion completion);
 
     /// <summary>Answers a request about leases.</summary>
     void Answer(LeaseAnswer answer);
 
-    /// <summary>A reader may now read <see cref="StateMachine.Current"/>.</summary>
+    /// <summary>Notifies a reader that it may now read <see cref="StateMachine.Current"/>.</summary>
     void Release(long reader);
 
     /// <summary>Begins to fetch a snapshot.</summary>
@@ -33,12 +41,12 @@ public interface IReplicaHost
     /// <summary>Begins to save a base snapshot.</summary>
     void SaveSnapshot(CapturedState state, IReadOnlyList<ConfigurationChange> configurations);
 
-    /// <summary>Calls <see cref="Replica.Tick"/> then, even if nothing comes in.</summary>
+    /// <summary>Schedules a call to <see cref="Replica.Tick"/> at the given time, even if no input arrives.</summary>
     void WakeAt(long atMs);
 }
 
-/// <summary>An answer on its way out.</summary>
-/// <param name="Message">What.</param>
-/// <param name="To">For whom.</param>
-/// <param name="Caller">What the host gave with the question.</param>
+/// <summary>A reply to send.</summary>
+/// <param name="Message">The reply.</param>
+/// <param name="To">The destination.</param>
+/// <param name="Caller">The context that the host supplied with the request.</param>
 public readonly record struct PendingReply(Message Message, NodeId To, object? Caller);

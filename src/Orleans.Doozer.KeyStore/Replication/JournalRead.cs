@@ -3,13 +3,15 @@ using Orleans.Doozer.Consensus;
 namespace Orleans.Doozer.KeyStore;
 
 /// <summary>
-/// An answer that its host has to complete, for a node that fetches slots whose batches are not in memory any more. It never leaves the node: the host reads
-/// the decided entries from <paramref name="From"/> on in its journal, without holes, and sends <paramref name="Answer"/> with them.
+/// A reply that the host must complete, for a fetch of slots that are no longer in memory. It is never sent itself: the host
+/// reads consecutive decided entries from its journal, starting at <paramref name="From"/>, and sends them in
+/// <paramref name="Answer"/>.
 /// </summary>
-/// <remarks>Only entries up to the journal's own durable <see cref="DecidedWrite"/> count, read together with it: behind that the journal may still hold
-/// a batch that lost, because the write of the decided one is under way. With none the answer goes without, and is asked for again.</remarks>
+/// <remarks>Only entries up to the journal's durable <see cref="DecidedWrite"/> count, and they must be read together with it.
+/// Beyond that mark, the journal may still hold a losing batch while the decided one is being written. If there are no such
+/// entries, the reply is sent empty and the peer fetches again.</remarks>
 /// <param name="From">The first slot.</param>
-/// <param name="To">The last, at most.</param>
-/// <param name="MaxBytes">About how much; at least one entry.</param>
-/// <param name="Answer">What to send, once the entries are in it.</param>
+/// <param name="To">The last slot that may be included.</param>
+/// <param name="MaxBytes">The approximate size limit, which always allows one entry.</param>
+/// <param name="Answer">The reply to which the entries are added.</param>
 public sealed record JournalRead(Slot From, Slot To, int MaxBytes, Fetched Answer) : Message;

@@ -2,7 +2,9 @@ using Orleans.Doozer.Consensus;
 
 namespace Orleans.Doozer.KeyStore;
 
-/// <summary>Who leads; and for a leader: whom to speak to, when, and whether anybody listens.</summary>
+/// <summary>
+/// Tracks the current leader. On the leader, it also tracks the followers, their liveness and the heartbeat schedule.
+/// </summary>
 internal sealed class Leadership(ConsensusTimes times)
 {
     private const long AnnounceMs = 3;
@@ -11,9 +13,9 @@ internal sealed class Leadership(ConsensusTimes times)
     private Ballot _over;
     private Slot _announced;
     private Slot _decided;
-    private long _decidedMs;        // when it was seen that slots are decided
-    private long? _unannouncedMs;   // since when the followers have not been told of one
-    private bool _isBusy;           // the last proposal came so soon that it could have told them
+    private long _decidedMs;        // when the latest decision was observed
+    private long? _unannouncedMs;   // since when a decision has been unannounced
+    private bool _isBusy;           // the last proposal followed a decision soon enough to announce it
     private long _sentMs;
     private long _proposedMs;
     private long _refreshedMs;
@@ -23,10 +25,12 @@ internal sealed class Leadership(ConsensusTimes times)
 
     public Ballot Ballot { get; private set; }
 
-    /// <summary>When nothing happens, this leader's next heartbeat leaves so late; 0 for as soon as usual.</summary>
+    /// <summary>Gets the announced idle heartbeat interval, or 0 for the normal interval.</summary>
     public long RestMs { get; private set; }
 
-    /// <summary>Notes who leads; false for a leader of an older ballot, or of one that is over.</summary>
+    /// <summary>
+    /// Records the leader. Returns false if its ballot is older than the current one, or its leader has resigned.
+    /// </summary>
     public bool Follow(NodeId leader, Ballot ballot)
     {
         if (ballot < Ballot || !(ballot > _over))
@@ -39,20 +43,22 @@ internal sealed class Leadership(ConsensusTimes times)
         return true;
     }
 
-    /// <summary>Nobody is known to lead.</summary>
+    /// <summary>Clears the known leader.</summary>
     public void Forget() => Leader = NodeId.None;
 
-    /// <summary>The leader said that it leads no longer. Under this ballot it never does again, but what it said before may come later.</summary>
+    /// <summary>
+    /// Records that the leader resigned. It never leads under this ballot again, but its earlier messages may still arrive.
+    /// </summary>
     public void Left(Ballot ballot)
     {
         _over = ballot;
         Forget();
     }
 
-    /// <summary>This node asks for promises.</summary>
+    /// <summary>Records that this node started to request promises.</summary>
     public void Campaign(long nowMs) => _sinceMs = nowMs;
 
-    /// <summary>This node leads from now on.</summary>
+    /// <summary>Records that this node became the leader.</summary>
     public void Begin(long nowMs)
     {
         _heardMs.Clear();
@@ -69,7 +75,9 @@ internal sealed class Leadership(ConsensusTimes times)
 
     public void Heard(NodeId follower, long nowMs) => _heardMs[follower] = nowMs;
 
-    /// <summary>A campaign without a majority ends, so that others may try; so does a lead that no majority answers.</summary>
+    /// <summary>
+    /// Determines whether a campaign or a leader has lacked a majority for so long that it should yield to other nodes.
+    /// </summary>
     public bool IsLost(bool leading, VotingConfiguration voters, NodeId self, long nowMs)
     {
         var patience = leading ? times.LeaderSilenceMs : 2 * times.ElectionMaxMs;
@@ -82,8 +90,10 @@ internal sealed class Leadership(ConsensusTimes times)
 
     public bool IsHeartbeatDue(long nowMs) => nowMs >= HeartbeatDueMs;
 
-    /// <summary>Whether to look for new followers. It must not hang on the heartbeat: under load the announcements take its place, and a
-    /// node that registered would never be spoken to.</summary>
+    /// <summary>
+    /// Determines whether to refresh the follower list. This must not depend on the heartbeat timer: under load, announcements
+    /// replace heartbeats, so a newly registered node would never be contacted.
+    /// </summary>
     public bool IsRefreshDue(long nowMs)
     {
         if (nowMs - _refreshedMs < times.HeartbeatMs)
@@ -95,7 +105,7 @@ internal sealed class Leadership(ConsensusTimes times)
         return true;
     }
 
-    /// <summary>Voters of the slots to come, and every node that registered under /ctl/node.</summary>
+    /// <summary>Sets the followers to the voters of upcoming slots and every node registered under /ctl/node.</summary>
     public void SetFollowers(NodeId self, IReadOnlyList<VotingConfiguration> configurations, IReadOnlyList<NodeId> registered)
     {
         var followers = new SortedSet<NodeId>(registered);
@@ -108,10 +118,12 @@ internal sealed class Leadership(ConsensusTimes times)
         _followers = [.. followers];
     }
 
-    /// <summary>When the followers must be told what was decided, if no proposal tells them before; null when they know.</summary>
+    /// <summary>
+    /// Gets the deadline for announcing decisions unless a proposal does so first, or null if all are announced.
+    /// </summary>
     public long? AnnouncementDueMs => _unannouncedMs + AnnounceMs;
 
-    /// <summary>A proposal leaves for the voters of its slot and tells them what is decided.</summary>
+    /// <summary>Records a proposal, which also announces the decided slots to its voters.</summary>
     public void Proposed(Slot decidedTo, VotingConfiguration voters, long nowMs)
     {
         (_proposedMs, RestMs) = (nowMs, 0);
@@ -122,8 +134,11 @@ internal sealed class Leadership(ConsensusTimes times)
         }
     }
 
-    /// <summary>Whether the followers should be told apart what was decided: at once when no write follows, otherwise when none has
-    /// followed within a few milliseconds. A message for each write to each follower, and its answer, costs one client a seventh of its rate.</summary>
+    /// <summary>
+    /// Determines whether decisions need a separate announcement: immediately if no write follows, and otherwise if none has
+    /// followed within a few milliseconds. Announcing every write to every follower costs a single client about 14% of its
+    /// throughput.
+    /// </summary>
     public bool IsAnnouncementDue(Slot decidedTo, bool idle, long nowMs)
     {
         if (decidedTo > _decided)
@@ -140,17 +155,15 @@ internal sealed class Leadership(ConsensusTimes times)
         return (idle && !_isBusy) || nowMs >= AnnouncementDueMs;
     }
 
-    /// <summary>Speaks to all followers.</summary>
-    /// <param name="heartbeat">What to say.</param>
-    /// <param name="proposer">Knows what each has confirmed.</param>
-    /// <param name="mayRest">Whether all understand that the next word comes later.</param>
-    /// <param name="successor">The follower that is offered leadership, or none.</param>
-    /// <param name="nowMs">The time.</param>
-    /// <param name="outbox">Where to.</param>
+    /// <summary>
+    /// Sends a heartbeat to all followers, and offers leadership to <paramref name="successor"/>, if any.
+    /// <paramref name="mayRest"/> specifies whether all followers support the idle heartbeat interval.
+    /// </summary>
     public void Send(Heartbeat heartbeat, Proposer proposer, bool mayRest, NodeId successor, long nowMs, List<Outgoing> outbox)
     {
-        // Of whom a message or an answer was lost may be gone, or may not know yet who leads.
-        var rests = mayRest && nowMs - _proposedMs > times.LeaderSilenceMs && _followers.TrueForAll(follower => _heardMs.GetValueOrDefault(follower, long.MinValue) >= _sentMs);
+        // A follower that missed the last heartbeat or did not reply may have failed, or may not know the leader yet.
+        var rests = mayRest && nowMs - _proposedMs > times.LeaderSilenceMs
+            && _followers.TrueForAll(follower => _heardMs.GetValueOrDefault(follower, long.MinValue) >= _sentMs);
         RestMs = rests ? times.RestMs : 0;
         _sentMs = nowMs;
         Announced(heartbeat.DecidedTo);

@@ -2,25 +2,32 @@ using Orleans.Doozer.Consensus;
 
 namespace Orleans.Doozer.KeyStore;
 
-/// <summary>What a node knows when a message comes.</summary>
-/// <param name="Seen">The highest ballot that it has heard of.</param>
-/// <param name="Decided">Up to here slots are decided, as far as it knows.</param>
+/// <summary>The local state against which an incoming message is validated.</summary>
+/// <param name="Seen">The highest ballot that the node has seen.</param>
+/// <param name="Decided">The last slot that the node knows to be decided.</param>
 /// <param name="Options">The settings, which are the same on all nodes.</param>
 internal readonly record struct KnownState(Ballot Seen, Slot Decided, ReplicaOptions Options);
 
 /// <summary>
-/// What another node can say. A message outside of it is refused before it changes anything: its sender is broken or stolen, and what it says would be kept
-/// on disks and passed on. No honest node meets these limits, also after years.
+/// Validates messages from peers. An invalid message is rejected before it changes any state: its sender is faulty or
+/// compromised, and its content would otherwise be persisted and replicated. A correct node never reaches these limits, even
+/// after years.
 /// </summary>
 internal static class MessageRules
 {
-    /// <summary>The journal has keys for twice as many. A hundred slots a millisecond take three years to get here, a thousand a second 280.</summary>
+    /// <summary>
+    /// The highest valid slot. The journal has keys for twice as many. Reaching it takes 3 years at 100,000 slots per second,
+    /// or 280 years at 1,000.
+    /// </summary>
     public const long MostSlots = 1L << 43;
 
-    /// <summary>How far a candidate may be behind a voter whose promise it needs: a thousand slots when it asked for its votes, and what was decided since.</summary>
+    /// <summary>
+    /// How far a candidate may lag behind a voter whose promise it needs: about 1,000 slots at the pre-vote, plus those decided
+    /// since.
+    /// </summary>
     private const long MostBehind = 1 << 16;
 
-    /// <summary>Why a message cannot be true; null when it can.</summary>
+    /// <summary>Returns the reason why a message is invalid, or null if it is valid.</summary>
     public static string? Refuse(NodeId from, Message message, KnownState known, ReadBatches batches) => message switch
     {
         Prepare prepare => Refuse(prepare.Ballot, from, known) ?? Refuse(prepare.From),
@@ -52,17 +59,27 @@ internal static class MessageRules
 
     private static string? Refuse(Promise promise, KnownState known, ReadBatches batches)
     {
-        // As far as a voter accepts, or one accepted entry would make its promises worthless for good.
+        // The limit must cover every slot that a voter may accept, or one accepted entry would invalidate its promises forever.
         var last = Slot.Max(known.Decided, promise.ReleasedTo) + known.Options.VoterLagSlots + MostBehind;
-        return Refuse(promise.ReleasedTo) ?? Refuse(promise.Entries, ballot => ballot <= promise.Ballot, batches)
-            ?? (promise.Entries.Length == 0 ? promise.More ? "it has no entries but announces more" : null
-                : promise.Entries[^1].Slot > last
-                    ? $"it accepted slot {promise.Entries[^1].Slot}, far beyond the last decided slot"
-                : null);
+        var problem = Refuse(promise.ReleasedTo) ?? Refuse(promise.Entries, ballot => ballot <= promise.Ballot, batches);
+        if (problem is not null)
+        {
+            return problem;
+        }
+
+        if (promise.Entries.Length == 0)
+        {
+            return promise.More ? "it has no entries but announces more" : null;
+        }
+
+        return promise.Entries[^1].Slot > last
+            ? $"it accepted slot {promise.Entries[^1].Slot}, far beyond the last decided slot"
+            : null;
     }
 
     private static string? Refuse(Fetched fetched, KnownState known, ReadBatches batches) =>
-        Refuse(fetched.DecidedTo) ?? Refuse(fetched.Ballot, known) ?? Refuse(fetched.Entries, ballot => ballot.CanBeToldAfter(known.Seen), batches)
+        Refuse(fetched.DecidedTo) ?? Refuse(fetched.Ballot, known)
+        ?? Refuse(fetched.Entries, ballot => ballot.CanBeToldAfter(known.Seen), batches)
             ?? (fetched.Entries.Length > 0 && fetched.Entries[^1].Slot - fetched.Entries[0].Slot != fetched.Entries.Length - 1
                 ? "its slots are not consecutive"
                 : !fetched.Leader.IsNone && !NodeId.TryParse(fetched.Leader.Value, out _) ? "its leader id is invalid"
@@ -99,7 +116,9 @@ internal static class MessageRules
         return null;
     }
 
-    /// <summary>Only its owner speaks under a ballot. A promise goes to the disk with the owner's name, and must be readable there.</summary>
+    /// <summary>
+    /// Checks that the sender owns the ballot. A promise is persisted with the owner's id, so the id must be parsable.
+    /// </summary>
     private static string? Refuse(Ballot ballot, NodeId from, KnownState known) =>
         ballot.Node != from ? $"node {from} used another node's ballot {ballot}"
         : ballot <= known.Seen ? null

@@ -5,7 +5,7 @@ namespace Orleans.Doozer.KeyStore;
 /// <summary>The commands handed to a leader: those that wait for a slot, and those whose slot is not applied yet.</summary>
 internal sealed class PendingCommands(ReplicaOptions options)
 {
-    /// <summary>The token of the replica's own commands, which nobody waits for. Tokens of a host are positive.</summary>
+    /// <summary>The token of the replica's own commands, which have no waiting caller. A host's tokens are positive.</summary>
     private const long Own = 0;
 
     private readonly List<byte[]> _own = [];
@@ -20,19 +20,20 @@ internal sealed class PendingCommands(ReplicaOptions options)
     /// <summary>How many of the replica's own commands are not applied yet.</summary>
     public int OwnCount { get; private set; }
 
-    /// <summary>Adds commands of the replica itself. They go together, in the next batch: from one voter to three must not lead over a
-    /// slot with two, in which one of them, if it died just now, would stop the store for good.</summary>
+    /// <summary>
+    /// Adds the replica's own commands, which all go into the next batch. Growing from one voter to three must not pass through
+    /// a slot with two voters, where one failure would stop the store permanently.
+    /// </summary>
     public void AddOwn(IReadOnlyList<Command> commands)
     {
         OwnCount += commands.Count;
         _own.AddRange(commands.Select(CommandCodec.Encode));
     }
 
-    /// <summary>Adds a command. False when there is no room for it: who gets no answer sends again, so what waits for a slow disk would grow
-    /// without end.</summary>
-    /// <param name="token">The host's number for it.</param>
-    /// <param name="command">The command.</param>
-    /// <param name="decoded">The same, if it was decoded already.</param>
+    /// <summary>
+    /// Adds a command, with its decoded form if available. Returns false if the queue is full. Clients resend unanswered
+    /// commands, so a slow disk would otherwise make the queue grow without bound.
+    /// </summary>
     public bool TryAdd(long token, byte[] command, Command? decoded = null)
     {
         if (_waiting.Count > 0 && _waitingBytes + command.Length > options.WaitingBytes)
@@ -40,7 +41,7 @@ internal sealed class PendingCommands(ReplicaOptions options)
             return false;
         }
 
-        // What waits for long is not held twice.
+        // A command that will wait for long is not kept in both forms, to save memory.
         _waiting.Enqueue((token, command, _waitingBytes <= options.BatchBytes ? decoded : null));
         _waitingBytes += command.Length;
         return true;
@@ -58,12 +59,13 @@ internal sealed class PendingCommands(ReplicaOptions options)
         }
     }
 
-    /// <summary>What is in the batch that was taken last; null when not all of it was decoded already.</summary>
+    /// <summary>Gets the commands of the last batch taken, or null if some of them were not decoded.</summary>
     public Command[]? Taken => _decoded.Count == _batch.Count ? [.. _decoded] : null;
 
-    /// <summary>Takes as many waiting commands as one batch holds, for <paramref name="slot"/>.</summary>
-    /// <param name="slot">The slot.</param>
-    /// <param name="timeMs">The wall clock; 0 for none.</param>
+    /// <summary>
+    /// Takes one batch of waiting commands for <paramref name="slot"/>. <paramref name="timeMs"/> is the wall clock, or 0 for
+    /// none.
+    /// </summary>
     public byte[] TakeBatch(Slot slot, long timeMs = 0)
     {
         var tokens = new List<long>();
@@ -95,7 +97,7 @@ internal sealed class PendingCommands(ReplicaOptions options)
         return BatchCodec.Encode(_batch, timeMs);
     }
 
-    /// <summary>The slot was applied: tells the fate of the commands proposed in it.</summary>
+    /// <summary>Completes the commands that were proposed in an applied slot.</summary>
     public void Applied(Slot slot, IReadOnlyList<CommandOutcome> outcomes, List<CommandCompletion> completions)
     {
         if (!_proposed.Remove(slot, out var tokens))
@@ -103,7 +105,7 @@ internal sealed class PendingCommands(ReplicaOptions options)
             return;
         }
 
-        // Leading means that this ballot's batch is what was decided: the same commands in the same order.
+        // While this node leads, the decided batch is the one that it proposed: the same commands in the same order.
         Invariant.Require(tokens.Length == outcomes.Count,
             $"slot {slot} was decided with a different batch than its leader proposed");
         for (var i = 0; i < tokens.Length; i++)
@@ -119,7 +121,9 @@ internal sealed class PendingCommands(ReplicaOptions options)
         }
     }
 
-    /// <summary>The lead is lost: nothing that waits will be proposed, and of what was proposed nothing more will be known here.</summary>
+    /// <summary>
+    /// Completes all commands after a loss of leadership: waiting ones as not proposed, and proposed ones as unknown.
+    /// </summary>
     public void GiveUp(List<CommandCompletion> completions)
     {
         OwnCount = 0;

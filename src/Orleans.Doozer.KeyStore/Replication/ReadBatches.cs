@@ -3,8 +3,8 @@ using Orleans.Doozer.Consensus;
 namespace Orleans.Doozer.KeyStore;
 
 /// <summary>
-/// Takes the batches of other nodes apart when they come. One that cannot be read must get no vote: once it was decided, every node would stop at it, and
-/// again at each start. The commands are kept until they are applied, so that nothing is done twice.
+/// Decodes other nodes' batches on arrival. An unreadable batch must get no vote: once decided, it would stop every node, and
+/// again at each restart. The commands are cached until they are applied, so that they are decoded only once.
 /// </summary>
 internal sealed class ReadBatches(int format)
 {
@@ -44,7 +44,7 @@ internal sealed class ReadBatches(int format)
     /// <summary>Keeps the commands of a batch until it is applied.</summary>
     public void Keep(Slot slot, byte[] batch, Command[] commands)
     {
-        // What comes late or twice is never taken.
+        // A late or duplicate batch would never be removed from the cache.
         if (slot <= _applied || batch.Length > KeptBytes)
         {
             return;
@@ -67,7 +67,7 @@ internal sealed class ReadBatches(int format)
         return Remove(entry.Slot) is { } kept && ReferenceEquals(kept.Batch, entry.Batch) ? kept.Commands : null;
     }
 
-    /// <summary>Another state was installed: all up to <paramref name="applied"/> is in it.</summary>
+    /// <summary>Clears the cache and sets the applied slot, as after installing a snapshot.</summary>
     public void Restart(Slot applied)
     {
         _applied = applied;

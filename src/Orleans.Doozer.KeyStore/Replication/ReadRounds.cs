@@ -3,9 +3,10 @@ using Orleans.Doozer.Consensus;
 namespace Orleans.Doozer.KeyStore;
 
 /// <summary>
-/// Linearizable reads without the leader: asks the voters for the highest slot that each has voted for, and waits until no majority can have voted for one that
-/// is not applied here. A write that was acknowledged before the round began has the votes of a majority. One that only few could vote for, because the disks of
-/// the others are full, keeps nobody waiting once all have answered. One round serves all readers that were waiting when it started.
+/// Linearizable reads without the leader. A round asks the voters for their highest voted slots, and waits until no majority
+/// can have voted for a slot that is not applied locally. A write acknowledged before the round began has the votes of a
+/// majority. A slot with only a minority of votes, because the other disks are full, stops blocking reads once all voters have
+/// replied. One round serves all readers that were waiting when it started.
 /// </summary>
 internal sealed class ReadRounds(NodeId self, ConsensusTimes times)
 {
@@ -20,14 +21,14 @@ internal sealed class ReadRounds(NodeId self, ConsensusTimes times)
 
     public void Add(long token) => _waiting.Add(token);
 
-    /// <summary>A reader waits no longer. While no majority answers, no round ends, and new readers come all the time.</summary>
+    /// <summary>Cancels a reader. Without a majority no round completes, so readers would otherwise accumulate.</summary>
     public void Remove(long token)
     {
         _waiting.Remove(token);
         _awaitingApply.ForEach(answered => answered.Tokens.Remove(token));
         if (_reading.Remove(token) && _reading.Count == 0)
         {
-            // Nobody is asked for nobody.
+            // No readers remain; stop the round.
             _retry = null;
         }
     }
@@ -35,7 +36,8 @@ internal sealed class ReadRounds(NodeId self, ConsensusTimes times)
     /// <summary>Starts a round if readers wait and none is under way.</summary>
     public void Start(Slot applied, Slot ownVoted, ConfigurationSchedule schedule, long alpha, long nowMs, Effects effects)
     {
-        // The voters of a configuration that is over may be gone for ever: a round that waits for them starts over with the present ones.
+        // The voters of an old configuration may be gone permanently, so a round that waits for them restarts with the new
+        // ones.
         if (_retry is not null && (!ReferenceEquals(_asked[0], schedule.For(applied.Next)) || _scheduled != schedule.Latest.From))
         {
             _retry = null;
@@ -71,8 +73,10 @@ internal sealed class ReadRounds(NodeId self, ConsensusTimes times)
         }
     }
 
-    /// <summary>Lets the readers go that miss nothing. If the voters changed since their round began, another majority may have
-    /// acknowledged writes that this one never saw: they start over.</summary>
+    /// <summary>
+    /// Releases the readers whose round is fully applied. If the voters changed since the round began, another majority may
+    /// have acknowledged writes that this one never saw, so those readers start over.
+    /// </summary>
     public void Applied(Slot applied, ConfigurationSchedule schedule, List<long> ready)
     {
         for (var i = _awaitingApply.Count - 1; i >= 0; i--)
@@ -87,7 +91,7 @@ internal sealed class ReadRounds(NodeId self, ConsensusTimes times)
 
     public void Tick(long nowMs, Effects effects)
     {
-        // The slot may have been known to a voter that is gone, and nobody may ever decide it: a new round asks who is there now.
+        // The awaited slot may be known only to a failed voter and never be decided, so a new round asks the remaining voters.
         for (var i = _awaitingApply.Count - 1; i >= 0; i--)
         {
             if (nowMs >= _awaitingApply[i].PatienceMs)
@@ -133,9 +137,14 @@ internal sealed class ReadRounds(NodeId self, ConsensusTimes times)
         _reading = [];
     }
 
-    /// <summary>A round that a majority has answered. The others may still do so.</summary>
+    /// <summary>A round that a majority has answered. Replies from the other voters may still arrive.</summary>
     private sealed record Answered(
-        long Round, Dictionary<NodeId, Slot> Answers, IReadOnlyList<VotingConfiguration> Asked, Slot Scheduled, long PatienceMs, List<long> Tokens)
+        long Round,
+        Dictionary<NodeId, Slot> Answers,
+        IReadOnlyList<VotingConfiguration> Asked,
+        Slot Scheduled,
+        long PatienceMs,
+        List<long> Tokens)
     {
         /// <summary>Whether a majority may have voted for a later slot before it was asked.</summary>
         public bool MayLack(Slot applied)

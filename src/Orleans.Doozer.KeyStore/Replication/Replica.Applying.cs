@@ -2,7 +2,7 @@ using Orleans.Doozer.Consensus;
 
 namespace Orleans.Doozer.KeyStore;
 
-/// <content>What is decided is applied, in order; and where a restarted or joining node begins.</content>
+/// <content>Applies decided slots in order, and restores the state of a restarted or joining node.</content>
 public sealed partial class Replica
 {
     private void Restore(StoreSnapshot snapshot)
@@ -48,12 +48,12 @@ public sealed partial class Replica
             ReadFormat();
         }
 
-        // No voters at all would be the end of the store: the last ones stay in force (consensus/manager.go, addRun).
+        // A store without voters could never recover, so the last voters stay in force (consensus/manager.go, addRun).
         if (!_machine.Current.IsUnchanged(ControlFiles.VotersDirectory, before)
             && ControlFiles.Voters(_machine.Current) is { Count: > 0 } voters
             && _schedule!.Schedule(entry.Slot + _options.Alpha, new VotingConfiguration(voters)))
         {
-            // Empty batches bring the change into force at once instead of when alpha writes happen to come.
+            // Empty batches bring the change into force immediately, instead of after the next alpha writes.
             _proposer.Fill(entry.Slot + _options.Alpha);
         }
     }
@@ -83,17 +83,17 @@ public sealed partial class Replica
             _proposer.AskVoters(_schedule, Applied, nowMs, effects.Messages);
         }
 
-        // One at a time: the next is measured from the base that this one becomes.
+        // Only one snapshot is in progress at a time, because the next is measured from the base that this one becomes.
         if (_snapshotAsked <= _machine!.BaseSlot && _snapshots.IsDue(_machine))
         {
             _snapshotAsked = _machine.SnapshotCandidate;
 
-            // Captured at once: a later input of the same step may install another state, in which this slot is not known.
+            // Capture now: a later input of the same step may install another state that does not have this slot.
             effects.SnapshotDue = Capture(_snapshotAsked);
             _snapshots.Begin();
         }
 
-        // The state of what was asked for is kept until it is saved, for the base moves there; by then the candidate may have moved on.
+        // The requested state is kept until it is saved, because the base moves there. The candidate may advance meanwhile.
         _machine.ReleaseStatesBefore(_snapshotAsked > _machine.BaseSlot ? _snapshotAsked : _machine.SnapshotCandidate);
     }
 }

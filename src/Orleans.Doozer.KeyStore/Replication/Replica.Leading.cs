@@ -2,11 +2,14 @@ using Orleans.Doozer.Consensus;
 
 namespace Orleans.Doozer.KeyStore;
 
-/// <content>Becoming the leader, staying it, following another, and giving up.</content>
+/// <content>Elections, leading, following and stepping down.</content>
 public sealed partial class Replica
 {
-    /// <summary>The process of a node seems to have ended: it cannot be reached any more. If it leads, this node looks for another leader at once. That may be
-    /// a mistake. So until a majority misses the leader too, this node follows it and sends it what there is to write.</summary>
+    /// <summary>
+    /// Reports that a peer is unreachable and its process appears to have exited. If it is the leader, this node starts an
+    /// election immediately. The suspicion may be wrong, so the node keeps following the leader and forwarding writes to it
+    /// until a majority has lost the leader too.
+    /// </summary>
     public void PeerEnded(NodeId node, long nowMs, Effects effects)
     {
         if (node == _leadership.Leader && IsVoter && _proposer.Phase == ProposerPhase.Idle)
@@ -52,9 +55,9 @@ public sealed partial class Replica
 
     private void TickProposer(long nowMs, Effects effects)
     {
-        // A voter of none of the coming slots has nothing to lead once its last proposals are decided: giving those up too would leave
-        // them to the next leader, which, with a disk slower than a tick, would give them up as well. A leader that no majority
-        // answers misleads its clients.
+        // A leader that votes in no upcoming slot steps down only after its last proposals are decided. Abandoning them would
+        // leave them to the next leader, which would abandon them too if its disk were slower than a tick. A leader without
+        // replies from a majority also steps down, because it would mislead its clients.
         var coming = _schedule!.For(_proposer.Next);
         var done = (!coming.Contains(_self) || !MayLead) && _proposer.InFlight == 0;
         var voters = coming.Contains(_self) ? coming : _schedule.For(Applied.Next);
@@ -84,7 +87,7 @@ public sealed partial class Replica
         }
     }
 
-    /// <summary>One change at a time: the next is planned when the last is applied and its voters are in force.</summary>
+    /// <summary>Plans one voter change at a time, after the previous one is applied and its voters are in force.</summary>
     private void KeepVoters(long nowMs)
     {
         if (_keeper.IsDue(nowMs) && _commands.OwnCount == 0 && _schedule!.Latest.From <= Applied.Next && !_transfer.IsActive)
@@ -97,7 +100,10 @@ public sealed partial class Replica
         }
     }
 
-    /// <summary>A leader that was removed finishes the slots of the old voters and leaves the next to the new ones.</summary>
+    /// <summary>
+    /// Checks the reconfiguration barrier for the next slot. A removed leader finishes the old configuration's slots and leaves
+    /// the following ones to the new voters.
+    /// </summary>
     private bool IsHandedOver(long nowMs, Effects effects)
     {
         var change = _schedule!.ChangeFor(_proposer.Next);
@@ -123,7 +129,7 @@ public sealed partial class Replica
         mayRest: !isLast && _format >= StoreFormat.Rests && !_transfer.IsActive,
         successor: _transfer.IsOffered ? _transfer.Successor : NodeId.None, nowMs, effects.Messages);
 
-    /// <summary>Asks whether this node still leads, for those who wait to prolong leases.</summary>
+    /// <summary>Confirms leadership with a majority for the pending lease renewals.</summary>
     private void PumpLeases(long nowMs, Effects effects)
     {
         if (!IsLeading)
@@ -139,8 +145,11 @@ public sealed partial class Replica
         _leases.Complete(_schedule!.Between(Applied.Next, Applied + _options.Alpha), _machine!.Leases, nowMs, effects);
     }
 
-    /// <summary>What an earlier leader proposed may be known to a single voter that is away, and be found and decided at any time later: the end of a
-    /// lease that this leader has prolonged meanwhile. It lies at most alpha slots after the decided ones. So these are decided first.</summary>
+    /// <summary>
+    /// Fills the slots in which an earlier leader may have proposed a lease's expiry. Such a proposal may be known only to one
+    /// unreachable voter, and could be recovered and decided at any later time, after this leader has renewed the lease. It is
+    /// at most alpha slots beyond the decided ones, so those slots are decided first.
+    /// </summary>
     private void FillForLeases()
     {
         if (_proposer.FillTo > Applied || _machine!.Leases.All.Any())

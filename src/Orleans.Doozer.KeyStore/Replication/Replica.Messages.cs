@@ -2,7 +2,7 @@ using Orleans.Doozer.Consensus;
 
 namespace Orleans.Doozer.KeyStore;
 
-/// <content>What each message of Consensus/Messages.cs does here.</content>
+/// <content>Handles the messages defined in Consensus/Messages.cs.</content>
 public sealed partial class Replica
 {
     private Message OnPrepare(NodeId from, Prepare prepare, long nowMs, Effects effects)
@@ -11,7 +11,7 @@ public sealed partial class Replica
         _proposer.Saw(prepare.Ballot);
         if (reply is Promise && from != _self)
         {
-            // Another node draws a higher ballot than any this node could still be heard with.
+            // Another node has a higher ballot than any with which this node could still succeed.
             _election.Postpone(nowMs);
             if (_proposer.Phase != ProposerPhase.Idle)
             {
@@ -26,8 +26,8 @@ public sealed partial class Replica
     {
         if (!_isRemembered && from != _self)
         {
-            // Just after a start, until a heartbeat has shown that this node has forgotten nothing: a vote on a later slot would hide it. Nothing of the
-            // message is believed, since the batch was not compared.
+            // After a start, the node does not vote until a heartbeat has shown that it lost no votes: a vote in a later slot
+            // would hide the loss. The rest of the message is ignored too, because the batch was not compared.
             return accept.Entry.Ballot < _acceptor.Promised
                 ? new Rejected(accept.Entry.Ballot, _acceptor.Promised)
                 : new HeartbeatReply(accept.Entry.Ballot, Applied, _acceptor.Log.Highest, Round: 0);
@@ -35,7 +35,7 @@ public sealed partial class Replica
 
         if (IsFarBehind(accept))
         {
-            // Perhaps by no more than what this message calls decided.
+            // Applying the slots that this message announces as decided may be enough to catch up.
             var withoutVote = OnAcceptWithoutVote(from, accept, nowMs, effects);
             if (IsFarBehind(accept))
             {
@@ -60,7 +60,7 @@ public sealed partial class Replica
 
     private bool IsFarBehind(Accept accept) => accept.Entry.Slot - Applied > _options.VoterLagSlots;
 
-    /// <summary>It gets no vote, but tells who leads and how far there is to catch up.</summary>
+    /// <summary>Learns the leader and the catch-up target from an Accept without voting for it.</summary>
     private Message OnAcceptWithoutVote(NodeId from, Accept accept, long nowMs, Effects effects)
     {
         var ballot = accept.Entry.Ballot;
@@ -109,7 +109,10 @@ public sealed partial class Replica
         return new HeartbeatReply(heartbeat.Ballot, Applied, _acceptor.Log.Highest, heartbeat.Round);
     }
 
-    /// <summary>What a voter has confirmed is on its disk. Who started it with an older one has taken votes back that decided something.</summary>
+    /// <summary>
+    /// Checks that the disk holds every vote that this node acknowledged. Starting from an older copy of the disk retracts
+    /// votes that may have decided slots.
+    /// </summary>
     private void RequireRemembered(NodeId leader, Heartbeat heartbeat)
     {
         if (heartbeat.Confirmed is { } confirmed && (confirmed > _acceptor.Log.Highest || heartbeat.Ballot > _acceptor.Promised))
@@ -124,7 +127,9 @@ public sealed partial class Replica
         _isRemembered = true;
     }
 
-    /// <summary>Two replicas that applied the same slots are equal, or one of them must stop before it answers another reader.</summary>
+    /// <summary>
+    /// Checks that this replica equals the leader's at the same slot. If not, it must stop before serving another read.
+    /// </summary>
     private void RequireSame(NodeId leader, Heartbeat heartbeat)
     {
         if (heartbeat.DecidedTo == Applied)
@@ -141,26 +146,35 @@ public sealed partial class Replica
         }
     }
 
-    private PreVoteReply OnPreVote(NodeId from, PreVote preVote, long nowMs) => new(
-        preVote.Round,
-        IsSuccessor(from, preVote)
-            || (!IsLeading && _election.MissesLeader(nowMs) && preVote.Applied + _options.CandidateLagSlots >= Applied
-                && !GoesFirst(from, preVote, nowMs) && (from == _self || _election.Prefers(from, nowMs))),
-        _acceptor.Promised);
+    private PreVoteReply OnPreVote(NodeId from, PreVote preVote, long nowMs) =>
+        new(preVote.Round, IsSuccessor(from, preVote) || GrantsPreVote(from, preVote, nowMs), _acceptor.Promised);
+
+    // The last check must stay last, because it records the candidate as this node's choice.
+    private bool GrantsPreVote(NodeId from, PreVote preVote, long nowMs) =>
+        !IsLeading
+        && _election.MissesLeader(nowMs)
+        && preVote.Applied + _options.CandidateLagSlots >= Applied
+        && !GoesFirst(from, preVote, nowMs)
+        && (from == _self || _election.Prefers(from, nowMs));
 
     /// <summary>Returns whether this node's leader offered leadership to the candidate. The leader itself also knows whether the
     /// offer still stands.</summary>
     private bool IsSuccessor(NodeId from, PreVote preVote) =>
         preVote.OfferedBy != Ballot.Zero && preVote.OfferedBy == Ballot && (!IsLeading || from == _transfer.Successor);
 
-    /// <summary>When the leader left, all want to lead at the same moment. Of two that ask each other one gives way, or both would draw a ballot, and the
-    /// lower one's leader would be unseated at once. It ends with the hurry: the other may not be heard by anybody.</summary>
+    /// <summary>
+    /// Breaks the tie when all voters campaign at once after the leader left. Of two candidates that ask each other, one must
+    /// yield; otherwise both would choose a ballot, and the lower one would be unseated immediately. The rule applies only
+    /// during the fast election, because the preferred candidate may be unable to reach the other voters.
+    /// </summary>
     private bool GoesFirst(NodeId from, PreVote preVote, long nowMs) => from != _self && _election.IsHurried(nowMs)
-        && (_proposer.Phase != ProposerPhase.Idle || (_election.IsAsking && (Applied, _self).CompareTo((preVote.Applied, from)) > 0));
+        && (_proposer.Phase != ProposerPhase.Idle
+            || (_election.IsAsking && (Applied, _self).CompareTo((preVote.Applied, from)) > 0));
 
     private Message OnFetch(NodeId from, Fetch fetch, long nowMs, Effects effects)
     {
-        // It applied all before what it asks for. New voters whose old ones are gone for ever would find out from nobody else.
+        // The sender has applied all slots before the requested one. If the old voters are gone permanently, this is the only
+        // way for new voters to learn that they are behind.
         if (_machine is not null && fetch.From > Applied.Next && _proposer.Phase == ProposerPhase.Idle)
         {
             _learner.Heard(new Slot(fetch.From.Value - 1));
@@ -194,13 +208,14 @@ public sealed partial class Replica
                 ApplyDecided(nowMs, effects);
                 break;
             case Rejected rejected when _proposer.Receive(rejected):
-                // Who drew the higher ballot may have given it up already. If it leads, it is heard soon.
+                // The owner of the higher ballot may have abandoned it already. If it leads, its heartbeat arrives soon.
                 StepDown(nowMs, effects);
                 LeaderLeft(nowMs, effects);
                 break;
             case AlreadyDecided already when _proposer.Phase != ProposerPhase.Idle && already.Ballot == _proposer.Ballot
                 && already.ReleasedTo > Applied:
-                // Others decided what this node lacks. Of a slot that it has applied, an Accept was late or doubled: that means nothing.
+                // Other nodes decided slots that this node lacks. For an applied slot, the Accept was merely late or
+                // duplicated.
                 _learner.Heard(already.ReleasedTo);
                 StepDown(nowMs, effects);
                 break;
@@ -209,7 +224,7 @@ public sealed partial class Replica
                 _leases.Heard(from, reply.Round);
                 _keeper.Heard(from, Applied - reply.Applied <= _options.CandidateLagSlots, nowMs);
 
-                // An entry that only this voter holds, from a leader that died, keeps its readers waiting until the slot is decided.
+                // A failed leader's entry that only this voter holds blocks the voter's reads until the slot is decided.
                 _proposer.Fill(reply.HighestAccepted <= Applied + _options.Alpha ? reply.HighestAccepted : Slot.Zero);
                 break;
             case PreVoteReply reply:
@@ -219,7 +234,7 @@ public sealed partial class Replica
                 _handover.Receive(from, reply);
                 break;
             case HighestAccepted answer when answer.Slot - Decided <= _options.Alpha + _options.CandidateLagSlots:
-                // A reader would wait for a slot that does not exist. If it is this node that is far behind, it asks again.
+                // The guard keeps reads from waiting for a slot that does not exist. If this node is far behind, it asks again.
                 _reads.Receive(from, answer, nowMs);
                 break;
             case Fetched fetched:
@@ -250,7 +265,7 @@ public sealed partial class Replica
 
         if (phase != ProposerPhase.Leading && _proposer.IsLeading)
         {
-            // What it was told of others that have more counts no longer: all that they can have is in the promises.
+            // Earlier reports that other nodes are ahead no longer count: the promises contain everything that they can have.
             _learner.Announce(_proposer.Ballot, Applied);
             _leadership.Begin(nowMs);
             _keeper.Begin(nowMs);
@@ -259,7 +274,7 @@ public sealed partial class Replica
             _leases.Begin(_proposer.FillTo, nowMs);
             _leases.Applied(Applied, _machine!.Leases, nowMs);
 
-            // A change of voters that its predecessor did not finish bringing into force.
+            // Finish any voter change that the previous leader did not bring into force.
             _proposer.Fill(new Slot(_schedule!.Latest.From.Value - 1));
             RefreshFollowers();
             SendHeartbeat(nowMs, effects);
@@ -284,7 +299,7 @@ public sealed partial class Replica
         _proposer.Saw(fetched.Ballot);
         if (Leader.IsNone && !IsVoter && !fetched.Leader.IsNone)
         {
-            // Hearsay: enough to know where writes go. A voter waits for the leader's own word, or elects one.
+            // A second-hand report suffices to route writes. A voter instead waits for the leader's own message, or elects one.
             _leadership.Follow(fetched.Leader, fetched.Ballot);
             _election.Postpone(nowMs);
         }
@@ -299,7 +314,7 @@ public sealed partial class Replica
             return;
         }
 
-        // While it proposes, its own count of votes is the only source: two would let it announce what it did not lead.
+        // A proposer learns only from its own vote count. Otherwise it could announce a decision that its ballot did not make.
         if (_machine is null || _proposer.Phase != ProposerPhase.Idle)
         {
             return;

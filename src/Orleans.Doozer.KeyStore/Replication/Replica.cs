@@ -4,17 +4,18 @@ using Orleans.Doozer.Grains;
 namespace Orleans.Doozer.KeyStore;
 
 /// <summary>
-/// The heart: one node's part in one store. It is a deterministic state machine: a message, a command, a reader or the time comes in,
-/// <see cref="Effects"/> go out. It holds the node's vote (<see cref="Acceptor"/>), proposes when it leads (<see cref="Proposer"/>),
-/// learns what is decided (<see cref="Learner"/>), applies it in order (<see cref="StateMachine"/>) and so knows who votes on the slots
-/// to come (<see cref="ConfigurationSchedule"/>). One thread at a time may call it.
+/// One node's replica of one store. It is a deterministic state machine whose inputs are messages, commands, reads and time,
+/// and whose output is <see cref="Effects"/>. It votes (<see cref="Acceptor"/>), proposes while it leads
+/// (<see cref="Proposer"/>), learns decisions (<see cref="Learner"/>), applies them in order (<see cref="StateMachine"/>), and
+/// derives the voters of upcoming slots from the result (<see cref="ConfigurationSchedule"/>). Only one thread at a time may
+/// call it.
 /// </summary>
 /// <remarks>
-/// Life of a write: <see cref="Propose"/> at the leader queues it; <c>Pump</c> puts what waits into the next slot and sends Accept to the
-/// voters, the own acceptor among them; their Accepted come back to <see cref="Receive"/>; with a majority the slot is decided;
-/// <c>ApplyDecided</c> applies it and completes the command. Followers hear the leader's Heartbeat and apply the same slots.
-/// The other parts: <c>Replica.Messages.cs</c> answers the peers, <c>Replica.Leading.cs</c> wins and keeps the lead,
-/// <c>Replica.Applying.cs</c> applies what is decided.
+/// The path of a write: <see cref="Propose"/> queues it on the leader. <c>Pump</c> puts the waiting commands into the next slot
+/// and sends Accept to the voters, including the local acceptor. Their Accepted replies arrive at <see cref="Receive"/>, and a
+/// majority decides the slot. <c>ApplyDecided</c> applies it and completes the command. Followers apply the same slots when the
+/// leader's Heartbeat arrives. <c>Replica.Messages.cs</c> handles peer messages, <c>Replica.Leading.cs</c> handles leadership,
+/// and <c>Replica.Applying.cs</c> applies decided slots.
 /// </remarks>
 public sealed partial class Replica
 {
@@ -43,19 +44,19 @@ public sealed partial class Replica
     private bool _isRemembered;     // a leader's heartbeat has shown that the disk holds what this node confirmed
     private int _format;
 
-    /// <summary>Continues from what the journal kept: the base snapshot, and the log after it as far as it is known to be decided.</summary>
+    /// <summary>Restores a replica from the base snapshot and the decided part of the log that follows it.</summary>
     /// <param name="self">This node.</param>
     /// <param name="options">Settings.</param>
     /// <param name="persisted">The acceptor's durable state.</param>
     /// <param name="snapshot">The base snapshot; null for a node that has yet to join.</param>
-    /// <param name="seed">For the randomized silences, and the times of base snapshots.</param>
+    /// <param name="seed">The seed for election timeouts and snapshot timing.</param>
     public Replica(NodeId self, ReplicaOptions options, PersistedState persisted, StoreSnapshot? snapshot, ulong seed)
     {
         _self = self;
         _options = options;
 
-        // Below the base snapshot the log may hold entries that lost, and holes: the node crashed after it installed a fetched snapshot
-        // and before the log was cut there. Nobody may fetch them as decided.
+        // If the node crashed after installing a fetched snapshot but before truncating its log, the log may have losing
+        // entries and holes below the snapshot. Peers must not fetch those as decided.
         _acceptor = new Acceptor(persisted with { TruncatedTo = Slot.Max(persisted.TruncatedTo, snapshot?.Slot ?? Slot.Zero) });
         _proposer = new Proposer(self, options.Times, options.Alpha);
         _election = new Election(options.Times, new DeterministicRandom(seed));
@@ -91,7 +92,7 @@ public sealed partial class Replica
     /// <summary>Whether it leads.</summary>
     public bool IsLeading => _proposer.IsLeading;
 
-    /// <summary>Who leads, as far as this node knows; none when nobody has been heard of.</summary>
+    /// <summary>Gets the leader as far as this node knows, or none.</summary>
     public NodeId Leader => IsLeading ? _self : _leadership.Leader;
 
     /// <summary>Gets the voter to which this leader is transferring leadership, or none.</summary>
@@ -100,7 +101,7 @@ public sealed partial class Replica
     /// <summary>The ballot of the leader, or the highest ballot seen.</summary>
     public Ballot Ballot => _proposer.IsLeading ? _proposer.Ballot : _leadership.Ballot;
 
-    /// <summary>The own acceptor, to look at.</summary>
+    /// <summary>Gets the local acceptor, for inspection.</summary>
     public Acceptor Acceptor => _acceptor;
 
     /// <summary>The voters of the next slot; null until this node has joined.</summary>
@@ -109,7 +110,7 @@ public sealed partial class Replica
     /// <summary>Whether this node votes on the next slot.</summary>
     public bool IsVoter => Voters is { } voters && voters.Contains(_self);
 
-    /// <summary>The last slot that it knows to be decided, by itself or by others.</summary>
+    /// <summary>Gets the last slot known to be decided, locally or on other nodes.</summary>
     public Slot Decided => _learner.KnownTo;
 
     /// <summary>Whether this node lacks decided slots that it knows of.</summary>
@@ -118,24 +119,35 @@ public sealed partial class Replica
     /// <summary>Whether it proposed commands of its own, about its voters, that are not applied yet.</summary>
     public bool HasOwnCommands => _commands.OwnCount > 0;
 
-    /// <summary>Whether this node leads if it is elected: not while its disk is full or it is about to stop. Then it proposes nothing new, finishes what
-    /// is under way, and tells the others to elect another. If none may lead, all that was accepted is decided, so that reads go on.</summary>
+    /// <summary>
+    /// Gets or sets whether this node may lead. It is false while the disk is full or the node is shutting down. A leader then
+    /// proposes nothing new, finishes the proposals in flight, and resigns. Even if no node may lead, every accepted entry is
+    /// thus decided, so reads continue.
+    /// </summary>
     public bool MayLead { get; set; } = true;
 
-    /// <summary>This node's wall clock in milliseconds since 1970, for what it decides as leader; 0 when it has none. Its host sets it before each step.</summary>
+    /// <summary>
+    /// Gets or sets the wall clock in Unix milliseconds, or 0 for none. The host sets it before each step, and a leader stamps
+    /// its batches with it.
+    /// </summary>
     public long WallMs { get; set; }
 
-    /// <summary>What all members can read, as far as this node has applied the log: <see cref="StoreFormat"/>.</summary>
+    /// <summary>Gets the newest <see cref="StoreFormat"/> that all members can read, as of the applied slot.</summary>
     public int Format => _format;
 
-    /// <summary>Takes a message. A request is answered by the returned message, once the writes are durable; for others it is null. One that cannot be true
-    /// changes nothing, and <see cref="Untrue"/> is returned.</summary>
+    /// <summary>
+    /// Processes a message. For a request, it returns the reply to send once the writes are durable; otherwise it returns null.
+    /// An invalid message changes nothing and yields <see cref="Untrue"/>.
+    /// </summary>
     public Message? Receive(NodeId from, Message message, long nowMs, Effects effects)
     {
-        if (from != _self && MessageRules.Refuse(
-            from, message, new(Ballot.Max(_proposer.HighestSeen, _acceptor.Promised), Decided, _options), _batches) is { } reason)
+        if (from != _self)
         {
-            return new Untrue(reason);
+            var known = new KnownState(Ballot.Max(_proposer.HighestSeen, _acceptor.Promised), Decided, _options);
+            if (MessageRules.Refuse(from, message, known, _batches) is { } reason)
+            {
+                return new Untrue(reason);
+            }
         }
 
         var reply = message switch
@@ -153,13 +165,17 @@ public sealed partial class Replica
         return reply;
     }
 
-    /// <summary>Takes an encoded command. It completes at once unless this node leads, all members can read it, and there is room for it.</summary>
+    /// <summary>
+    /// Submits an encoded command. It is rejected immediately unless this node leads, all members can read it, and the queue
+    /// has room.
+    /// </summary>
     public void Propose(long token, byte[] command, Effects effects)
     {
-        // It comes from another node, of another version perhaps. Once it was decided, every member that cannot read it would stop at it for ever.
+        // The command may come from a node with another version. Once decided, it would permanently stop every member that
+        // cannot read it.
         Command? decoded = null;
         CommandFate? refusal = !IsLeading || !MayLead ? CommandFate.NotProposed
-            // Until it has applied what leaders before it proposed, the store may have come further than it knows.
+            // Until the earlier leaders' proposals are applied, the store's format may be newer than this node knows.
             : !CommandCodec.TryDecode(command, out decoded, _format)
                 ? (Applied < _proposer.FillTo ? CommandFate.NotProposed : CommandFate.Unreadable)
             // Old votes may hold such a command, but a new one would bypass the rules for /ctl.
@@ -178,7 +194,9 @@ public sealed partial class Replica
         }
     }
 
-    /// <summary>Takes a request about leases; its token comes back in <see cref="Effects.Leases"/>, at once unless this node leads.</summary>
+    /// <summary>
+    /// Submits a lease request. Its token is returned in <see cref="Effects.Leases"/>, immediately if this node does not lead.
+    /// </summary>
     public void Leases(long token, LeaseRequest request, long nowMs, Effects effects)
     {
         if (_machine is null)
@@ -190,13 +208,15 @@ public sealed partial class Replica
         _leases.Add(token, request, _machine.Leases, nowMs, effects);
     }
 
-    /// <summary>Takes a reader; its token comes back in <see cref="Effects.Reads"/> when a linearizable read may look at the state.</summary>
+    /// <summary>
+    /// Submits a read. Its token is returned in <see cref="Effects.Reads"/> once reading the state is linearizable.
+    /// </summary>
     public void Read(long token) => _reads.Add(token);
 
-    /// <summary>A reader gave up: its token does not come back.</summary>
+    /// <summary>Cancels a read, so that its token is not returned.</summary>
     public void StopReading(long token) => _reads.Remove(token);
 
-    /// <summary>After a run of <see cref="Propose"/> and <see cref="Read"/>: sends what they need.</summary>
+    /// <summary>Sends the messages required by the preceding calls to <see cref="Propose"/> and <see cref="Read"/>.</summary>
     public void Pump(long nowMs, Effects effects)
     {
         if (_schedule is null)
@@ -214,7 +234,8 @@ public sealed partial class Replica
                 && IsBatchDue(nowMs, effects))
             {
                 var waiting = _commands.Waiting;
-                var batch = _commands.TakeBatch(_proposer.Next, _format >= StoreFormat.Stamps ? Math.Clamp(WallMs, 0, StoreTime.LastMs) : 0);
+                var timeMs = _format >= StoreFormat.Stamps ? Math.Clamp(WallMs, 0, StoreTime.LastMs) : 0;
+                var batch = _commands.TakeBatch(_proposer.Next, timeMs);
                 _pace.Began(_proposer.Next, waiting - _commands.Waiting, nowMs);
                 if (_commands.Taken is { } commands)
                 {
@@ -240,7 +261,7 @@ public sealed partial class Replica
     {
         if (_leadership.RestMs > 0)
         {
-            // The followers will wait no longer than usual for its next word.
+            // A proposal returns the followers to the normal election timeout, so the next heartbeat must be on time.
             effects.WakeAtMs = nowMs + _options.Times.HeartbeatMs;
         }
 
@@ -278,7 +299,10 @@ public sealed partial class Replica
         return false;
     }
 
-    /// <summary>When to call <see cref="Tick"/> next. An idle leader is woken for its heartbeat, a follower to see whether there was one.</summary>
+    /// <summary>
+    /// Returns when to call <see cref="Tick"/> next. An idle leader wakes to send a heartbeat, and a follower to check that one
+    /// arrived.
+    /// </summary>
     public long NextTickMs(long nowMs)
     {
         var dueMs = _proposer.Phase switch
@@ -298,7 +322,9 @@ public sealed partial class Replica
         return Math.Clamp(dueMs, nowMs + shortestMs, nowMs + Math.Max(TickMs, longestMs));
     }
 
-    /// <summary>Lets time pass; the host calls it at <see cref="NextTickMs"/> or somewhat later, and may call it more often.</summary>
+    /// <summary>
+    /// Advances time. The host calls it at or shortly after <see cref="NextTickMs"/>, and may call it more often.
+    /// </summary>
     public void Tick(long nowMs, Effects effects)
     {
         if (_schedule is not null && _machine is not null)
@@ -315,7 +341,8 @@ public sealed partial class Replica
             }
             else if (!IsVoter && _election.IsDue(nowMs))
             {
-                // Its leader fell silent: only without one does it ask the voters, and may learn that it has become one of them.
+                // The leader is silent. A non-voter polls the voters only when it has no leader, and may learn that it is now a
+                // voter.
                 _leadership.Forget();
                 _election.Postpone(nowMs);
             }
@@ -333,7 +360,7 @@ public sealed partial class Replica
     public (CapturedState State, IReadOnlyList<ConfigurationChange> Configurations) Capture(Slot slot) =>
         (_machine!.CaptureAt(slot), _schedule!.WindowAt(slot, _options.Alpha));
 
-    /// <summary>The base snapshot of a slot is durable: the log below it is no longer needed.</summary>
+    /// <summary>Truncates the log up to a slot whose base snapshot is now durable.</summary>
     public void SnapshotSaved(Slot slot, Effects effects)
     {
         _acceptor.Truncate(slot, effects.Writes);
@@ -341,10 +368,12 @@ public sealed partial class Replica
         _schedule!.Forget(slot);
     }
 
-    /// <summary>The base snapshot that <see cref="Effects.SnapshotDue"/> asked for could not be saved: it is asked for again later.</summary>
+    /// <summary>
+    /// Reports that the snapshot in <see cref="Effects.SnapshotDue"/> could not be saved. It is requested again later.
+    /// </summary>
     public void SnapshotFailed() => _snapshotAsked = Slot.Zero;
 
-    /// <summary>A fetched snapshot is durable: continues from it, unless the log overtook it meanwhile.</summary>
+    /// <summary>Installs a fetched snapshot that is already durable, unless the log has overtaken it.</summary>
     public void Install(StoreSnapshot snapshot, long nowMs, Effects effects)
     {
         _catchUp.SnapshotDone();
@@ -357,10 +386,10 @@ public sealed partial class Replica
         }
     }
 
-    /// <summary>A snapshot could not be fetched; it is tried again elsewhere.</summary>
+    /// <summary>Reports that a snapshot could not be fetched. The replica retries with another node.</summary>
     public void InstallFailed() => _catchUp.SnapshotDone();
 
-    /// <summary>Asks a node for what this one lacks: how a node that nobody speaks to yet begins.</summary>
+    /// <summary>Fetches missing state from a node. A joining node, which gets no heartbeats yet, starts this way.</summary>
     public void FetchFrom(NodeId node, Effects effects) =>
         effects.Messages.Add(new(node, new Fetch(_machine is null ? Slot.Zero : Applied.Next)));
 }

@@ -3,36 +3,38 @@ using Orleans.Doozer.Consensus;
 namespace Orleans.Doozer.KeyStore;
 
 /// <summary>
-/// Decides in which order the effects of a <see cref="Replica"/> are carried out. The runtime and the simulator both run it, so that what is proven
-/// is what ships. A host hands the replica one or more inputs, each with <see cref="Effects"/>, and its answers to <see cref="Answer"/>;
-/// <see cref="Finish"/> ends the step. One thread at a time may call it.
+/// Defines the order in which a <see cref="Replica"/>'s effects run. The runtime and the simulator both use it, so the
+/// simulation tests the shipped code. A host passes one or more inputs to the replica, each with <see cref="Effects"/>, and
+/// passes the replies to <see cref="Answer"/>. <see cref="Finish"/> completes the step. Only one thread at a time may call it.
 /// </summary>
 /// <remarks>
-/// The order, and why each stands where it does:
+/// The order, with the reason for each position:
 /// <list type="number">
-/// <item>An answer that does not rest on the disk leaves at once: a reader or a candidate at another node waits for it.</item>
-/// <item>The replica proposes what waits, and takes what it says to itself. Before anything is written: so a leader's own vote is in the same append
-/// as the rest of the step.</item>
-/// <item>Messages leave before the append, so that the disks of all nodes work at the same time. They may: none rests on a write of its own step. A
-/// ballot, above all, is told to others only when its promise is durable here (<see cref="Proposer.Begin"/>).</item>
-/// <item>The writes are appended, and with them, never before them, the answers that rest on them: the journal lets an answer go when all that was
-/// appended so far is durable.</item>
-/// <item>Commands and readers are answered while the disk works: what they are told is durable at a majority, whatever becomes of this node.</item>
-/// <item>Snapshots and the next wake-up come last, because nobody waits for them.</item>
+/// <item>A reply that does not depend on the disk is sent immediately, because a remote reader or candidate is waiting.</item>
+/// <item>The replica proposes the waiting commands and processes its messages to itself. This precedes all writes, so that a
+/// leader's own vote shares one append with the rest of the step.</item>
+/// <item>Messages are sent before the append, so that all nodes write in parallel. This is safe because no message depends on a
+/// write of its own step. In particular, a ballot is sent to other nodes only after its local promise is durable
+/// (<see cref="Proposer.Begin"/>).</item>
+/// <item>The writes are appended together with the replies that depend on them, never after those replies. The journal releases
+/// a reply once everything appended so far is durable.</item>
+/// <item>Commands and reads complete while the disk is writing. Their results are durable on a majority, even if this node
+/// fails.</item>
+/// <item>Snapshots and the next wake-up come last, because no caller waits for them.</item>
 /// </list>
-/// A node may crash, or its replica throw, between any two of these: what has left by then needs nothing of what is lost.
+/// A node may crash, or its replica may throw, between any two of these: nothing sent by then depends on what is lost.
 /// </remarks>
 public sealed class ReplicaDriver(NodeId self, Replica replica, IReplicaHost host)
 {
     private readonly List<PendingReply> _gated = [];
 
-    /// <summary>What the inputs of this step have asked for so far.</summary>
+    /// <summary>Gets the effects that this step's inputs have produced so far.</summary>
     public Effects Effects { get; } = new();
 
-    /// <summary>Takes what <see cref="Replica.Receive"/> returned.</summary>
-    /// <param name="message">The answer; null when there is none.</param>
-    /// <param name="to">Who is answered.</param>
-    /// <param name="caller">Comes back with the answer.</param>
+    /// <summary>
+    /// Sends or queues the reply, if any, that <see cref="Replica.Receive"/> returned. <paramref name="caller"/> is passed back
+    /// to the host with it.
+    /// </summary>
     public void Answer(Message? message, NodeId to, object? caller)
     {
         if (message is { RestsOnDisk: true })
@@ -45,13 +47,14 @@ public sealed class ReplicaDriver(NodeId self, Replica replica, IReplicaHost hos
         }
     }
 
-    /// <summary>Ends the step: all that its inputs asked for is carried out.</summary>
+    /// <summary>Completes the step by executing all of its effects.</summary>
     public void Finish(long nowMs)
     {
         replica.Pump(nowMs, Effects);
         for (var i = 0; i < Effects.Messages.Count; i++)
         {
-            if (Effects.Messages[i] is var own && own.To == self)
+            var own = Effects.Messages[i];
+            if (own.To == self)
             {
                 Answer(replica.Receive(self, own.Message, nowMs, Effects), self, null);
             }

@@ -3,18 +3,22 @@ using Orleans.Doozer.Consensus;
 namespace Orleans.Doozer.KeyStore;
 
 /// <summary>
-/// A copy of a store for its operator: a snapshot that also another cluster can begin with. It has the files, and nothing of the requests, voters and
-/// slots of the cluster that it comes from.
+/// An operator's copy of a store: a snapshot from which another cluster can also start. It contains the files, but not the
+/// requests, voters or slots of the source cluster.
 /// </summary>
 public static class Backup
 {
-    /// <summary>The length of each chunk but the last: a file with the chunks one after the other needs nothing between them.</summary>
+    /// <summary>The length of every chunk but the last, so that a file of concatenated chunks needs no separators.</summary>
     public const int ChunkBytes = 128 * 1024;
 
-    /// <summary>100 days. Older versions led a store up to 12 days ahead of the clock with each recovery; this is above eight of them.</summary>
+    /// <summary>
+    /// 100 days. Older versions moved a store up to 12 days ahead of the clock with each recovery; this exceeds eight of them.
+    /// </summary>
     private const long AheadOfClock = 100 * 86_400_000_000;
 
-    /// <summary>So far a store goes on above its old revisions when the clock is wrong: more changes than lost nodes can have had alone.</summary>
+    /// <summary>
+    /// The revision margin used when the clock is wrong: more changes than lost nodes can have made without the survivor.
+    /// </summary>
     private const long MoreThanWereLost = 1_000_000_000_000;
 
     /// <summary>The start of 2020 in microseconds since 1970. The first slot of a successor cluster counts from there.</summary>
@@ -29,16 +33,19 @@ public static class Backup
     /// <summary>More slots than lost nodes can have decided without the survivor.</summary>
     private const long LostSlots = 1_000_000_000;
 
-    /// <summary>Encodes the files that match a glob, with what they are bound to; lazily, on any thread. The same files at the same revision give
-    /// the same chunks on every node.</summary>
+    /// <summary>
+    /// Lazily encodes the files that match a glob, with their leases, on any thread. The same files at the same revision
+    /// produce the same chunks on every node.
+    /// </summary>
     public static IEnumerable<byte[]> Encode(StoreView view, Glob glob)
     {
         var options = new StateMachineOptions();
         var files = glob.Pattern == Glob.Everything.Pattern ? view
             : Build(new WalkPlan(glob).Walk(view.Root, null), view.Revision, Slot.Zero, new(view.Authors.Names));
 
-        // Other nodes may be a little further, with other numbers of authors: nothing of what they know by now is in it.
-        var state = new CapturedState(files.MoveTo(Slot.Zero), 0, null, 0, new RequestTable(options.Requests).Window, options.Requests)
+        // Nodes that are slightly ahead may have other author ids, so the backup omits the current author table.
+        var requests = new RequestTable(options.Requests).Window;
+        var state = new CapturedState(files.MoveTo(Slot.Zero), 0, null, 0, requests, options.Requests)
         {
             IsStamped = StoreFormat.Of(view) >= StoreFormat.Stamps,
         };
@@ -46,18 +53,20 @@ public static class Backup
     }
 
     /// <summary>
-    /// The first state of a new cluster with the files of a backup, without <c>/ctl</c> and without what was bound to leases: both were the old cluster's.
+    /// Creates the first state of a new cluster from a backup. It omits <c>/ctl</c> and the ephemeral files, which belonged to
+    /// the old cluster.
     /// </summary>
     /// <remarks>
-    /// Every file gets a new revision, in the order of the old ones, counted from the microseconds since 1970 and 100 days. No cluster makes a million changes a
-    /// second, so they are above all that any cluster has given out: also above the changes that only lost nodes had, and above a cluster that was recovered or restored
-    /// before. A distance is added to the old revisions only if the clock cannot be right: each one would bring the store nearer to the clock of the next
-    /// restore, which knows nothing but an old backup. With its old revision a file would let a write pass that was meant for a state before the last one.
+    /// Every file gets a new revision, in the order of the old ones, starting at the Unix time in microseconds plus 100 days.
+    /// No cluster makes a million changes per second, so the new revisions exceed all that any cluster has issued, including
+    /// those that only lost nodes had and those of an earlier recovery or restore. A margin is added to the old revisions only
+    /// if the clock cannot be right, because each margin brings the store closer to the clock of the next restore, which may
+    /// know only an old backup. A file that kept its old revision could accept a conditional write meant for an outdated state.
     /// </remarks>
-    /// <param name="backup">The backup, or what a node had.</param>
-    /// <param name="microseconds">Since 1970.</param>
-    /// <param name="genesis">What the new cluster writes first.</param>
-    /// <param name="kept">A directory of <c>/ctl</c> that is kept all the same; null for none.</param>
+    /// <param name="backup">The backup, or a surviving node's state.</param>
+    /// <param name="microseconds">The Unix time in microseconds.</param>
+    /// <param name="genesis">The new cluster's bootstrap commands.</param>
+    /// <param name="kept">A directory below <c>/ctl</c> to keep, or null for none.</param>
     public static CapturedState Refound(StoreView backup, long microseconds, IReadOnlyList<Command> genesis, string? kept = null)
     {
         var found = backup.WalkFiles().Where(found => found.File.Lease.IsNone && (!ControlFiles.Contains(found.Path)
@@ -65,12 +74,13 @@ public static class Backup
         long[] order = [.. found.Select(file => file.File.Revision.Value).Order()];
         var clock = microseconds + AheadOfClock;
         var first = clock > backup.Revision.Value ? clock : backup.Revision.Value + MoreThanWereLost;
-        var files = found.Select(file => (file.Path, new StoredFile(file.File.Value.Span, RevisionOf(file.File), default, StampOf(file.File))));
+        var files = found.Select(file =>
+            (file.Path, new StoredFile(file.File.Value.Span, RevisionOf(file.File), default, StampOf(file.File))));
         var slot = FirstSlot(backup.Position, microseconds);
         var store = Build(files, new(first + order.Length), slot, new(backup.Authors.Names));
         return StateMachine.CreateGenesis(genesis, new(), store, microseconds / 1000).CaptureAt(slot);
 
-        // With its new revision a file would be of whoever has the number now.
+        // If an author's id was reused, the new revision would attribute the file to the id's current owner.
         Stamp StampOf(StoredFile file) =>
             backup.Authors.Names.Find(file.Stamp, file.Revision) is null ? new(file.Stamp.TimeMs, 0) : file.Stamp;
 

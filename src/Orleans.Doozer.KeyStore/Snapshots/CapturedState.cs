@@ -2,11 +2,13 @@ using Orleans.Doozer.Consensus;
 
 namespace Orleans.Doozer.KeyStore;
 
-/// <summary>The state after one slot, in pointers into what never changes: the tree, the remembered requests, the chain
-/// hash.</summary>
+/// <summary>
+/// The state after one slot, as references to immutable data: the tree, the remembered requests and the chain hash.
+/// </summary>
 public sealed class CapturedState
 {
-    internal CapturedState(StoreView view, long timeMs, AuthorNames? authors, ulong chainHash, RequestWindow requests, int requestLimit)
+    internal CapturedState(
+        StoreView view, long timeMs, AuthorNames? authors, ulong chainHash, RequestWindow requests, int requestLimit)
     {
         View = view;
         TimeMs = timeMs;
@@ -31,10 +33,10 @@ public sealed class CapturedState
     /// <summary>The store's time after it, in milliseconds since 1970; 0 when no batch had one yet.</summary>
     public long TimeMs { get; }
 
-    /// <summary>The numbers of authors; null in a backup, which has their names with the files.</summary>
+    /// <summary>Gets the author ids, or null in a backup, which stores the author's name with each file.</summary>
     internal AuthorNames? Authors { get; }
 
-    /// <summary>Whether it has what a snapshot holds since <see cref="StoreFormat.Stamps"/>.</summary>
+    /// <summary>Gets whether the state needs the snapshot fields added in <see cref="StoreFormat.Stamps"/>.</summary>
     internal bool IsStamped
     {
         get => field || TimeMs > 0 || Authors is { List.Count: > 0 };

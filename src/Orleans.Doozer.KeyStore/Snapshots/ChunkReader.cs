@@ -5,8 +5,10 @@ using Orleans.Doozer.Consensus;
 
 namespace Orleans.Doozer.KeyStore;
 
-/// <summary>Puts the records of a snapshot together again from its chunks, each of which it checks before it uses a byte of it.
-/// It holds one chunk and one record; no length is believed before the bytes are here.</summary>
+/// <summary>
+/// Reassembles a snapshot's records from its chunks, and verifies each chunk before using it. It holds one chunk and one
+/// record, and never allocates for a length before the bytes have arrived.
+/// </summary>
 internal sealed class ChunkReader(IEnumerator<byte[]> chunks)
 {
     private ReadOnlyMemory<byte> _rest;

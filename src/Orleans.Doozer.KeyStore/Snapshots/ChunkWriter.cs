@@ -4,7 +4,7 @@ using Google.Protobuf;
 
 namespace Orleans.Doozer.KeyStore;
 
-/// <summary>Cuts a sequence of records, each behind its length, into chunks. A record may go over several.</summary>
+/// <summary>Splits a sequence of length-prefixed records into chunks. A record may span several chunks.</summary>
 internal sealed class ChunkWriter(int chunkBytes)
 {
     private readonly Queue<byte[]> _full = new();
@@ -14,7 +14,7 @@ internal sealed class ChunkWriter(int chunkBytes)
     private int _number;
     private ulong _checksum;
 
-    /// <summary>Adds a record. The chunks that it filled are to be taken before the next.</summary>
+    /// <summary>Adds a record. The caller should take the chunks that it filled before adding the next.</summary>
     public void Add(IMessage record)
     {
         var length = sizeof(int) + record.CalculateSize();
@@ -30,7 +30,7 @@ internal sealed class ChunkWriter(int chunkBytes)
         Write(record, rest);
         while (!rest.IsEmpty)
         {
-            // A full chunk is only given away when there is more to write, so that the last one can be marked.
+            // A full chunk is emitted only when there is more to write, so that the last one can be marked.
             if (_filled == _chunk.Length)
             {
                 _full.Enqueue(Take(last: false));

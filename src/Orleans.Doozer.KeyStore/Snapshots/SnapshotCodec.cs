@@ -14,10 +14,10 @@ public static class SnapshotCodec
     private const uint FirstVersion = StoreFormat.First;
     private const uint StampedVersion = StoreFormat.Stamps;
 
-    /// <summary>Encodes a state, walking the tree as the chunks are asked for; on any thread, while the store goes on.</summary>
-    /// <param name="state">The state.</param>
-    /// <param name="configurations">The voters that are known after its slot.</param>
-    /// <param name="chunkBytes">No chunk is longer.</param>
+    /// <summary>
+    /// Lazily encodes a state, with the voter configurations known after its slot, into chunks of at most
+    /// <paramref name="chunkBytes"/>. It may run on any thread while the store keeps changing.
+    /// </summary>
     public static IEnumerable<byte[]> Encode(
         CapturedState state, IReadOnlyList<ConfigurationChange> configurations, int chunkBytes = 1 << 20)
     {
@@ -37,11 +37,13 @@ public static class SnapshotCodec
         var leased = new List<KeyValuePair<string, StoredFile>>();
         var view = ReadFiles(reader, header, leased);
         reader.Finish();
-        return new(view, header.TimeMs, leased, header.ChainHash, requests, new(header.ForgottenSlot), header.RequestLimit, configurations);
+        return new(
+            view, header.TimeMs, leased, header.ChainHash, requests, new(header.ForgottenSlot), header.RequestLimit,
+            configurations);
     }
 
-    /// <summary>How many files a snapshot has, and the bytes of their paths and values, by its header alone.</summary>
-    /// <exception cref="InvariantViolationException">It does not begin as a snapshot does.</exception>
+    /// <summary>Reads a snapshot's file count and the total size of its paths and values from the header.</summary>
+    /// <exception cref="InvariantViolationException">The header is invalid.</exception>
     public static (long Files, long Bytes) ReadSize(IEnumerable<byte[]> chunks)
     {
         using var enumerator = chunks.GetEnumerator();
@@ -65,7 +67,7 @@ public static class SnapshotCodec
         yield return writer.Finish();
     }
 
-    // One message serves for all records of a kind: each is written before the next one is asked for, and there may be millions.
+    // One message is reused for all records of a kind, of which there may be millions. Each is written before the next is read.
     private static IEnumerable<IMessage> Records(CapturedState state, IReadOnlyList<ConfigurationChange> configurations)
     {
         yield return CreateHeader(state, configurations);
@@ -170,7 +172,8 @@ public static class SnapshotCodec
         {
             var row = reader.Read(SnapshotRequest.Parser);
             var key = new RequestKey(CommandCodec.FromHalves(row.ClientLow, row.ClientHigh), row.Sequence);
-            requests.Add(new(key, new(row.Slot), new((DoozerErrorCode)row.Error, new(row.Revision), Duplicate: false) { TimeMs = row.TimeMs }));
+            var outcome = new CommandOutcome((DoozerErrorCode)row.Error, new(row.Revision), Duplicate: false);
+            requests.Add(new(key, new(row.Slot), outcome with { TimeMs = row.TimeMs }));
         }
 
         return requests;
@@ -178,7 +181,8 @@ public static class SnapshotCodec
 
     private static StoreView ReadFiles(ChunkReader reader, SnapshotHeader header, List<KeyValuePair<string, StoredFile>> leased)
     {
-        var authors = new AuthorTable(new AuthorNames([.. header.Authors.Select(author => new KnownAuthor(author.Name, new(author.Since)))], header.LastAuthor));
+        var known = header.Authors.Select(author => new KnownAuthor(author.Name, new(author.Since)));
+        var authors = new AuthorTable(new AuthorNames([.. known], header.LastAuthor));
         var builder = new TreeBuilder(authors);
         for (var i = 0L; i < header.Files; i++)
         {

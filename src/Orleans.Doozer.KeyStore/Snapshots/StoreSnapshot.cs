@@ -2,7 +2,7 @@ using Orleans.Doozer.Consensus;
 
 namespace Orleans.Doozer.KeyStore;
 
-/// <summary>A decoded snapshot. <see cref="StateMachine.Restore"/> goes on from it, as often as wanted.</summary>
+/// <summary>A decoded snapshot. It can be passed to <see cref="StateMachine.Restore"/> any number of times.</summary>
 public sealed record StoreSnapshot
 {
     internal StoreSnapshot(
@@ -43,7 +43,7 @@ public sealed record StoreSnapshot
     /// <summary>The store's time after that slot, in milliseconds since 1970; 0 when no batch had one yet.</summary>
     public long TimeMs { get; }
 
-    /// <summary>The leases' files and those that are bound to one.</summary>
+    /// <summary>Gets the lease files and the files attached to leases.</summary>
     internal IReadOnlyList<KeyValuePair<string, StoredFile>> Leased { get; }
 
     internal IReadOnlyList<RequestEntry> Requests { get; }

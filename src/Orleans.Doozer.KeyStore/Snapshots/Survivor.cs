@@ -2,16 +2,18 @@ using Orleans.Doozer.Consensus;
 
 namespace Orleans.Doozer.KeyStore;
 
-/// <summary>What one node has of a store when no majority of the others will ever come back.</summary>
+/// <summary>Reads one node's copy of a store after the majority is permanently lost.</summary>
 public static class Survivor
 {
     /// <summary>
-    /// The store after all that the node accepted, up to the first slot that it lacks; and the revision up to which it knows that a majority had accepted it too.
+    /// Returns the store after all entries that the node accepted, up to the first missing slot, and the last revision that the
+    /// node knows to be decided.
     /// </summary>
     /// <remarks>
-    /// What comes after that revision may have been acknowledged: a leader tells its clients before it tells the other nodes. So all of it is kept, as a new leader would
-    /// keep it. What was not acknowledged has clients who do not know its outcome, and may happen; only on a node that was cut off before the others were lost can it be
-    /// something that they decided otherwise. After a missing slot nothing is kept: the store would be in a state in which it never was.
+    /// Changes after that revision may have been acknowledged, because a leader replies to clients before it notifies the other
+    /// nodes. They are all kept, as a new leader would keep them. An unacknowledged change has an unknown outcome for its
+    /// client, so it may take effect. It can conflict with the others' decision only if this node was partitioned before they
+    /// were lost. Nothing after a missing slot is kept, because that would produce a state that never existed.
     /// </remarks>
     /// <param name="snapshot">The node's base snapshot.</param>
     /// <param name="persisted">The log after it.</param>

@@ -3,21 +3,23 @@ using System.Runtime.InteropServices;
 namespace Orleans.Doozer.KeyStore;
 
 /// <summary>
-/// Gives names numbers, so that a change holds two bytes and no text. There are never more than <see cref="Most"/>: then a new name takes the number of one whose files are all
-/// gone, or else of the one that has had its number longest. So a program that calls itself differently each time harms no name that is in use.
+/// Assigns numeric ids to author names, so that a change stores two bytes instead of a string. Beyond <see cref="Most"/> names,
+/// a new name reuses the id of an author without files, or else the oldest id. A program that uses a new name on every run
+/// therefore evicts no name that is in use.
 /// </summary>
-/// <remarks>Part of the replicated state: the same log gives the same numbers. One thread changes it; any may ask.</remarks>
+/// <remarks>The table is replicated state: the same log produces the same ids. One thread modifies it, and any thread may read
+/// it.</remarks>
 internal sealed class AuthorTable
 {
     /// <summary>How many names are kept.</summary>
     public const int Most = 10_000;
 
     private readonly Dictionary<string, int> _numbers = new(StringComparer.Ordinal);       // only ever looked up by key
-    private readonly List<int> _files = [int.MaxValue];     // by number; 0 is nobody
-    private readonly List<Revision> _since = [default];     // as in the names, for each write asks
+    private readonly List<int> _files = [int.MaxValue];     // file counts by id; 0 means no author
+    private readonly List<Revision> _since = [default];     // copied from _names, because every write needs it
     private AuthorNames _names;
 
-    /// <summary>Begins with names that nobody has counted the files of yet.</summary>
+    /// <summary>Creates a table from names whose files have not been counted yet.</summary>
     public AuthorTable(AuthorNames names)
     {
         _names = names;
@@ -29,16 +31,16 @@ internal sealed class AuthorTable
         }
     }
 
-    /// <summary>Goes on from another one.</summary>
+    /// <summary>Copies another table.</summary>
     public AuthorTable(AuthorTable other)
         : this(other.Names) =>
         other._files.CopyTo(CollectionsMarshal.AsSpan(_files));
 
     public AuthorNames Names => Volatile.Read(ref _names);
 
-    /// <summary>The number of a name; 0 for none.</summary>
-    /// <param name="name">The name.</param>
-    /// <param name="next">No change before this revision is its own, if it is new.</param>
+    /// <summary>
+    /// Returns the id of a name, or 0 for null. A newly assigned id applies from revision <paramref name="next"/> on.
+    /// </summary>
     public int NumberOf(string? name, Revision next)
     {
         if (name is null)
@@ -68,14 +70,17 @@ internal sealed class AuthorTable
         return number;
     }
 
-    /// <summary>The number of a name that comes with its file; 0 when there is no room: whose number it took could still come.</summary>
+    /// <summary>
+    /// Returns the id of a name stored with a backup's file, or 0 if the table is full. No id is reused, because more files of
+    /// its owner may follow.
+    /// </summary>
     public int AddFromBackup(string name)
     {
         ChunkReader.Require(AuthorName.IsReadable(name), "an author name contains invalid characters");
         return _numbers.ContainsKey(name) || _files.Count <= Most ? NumberOf(name, default) : 0;
     }
 
-    /// <summary>A file takes the place of another; either may be none.</summary>
+    /// <summary>Updates the file counts when one file replaces another. Either may be missing.</summary>
     public void Replace(StoredFile before, StoredFile after)
     {
         Count(before, -1);
@@ -84,7 +89,8 @@ internal sealed class AuthorTable
 
     private void Count(StoredFile file, int change)
     {
-        if (file.Stamp.Author is > 0 and var number && _since[number] <= file.Revision)
+        var number = file.Stamp.Author;
+        if (number > 0 && _since[number] <= file.Revision)
         {
             _files[number] += change;
         }
@@ -94,8 +100,13 @@ internal sealed class AuthorTable
     {
         var files = CollectionsMarshal.AsSpan(_files);
         var after = _names.Last + 1;
-        return files[after..].IndexOf(0) is >= 0 and var later ? after + later
-            : files[..after].IndexOf(0) is >= 0 and var earlier ? earlier
-            : (_names.Last % Most) + 1;
+        var later = files[after..].IndexOf(0);
+        if (later >= 0)
+        {
+            return after + later;
+        }
+
+        var earlier = files[..after].IndexOf(0);
+        return earlier >= 0 ? earlier : (_names.Last % Most) + 1;
     }
 }

@@ -1,7 +1,9 @@
 namespace Orleans.Doozer.KeyStore;
 
-/// <summary>When a change was made, and by whom: milliseconds since 1970, and the author's number (<see cref="AuthorTable"/>), in eight bytes. The default is
-/// neither.</summary>
+/// <summary>
+/// The time (Unix milliseconds) and author id (<see cref="AuthorTable"/>) of a change, packed into eight bytes. The default
+/// value has neither.
+/// </summary>
 internal readonly record struct Stamp(long Bits)
 {
     private const int AuthorBits = 16;

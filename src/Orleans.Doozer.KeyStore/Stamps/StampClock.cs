@@ -1,18 +1,19 @@
 namespace Orleans.Doozer.KeyStore;
 
 /// <summary>
-/// The store's time. The leader puts its wall clock into each batch (<see cref="BatchCodec"/>), and all nodes make of it the same time. Clocks differ a little: where
-/// the next leader's is behind, time stands still until that has caught up, so that changes keep their order. A clock that was far ahead is corrected instead: time would stand
-/// still for as long.
+/// The store's clock. The leader puts its wall clock into each batch (<see cref="BatchCodec"/>), and all nodes derive the same
+/// time from it. If a new leader's clock is slightly behind, the time holds until that clock catches up, so that changes keep
+/// their order. A large step back is accepted as the correction of a clock that was far ahead; otherwise the time would stay
+/// frozen for that long.
 /// </summary>
 public static class StampClock
 {
     /// <summary>A longer step back is a correction: one minute.</summary>
     public const long LongestHoldMs = 60_000;
 
-    /// <summary>The time of a batch.</summary>
-    /// <param name="lastMs">That of the last one, in milliseconds since 1970; 0 when none had one.</param>
-    /// <param name="stampedMs">What the leader put into it; 0 for nothing.</param>
+    /// <summary>Returns the time of a batch.</summary>
+    /// <param name="lastMs">The previous batch's time in Unix milliseconds, or 0 if no batch had one.</param>
+    /// <param name="stampedMs">The leader's timestamp in the batch, or 0 for none.</param>
     public static long Next(long lastMs, long stampedMs) =>
         stampedMs == 0 || (stampedMs < lastMs && lastMs - stampedMs <= LongestHoldMs) ? lastMs : stampedMs;
 }

@@ -1,16 +1,16 @@
 namespace Orleans.Doozer.KeyStore;
 
 /// <summary>
-/// The tree of files as functions over directories that never change once they are published. A directory is a
-/// <see cref="NameMap"/>, null the empty root. Paths are taken as valid (<see cref="DoozerPath"/>), so their depth, and the depth of the
-/// recursion here, is at most 512.
+/// The file tree, as functions over directories that are immutable once published. A directory is a <see cref="NameMap"/>, and
+/// null is the empty root. Paths must be valid (<see cref="DoozerPath"/>), which limits their depth, and the recursion here, to
+/// 512.
 /// </summary>
 internal static class FileTree
 {
     /// <summary>
-    /// The file (<see cref="StoredFile.Item"/>) or directory (<see cref="NameMap"/>) at a path; null when there is none, and for the
-    /// root while it is empty. <paramref name="belowFile"/>: a part of the path before its end is a file. <paramref name="key"/>: the text that
-    /// the tree has for the path of a file.
+    /// Finds the file (<see cref="StoredFile.Item"/>) or directory (<see cref="NameMap"/>) at a path. Returns null if there is
+    /// none, or for an empty root. <paramref name="belowFile"/> is true if an ancestor of the path is a file.
+    /// <paramref name="key"/> is the tree's own string for a file's path.
     /// </summary>
     public static object? Find(NameMap? root, ReadOnlySpan<char> path, out string? key, out bool belowFile)
     {
@@ -33,8 +33,7 @@ internal static class FileTree
         return item;
     }
 
-    /// <summary>Writes a file; its directories appear where they are missing. No part of the path before its end is a
-    /// file.</summary>
+    /// <summary>Writes a file and creates its missing directories. No ancestor of the path may be a file.</summary>
     public static NameMap Put(NameMap? root, string path, StoredFile file, uint edit) => Put(root, path, start: 1, file, edit);
 
     /// <summary>Removes a file that exists, and the directories that it leaves empty.</summary>

@@ -1,12 +1,14 @@
 namespace Orleans.Doozer.KeyStore;
 
-/// <summary>Goes through a <see cref="NameMap"/> in order from a given name on; a step costs O(1) on average.</summary>
+/// <summary>
+/// Iterates over a <see cref="NameMap"/> in order, starting at a given name. A step takes amortized O(1) time.
+/// </summary>
 internal sealed class NameCursor
 {
-    // From the top to a leaf: each node, and the place in it that comes next.
+    // The nodes from the root to a leaf, each with the next index to visit.
     private readonly Stack<(NameMap Node, int Next)> _path = new();
 
-    /// <summary>Stands before the first name that is not before <paramref name="from"/>.</summary>
+    /// <summary>Positions the cursor before the first name at or after <paramref name="from"/>.</summary>
     public NameCursor(NameMap? map, ReadOnlySpan<char> from = default)
     {
         var head = new NameHead(from);
@@ -24,10 +26,10 @@ internal sealed class NameCursor
         }
     }
 
-    /// <summary>Goes to the next entry.</summary>
-    /// <param name="name">Its name.</param>
-    /// <param name="key">The text that ends with the name: a file's path.</param>
-    /// <param name="item">The file or directory.</param>
+    /// <summary>
+    /// Advances to the next file or directory. <paramref name="key"/> is a string that ends with the name; for a file, it is
+    /// the path.
+    /// </summary>
     public bool TryNext(out ReadOnlySpan<char> name, out string key, out object item)
     {
         while (_path.TryPop(out var at))

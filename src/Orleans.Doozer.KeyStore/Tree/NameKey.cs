@@ -3,9 +3,9 @@ using System.Buffers.Binary;
 namespace Orleans.Doozer.KeyStore;
 
 /// <summary>
-/// A name as a <see cref="NameMap"/> keeps it: its first sixteen characters as two numbers beside the text. Names are ASCII
-/// (<see cref="DoozerPath"/>), so the numbers are in the order of the names, and mostly decide it: the texts lie anywhere in memory, and to
-/// fetch one takes longer than to compare what lies in the node.
+/// A key of a <see cref="NameMap"/>: a string, with the name's first 16 characters packed into two numbers. Names are ASCII
+/// (<see cref="DoozerPath"/>), so the numbers sort like the names and decide most comparisons. That avoids loading the string,
+/// which may be anywhere in memory, whereas the numbers are in the node.
 /// </summary>
 /// <param name="path">A text that ends with the name.</param>
 /// <param name="nameStart">Where the name begins in it.</param>
@@ -16,10 +16,10 @@ internal readonly struct NameKey(string path, int nameStart)
     /// <summary>The text that ends with the name.</summary>
     public string Path => path;
 
-    /// <summary>Whether a name is before (less than 0), equal to (0) or after this one.</summary>
-    /// <param name="name">The name.</param>
-    /// <param name="head">Its head: made once, compared with many.</param>
-    /// <param name="nameStart">Where this key's name begins in its text.</param>
+    /// <summary>Returns a negative number, 0 or a positive number if a name is before, equal to or after this key.</summary>
+    /// <param name="name">The name to compare.</param>
+    /// <param name="head">The name's packed prefix, computed once for many comparisons.</param>
+    /// <param name="nameStart">The offset of this key's name in its string.</param>
     public int CompareTo(ReadOnlySpan<char> name, in NameHead head, int nameStart)
     {
         var order = head.CompareTo(_head);
@@ -27,7 +27,7 @@ internal readonly struct NameKey(string path, int nameStart)
     }
 }
 
-/// <summary>The first sixteen characters of a name as two numbers, the first character highest.</summary>
+/// <summary>The first 16 characters of a name, packed big endian into two numbers.</summary>
 internal readonly struct NameHead
 {
     private const int Length = 16;
@@ -43,7 +43,7 @@ internal readonly struct NameHead
         var isPlain = name.Length < Length;
         for (var i = 0; i < Length && i < name.Length; i++)
         {
-            // Only a name that somebody asks for can have other characters; then the texts decide.
+            // Only a name in a query can contain other characters, and the full strings then decide the order.
             bytes[i] = (byte)Math.Min(name[i], Last);
             isPlain &= name[i] is > '\0' and < Last;
         }
@@ -53,8 +53,9 @@ internal readonly struct NameHead
         IsWhole = isPlain;
     }
 
-    /// <summary>Whether only the same name has the same head.</summary>
+    /// <summary>Gets whether the prefix identifies the name uniquely.</summary>
     public bool IsWhole { get; }
 
-    public int CompareTo(in NameHead other) => _first != other._first ? _first.CompareTo(other._first) : _second.CompareTo(other._second);
+    public int CompareTo(in NameHead other) =>
+        _first != other._first ? _first.CompareTo(other._first) : _second.CompareTo(other._second);
 }

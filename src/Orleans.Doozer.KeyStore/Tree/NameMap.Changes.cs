@@ -1,9 +1,9 @@
 namespace Orleans.Doozer.KeyStore;
 
-/// <content>Changes of a node: replacing an item, and splitting and joining so that all leaves stay equally deep.</content>
+/// <content>Node updates: replacing an item, and splitting and merging so that all leaves stay at the same depth.</content>
 internal sealed partial class NameMap
 {
-    // What a node that is built from sorted entries has: room for others beside them.
+    // The width of a bulk-loaded node, which leaves room for insertions.
     private const int NodeBuilt = NodeLimit * 3 / 4;
 
     /// <summary>A key that is not after any name in this subtree.</summary>
@@ -21,9 +21,7 @@ internal sealed partial class NameMap
         }
     }
 
-    /// <summary>Makes a map of entries that are in order already, from below.</summary>
-    /// <param name="entries">Keys, of which each has its name from <paramref name="nameStart"/> on, and their files or directories.</param>
-    /// <param name="nameStart">Where the names begin.</param>
+    /// <summary>Builds a map bottom-up from sorted entries. Each key's name starts at <paramref name="nameStart"/>.</summary>
     public static NameMap? Build(ReadOnlySpan<KeyValuePair<string, object>> entries, int nameStart)
     {
         if (entries.IsEmpty)
@@ -43,7 +41,8 @@ internal sealed partial class NameMap
             var nodes = new NameMap[(keys.Length + NodeBuilt - 1) / NodeBuilt];
             for (var i = 0; i < nodes.Length; i++)
             {
-                var (start, end) = ((int)((long)keys.Length * i / nodes.Length), (int)((long)keys.Length * (i + 1) / nodes.Length));
+                var start = (int)((long)keys.Length * i / nodes.Length);
+                var end = (int)((long)keys.Length * (i + 1) / nodes.Length);
                 nodes[i] = Create(keys[start..end], items[start..end], height, nameStart, edit: 0);
             }
 
@@ -86,7 +85,7 @@ internal sealed partial class NameMap
         return added is null ? node : node.Insert(index + 1, added.FirstKey, added, edit, out right);
     }
 
-    /// <summary>What is left of this subtree; null when nothing is.</summary>
+    /// <summary>Removes a name and returns the remaining subtree, or null if it is empty.</summary>
     private NameMap? RemoveBelow(ReadOnlySpan<char> name, in NameHead head, uint edit)
     {
         if (Height == 0)
@@ -108,7 +107,9 @@ internal sealed partial class NameMap
         return changed.Width < NodeLeast && Width > 1 ? node.Join(Math.Max(0, index - 1), edit) : node;
     }
 
-    /// <summary>This node with another item in a place, which has so many names more than the one before.</summary>
+    /// <summary>
+    /// Returns this node with one item replaced. <paramref name="more"/> is the resulting change in the number of names.
+    /// </summary>
     private NameMap With(int index, object item, int more, uint edit)
     {
         if (edit != 0 && _edit == edit)
@@ -123,7 +124,7 @@ internal sealed partial class NameMap
         return new(_keys, items, Height, _nameStart, Count + more, edit);
     }
 
-    /// <summary>This node with one more entry or child; in two halves when there is no room.</summary>
+    /// <summary>Returns this node with an entry or child inserted, split in two if it is full.</summary>
     private NameMap Insert(int index, in NameKey key, object item, uint edit, out NameMap? right)
     {
         NameKey[] keys = [.. _keys.AsSpan(0, index), key, .. _keys.AsSpan(index)];
@@ -140,14 +141,16 @@ internal sealed partial class NameMap
             _nameStart,
             edit);
 
-    /// <summary>This node with a child and the one after it as one; as two of equal width when that would be too wide.</summary>
+    /// <summary>
+    /// Merges a child with the next one, or rebalances them into two equal nodes if the result would be too wide.
+    /// </summary>
     private NameMap Join(int index, uint edit)
     {
         var (left, right) = (Child(index), Child(index + 1));
         NameKey[] keys = [.. left._keys, .. right._keys];
         object[] items = [.. left._items, .. right._items];
 
-        // In its node the first bound did not matter; between others it must hold.
+        // A node's first key is not used as a bound, but in the middle of the merged node it must be a valid one.
         keys[left.Width] = right.FirstKey;
         var joined = left.Split(keys, items, edit, out var rest);
         var node = With(index, joined, joined.Count - left.Count, edit);
@@ -162,7 +165,7 @@ internal sealed partial class NameMap
                 edit);
     }
 
-    /// <summary>A node beside this one, or two, of so many keys and items.</summary>
+    /// <summary>Creates a node of this height from the keys and items, or two nodes if they exceed the limit.</summary>
     private NameMap Split(NameKey[] keys, object[] items, uint edit, out NameMap? right)
     {
         var half = keys.Length > NodeLimit ? (keys.Length + 1) / 2 : keys.Length;

@@ -1,19 +1,21 @@
 namespace Orleans.Doozer.KeyStore;
 
 /// <summary>
-/// The entries of one directory: a sorted map by ordinal name that never changes once it is published; a change copies the path to it and
-/// shares the rest. A B+ tree: the entries are in the leaves, above them each node has its children and for each of them, but the first, a name that
-/// is not after any of its names and after all of the child's before it. A million names are five nodes deep, so a lookup
-/// waits for memory a few times, and a garbage collection marks one node for twenty entries.
+/// The entries of one directory, as a persistent B+ tree sorted by ordinal name. It is immutable once published: a change
+/// copies the path to its entry and shares the rest. The leaves hold the entries. For each child but the first, an inner node
+/// holds a separator that is at or before the child's names and after the previous child's. A million names are five nodes
+/// deep, so a lookup has few cache misses, and the garbage collector marks one node per 20 entries.
 /// </summary>
-/// <remarks>An object is a node and the subtree below it. Null is the empty map. Changes that are published together have an
-/// <em>edit</em> in common, a number that no other change ever had: a node that was made in it is known to nobody yet, and its items are
-/// replaced in place. Edit 0 copies always. Arrays are as long as what is in them; an array of keys is never changed, and shared by
-/// all nodes that differ in their items only.</remarks>
+/// <remarks>An instance is a node with its subtree, and null is the empty map. Changes that are published together share a
+/// unique <em>edit</em> number. A node created in the current edit is not shared yet, so its items are replaced in place. Edit
+/// 0 always copies. Arrays have no spare capacity. A key array is never modified, and is shared by all nodes that differ only
+/// in their items.</remarks>
 internal sealed partial class NameMap
 {
-    /// <summary>The entries or children of a node, at most; of all but the top one at least a quarter of this. With 16 a large store takes a
-    /// twentieth less memory, and writes are no faster.</summary>
+    /// <summary>
+    /// The maximum width of a node. Every node but the root has at least a quarter of it. With 16, a large store uses 5% less
+    /// memory, and writes are no faster.
+    /// </summary>
     public const int NodeLimit = 32;
 
     private const int NodeLeast = NodeLimit / 4;
@@ -42,10 +44,10 @@ internal sealed partial class NameMap
     /// <summary>The entries or children of this node alone.</summary>
     public int Width => _keys.Length;
 
-    /// <summary>What <paramref name="name"/> stands for; null when it is not here.</summary>
+    /// <summary>Finds the item with a name, or returns null.</summary>
     public static object? Find(NameMap? map, ReadOnlySpan<char> name) => Find(map, name, out _);
 
-    /// <summary>What <paramref name="name"/> stands for, and the text that is kept as its key; null when it is not here.</summary>
+    /// <summary>Finds the item with a name and the string stored as its key, or returns null.</summary>
     public static object? Find(NameMap? map, ReadOnlySpan<char> name, out string? key)
     {
         key = null;
@@ -70,7 +72,7 @@ internal sealed partial class NameMap
         return map._items[index];
     }
 
-    /// <summary>The n-th name in order, from 0; false when there are not so many.</summary>
+    /// <summary>Gets the name at a zero-based index, or returns false if the index is out of range.</summary>
     public static bool TryGetName(NameMap? map, int index, out string name)
     {
         name = "";
@@ -94,7 +96,7 @@ internal sealed partial class NameMap
         return true;
     }
 
-    /// <summary>How many names come before one, whether that is here or not.</summary>
+    /// <summary>Counts the names that precede a name, which need not be in the map.</summary>
     public static int CountBefore(NameMap? map, ReadOnlySpan<char> name)
     {
         var count = 0;
@@ -116,13 +118,13 @@ internal sealed partial class NameMap
 
     /// <summary>Adds or replaces an entry.</summary>
     /// <param name="map">The map before.</param>
-    /// <param name="path">A path that goes through the entry, or ends there: then its text is kept as the key of a new entry, so the key of a
-    /// file is its path.</param>
-    /// <param name="start">Where the name begins in it: in one map always at the same place.</param>
-    /// <param name="end">Where it ends.</param>
-    /// <param name="item">A file (<see cref="StoredFile.Item"/>) or a directory (<see cref="NameMap"/>, which is why no directory is
+    /// <param name="path">A path through or to the entry. If it ends at the entry, the string becomes a new entry's key, so a
+    /// file's key is its path.</param>
+    /// <param name="start">The offset at which the name starts, which is the same throughout one map.</param>
+    /// <param name="end">The offset at which the name ends.</param>
+    /// <param name="item">A file (<see cref="StoredFile.Item"/>) or a directory (<see cref="NameMap"/>, so a directory is never
     /// empty).</param>
-    /// <param name="edit">What this is published with.</param>
+    /// <param name="edit">The edit number.</param>
     public static NameMap Put(NameMap? map, string path, int start, int end, object item, uint edit)
     {
         if (map is null)
@@ -146,21 +148,23 @@ internal sealed partial class NameMap
         return rest;
     }
 
-    /// <summary>An entry's or child's name. A child's, but the first's, is the bound below which it has none.</summary>
+    /// <summary>
+    /// Returns an entry's name, or a child's separator. The separator is a lower bound for every child but the first.
+    /// </summary>
     internal ReadOnlySpan<char> NameAt(int index) => KeyAt(index).AsSpan(_nameStart);
 
-    /// <summary>The text that ends with it; an entry's, whose item is a file, is the file's path.</summary>
+    /// <summary>Returns the string that ends with the name. For a file, it is the path.</summary>
     internal string KeyAt(int index) => _keys[index].Path;
 
-    /// <summary>An entry's file or directory, a child of a node that is no leaf.</summary>
+    /// <summary>Returns a leaf's file or directory, or an inner node's child.</summary>
     internal object ItemAt(int index) => _items[index];
 
     internal NameMap Child(int index) => (NameMap)_items[index];
 
-    /// <summary>The child that has a name if any has.</summary>
+    /// <summary>Returns the index of the only child that can contain a name.</summary>
     internal int FindChild(ReadOnlySpan<char> name, in NameHead head)
     {
-        // The first child has all that is before the second: its own bound is as old as the node, and smaller names came since.
+        // The first child holds everything before the second. Its own key is stale if smaller names were added since.
         var index = Search(name, head, first: 1);
         return index >= 0 ? index : ~index - 1;
     }

@@ -21,7 +21,9 @@ public sealed class StoreView
     /// <summary>The newest revision in it.</summary>
     public Revision Revision { get; }
 
-    /// <summary>The last slot that left this state. For a past revision that was not the last of its slot: that slot.</summary>
+    /// <summary>
+    /// Gets the last slot after which the store had this state. For a revision in the middle of a slot, it is that slot.
+    /// </summary>
     public Slot Position { get; }
 
     /// <summary>How many files there are.</summary>
@@ -32,13 +34,15 @@ public sealed class StoreView
 
     internal static StoreView Empty => new(null, default, Slot.Zero, 0, 0, new(AuthorNames.Empty));
 
-    /// <summary>Its store's, as they are now: a name that was forgotten since is missing in old states too.</summary>
+    /// <summary>Gets the store's current author table. A name evicted since is therefore missing from old views too.</summary>
     internal AuthorTable Authors { get; }
 
     internal NameMap? Root { get; }
 
-    /// <summary>Reads a file. <see cref="Revision.Directory"/> for a directory, <see cref="Revision.Missing"/> for anything else,
-    /// also for what is no path, as in Doozer.</summary>
+    /// <summary>
+    /// Reads a file. As in Doozer, the revision is <see cref="Revision.Directory"/> for a directory, and
+    /// <see cref="Revision.Missing"/> for a missing file or an invalid path.
+    /// </summary>
     public FileContent Get(string path)
     {
         var item = Find(path);
@@ -49,21 +53,30 @@ public sealed class StoreView
     /// <summary>The file at a path; null when there is none.</summary>
     public DoozerEntry? GetEntry(string path) => StoredFile.From(Find(path)).At(path, Authors.Names);
 
-    /// <summary>The lease with which a file vanishes; none when it stays, or there is none.</summary>
+    /// <summary>Returns a file's lease, or none if the file is missing or is not ephemeral.</summary>
     public LeaseId LeaseOf(string path) => StoredFile.From(Find(path)).Lease;
 
-    /// <summary>Tells what is at a path: the bytes of a file, the number of entries of a directory.</summary>
+    /// <summary>Returns the metadata at a path, including a file's length or a directory's number of entries.</summary>
     public DoozerStat Stat(string path)
     {
         var item = Find(path);
         var file = StoredFile.From(item);
-        return file.Exists
-            ? new(file.Revision, file.Length) { TimeMs = file.Stamp.TimeMs, Author = Authors.Names.Find(file.Stamp, file.Revision) }
-            : new(RevisionOfOther(path, item), (item as NameMap)?.Count ?? 0);
+        if (!file.Exists)
+        {
+            return new(RevisionOfOther(path, item), (item as NameMap)?.Count ?? 0);
+        }
+
+        return new(file.Revision, file.Length)
+        {
+            TimeMs = file.Stamp.TimeMs,
+            Author = Authors.Names.Find(file.Stamp, file.Revision),
+        };
     }
 
-    /// <summary>The n-th name in a directory in byte order, from 0; false when there are not so many, or no such
-    /// directory.</summary>
+    /// <summary>
+    /// Gets the name at a zero-based offset in a directory, in byte order. Returns false if the offset is out of range or the
+    /// directory does not exist.
+    /// </summary>
     public bool TryGetName(string directory, int offset, out string name) =>
         NameMap.TryGetName(Find(directory) as NameMap, offset, out name);
 
@@ -118,19 +131,23 @@ public sealed class StoreView
     public IEnumerable<DoozerEntry> Walk(Glob glob, string? after = null) =>
         new WalkPlan(glob).Walk(Root, after).Select(found => found.File.At(found.Path, Authors.Names)!);
 
-    /// <summary>The same, with null in between whenever some files were passed that do not match: a walk that finds nothing for long can rest there.
+    /// <summary>
+    /// Walks like <see cref="Walk"/>, but periodically yields null while it scans names, so that the caller can pause a long
+    /// walk that finds no match.
     /// </summary>
     public IEnumerable<DoozerEntry?> WalkSteps(Glob glob, string? after = null) =>
         new WalkPlan(glob).WalkSteps(Root, after).Select(found => found.File.At(found.Path, Authors.Names));
 
-    /// <summary>Whether nothing at or below a path changed between two views of one replica: a comparison of two pointers. A "no"
-    /// may also mean that it changed and changed back.</summary>
+    /// <summary>
+    /// Determines, by comparing two references, whether a subtree is unchanged between two views of one replica. It may also
+    /// return false for a subtree that changed and changed back.
+    /// </summary>
     public bool IsUnchanged(string path, StoreView other) => ReferenceEquals(Find(path), other.Find(path));
 
     private static Revision RevisionOfOther(string path, object? item) =>
         item is NameMap || path == DoozerPath.Root ? Revision.Directory : Revision.Missing;
 
-    /// <summary>All files with what they are bound to, in walking order.</summary>
+    /// <summary>Returns all files with their leases, in walk order.</summary>
     internal IEnumerable<(string Path, StoredFile File)> WalkFiles() => new WalkPlan(Glob.Everything).Walk(Root, null);
 
     internal StoreView MoveTo(Slot position) => new(Root, Revision, position, FileCount, SizeBytes, Authors);

@@ -3,16 +3,16 @@ using System.Buffers.Binary;
 namespace Orleans.Doozer.KeyStore;
 
 /// <summary>
-/// A file without its path, which is beside it wherever it is kept: its value, the revision that wrote it, when and by whom, and the lease that it is bound to. The
-/// default is no file.
+/// A file's value, revision, time, author and lease. The path is stored separately. The default value is a missing file.
 /// </summary>
 internal readonly struct StoredFile
 {
     private const int StampAt = sizeof(long);
     private const int HeadLength = 2 * sizeof(long);
 
-    // The revision and the stamp (little endian), then the value. One array and no object around it: with a million files each object more takes memory and is
-    // marked by every garbage collection. Few files are bound to a lease: of these the revision is negative, and the lease comes before the value.
+    // The layout is the revision and the stamp (little endian), then the value. There is no wrapper object: with a million
+    // files, each extra object costs memory and marking time in every garbage collection. Few files have a lease; for those,
+    // the revision is negated and the lease precedes the value.
     private readonly byte[]? _content;
 
     public StoredFile(ReadOnlySpan<byte> value, Revision revision, LeaseId lease = default, Stamp stamp = default)
@@ -32,7 +32,7 @@ internal readonly struct StoredFile
 
     public bool Exists => _content is not null;
 
-    /// <summary>What the tree keeps.</summary>
+    /// <summary>Gets the object that represents the file in the tree.</summary>
     public object Item => _content ?? throw new InvalidOperationException("the entry is not a file");
 
     public Revision Revision => Exists ? new(Math.Abs(Number)) : Revision.Missing;
@@ -43,14 +43,14 @@ internal readonly struct StoredFile
 
     public int Length => Value.Length;
 
-    /// <summary>Its bytes. Nobody changes them.</summary>
+    /// <summary>Gets the file's bytes, which must not be modified.</summary>
     public ReadOnlyMemory<byte> Value => Exists ? _content.AsMemory(IsBound ? HeadLength + sizeof(long) : HeadLength) : default;
 
     private long Number => BinaryPrimitives.ReadInt64LittleEndian(_content);
 
     private bool IsBound => Exists && Number < 0;
 
-    /// <summary>The file that an item of the tree is; none when it is a directory, or null.</summary>
+    /// <summary>Converts a tree item to a file. A directory or null yields a missing file.</summary>
     public static StoredFile From(object? item) => new(item as byte[]);
 
     public DoozerEntry? At(string path, AuthorNames authors) =>

@@ -1,9 +1,9 @@
 namespace Orleans.Doozer.KeyStore;
 
 /// <summary>
-/// What a glob says about the names at each depth, so that a walk enters only directories that can hold a match, and of a large
-/// directory sees only the names with the right beginning. It may let too much through, never too little: the glob itself decides
-/// on each file.
+/// The constraints that a glob places on the names at each depth. A walk enters only directories that can hold a match, and
+/// scans only the names with the right prefix. The plan may admit too many files but never too few; the glob itself is then
+/// matched against each file.
 /// </summary>
 internal sealed class WalkPlan
 {
@@ -31,9 +31,10 @@ internal sealed class WalkPlan
     }
 
     /// <summary>The files below a root that match, in walking order, strictly after a path.</summary>
-    public IEnumerable<(string Path, StoredFile File)> Walk(NameMap? root, string? after) => WalkSteps(root, after).Where(found => found.File.Exists);
+    public IEnumerable<(string Path, StoredFile File)> Walk(NameMap? root, string? after) =>
+        WalkSteps(root, after).Where(found => found.File.Exists);
 
-    /// <summary>The same, with nothing (a file that does not exist) in between whenever some names were passed: for those who must rest.</summary>
+    /// <summary>Walks like <see cref="Walk"/>, but periodically yields a missing file, so that the caller can pause.</summary>
     public IEnumerable<(string Path, StoredFile File)> WalkSteps(NameMap? root, string? after)
     {
         var passed = 0;

@@ -2,15 +2,16 @@ using Orleans.Doozer.Consensus;
 
 namespace Orleans.Doozer.KeyStore;
 
-/// <summary>Chooses which nodes should vote: so that as few voters as possible share a zone, then a host; the fault that takes one of
-/// these away then takes few votes with it.</summary>
+/// <summary>
+/// Chooses voters so that as few as possible share a zone, and then a host. The failure of one zone or host then costs few
+/// votes.
+/// </summary>
 internal sealed class QuorumPlanner
 {
     private readonly StoreView? _view;
     private readonly Dictionary<NodeId, PlacementNode> _places = [];
 
-    /// <summary>Makes a planner.</summary>
-    /// <param name="view">Tells each node's zone and host.</param>
+    /// <summary>Creates a planner that reads each node's zone and host from a view.</summary>
     public QuorumPlanner(StoreView view) => _view = view;
 
     /// <summary>Creates a planner for the specified nodes only.</summary>
@@ -41,13 +42,13 @@ internal sealed class QuorumPlanner
         return (after.Zone - before.Zone, after.Host - before.Host);
     }
 
-    /// <summary>Finds the vote that would help most elsewhere: its holder shares a zone or host with more voters than the candidate would. Each such move
-    /// leaves fewer voters that share one, so a few moves end it, and none is ever taken back.</summary>
-    /// <param name="voters">Who votes.</param>
-    /// <param name="movable">Whose votes may move.</param>
-    /// <param name="candidates">Who could vote.</param>
-    /// <returns>Who gives its vote to whom; null when all votes are where they should be.</returns>
-    public (NodeId From, NodeId To)? FindMove(IReadOnlyList<NodeId> voters, IReadOnlyList<NodeId> movable, IReadOnlyList<NodeId> candidates)
+    /// <summary>
+    /// Finds the move of a vote, from a movable voter to a candidate, that most reduces the sharing of zones and hosts. Every
+    /// move strictly reduces it, so the process terminates after a few moves and never reverses one.
+    /// </summary>
+    /// <returns>The move, or null if none improves the spread.</returns>
+    public (NodeId From, NodeId To)? FindMove(
+        IReadOnlyList<NodeId> voters, IReadOnlyList<NodeId> movable, IReadOnlyList<NodeId> candidates)
     {
         (int, int) best = default;
         (NodeId, NodeId)? move = null;
@@ -57,7 +58,7 @@ internal sealed class QuorumPlanner
             {
                 var gain = OverlapChange(voters, from, to);
 
-                // A node that tells no zone may be in any.
+                // A node that reports no zone may be in any zone.
                 if (gain.CompareTo(best) < 0 && (PlaceOf(to).Zone.Length > 0 || PlaceOf(from).Zone.Length == 0))
                 {
                     (best, move) = (gain, (from, to));
@@ -68,11 +69,15 @@ internal sealed class QuorumPlanner
         return move;
     }
 
-    /// <summary>How many voters share a node's zone, and its host. A node that tells none shares none.</summary>
+    /// <summary>
+    /// Counts the voters that share a node's zone, and its host. An unreported zone or host is shared with no voter.
+    /// </summary>
     private (int Zone, int Host) Neighbours(List<NodeId> voters, NodeId node)
     {
         var (_, zone, host) = PlaceOf(node);
-        return (zone.Length == 0 ? 0 : voters.Count(voter => PlaceOf(voter).Zone == zone), host.Length == 0 ? 0 : voters.Count(voter => PlaceOf(voter).Host == host));
+        var inZone = zone.Length == 0 ? 0 : voters.Count(voter => PlaceOf(voter).Zone == zone);
+        var onHost = host.Length == 0 ? 0 : voters.Count(voter => PlaceOf(voter).Host == host);
+        return (inZone, onHost);
     }
 
     private PlacementNode PlaceOf(NodeId node)

@@ -4,9 +4,9 @@ using Orleans.Doozer.Consensus;
 namespace Orleans.Doozer.KeyStore;
 
 /// <summary>
-/// What a leader does so that its store has voters without an operator: notes who answers its heartbeats and how far they are, gives
-/// votes to nodes that have caught up, and takes those of nodes that fell silent (design, section 6; Doozer's member.go and
-/// peer/peer.go). It only writes files: what they mean for the votes is the log's business.
+/// Maintains a store's voters on the leader, without an operator. It tracks each node's liveness and progress, promotes nodes
+/// that have caught up, and removes unresponsive voters (Doozer's member.go and peer/peer.go). It only writes files; their
+/// effect on the voters follows from the log.
 /// </summary>
 internal sealed partial class VoterKeeper(VoterOptions options, ConsensusTimes times)
 {
@@ -25,7 +25,7 @@ internal sealed partial class VoterKeeper(VoterOptions options, ConsensusTimes t
     private long _nowMs;
     private long _intervalMs = IntervalMs;
 
-    /// <summary>This node leads from now on: whom it has not heard yet is silent since now.</summary>
+    /// <summary>Starts a leadership term. The silence of a node that has not replied yet is measured from now.</summary>
     public void Begin(long nowMs)
     {
         _seen.Clear();
@@ -34,10 +34,10 @@ internal sealed partial class VoterKeeper(VoterOptions options, ConsensusTimes t
         _sinceMs = _plannedMs = nowMs;
     }
 
-    /// <summary>A node answered a heartbeat.</summary>
+    /// <summary>Records a node's reply to a heartbeat.</summary>
     public void Heard(NodeId node, bool isCaughtUp, long nowMs)
     {
-        // A pause is what a leader would have taken for its own end: several heartbeats.
+        // A gap counts as an interruption if it would make a leader step down, which takes several heartbeats.
         var before = _seen.GetValueOrDefault(node);
         var steady = isCaughtUp && before is { IsCaughtUp: true } && nowMs - before.HeardMs <= times.LeaderSilenceMs;
         _seen[node] = new(nowMs, steady ? before!.SteadySinceMs : nowMs, isCaughtUp);
@@ -50,14 +50,17 @@ internal sealed partial class VoterKeeper(VoterOptions options, ConsensusTimes t
     }
 
     /// <summary>Whether a write waits until there are more voters (<see cref="VoterOptions.FirstCount"/>).</summary>
-    public bool AwaitsVoters(StateMachine store, VotingConfiguration voters, Command command) => options.FirstCount > 1 && !store.IsUsed
-        && _nowMs - _sinceMs < options.FirstPatienceMs && command.Request is not null && voters.Voters.Count == 1;
+    public bool AwaitsVoters(StateMachine store, VotingConfiguration voters, Command command) =>
+        options.FirstCount > 1 && !store.IsUsed && _nowMs - _sinceMs < options.FirstPatienceMs
+        && command.Request is not null && voters.Voters.Count == 1;
 
-    /// <summary>Whether a change by an operator would leave the votes to nodes of which no majority answers: the store would stop, and nobody could
-    /// take the change back. While this node has just begun to lead, it does not know.</summary>
+    /// <summary>
+    /// Determines whether an operator's change would leave voters without a responsive majority. The store would stop, and the
+    /// change could not be reverted. A leader that was just elected cannot know, and returns false.
+    /// </summary>
     public bool LosesQuorum(StoreView view, Command command, NodeId self)
     {
-        // Asked for every write.
+        // This runs for every write, so the cheap checks come first.
         var writes = command.Transaction.Then;
         if (!Array.Exists(writes, static write => ControlRules.IsVote(write.Path)) || _nowMs - _sinceMs < times.LeaderSilenceMs)
         {
@@ -72,14 +75,17 @@ internal sealed partial class VoterKeeper(VoterOptions options, ConsensusTimes t
 
         var voters = votes.Values.Where(voter => !voter.IsNone).Distinct().ToList();
 
-        // Who is no member is refused in the log, which can say so.
+        // A non-member is rejected when the log is applied, which gives a more specific error.
         return voters.Count > 0 && voters.TrueForAll(voter => ControlFiles.Address(view, voter) is not null)
             && !voters.Order().SequenceEqual(ControlFiles.Voters(view).Order())
-            && !new VotingConfiguration(voters).IsQuorum(voter => voter == self || (IsAnswering(voter, _nowMs) && !ControlFiles.IsDiskBad(view, voter)));
+            && !new VotingConfiguration(voters).IsQuorum(
+                voter => voter == self || (IsAnswering(voter, _nowMs) && !ControlFiles.IsDiskBad(view, voter)));
     }
 
-    /// <summary>Plans the next change of <c>/ctl</c>. The caller leads, all it proposed of this kind is applied, and the latest voters
-    /// are in force.</summary>
+    /// <summary>
+    /// Plans the next change to <c>/ctl</c>. The caller must be the leader, its earlier changes must be applied, and the latest
+    /// voters must be in force.
+    /// </summary>
     public List<Command> Plan(StoreView view, NodeId self, long nowMs)
     {
         (_plannedMs, Successor) = (nowMs, NodeId.None);
@@ -90,17 +96,21 @@ internal sealed partial class VoterKeeper(VoterOptions options, ConsensusTimes t
 
         LookAtDisks(view, voters, nowMs);
 
-        // While no majority answers, this node may be the one that is cut off.
-        var answering = voters.Where(voter => voter == self || (IsAnswering(voter, nowMs) && !_unwellMs.ContainsKey(voter))).ToList();
+        // Without replies from a majority, this node may be the one that is partitioned.
+        var answering = voters
+            .Where(voter => voter == self || (IsAnswering(voter, nowMs) && !_unwellMs.ContainsKey(voter)))
+            .ToList();
         if (voters.Count == 0 || !new VotingConfiguration(voters).IsQuorum(answering.Contains))
         {
             return [];
         }
 
         var registered = ControlFiles.Nodes(view);
-        var silent = voters.Where(voter => voter != self && (IsSilent(voter, options.SilenceMs, nowMs) || IsReplaced(view, voter, registered, nowMs)
-            || (options.SilenceMs > 0 && nowMs - _unwellMs.GetValueOrDefault(voter, nowMs) > options.SilenceMs))).ToList();
-        var candidates = registered.Where(node => node != self && !voters.Contains(node) && IsCandidate(view, node, silent, SteadyMs(voters.Count), nowMs)).ToList();
+        var silent = voters.Where(voter => voter != self && ShouldLoseVote(view, voter, registered, nowMs)).ToList();
+        var candidates = registered
+            .Where(node => node != self && !voters.Contains(node))
+            .Where(node => IsCandidate(view, node, silent, SteadyMs(voters.Count), nowMs))
+            .ToList();
         var stay = voters.Except(silent).ToList();
         var planner = new QuorumPlanner(view);
         var ordered = planner.Choose(stay, candidates, candidates.Count, _ => 0);
@@ -111,10 +121,12 @@ internal sealed partial class VoterKeeper(VoterOptions options, ConsensusTimes t
             writes.Add(VoterPlan.Move(slots, from, to));
         }
 
-        _unseated.UnionWith(slots.Where(slot => silent.Contains(slot.Voter) && writes.Exists(write => write.Write.Path == slot.Path))
+        _unseated.UnionWith(slots
+            .Where(slot => silent.Contains(slot.Voter) && writes.Exists(write => write.Write.Path == slot.Path))
             .Select(slot => slot.Voter));
-        if (registered.FirstOrDefault(node => node != self && !voters.Contains(node)
-            && (IsForgotten(view, node, nowMs) || IsReplaced(view, node, registered, nowMs))) is { IsNone: false } gone)
+        var gone = registered.FirstOrDefault(node => node != self && !voters.Contains(node)
+            && (IsForgotten(view, node, nowMs) || IsReplaced(view, node, registered, nowMs)));
+        if (!gone.IsNone)
         {
             writes.AddRange(ControlFiles.Forget(view, gone));
         }
@@ -122,7 +134,12 @@ internal sealed partial class VoterKeeper(VoterOptions options, ConsensusTimes t
         return writes;
     }
 
-    /// <summary>A voter that cannot write answers like the others, and helps as little as one that is silent.</summary>
+    private bool ShouldLoseVote(StoreView view, NodeId voter, IReadOnlyList<NodeId> registered, long nowMs) =>
+        IsSilent(voter, options.SilenceMs, nowMs)
+        || IsReplaced(view, voter, registered, nowMs)
+        || (options.SilenceMs > 0 && nowMs - _unwellMs.GetValueOrDefault(voter, nowMs) > options.SilenceMs);
+
+    /// <summary>Tracks the voters with bad disks. They answer heartbeats, but are no more useful than silent voters.</summary>
     private void LookAtDisks(StoreView view, IReadOnlyList<NodeId> voters, long nowMs)
     {
         foreach (var node in _unwellMs.Keys.Where(node => !voters.Contains(node) || !ControlFiles.IsDiskBad(view, node)).ToList())
@@ -136,32 +153,39 @@ internal sealed partial class VoterKeeper(VoterOptions options, ConsensusTimes t
         }
     }
 
-    /// <summary>Whether all is well, and stays so if the node that would get the vote has died a moment ago.</summary>
-    private bool MayMove(IReadOnlyList<NodeId> voters, NodeId self, long nowMs) => voters.Count > 2 && voters.All(voter => voter == self
-        || IsSteady(voter, options.SteadyMs, nowMs));
+    /// <summary>Determines whether the voters are healthy and would keep a quorum if the new voter had just failed.</summary>
+    private bool MayMove(IReadOnlyList<NodeId> voters, NodeId self, long nowMs) =>
+        voters.Count > 2 && voters.All(voter => voter == self || IsSteady(voter, options.SteadyMs, nowMs));
 
     private bool IsSteady(NodeId node, long forMs, long nowMs) => _seen.TryGetValue(node, out var seen) && seen.IsCaughtUp
         && nowMs - seen.HeardMs <= Math.Max(IntervalMs, times.RestMs + TimerSlackMs) && nowMs - seen.SteadySinceMs >= forMs;
 
-    // While the only voter has the only copy, a node that dies just as it gets its vote costs less than each moment that passes.
-    private long SteadyMs(int voters) => voters == 1 && options.FirstCount > 1 ? Math.Min(options.SteadyMs, IntervalMs) : options.SteadyMs;
+    // While a single voter has the only copy, waiting is riskier than promoting a node that then fails.
+    private long SteadyMs(int voters) =>
+        voters == 1 && options.FirstCount > 1 ? Math.Min(options.SteadyMs, IntervalMs) : options.SteadyMs;
 
     private bool IsCandidate(StoreView view, NodeId node, List<NodeId> silent, long steadyMs, long nowMs)
     {
-        // Who was unseated may fall silent again. But where it is back in the place of the one that took its own, that one is gone.
+        // A demoted node may fail again, so it waits longer, unless it has returned at the address of the silent voter that
+        // replaced it, which must then be gone.
         var isBack = silent.Exists(voter => ControlFiles.Address(view, voter) == ControlFiles.Address(view, node));
         var patience = _unseated.Contains(node) && !isBack ? options.SilenceMs : steadyMs;
         return IsAnswering(node, nowMs) && _seen[node] is { IsCaughtUp: true } seen
-            && nowMs - seen.SteadySinceMs >= patience && ControlFiles.Address(view, node) is not null && !ControlFiles.IsStandby(view, node)
-            && !ControlFiles.IsDiskBad(view, node);
+            && nowMs - seen.SteadySinceMs >= patience && ControlFiles.Address(view, node) is not null
+            && !ControlFiles.IsStandby(view, node) && !ControlFiles.IsDiskBad(view, node);
     }
 
-    // Whom a new leader has not heard yet is not silent for long, but nothing may rest on it either. Nor on a node that may lose its vote for its silence: after a pause of the
-    // leader all are silent, and a voter that lives would give its place to a node that has died.
+    // A node that has not replied to a new leader has not timed out yet, but no plan may rely on it. The same holds for a node
+    // past the voter timeout: after the leader pauses, all nodes look silent, and a live voter could be replaced by a dead
+    // node.
     private bool IsAnswering(NodeId node, long nowMs) =>
-        _seen.TryGetValue(node, out var seen) && nowMs - seen.HeardMs <= times.LeaderSilenceMs && !IsSilent(node, options.SilenceMs, nowMs);
+        _seen.TryGetValue(node, out var seen) && nowMs - seen.HeardMs <= times.LeaderSilenceMs
+            && !IsSilent(node, options.SilenceMs, nowMs);
 
-    /// <summary>Whether another node answers at a node's address: its disk was replaced, and nobody need wait for it. While it is a voter no other may fail.</summary>
+    /// <summary>
+    /// Determines whether another node answers at this node's address. Its disk was then replaced, so there is no reason to
+    /// wait for the timeout, during which no other voter could fail safely.
+    /// </summary>
     private bool IsReplaced(StoreView view, NodeId gone, IReadOnlyList<NodeId> registered, long nowMs) =>
         options.SilenceMs > 0 && !IsAnswering(gone, nowMs) && ControlFiles.Address(view, gone) is { } address
         && registered.Any(node => node != gone && IsAnswering(node, nowMs) && ControlFiles.Address(view, node) == address);

@@ -5,16 +5,16 @@ using Orleans.Doozer.Consensus;
 namespace Orleans.Doozer.KeyStore;
 
 /// <summary>
-/// Who should hold the CAL slots, as a function of who holds them now, which voters fell silent and which nodes could vote. Each change
-/// is a compare-and-set on its slot, so an operator's change that comes first stands.
+/// Computes the assignment of CAL slots from their current holders, the unresponsive voters and the candidates. Each change is
+/// a compare-and-set on its slot, so an operator's earlier change wins.
 /// </summary>
 /// <remarks>
-/// An even number of voters never survives more than one voter less does: 2k and 2k+1 need the same majority, k+1. So a silent voter is
-/// replaced where somebody can take its place, and otherwise its slot is emptied only if an odd number is left: with three voters, one
-/// of them silent, emptying would change no majority, and lose the store if another disk died before the silent node came back.
-/// A node that gets a vote may have died a moment ago, before anybody could notice; so votes are added only where the store goes on
-/// without one of the newcomers. Three voters with one of them silent do not become four: with one dead among four, and that newcomer,
-/// nothing would ever be decided again.
+/// An even number of voters tolerates no more failures than one voter fewer: 2k and 2k+1 voters both need a majority of k+1. A
+/// silent voter is therefore replaced if there is a candidate, and otherwise removed only if an odd number remains. Removing
+/// one of three voters would not lower the majority, and would lose the store if another disk failed before the silent node
+/// returned. A new voter may have just failed unnoticed, so votes are added only if the store keeps its quorum without one of
+/// the new voters. For example, three voters with one silent do not become four: if the new voter were dead too, nothing could
+/// ever be decided again.
 /// </remarks>
 internal static class VoterPlan
 {
@@ -23,8 +23,8 @@ internal static class VoterPlan
     /// <param name="answering">Voters that answered a moment ago.</param>
     /// <param name="silent">Voters that were silent for too long, in order.</param>
     /// <param name="candidates">Nodes that could vote, the best first.</param>
-    /// <param name="count">Up to how many slots to fill by adding slots.</param>
-    /// <returns>The writes; none when all is as it should be.</returns>
+    /// <param name="count">The number of slots up to which new ones are created.</param>
+    /// <returns>The writes, which are empty if no change is needed.</returns>
     public static List<Command> Make(
         IReadOnlyList<VoterSlot> slots,
         IReadOnlyList<NodeId> answering,
@@ -44,12 +44,13 @@ internal static class VoterPlan
         writes.AddRange(lost.Skip(replaced.Count).Take(emptied).Select(slot => Hold(slot, NodeId.None)));
         voters -= emptied;
 
-        // A node that holds two slots has one vote: the second is free, and must not keep a vote for a node that loses its first.
+        // A node with two slots has one vote. Its second slot counts as free, and must be cleared if the node loses the first.
         var seconds = slots.Where(slot => !slot.Voter.IsNone && !held.Contains(slot))
             .ToLookup(slot => writes.Exists(write => write.Write.Path == held.Find(first => first.Voter == slot.Voter).Path));
         writes.AddRange(seconds[true].Select(slot => Hold(slot, NodeId.None)));
         var empty = slots.Where(slot => slot.IsEmpty || seconds[false].Contains(slot)).ToList();
-        var (filled, added) = Growth(voters, empty.Count, waiting.Count, Math.Max(count - slots.Count, 0), answering.Count + replaced.Count);
+        var room = Math.Max(count - slots.Count, 0);
+        var (filled, added) = Growth(voters, empty.Count, waiting.Count, room, answering.Count + replaced.Count);
         empty.Take(filled).ToList().ForEach(slot => writes.Add(Hold(slot, waiting.Dequeue())));
         var taken = new SortedSet<string>(slots.Select(slot => slot.Path), StringComparer.Ordinal);
         for (; added > 0; added--)
@@ -60,7 +61,7 @@ internal static class VoterPlan
         return writes;
     }
 
-    /// <summary>Gives a slot to a node, or to nobody.</summary>
+    /// <summary>Returns the command that assigns a slot to a node, or clears it.</summary>
     public static Command Hold(VoterSlot slot, NodeId node) =>
         new(null, WriteKind.Set, slot.Path, node.IsNone ? default : Encoding.UTF8.GetBytes(node.Value), slot.Revision);
 
@@ -80,7 +81,7 @@ internal static class VoterPlan
     /// <param name="alive">How many of the voters answered a moment ago.</param>
     private static (int Filled, int Added) Growth(int voters, int empty, int candidates, int room, int alive)
     {
-        // All empty slots, if there is a node for each: whoever made them wanted that many.
+        // Prefer filling all empty slots if there are enough candidates, because the slots' creator wanted that many voters.
         var odd = LeavingOdd(voters, 1, Math.Min(candidates, empty));
         foreach (var filled in candidates >= empty ? (int[])[empty, odd] : [odd])
         {
@@ -94,7 +95,10 @@ internal static class VoterPlan
         return (0, 0);
     }
 
-    /// <summary>The most steps, of those possible, after which the number of voters is odd; none if it cannot be made so.</summary>
+    /// <summary>
+    /// Returns the largest number of steps, up to <paramref name="possible"/>, that leaves an odd number of voters, or 0 if
+    /// there is none.
+    /// </summary>
     private static int LeavingOdd(int voters, int step, int possible)
     {
         var steps = (voters + (step * possible)) % 2 == 0 ? possible - 1 : possible;
