@@ -86,6 +86,26 @@ public sealed class ProgramTests(OneNode one)
         Assert.Equal("2", (await CallAsync(site, HttpMethod.Get, $"/api/file?path={directory}/a", Member)).GetProperty("value").GetString());
     }
 
+    [Fact]
+    public async Task Transaction_WithADeleteAndAnEmptyValue_DeletesOnlyTheFirstFile()
+    {
+        await using var site = await Site.StartWithSecretsAsync(one.Node);
+        var directory = one.NewDirectory();
+        object[] changes =
+        [
+            new { path = $"{directory}/a", revision = await site.SetAsync($"{directory}/a", "1"), delete = true },
+            new { path = $"{directory}/b", revision = await site.SetAsync($"{directory}/b", "2"), value = "" },
+        ];
+
+        using var response = await site.SendAsync(HttpMethod.Post, "/api/transaction", new { changes }, Member);
+
+        Assert.Equal(HttpStatusCode.OK, response.StatusCode);
+        using var deleted = await site.GetAsync($"/api/file?path={directory}/a", Member);
+        Assert.Equal(HttpStatusCode.NotFound, deleted.StatusCode);
+        var emptied = await CallAsync(site, HttpMethod.Get, $"/api/file?path={directory}/b", Member);
+        Assert.Equal("", emptied.GetProperty("value").GetString());
+    }
+
     [Theory]
     [InlineData("""{"changes":[]}""")]
     [InlineData("""{"changes":null}""")]

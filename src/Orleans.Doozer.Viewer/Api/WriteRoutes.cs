@@ -108,11 +108,11 @@ internal sealed class WriteRoutes(ViewerNode node)
                 $"the change of {path} must have a value, or \"delete\":true and the revision that it deletes");
         }
 
-        return new(
-            path,
-            change.Revision,
-            change.Value is null ? null : ValuePreview.Parse(change.Encoding ?? "text", change.Value),
-            ParseLease(change.Lease));
+        // The cast is required: a null array would convert to an empty value, and the file would be set instead of deleted.
+        var value = change.Value is null
+            ? (ReadOnlyMemory<byte>?)null
+            : ValuePreview.Parse(change.Encoding ?? "text", change.Value);
+        return new(path, change.Revision, value, ParseLease(change.Lease));
     }
 
     /// <summary>Restores files to their values at a revision, and deletes those that did not exist then.</summary>
