@@ -43,7 +43,7 @@ internal static partial class StoreLog
     [LoggerMessage(8, LogLevel.Information, "Store {Store}: copied a snapshot of {Bytes} bytes; catching up from slot {Slot}")]
     public static partial void SnapshotInstalled(ILogger logger, string store, long bytes, Slot slot);
 
-    [LoggerMessage(9, LogLevel.Warning, "Store {Store}: could not copy the data; retrying: {Reason}")]
+    [LoggerMessage(9, LogLevel.Warning, "Store {Store}: could not copy or save a snapshot; retrying: {Reason}")]
     public static partial void SnapshotFailed(ILogger logger, string store, string reason);
 
     [LoggerMessage(14, LogLevel.Information, "Store {Store}: waiting to copy the data: {Reason}")]
@@ -73,10 +73,10 @@ internal static partial class StoreLog
         + "compromised. Similar warnings are suppressed for one minute")]
     public static partial void Refused(ILogger logger, string store, NodeId node, string reason);
 
-    [LoggerMessage(17, LogLevel.Debug, "Store {Store}: could not record it in the membership table; retrying: {Reason}")]
+    [LoggerMessage(22, LogLevel.Debug, "Store {Store}: could not record it in the membership table; retrying: {Reason}")]
     public static partial void NotEntered(ILogger logger, string store, string reason);
 
-    [LoggerMessage(18, LogLevel.Debug, "Store {Store}: node {Node} does not have it: {Reason}")]
+    [LoggerMessage(23, LogLevel.Debug, "Store {Store}: node {Node} does not have it: {Reason}")]
     public static partial void HasNoStore(ILogger logger, string store, NodeId node, string reason);
 
     [LoggerMessage(19, LogLevel.Warning,
