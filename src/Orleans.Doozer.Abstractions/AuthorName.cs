@@ -3,38 +3,49 @@ using System.Text;
 
 namespace Orleans.Doozer;
 
-/// <summary>What the name of an author may be.</summary>
+/// <summary>Builds, validates and sanitizes the author names that are recorded with changes.</summary>
 internal static class AuthorName
 {
-    /// <summary>How many characters of a name are kept: 100.</summary>
+    /// <summary>The maximum length of a name: 100 characters.</summary>
     public const int MaxLength = 100;
 
     private const string Token = "token:";
     private const string WebView = "web:";
 
-    /// <summary>The holder of an access token.</summary>
+    /// <summary>Returns the author name for the holder of an access token.</summary>
     public static string OfToken(string name) => Clean(Token + name)!;
 
-    /// <summary>Somebody in the web view, of whom only the address is known.</summary>
+    /// <summary>Returns the author name for a web UI user who is known only by address.</summary>
     public static string OfWebView(string address) => Clean(WebView + address)!;
 
-    /// <summary>Says in a sentence why a client cannot call itself so; null when it can.</summary>
+    /// <summary>Describes why a client cannot use a name, or returns null if it can.</summary>
     public static string? Describe(string name) =>
         name.Length > MaxLength ? $"it has {name.Length} characters; at most {MaxLength} are allowed"
         : IsProof(name) ? $"'{Token}' and '{WebView}' are reserved for identities that a node has authenticated"
         : Clean(name) != name ? "it is empty, begins or ends with a space, or has control characters"
         : null;
 
-    /// <summary>What a client says of itself, made fit: a name is never a reason to refuse a write.</summary>
-    public static string? Claimed(string? name) => Clean(name) is not { } clean ? null : IsProof(clean) ? Clean("says " + clean) : clean;
+    /// <summary>Sanitizes the name that a client declares. An invalid name never causes a write to be rejected.</summary>
+    public static string? Claimed(string? name)
+    {
+        var clean = Clean(name);
+        return clean is not null && IsProof(clean) ? Clean("says " + clean) : clean;
+    }
 
-    /// <summary>Whether the log may hold it. The same for ever, on every node: the rest is for people.</summary>
+    /// <summary>
+    /// Determines whether the log may contain a name. This rule must be the same on every node and in every version; the other
+    /// rules only affect display.
+    /// </summary>
     public static bool IsReadable(string name) => name.Length is > 0 and <= MaxLength
         && !name.AsSpan().ContainsAnyInRange('\0', '\u001F') && !name.AsSpan().ContainsAnyInRange('\u007F', '\u009F');
 
-    private static bool IsProof(string name) => name.StartsWith(Token, StringComparison.Ordinal) || name.StartsWith(WebView, StringComparison.Ordinal);
+    private static bool IsProof(string name) =>
+        name.StartsWith(Token, StringComparison.Ordinal) || name.StartsWith(WebView, StringComparison.Ordinal);
 
-    /// <summary>Without what would make a terminal or a page show something else; null when nothing is left.</summary>
+    /// <summary>
+    /// Trims and truncates a name, and replaces characters that could alter a terminal's or page's output. Returns null if the
+    /// result is empty.
+    /// </summary>
     private static string? Clean(string? name)
     {
         if (name is null)
@@ -50,8 +61,9 @@ internal static class AuthorName
         var clean = new StringBuilder(MaxLength);
         foreach (var rune in name.AsSpan().Trim().EnumerateRunes())
         {
-            var shown = Rune.GetUnicodeCategory(rune) is UnicodeCategory.Control or UnicodeCategory.Format or UnicodeCategory.LineSeparator or UnicodeCategory.ParagraphSeparator
-                ? new Rune('?') : rune;
+            var isUnsafe = Rune.GetUnicodeCategory(rune) is UnicodeCategory.Control or UnicodeCategory.Format
+                or UnicodeCategory.LineSeparator or UnicodeCategory.ParagraphSeparator;
+            var shown = isUnsafe ? new Rune('?') : rune;
             if (clean.Length + shown.Utf16SequenceLength > MaxLength)
             {
                 break;

@@ -90,7 +90,10 @@ public static class DoozerPath
         return name.ToString();
     }
 
-    /// <summary>The same for a text of any length, also for none. A long one is its beginning and its hash, behind a sign that <see cref="Escape(string)"/> never writes.</summary>
+    /// <summary>
+    /// Converts text of any length, including empty text, to a valid name. Text that is too long becomes a prefix and a hash,
+    /// separated by a marker that <see cref="Escape(string)"/> never produces.
+    /// </summary>
     internal static string Escape(string text, int longest)
     {
         ArgumentNullException.ThrowIfNull(text);

@@ -34,7 +34,8 @@ public sealed record DoozerEntry(
     internal long TimeMs { get; init; }
 
     /// <summary>Compares the path, revision and value, which determine all other properties.</summary>
-    public bool Equals(DoozerEntry? other) => other is not null && Path == other.Path && Value.Equals(other.Value) && Revision == other.Revision;
+    public bool Equals(DoozerEntry? other) =>
+        other is not null && Path == other.Path && Value.Equals(other.Value) && Revision == other.Revision;
 
     /// <inheritdoc/>
     public override int GetHashCode() => HashCode.Combine(Path, Value, Revision);
@@ -125,7 +126,8 @@ public sealed record DoozerEvent(
     /// <summary>
     /// Determines whether both are the same change. Time and author follow from the revision and are not compared.
     /// </summary>
-    public bool Equals(DoozerEvent? other) => other is not null && Kind == other.Kind && Path == other.Path && Value.Equals(other.Value)
+    public bool Equals(DoozerEvent? other) =>
+        other is not null && Kind == other.Kind && Path == other.Path && Value.Equals(other.Value)
         && Revision == other.Revision && Equals(Previous, other.Previous);
 
     /// <inheritdoc/>

@@ -1,33 +1,33 @@
 namespace Orleans.Doozer;
 
 /// <summary>
-/// Lets requests share a call, which costs much the same whatever it carries. A request that finds no other without an answer leaves at once.
-/// After that a call leaves when it holds an eighth of all requests without an answer: clients that are answered together ask again
-/// together, and small calls would keep all later ones small. A full call waits for nothing, and no request waits longer than
-/// <see cref="LongestWait"/>.
+/// Batches requests into calls, because a call costs about the same regardless of its size. A request is sent immediately if no
+/// other is outstanding. Otherwise a batch is sent when it holds one eighth of all outstanding requests: clients that are
+/// answered together send their next requests together, so small batches would keep all later ones small. A full batch is sent
+/// immediately, and no request waits longer than <see cref="LongestWait"/>.
 /// </summary>
-/// <param name="mostRequests">How many requests a call may carry.</param>
-/// <param name="mostBytes">After how many bytes a call is full; a larger request has a call of its own.</param>
-/// <param name="sizeOf">The size of a request in bytes.</param>
-/// <param name="send">Sends a call. It must not block, and must see to it that <see cref="Answered"/> is called.</param>
+/// <param name="mostRequests">The maximum number of requests in a batch.</param>
+/// <param name="mostBytes">The size in bytes at which a batch is full. A larger request is sent alone.</param>
+/// <param name="sizeOf">Returns the size of a request in bytes.</param>
+/// <param name="send">Sends a batch. It must not block, and must ensure that <see cref="Answered"/> is called.</param>
 /// <param name="time">Measures how long requests wait.</param>
-/// <param name="isNear">Whether a call costs next to nothing just now, because its receiver is in this process: then nothing is waited for.</param>
+/// <param name="isNear">Returns whether the receiver is in this process. Calls are then cheap, so batches do not wait.</param>
 internal sealed class Gathering<T>(
     int mostRequests, long mostBytes, Func<T, int> sizeOf, Action<List<T>> send, TimeProvider time, Func<bool>? isNear = null)
     : IThreadPoolWorkItem
 {
-    /// <summary>How long a request waits for others at most.</summary>
+    /// <summary>The maximum time that a request waits for its batch to fill.</summary>
     public static readonly TimeSpan LongestWait = TimeSpan.FromMilliseconds(20);
 
-    // With a quarter there are up to a third fewer writes.
+    // Waiting for a quarter of the outstanding requests instead lowers write throughput by up to a third.
     private const int Part = 8;
     private readonly Lock _lock = new();
     private readonly Queue<T> _waiting = new();
     private long _waitingBytes;
-    private int _unanswered;        // those that wait are among them
+    private int _unanswered;        // Includes the queued requests.
     private uint _calls;
     private bool _isTimerSet;
-    private bool _isLeaving;        // a work item of the thread pool sends the next call
+    private bool _isLeaving;        // A thread pool work item is about to send the next batch.
 
     /// <summary>Sends a request, alone or with others.</summary>
     public void Add(T request)
@@ -47,7 +47,7 @@ internal sealed class Gathering<T>(
         send([request]);
     }
 
-    /// <summary>So many requests of a call that was sent have their answer, or never will.</summary>
+    /// <summary>Records that <paramref name="count"/> sent requests were answered or abandoned.</summary>
     public void Answered(int count)
     {
         lock (_lock)
@@ -66,9 +66,10 @@ internal sealed class Gathering<T>(
             return;
         }
 
-        if (_waiting.Count * Part >= _unanswered || _waiting.Count >= mostRequests || _waitingBytes >= mostBytes || isNear?.Invoke() == true)
+        var isFull = _waiting.Count >= mostRequests || _waitingBytes >= mostBytes;
+        if (_waiting.Count * Part >= _unanswered || isFull || isNear?.Invoke() == true)
         {
-            // By way of the thread pool's queue: what comes until its turn goes along.
+            // Requests that arrive while the work item waits in the thread pool's queue join the batch.
             _isLeaving = true;
             ThreadPool.UnsafeQueueUserWorkItem(this, preferLocal: false);
         }
@@ -95,7 +96,9 @@ internal sealed class Gathering<T>(
         send(Take());
     }
 
-    /// <summary>The requests of the next call: at least one, since only requests that wait make a call due and only one caller takes them.</summary>
+    /// <summary>
+    /// Dequeues the next batch. It is never empty, because only queued requests make a batch due and only one caller takes them.
+    /// </summary>
     private List<T> Take()
     {
         var call = new List<T>();

@@ -24,7 +24,7 @@ public sealed class Glob
         Pattern = pattern;
         IsLiteral = !pattern.AsSpan().ContainsAny('*', '?');
 
-        // A path needs no automaton, and there may be a hundred thousand of them watched.
+        // A literal path needs no automaton, which matters when 100,000 paths are watched.
         List<Token> tokens = IsLiteral ? [] : Tokenize(pattern);
         _final = tokens.Count;
         if (IsLiteral)
@@ -62,8 +62,9 @@ public sealed class Glob
 
     /// <summary>Compiles a pattern.</summary>
     /// <exception cref="DoozerBadPathException">The pattern is invalid.</exception>
-    public static Glob Parse(string pattern) =>
-        TryParse(pattern, out var glob) ? glob : throw new DoozerBadPathException($"invalid glob pattern: {DoozerPath.Shorten(pattern ?? "")}");
+    public static Glob Parse(string pattern) => TryParse(pattern, out var glob)
+        ? glob
+        : throw new DoozerBadPathException($"invalid glob pattern: {DoozerPath.Shorten(pattern ?? "")}");
 
     /// <summary>Compiles a pattern, or returns false if it is invalid.</summary>
     public static bool TryParse(string? pattern, [NotNullWhen(true)] out Glob? glob, int maxLength = DoozerPath.DefaultMaxLength)
@@ -120,28 +121,33 @@ public sealed class Glob
     public bool IsCoveredBy(IReadOnlyList<Glob> others)
     {
         ArgumentNullException.ThrowIfNull(others);
-        return IsLiteral ? others.Any(other => other.IsMatch(Pattern)) : others.Any(IsBelow) || new GlobCover(this, others).Holds();
+        return IsLiteral
+            ? others.Any(other => other.IsMatch(Pattern))
+            : others.Any(IsBelow) || new GlobCover(this, others).Holds();
     }
 
-    /// <summary>Whether the other one is all below a directory, and this one is there: most are, and need no comparison.</summary>
+    /// <summary>
+    /// Determines whether the other pattern matches a whole subtree that contains this one. This common case needs no automaton.
+    /// </summary>
     private bool IsBelow(Glob other) =>
-        other.Pattern.EndsWith("/**", StringComparison.Ordinal) && !other.Pattern.AsSpan(0, other.Pattern.Length - 2).ContainsAny('*', '?')
+        other.Pattern.EndsWith("/**", StringComparison.Ordinal)
+        && !other.Pattern.AsSpan(0, other.Pattern.Length - 2).ContainsAny('*', '?')
         && Pattern.AsSpan().StartsWith(other.Pattern.AsSpan(0, other.Pattern.Length - 2));
 
     /// <inheritdoc/>
     public override string ToString() => Pattern;
 
-    /// <summary>How many words hold the states of a match that is under way; none for a literal.</summary>
+    /// <summary>Gets the number of 64-bit words in the automaton's state set, or 0 for a literal.</summary>
     internal int StateWords => _words;
 
-    /// <summary>The states before the first character.</summary>
+    /// <summary>Initializes the state set for the start of a path.</summary>
     internal void Begin(Span<ulong> states)
     {
         states[0] = 1;
         PassStars(states);
     }
 
-    /// <summary>The states after one more character of ASCII; false when nothing can match any more.</summary>
+    /// <summary>Advances the state set by one ASCII character. Returns false if a match is no longer possible.</summary>
     internal bool Step(char character, ReadOnlySpan<ulong> current, Span<ulong> next)
     {
         if (!Move(character, current, next))
@@ -153,7 +159,7 @@ public sealed class Glob
         return true;
     }
 
-    /// <summary>Whether what was read so far is a match.</summary>
+    /// <summary>Determines whether the characters consumed so far are a match.</summary>
     internal bool IsFinal(ReadOnlySpan<ulong> states) => (states[_final >> 6] >> (_final & 63) & 1) != 0;
 
     private static bool IsGlobCharacter(char character) =>
@@ -170,8 +176,8 @@ public sealed class Glob
                 continue;
             }
 
-            // A run of stars is one state: two or more cross names whatever follows, so no two star states are neighbours
-            // and PassStars needs one step only.
+            // A run of stars becomes one state, because two or more stars match across names however long the run is. Star states
+            // are therefore never adjacent, and skipping them takes only one step.
             var start = i;
             while (i + 1 < pattern.Length && pattern[i + 1] == '*')
             {

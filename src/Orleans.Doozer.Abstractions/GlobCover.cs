@@ -3,21 +3,21 @@ using System.Runtime.InteropServices;
 namespace Orleans.Doozer;
 
 /// <summary>
-/// Whether patterns together match all that another one matches. All are followed side by side through every text that the one can still match: a text
-/// at whose end it matches, and none of the others does, decides.
+/// Determines whether a set of patterns matches everything that another pattern matches. It runs all automata in lockstep over
+/// every input that the covered pattern can still match, and searches for an input that only the covered pattern accepts.
 /// </summary>
 internal sealed class GlobCover
 {
-    /// <summary>Patterns can be made whose comparison would never end. So many steps take about a millisecond.</summary>
+    /// <summary>Bounds the search to about 1 ms, because crafted patterns could make it impractically long.</summary>
     private const int MostSteps = 20_000;
 
-    private readonly Glob[] _globs;     // the covered one first
+    private readonly Glob[] _globs;     // The covered pattern is first.
     private readonly char[] _alphabet;
     private readonly int _words;
 
     public GlobCover(Glob covered, IReadOnlyList<Glob> others)
     {
-        // A path covers no pattern with wildcards.
+        // A literal path cannot cover a pattern with wildcards.
         _globs = [covered, .. others.Where(static other => !other.IsLiteral)];
         _words = _globs.Sum(static glob => glob.StateWords);
         _alphabet = Alphabet(_globs);
@@ -59,13 +59,22 @@ internal sealed class GlobCover
         return true;
     }
 
-    /// <summary>The characters that a pattern names, and one that none can name: it stands for all others, which no pattern tells apart.</summary>
+    /// <summary>
+    /// Returns the characters that occur in the patterns, plus one that cannot occur. That one represents all remaining
+    /// characters, which the patterns do not distinguish.
+    /// </summary>
     private static char[] Alphabet(Glob[] globs) =>
-        [.. globs.SelectMany(static glob => glob.Pattern).Where(static character => character is not ('*' or '?')).Append('/').Append('\u0001').Distinct()];
+    [
+        .. globs.SelectMany(static glob => glob.Pattern)
+            .Where(static character => character is not ('*' or '?'))
+            .Append('/')
+            .Append('\u0001')
+            .Distinct(),
+    ];
 
     private static string Name(ulong[] states) => new(MemoryMarshal.Cast<ulong, char>(states));
 
-    /// <summary>The states after one more character; null when the covered pattern cannot match any more.</summary>
+    /// <summary>Returns the states after one more character, or null if the covered pattern can no longer match.</summary>
     private ulong[]? Step(char character, ulong[] states)
     {
         var next = new ulong[_words];

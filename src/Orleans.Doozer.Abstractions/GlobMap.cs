@@ -44,7 +44,8 @@ public sealed class GlobMap<T>
             return CollectionsMarshal.GetValueRefOrAddDefault(_files, glob.Pattern, out _).Add(value);
         }
 
-        var patterns = CollectionsMarshal.GetValueRefOrAddDefault(_directories, glob.LiteralDirectory, out _) ??= new(StringComparer.Ordinal);
+        var patterns = CollectionsMarshal.GetValueRefOrAddDefault(_directories, glob.LiteralDirectory, out _)
+            ??= new(StringComparer.Ordinal);
         return (CollectionsMarshal.GetValueRefOrAddDefault(patterns, glob.Pattern, out _) ??= new(glob)).Values.Add(value);
     }
 
@@ -125,12 +126,12 @@ public sealed class GlobMap<T>
         return true;
     }
 
-    /// <summary>The patterns with wildcards that match. What the last call returned is overwritten.</summary>
+    /// <summary>Returns the wildcard patterns that match a path. The next call overwrites the returned list.</summary>
     private List<Pattern> Matches(string path)
     {
         _matches.Clear();
 
-        // The path itself is looked up too: a Nop's path is the root, where the widest globs stand.
+        // The path itself is looked up too, because a no-op's path is the root, where the broadest globs are indexed.
         for (var directory = path; _directories.Count > 0; directory = DoozerPath.Parent(directory))
         {
             if (_directories.TryGetValue(directory, out var patterns))

@@ -94,11 +94,14 @@ public interface IDoozer
     Task<DoozerStat> StatAsync(string path, DoozerRead read = default, CancellationToken cancellationToken = default);
 
     /// <summary>Lists the names in a directory, in byte order.</summary>
-    /// <exception cref="DoozerException"><see cref="DoozerErrorCode.NoEntry"/> or <see cref="DoozerErrorCode.NotDirectory"/>.</exception>
+    /// <exception cref="DoozerException">
+    /// <see cref="DoozerErrorCode.NoEntry"/> or <see cref="DoozerErrorCode.NotDirectory"/>.
+    /// </exception>
     Task<IReadOnlyList<string>> ListAsync(string path, DoozerRead read = default, CancellationToken cancellationToken = default);
 
     /// <summary>Enumerates the files that match a glob, in byte order of names and as of one revision.</summary>
-    IAsyncEnumerable<DoozerEntry> WalkAsync(string glob, DoozerRead read = default, CancellationToken cancellationToken = default);
+    IAsyncEnumerable<DoozerEntry> WalkAsync(
+        string glob, DoozerRead read = default, CancellationToken cancellationToken = default);
 
     /// <summary>Waits for the first change to a matching file at or after <paramref name="from"/>.</summary>
     /// <exception cref="DoozerTooLateException">
@@ -140,5 +143,6 @@ public interface IDoozer
     /// <exception cref="DoozerException">
     /// <see cref="DoozerErrorCode.UnknownVerb"/>: some nodes run a version that does not record times.
     /// </exception>
-    Task<DateTimeOffset> GetTimeAsync(CancellationToken cancellationToken = default) => StoreTime.AskAsync(this, cancellationToken);
+    Task<DateTimeOffset> GetTimeAsync(CancellationToken cancellationToken = default) =>
+        StoreTime.AskAsync(this, cancellationToken);
 }

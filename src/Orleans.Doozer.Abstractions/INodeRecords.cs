@@ -1,17 +1,17 @@
 namespace Orleans.Doozer;
 
-/// <summary>What a node keeps, for whatever else must live as long as its votes.</summary>
+/// <summary>Stores named records for components whose state must last as long as the node's votes.</summary>
 internal interface INodeRecords
 {
-    /// <summary>The node's id.</summary>
+    /// <summary>Gets the node's id.</summary>
     string Node { get; }
 
-    /// <summary>Whether the records outlive the process.</summary>
+    /// <summary>Gets whether the records outlive the process.</summary>
     bool AreKept { get; }
 
-    /// <summary>What was put last; null when nothing was.</summary>
+    /// <summary>Returns a record's latest value, or null if it was never written.</summary>
     byte[]? GetRecord(string name);
 
-    /// <summary>Replaces a record; durable when it returns.</summary>
+    /// <summary>Replaces a record. The value is durable when the task completes.</summary>
     Task PutRecordAsync(string name, byte[] value, CancellationToken cancellationToken);
 }

@@ -1,8 +1,8 @@
 namespace Orleans.Doozer;
 
-/// <summary>How many silos the cluster was planned with, where its clustering was told.</summary>
+/// <summary>Provides the planned cluster size, if the clustering provider was configured with a list of silos.</summary>
 internal interface ISiloList
 {
-    /// <summary>The silos that are named, this one included.</summary>
+    /// <summary>Gets the number of listed silos, including this one.</summary>
     int Count { get; }
 }

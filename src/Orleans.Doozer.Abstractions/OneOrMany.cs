@@ -2,8 +2,10 @@ using System.Diagnostics.CodeAnalysis;
 
 namespace Orleans.Doozer;
 
-/// <summary>A set that is nearly always of one: it needs an object of its own only from the second on. A hundred thousand watched
-/// files have a hundred thousand of these, and each collection of old garbage would visit all the sets.</summary>
+/// <summary>
+/// A set that stores a single element inline and allocates only for a second one. With 100,000 watched files there are 100,000
+/// sets, and every full garbage collection would have to visit them if they were objects.
+/// </summary>
 [SuppressMessage("Design", "CA1815", Justification = "It is a place, never compared.")]
 internal struct OneOrMany<T>
     where T : notnull

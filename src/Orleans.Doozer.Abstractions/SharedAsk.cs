@@ -1,8 +1,8 @@
 namespace Orleans.Doozer;
 
 /// <summary>
-/// Asks once for all who want to know: an answer younger than a while is given again, and who comes while it is being asked waits
-/// for the same answer. Nobody wants to know, nothing is asked.
+/// Shares one query among callers. A recent result is reused, and callers that arrive during a query wait for its result. Queries
+/// run only on demand.
 /// </summary>
 internal sealed class SharedAsk<T>(TimeSpan fresh, TimeProvider time)
 {
@@ -11,7 +11,7 @@ internal sealed class SharedAsk<T>(TimeSpan fresh, TimeProvider time)
     private Task<T>? _answer;
     private long _askedAt;
 
-    /// <summary>The answer about something.</summary>
+    /// <summary>Returns the shared result for the key <paramref name="about"/>, which is compared by reference.</summary>
     public Task<T> GetAsync(object about, Func<Task<T>> ask)
     {
         lock (_lock)

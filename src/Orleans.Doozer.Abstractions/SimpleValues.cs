@@ -3,7 +3,7 @@ using System.Text.Json.Serialization;
 
 namespace Orleans.Doozer;
 
-/// <summary>Types that a program can write without saying how, also if it cannot look at types while it runs.</summary>
+/// <summary>JSON metadata for the types that an application can use without a JsonTypeInfo, even without reflection.</summary>
 [JsonSourceGenerationOptions(JsonSerializerDefaults.Web)]
 [JsonSerializable(typeof(bool))]
 [JsonSerializable(typeof(int))]

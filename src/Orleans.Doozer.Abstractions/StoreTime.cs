@@ -1,6 +1,6 @@
 namespace Orleans.Doozer;
 
-/// <summary>The store's times as nodes keep and send them: milliseconds since 1970, 0 for none.</summary>
+/// <summary>Converts timestamps as nodes store and send them: Unix milliseconds, with 0 for none.</summary>
 internal static class StoreTime
 {
     /// <summary>The end of the year 9999.</summary>
@@ -10,11 +10,13 @@ internal static class StoreTime
 
     public static long ToMs(DateTimeOffset? time) => time?.ToUnixTimeMilliseconds() ?? 0;
 
-    /// <summary>Asks a store: what is decided has a time, also if it changes nothing.</summary>
+    /// <summary>Reads a store's time by committing an empty transaction, which gets a timestamp like any other.</summary>
     public static async Task<DateTimeOffset> AskAsync(IDoozer doozer, CancellationToken cancellationToken)
     {
         var result = await doozer.CommitAsync(new DoozerTransaction([], [], []), null, cancellationToken).ConfigureAwait(false);
         return result.Time ?? throw new DoozerException(
-            DoozerErrorCode.UnknownVerb, "the store keeps no times, because some nodes run an older version; upgrade them first (/ctl/node/*/version shows which)");
+            DoozerErrorCode.UnknownVerb,
+            "the store keeps no times, because some nodes run an older version; "
+                + "upgrade them first (/ctl/node/*/version shows which)");
     }
 }

@@ -15,7 +15,10 @@ public static class ValueExtensions
 {
     private const string NeedsType = "Pass a JsonTypeInfo, which the compiler generates.";
 
-    /// <summary>Writes text as UTF-8, if the file's revision is exactly <paramref name="expected"/>, as <see cref="IDoozer.SetAsync"/> does.</summary>
+    /// <summary>
+    /// Writes text as UTF-8, if the file's revision is exactly <paramref name="expected"/>, as <see cref="IDoozer.SetAsync"/>
+    /// does.
+    /// </summary>
     /// <returns>The revision of the change.</returns>
     public static Task<Revision> SetAsync(
         this IDoozer doozer, string path, string text, Revision expected, CancellationToken cancellationToken = default)
@@ -26,7 +29,8 @@ public static class ValueExtensions
 
     /// <summary>Creates a file with UTF-8 text. The file must not exist.</summary>
     /// <returns>The revision of the change.</returns>
-    public static Task<Revision> CreateAsync(this IDoozer doozer, string path, string text, CancellationToken cancellationToken = default) =>
+    public static Task<Revision> CreateAsync(
+        this IDoozer doozer, string path, string text, CancellationToken cancellationToken = default) =>
         doozer.SetAsync(path, text, Revision.Missing, cancellationToken);
 
     /// <summary>Writes UTF-8 text in a transaction, replacing any existing value.</summary>
@@ -39,7 +43,8 @@ public static class ValueExtensions
     /// <summary>Writes a value as JSON, if the file's revision is exactly <paramref name="expected"/>.</summary>
     /// <returns>The revision of the change.</returns>
     public static Task<Revision> SetAsync<T>(
-        this IDoozer doozer, string path, T value, Revision expected, JsonTypeInfo<T> type, CancellationToken cancellationToken = default)
+        this IDoozer doozer, string path, T value, Revision expected, JsonTypeInfo<T> type,
+        CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(doozer);
         return doozer.SetAsync(path, JsonSerializer.SerializeToUtf8Bytes(value, type), expected, cancellationToken);
@@ -66,9 +71,9 @@ public static class ValueExtensions
 
     private static JsonTypeInfo<T> TypeOf<T>() => JsonSerializer.IsReflectionEnabledByDefault
         ? (JsonTypeInfo<T>)JsonSerializerOptions.Web.GetTypeInfo(typeof(T))
-        : SimpleValues.Default.GetTypeInfo(typeof(T)) as JsonTypeInfo<T> ?? throw new NotSupportedException($"Reflection on the "
-            + $"type {typeof(T).Name} is unavailable because of PublishAot or trimming. {NeedsType} "
-            + "For 'dotnet run file.cs' the line '#:property PublishAot=false' helps too.");
+        : SimpleValues.Default.GetTypeInfo(typeof(T)) as JsonTypeInfo<T> ?? throw new NotSupportedException(
+            $"Reflection on the type {typeof(T).Name} is unavailable because of PublishAot or trimming. {NeedsType} "
+                + "For 'dotnet run file.cs' the line '#:property PublishAot=false' helps too.");
 
     private static T Read<T>(DoozerEntry entry, JsonTypeInfo<T> type)
     {
@@ -78,8 +83,8 @@ public static class ValueExtensions
         }
         catch (JsonException exception)
         {
-            throw new JsonException($"The file '{entry.Path}' does not contain a JSON {typeof(T).Name}: "
-                + $"{exception.Message}", exception);
+            throw new JsonException(
+                $"The file '{entry.Path}' does not contain a JSON {typeof(T).Name}: {exception.Message}", exception);
         }
     }
 
@@ -87,7 +92,8 @@ public static class ValueExtensions
     /// Reads a file as JSON using reflection, or returns null if it does not exist. A string is returned as it was written,
     /// without JSON decoding.
     /// </summary>
-    public static async Task<DoozerValue<T>?> GetAsync<T>(this IDoozer doozer, string path, CancellationToken cancellationToken = default)
+    public static async Task<DoozerValue<T>?> GetAsync<T>(
+        this IDoozer doozer, string path, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(doozer);
         if (typeof(T) != typeof(string))
@@ -95,6 +101,8 @@ public static class ValueExtensions
             return await doozer.GetAsync(path, TypeOf<T>(), cancellationToken);
         }
 
-        return await doozer.GetAsync(path, default(DoozerRead), cancellationToken) is { } entry ? new((T)(object)entry.Text, entry.Revision) : null;
+        return await doozer.GetAsync(path, default(DoozerRead), cancellationToken) is { } entry
+            ? new((T)(object)entry.Text, entry.Revision)
+            : null;
     }
 }

@@ -43,7 +43,8 @@ public class DoozerException : Exception
         DoozerErrorCode.AccessDenied => "the secret does not allow this",
         DoozerErrorCode.LeaseEnded => "the lease has ended; nothing was changed; acquire a new one",
         DoozerErrorCode.BadLease => "a lease file must begin with a TTL from 1 s to 24 h, in milliseconds; nothing was changed",
-        DoozerErrorCode.NoMember => "only a node that has joined this cluster can vote, and the file takes its id without a line end, or nothing; "
+        DoozerErrorCode.NoMember => "only a node that has joined this cluster can vote, "
+            + "and the file takes its id without a line end, or nothing; "
             + "nothing was changed; add voters with 'doozer members add <node>'",
         DoozerErrorCode.VoteNeeded => "a voter's file cannot be deleted or bound to a lease, and the last voter cannot be "
             + "removed; nothing was changed; "
@@ -78,12 +79,13 @@ public sealed class DoozerBadPathException(string message) : DoozerException(Doo
 [GenerateSerializer, Alias("doozer.Unavailable")]
 public sealed class DoozerUnavailableException(string message) : DoozerException(DoozerErrorCode.Unavailable, message);
 
-/// <summary>A silo does not have the store. Others may: so it is passed on only when none is known that does.</summary>
+/// <summary>Thrown by a silo that does not host the store. The application sees it only if no known silo hosts it.</summary>
 [GenerateSerializer, Alias("doozer.StoreMissing")]
 internal sealed class StoreMissingException(string message) : DoozerException(DoozerErrorCode.Unavailable, message)
 {
-    /// <summary>The line that adds it.</summary>
-    public const string Advice = "add it to each silo, with UseOrleans(silo => silo.AddDoozer(store => store.DataDirectory = \"data\"))";
+    /// <summary>The remedy, with the line of code that adds the store.</summary>
+    public const string Advice =
+        "add it to each silo, with UseOrleans(silo => silo.AddDoozer(store => store.DataDirectory = \"data\"))";
 }
 
 /// <summary>

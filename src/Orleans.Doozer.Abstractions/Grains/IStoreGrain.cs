@@ -6,8 +6,10 @@ namespace Orleans.Doozer.Grains;
 /// The client API of a store, a stateless worker on every silo. Replies carry rejections as values. An exception means that the
 /// call itself failed, and that the outcome of a write is unknown.
 /// </summary>
-/// <remarks>The key is the store's name, or <c>name#n</c>: Orleans sends all calls of one key from a client through one gateway, so a
-/// busy client spreads over several n (<see cref="StoreGrainKeys"/>).</remarks>
+/// <remarks>
+/// The key is the store's name, or <c>name#n</c>. Orleans sends all of a client's calls to one key through one gateway, so a busy
+/// client uses several values of n (<see cref="StoreGrainKeys"/>).
+/// </remarks>
 [Alias("doozer.IStoreGrain")]
 public interface IStoreGrain : IGrainWithStringKey
 {

@@ -11,7 +11,8 @@ namespace Orleans.Doozer.Grains;
 /// applied again.
 /// </param>
 [GenerateSerializer, Immutable, Alias("doozer.RequestId")]
-public readonly record struct RequestId([property: Id(0)] Guid Client, [property: Id(1)] long Sequence, [property: Id(2)] long Since);
+public readonly record struct RequestId(
+    [property: Id(0)] Guid Client, [property: Id(1)] long Sequence, [property: Id(2)] long Since);
 
 /// <summary>A client's write. The receiving node validates and batches it, forwards it to the leader, and retries.</summary>
 /// <param name="Id">The id, which is the same for all retries.</param>
@@ -132,7 +133,10 @@ public sealed record ListReply(
 /// <param name="Limit">The maximum number of files. The node also limits the total size.</param>
 [GenerateSerializer, Immutable, Alias("doozer.WalkRequest")]
 public sealed record WalkRequest(
-    [property: Id(0)] string Glob, [property: Id(1)] DoozerRead Read, [property: Id(2)] string? After, [property: Id(3)] int Limit);
+    [property: Id(0)] string Glob,
+    [property: Id(1)] DoozerRead Read,
+    [property: Id(2)] string? After,
+    [property: Id(3)] int Limit);
 
 /// <summary>A page of files; <paramref name="More"/> when there are others after the last.</summary>
 [GenerateSerializer, Immutable, Alias("doozer.WalkReply")]
@@ -154,7 +158,10 @@ public sealed record RouteReply(
 /// <param name="Limit">The maximum number of events.</param>
 [GenerateSerializer, Immutable, Alias("doozer.WatchRequest")]
 public sealed record WatchRequest(
-    [property: Id(0)] string Glob, [property: Id(1)] Revision From, [property: Id(2)] TimeSpan MaxWait, [property: Id(3)] int Limit);
+    [property: Id(0)] string Glob,
+    [property: Id(1)] Revision From,
+    [property: Id(2)] TimeSpan MaxWait,
+    [property: Id(3)] int Limit);
 
 /// <summary>Changes in order, none missing between <see cref="WatchRequest.From"/> and <paramref name="Next"/>.</summary>
 /// <param name="Status">The status, which is <see cref="DoozerErrorCode.TooLate"/> if the history is no longer retained.</param>

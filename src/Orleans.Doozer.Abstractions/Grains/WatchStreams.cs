@@ -9,7 +9,10 @@ namespace Orleans.Doozer.Grains;
 /// <param name="Removed">Patterns, at most <see cref="MaxGlobs"/>.</param>
 [GenerateSerializer, Immutable, Alias("doozer.WatchStreamChange")]
 public sealed record WatchStreamChange(
-    [property: Id(0)] Guid Stream, [property: Id(1)] long Number, [property: Id(2)] WatchedGlob[] Added, [property: Id(3)] string[] Removed)
+    [property: Id(0)] Guid Stream,
+    [property: Id(1)] long Number,
+    [property: Id(2)] WatchedGlob[] Added,
+    [property: Id(3)] string[] Removed)
 {
     /// <summary>The maximum number of globs that one change adds, and that it removes.</summary>
     public const int MaxGlobs = 1000;
@@ -38,7 +41,8 @@ public sealed record RefusedGlob(
 /// <param name="MaxWait">The maximum wait for a change. After it, the reply is empty and reports progress.</param>
 /// <param name="Limit">The approximate maximum number of events.</param>
 [GenerateSerializer, Immutable, Alias("doozer.WatchStreamRequest")]
-public sealed record WatchStreamRequest([property: Id(0)] Guid Stream, [property: Id(1)] TimeSpan MaxWait, [property: Id(2)] int Limit);
+public sealed record WatchStreamRequest(
+    [property: Id(0)] Guid Stream, [property: Id(1)] TimeSpan MaxWait, [property: Id(2)] int Limit);
 
 /// <summary>
 /// A stream's changes in revision order. After the stream is changed, they may restart at an earlier revision, so some are
@@ -54,4 +58,7 @@ public sealed record WatchStreamRequest([property: Id(0)] Guid Stream, [property
 /// <param name="Changes">The number of the last stream change that was applied.</param>
 [GenerateSerializer, Immutable, Alias("doozer.WatchStreamReply")]
 public sealed record WatchStreamReply(
-    [property: Id(0)] ReadStatus Status, [property: Id(1)] DoozerEvent[] Events, [property: Id(2)] Revision Next, [property: Id(3)] long Changes);
+    [property: Id(0)] ReadStatus Status,
+    [property: Id(1)] DoozerEvent[] Events,
+    [property: Id(2)] Revision Next,
+    [property: Id(3)] long Changes);

@@ -22,7 +22,8 @@ public static class LockFile
     /// <summary>The directory in which each elected leader publishes its value.</summary>
     internal const string Leaders = "/leader";
 
-    // A name that was taken as it is must stay where it is: so these are the longest that ever had room for the number of a file behind them.
+    // A name that was ever stored unhashed must keep its path, so these are the longest names that ever left room for the
+    // number of a queue file.
     private const int LongestLock = 1001;
     private const int LongestSemaphore = 996;
     private const int LongestElection = 992;
@@ -32,13 +33,14 @@ public static class LockFile
     /// <exception cref="ArgumentException">The name is empty.</exception>
     public static string PathOf(string name) => PathOf(name, mayBeEmpty: false);
 
-    /// <summary>The same, also for no name.</summary>
+    /// <summary>Returns the directory of a lock, optionally allowing an empty name.</summary>
     internal static string PathOf(string name, bool mayBeEmpty) => DirectoryOf(Locks, name, LongestLock, mayBeEmpty);
 
-    /// <summary>The directory of a semaphore of any name.</summary>
-    internal static string SemaphorePathOf(string name, bool mayBeEmpty) => DirectoryOf(Semaphores, name, LongestSemaphore, mayBeEmpty);
+    /// <summary>Returns the directory of a semaphore, optionally allowing an empty name.</summary>
+    internal static string SemaphorePathOf(string name, bool mayBeEmpty) =>
+        DirectoryOf(Semaphores, name, LongestSemaphore, mayBeEmpty);
 
-    /// <summary>The file of an election's leader.</summary>
+    /// <summary>Returns the file in which an election's leader publishes its value.</summary>
     internal static string LeaderPathOf(string election) => DirectoryOf(Leaders, election, LongestElection);
 
     /// <summary>Formats the time and owner as the value of a lock file.</summary>
@@ -56,7 +58,7 @@ public static class LockFile
             : (null, text);
     }
 
-    // An empty name mostly comes from a setting that is not there: all who lack it would wait for each other.
+    // An empty name usually comes from a missing setting, and all callers that lack it would block each other.
     private static string DirectoryOf(string directory, string name, int longest, bool mayBeEmpty = false)
     {
         if (!mayBeEmpty)

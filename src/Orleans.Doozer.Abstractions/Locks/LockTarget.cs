@@ -16,13 +16,13 @@ public sealed class LockTarget
     /// <summary>Gets the directory that contains the lock's holders and waiters.</summary>
     public string Path { get; }
 
-    /// <summary>The directory to which the file is appended.</summary>
+    /// <summary>Gets the directory to which a contender appends its file.</summary>
     internal string Directory { get; }
 
-    /// <summary>The directories in which earlier files are in the way.</summary>
+    /// <summary>Gets the directories in which earlier files block a contender.</summary>
     internal string[] InTheWay { get; }
 
-    /// <summary>How many may hold it at once.</summary>
+    /// <summary>Gets the maximum number of concurrent holders.</summary>
     internal int Places { get; }
 
     /// <summary>Identifies an exclusive lock. The name can be any text.</summary>

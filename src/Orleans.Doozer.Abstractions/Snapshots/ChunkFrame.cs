@@ -4,12 +4,12 @@ using System.IO.Hashing;
 namespace Orleans.Doozer;
 
 /// <summary>
-/// The frame around each chunk of a snapshot: format, number, whether it is the last, and a checksum over these, the content and
-/// the checksum before. So the last checksum stands for the whole, and a chunk of another snapshot does not fit in.
+/// Frames each chunk of a snapshot with the format, the chunk number, a last-chunk flag and a checksum. The checksum covers these
+/// fields, the content and the previous checksum, so the last one covers the whole snapshot and a foreign chunk is detected.
 /// </summary>
 internal static class ChunkFrame
 {
-    /// <summary>The bytes before the content.</summary>
+    /// <summary>The size of the header that precedes the content.</summary>
     public const int HeadBytes = 17;
 
     private const uint Format = 0x31535A44;     // "DZS1"
@@ -17,7 +17,7 @@ internal static class ChunkFrame
     private const int LastAt = 8;
     private const int ChecksumAt = 9;
 
-    /// <summary>Writes the head of a chunk whose content is in place.</summary>
+    /// <summary>Writes the header of a chunk whose content is already in place.</summary>
     /// <returns>The chunk's checksum.</returns>
     public static ulong Seal(Span<byte> chunk, int number, bool last, ulong previous)
     {
@@ -29,7 +29,7 @@ internal static class ChunkFrame
         return checksum;
     }
 
-    /// <summary>Says in one sentence what is wrong with a chunk; null when nothing is.</summary>
+    /// <summary>Describes what is wrong with a chunk, or returns null if it is valid.</summary>
     public static string? Check(ReadOnlySpan<byte> chunk, int number, ulong previous, out ulong checksum, out bool last)
     {
         (checksum, last) = (0, false);

@@ -15,10 +15,10 @@ public sealed record DoozerTransaction(
     /// <summary>The maximum total number of conditions, changes and reads in a transaction: 128.</summary>
     public const int MaxParts = 128;
 
-    /// <summary>Whether it may change the cluster's own files (<c>/ctl</c>). Leases are there too, but belong to their clients.</summary>
+    /// <summary>Gets whether it may change control files (<c>/ctl</c>), other than leases, which belong to clients.</summary>
     internal bool TouchesControl => Array.Exists(Then, IsOfControl) || Array.Exists(Else, IsOfControl);
 
-    /// <summary>About how many bytes it takes in a call.</summary>
+    /// <summary>Gets its approximate size in a call, in bytes.</summary>
     internal int SizeBytes => Then.Sum(SizeOf) + Else.Sum(SizeOf) + If.Sum(compare => compare.Path.Length + compare.Value.Length);
 
     /// <summary>Creates a transaction for a single compare-and-set write.</summary>
@@ -41,7 +41,8 @@ public sealed record DoozerTransaction(
 /// <param name="Stat">The path's metadata.</param>
 /// <param name="Value">The value of a file; empty for a directory.</param>
 [GenerateSerializer, Immutable, SuppressReferenceTracking, Alias("doozer.Found")]
-public sealed record DoozerFound([property: Id(0)] string Path, [property: Id(1)] DoozerStat Stat, [property: Id(2)] ReadOnlyMemory<byte> Value);
+public sealed record DoozerFound(
+    [property: Id(0)] string Path, [property: Id(1)] DoozerStat Stat, [property: Id(2)] ReadOnlyMemory<byte> Value);
 
 /// <summary>Contains the result of a transaction.</summary>
 /// <param name="Succeeded">Whether its conditions held.</param>
@@ -57,7 +58,8 @@ public sealed record TransactionResult(bool Succeeded, Revision Revision, IReadO
 
     /// <summary>Compares the outcome, revision and reads.</summary>
     public bool Equals(TransactionResult? other) =>
-        other is not null && Succeeded == other.Succeeded && Revision == other.Revision && EqualityComparer<IReadOnlyList<DoozerFound>>.Default.Equals(Found, other.Found);
+        other is not null && Succeeded == other.Succeeded && Revision == other.Revision
+        && EqualityComparer<IReadOnlyList<DoozerFound>>.Default.Equals(Found, other.Found);
 
     /// <inheritdoc/>
     public override int GetHashCode() => HashCode.Combine(Succeeded, Revision, Found);

@@ -1,6 +1,8 @@
 namespace Orleans.Doozer;
 
-/// <summary>Begins a transaction: <c>await doozer.If("/config").IsAt(revision).Set("/config", text).Delete("/draft").CommitAsync()</c>.</summary>
+/// <summary>
+/// Begins a transaction: <c>await doozer.If("/config").IsAt(revision).Set("/config", text).Delete("/draft").CommitAsync()</c>.
+/// </summary>
 public static class TransactionExtensions
 {
     /// <summary>Begins a transaction with a condition on a file.</summary>
@@ -32,7 +34,8 @@ public readonly struct TransactionCondition : IEquatable<TransactionCondition>
     public TransactionBuilder Exists() => _builder.Add(new DoozerCompare(_path, CompareKind.Exists));
 
     /// <summary>Requires that the file has exactly this value.</summary>
-    public TransactionBuilder Holds(ReadOnlyMemory<byte> value) => _builder.Add(new DoozerCompare(_path, CompareKind.Value, Value: value));
+    public TransactionBuilder Holds(ReadOnlyMemory<byte> value) =>
+        _builder.Add(new DoozerCompare(_path, CompareKind.Value, Value: value));
 
     /// <summary>Requires that the file is bound to this lease.</summary>
     public TransactionBuilder IsBoundTo(LeaseId lease) => _builder.Add(new DoozerCompare(_path, CompareKind.Lease, Lease: lease));
@@ -68,15 +71,17 @@ public sealed class TransactionBuilder
     {
     }
 
-    /// <param name="commit">Carries it out, and may look at what became of it.</param>
-    internal TransactionBuilder(Func<DoozerTransaction, IReadOnlyList<string>, CancellationToken, Task<TransactionResult>> commit) =>
+    /// <param name="commit">Commits the transaction, and may inspect its result.</param>
+    internal TransactionBuilder(
+        Func<DoozerTransaction, IReadOnlyList<string>, CancellationToken, Task<TransactionResult>> commit) =>
         (_commit, _writes) = (commit, _then);
 
     /// <summary>Adds a condition. All conditions must hold.</summary>
     public TransactionCondition If(string path) => new(this, path);
 
     /// <summary>Writes a file, replacing any existing value. With a lease, the file is ephemeral.</summary>
-    public TransactionBuilder Set(string path, ReadOnlyMemory<byte> value, LeaseId lease = default) => Add(WriteKind.Set, path, value, lease);
+    public TransactionBuilder Set(string path, ReadOnlyMemory<byte> value, LeaseId lease = default) =>
+        Add(WriteKind.Set, path, value, lease);
 
     /// <summary>Deletes a file if it exists.</summary>
     public TransactionBuilder Delete(string path) => Add(WriteKind.Delete, path, default, default);
