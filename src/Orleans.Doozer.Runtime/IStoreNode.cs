@@ -6,56 +6,59 @@ using Orleans.Doozer.Runtime.Front;
 namespace Orleans.Doozer.Runtime;
 
 /// <summary>
-/// One store on this node, as its doors use it: the front door grain, the directory grains and the TCP gateway. Refusals of writes
-/// and watches are values; reads throw the <see cref="DoozerException"/> family.
+/// One store on this node, as the store grain, the directory grains and the TCP gateway use it. Writes and watches return
+/// rejections as values; reads throw a <see cref="DoozerException"/>.
 /// </summary>
 public interface IStoreNode
 {
-    /// <summary>The store's name.</summary>
+    /// <summary>Gets the store's name.</summary>
     string Store { get; }
 
-    /// <summary>This node.</summary>
+    /// <summary>Gets this node's id.</summary>
     NodeId Self { get; }
 
-    /// <summary>Who leads, as far as this node knows; none when nobody is known to.</summary>
+    /// <summary>Gets the leader as this node knows it, or <see cref="NodeId.None"/>.</summary>
     NodeId Leader { get; }
 
-    /// <summary>Whether this node follows the store: it knows the voters and has a state. False until it has joined.</summary>
+    /// <summary>Gets whether this node has joined the store, so that it knows the voters and has a state.</summary>
     bool HasJoined { get; }
 
-    /// <summary>The newest applied state. Immutable: any thread may read it without a lock.</summary>
+    /// <summary>Gets the latest applied state. It is immutable, so any thread may read it without a lock.</summary>
     StoreView Current { get; }
 
-    /// <summary>How this node stands, by its own word: asks nobody, so it is told without a quorum and before the node has joined.
-    /// </summary>
+    /// <summary>Gets this node's local status, which is available without a quorum and before the node has joined.</summary>
     NodeStatus Status { get; }
 
-    /// <summary>A state as current as asked. A linearizable read costs a round to a majority, shared by all who wait.</summary>
-    /// <exception cref="DoozerTooLateException">The revision is older than the kept history.</exception>
+    /// <summary>
+    /// Returns the state at the requested consistency level. A linearizable read costs one round trip to a majority, which
+    /// concurrent readers share.
+    /// </summary>
+    /// <exception cref="DoozerTooLateException">The revision is older than the retained history.</exception>
     /// <exception cref="DoozerUnavailableException">No majority answered in time.</exception>
     Task<StoreView> ReadAsync(DoozerRead read, CancellationToken cancellationToken);
 
-    /// <summary>A new id for a write that begins at this node.</summary>
+    /// <summary>Creates the id for a write that originates on this node.</summary>
     RequestId NewRequestId();
 
-    /// <summary>Carries out a write at whatever node leads; retries with the same id until it is known what became of it, or until the
-    /// time allowed for requests has passed.</summary>
+    /// <summary>
+    /// Submits a write to the leader, and retries with the same id until the outcome is known or the request timeout expires.
+    /// </summary>
     Task<WriteReply> WriteAsync(WriteRequest request, CancellationToken cancellationToken);
 
-    /// <summary>Prolongs leases or looks at them; asks whatever node leads.</summary>
+    /// <summary>Renews or queries leases at the leader.</summary>
     Task<LeaseReply> AskLeasesAsync(LeaseRequest request);
 
-    /// <summary>The next matching changes; waits up to <see cref="WatchRequest.MaxWait"/>.</summary>
+    /// <summary>Returns the next matching changes, waiting at most <see cref="WatchRequest.MaxWait"/>.</summary>
     Task<WatchReply> WatchAsync(WatchRequest request, CancellationToken cancellationToken);
 }
 
-/// <summary>The stores on this node.</summary>
+/// <summary>Provides the stores on this node.</summary>
 public interface IStoreNodes
 {
-    /// <summary>The node's identity.</summary>
+    /// <summary>Gets this node's id.</summary>
     NodeId Self { get; }
 
-    /// <summary>The store of a name.</summary>
-    /// <exception cref="DoozerException">There is no such store here.</exception>
+    /// <summary>Returns the store with the given name.</summary>
+    /// <exception cref="DoozerException">This node does not host the store.</exception>
     IStoreNode Get(string store);
 }

@@ -3,12 +3,14 @@ using System.Net.Sockets;
 
 namespace Orleans.Doozer.Runtime.Access;
 
-/// <summary>Those who count as one where many ask: an IPv4 address, or an IPv6 network of 64 bits, of which everybody gets at least one whole.</summary>
+/// <summary>
+/// Groups clients for rate and connection limits: by IPv4 address, or by IPv6 /64 network, because every user has at least a /64.
+/// </summary>
 public static class AddressGroup
 {
     private const int NetworkBytes = 8;
 
-    /// <summary>The address that stands for the group; <see cref="IPAddress.None"/> where there is none, as on a Unix socket.</summary>
+    /// <summary>Returns an address's group, or <see cref="IPAddress.None"/> without an address, as on a Unix socket.</summary>
     public static IPAddress Of(IPAddress? address)
     {
         if (address is null || address.IsIPv4MappedToIPv6)
@@ -26,6 +28,6 @@ public static class AddressGroup
         return new(bytes);
     }
 
-    /// <summary>The group of a connection's other end.</summary>
+    /// <summary>Returns the group of a connection's remote endpoint.</summary>
     public static IPAddress Of(EndPoint? client) => Of((client as IPEndPoint)?.Address);
 }

@@ -4,8 +4,8 @@ using Orleans.Doozer.Grains;
 namespace Orleans.Doozer.Runtime.Access;
 
 /// <summary>
-/// Writes down who changed what below <c>/ctl</c>, and who was refused: the log category <c>Orleans.Doozer.Audit</c>. Values and secrets are never in it.
-/// Whoever does a lot gets some lines a minute, and then one with the number of the others.
+/// Logs changes below <c>/ctl</c> and denied requests, with their callers, to the category <c>Orleans.Doozer.Audit</c>. It never
+/// logs values or secrets. Each caller is limited to a number of lines per minute, followed by a count of the suppressed ones.
 /// </summary>
 public sealed partial class AuditTrail
 {
@@ -17,9 +17,7 @@ public sealed partial class AuditTrail
     private readonly Quota _changes;
     private readonly Quota _refusals;
 
-    /// <summary>Makes one.</summary>
-    /// <param name="loggers">Where it goes.</param>
-    /// <param name="time">For tests; null is the system's clock.</param>
+    /// <summary>Creates an audit trail. If <paramref name="time"/> is null, it uses the system clock.</summary>
     public AuditTrail(ILoggerFactory loggers, TimeProvider? time = null)
     {
         _logger = loggers.CreateLogger(Category);
@@ -27,7 +25,7 @@ public sealed partial class AuditTrail
         _refusals = new(RefusalsAMinute, time ?? TimeProvider.System, (who, count) => MoreRefusals(_logger, who, count));
     }
 
-    /// <summary>A client has written. Nothing is said of what is not the cluster's own.</summary>
+    /// <summary>Logs a client's write if it affects control files.</summary>
     public void Wrote(WriteRequest request, WriteReply reply)
     {
         ArgumentNullException.ThrowIfNull(request);
@@ -56,9 +54,9 @@ public sealed partial class AuditTrail
         }
     }
 
-    /// <summary>Somebody wanted what he may not do.</summary>
-    /// <param name="who">His address, and his name where there is one.</param>
-    /// <param name="what">What he wanted.</param>
+    /// <summary>Logs a denied request.</summary>
+    /// <param name="who">The caller's address, and its name if known.</param>
+    /// <param name="what">The attempted action.</param>
     public void Refused(string who, string what)
     {
         if (_logger.IsEnabled(LogLevel.Warning) && _refusals.TryTake(who))
@@ -68,7 +66,8 @@ public sealed partial class AuditTrail
     }
 
     private static string Describe(DoozerWrite[] writes) =>
-        string.Join(", ", writes.Take(PathsALine).Select(write => $"{write.Kind} {write.Path}")) + (writes.Length > PathsALine ? ", ..." : "");
+        string.Join(", ", writes.Take(PathsALine).Select(write => $"{write.Kind} {write.Path}"))
+        + (writes.Length > PathsALine ? ", ..." : "");
 
     [LoggerMessage(1, LogLevel.Information, "{Who} changed at revision {Revision}: {Changes}")]
     private static partial void Changed(ILogger logger, string who, long revision, string changes);
@@ -85,7 +84,10 @@ public sealed partial class AuditTrail
     [LoggerMessage(5, LogLevel.Warning, "{Who} was refused {Count} more times within a minute")]
     private static partial void MoreRefusals(ILogger logger, string who, int count);
 
-    /// <summary>So many lines a minute for each. Many share a few counters: an attacker with a million addresses costs no memory.</summary>
+    /// <summary>
+    /// Limits each caller's lines per minute. Callers are hashed onto a fixed set of counters, so an attacker with many addresses
+    /// uses no additional memory.
+    /// </summary>
     private sealed class Quota(int most, TimeProvider time, Action<string, int> tellRest)
     {
         private static readonly TimeSpan Span = TimeSpan.FromMinutes(1);

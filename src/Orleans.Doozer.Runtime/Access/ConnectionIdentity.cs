@@ -2,7 +2,7 @@ using Microsoft.AspNetCore.Connections;
 
 namespace Orleans.Doozer.Runtime.Access;
 
-/// <summary>With whom a connection counts: a feature of it.</summary>
+/// <summary>A connection feature that tracks which limit and group the connection counts against.</summary>
 public sealed class ConnectionIdentity
 {
     private readonly ConnectionContext _connection;
@@ -16,9 +16,9 @@ public sealed class ConnectionIdentity
         _place = (nameless, address, nameless.Enter(address, connection));
     }
 
-    /// <summary>The client has proven who it is.</summary>
-    /// <param name="who">The same for all who share a limit.</param>
-    /// <returns>Why there is no place for it; null when there is one.</returns>
+    /// <summary>Moves the connection to the limit for authenticated clients.</summary>
+    /// <param name="who">The client's identity. Connections with equal identities form a group.</param>
+    /// <returns>The reason why the connection is rejected, or null if it is admitted.</returns>
     public string? Prove(object who)
     {
         if (_known is null)

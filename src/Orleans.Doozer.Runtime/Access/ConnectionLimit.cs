@@ -3,28 +3,32 @@ using Microsoft.AspNetCore.Connections;
 namespace Orleans.Doozer.Runtime.Access;
 
 /// <summary>
-/// Bounds the connections of a listener. When there are too many, the address with the most of them loses its oldest. So whoever comes gets in, a probe for
-/// instance, and nobody keeps others out by connecting and saying nothing. Who has proven an identity counts with those who have the same, in another limit: a
-/// whole data centre may be behind one address. There the one that comes is refused, if its like have the most: they would only take turns.
+/// Limits the connections of a listener. At the limit, the address with the most connections loses its oldest one. A new
+/// connection, such as a health probe, is therefore always admitted, and idle connections cannot lock out other clients.
 /// </summary>
+/// <remarks>
+/// Authenticated connections count against a second limit and are grouped by identity, because a whole data center may share one
+/// address. That limit rejects a new connection of the largest group, whose members would otherwise keep evicting each other.
+/// </remarks>
 public sealed class ConnectionLimit(int most)
 {
     private readonly Lock _lock = new();
     private readonly Dictionary<object, LinkedList<ConnectionContext>> _groups = [];
     private int _count;
 
-    /// <summary>Puts a limit on a listener; before the encryption, so that it also counts who does not get that far.</summary>
+    /// <summary>Adds a limit to a listener. Add it before TLS, so that it also counts unfinished handshakes.</summary>
     public static void Use(IConnectionBuilder listener, int most)
     {
         ArgumentNullException.ThrowIfNull(listener);
-        var (nameless, known) = (new ConnectionLimit(ProcessLimits.Connections(most)), new ConnectionLimit(ProcessLimits.Connections(int.MaxValue)));
-        listener.Use(next => connection => nameless.ServeAsync(connection, next, known));
+        var anonymous = new ConnectionLimit(ProcessLimits.Connections(most));
+        var known = new ConnectionLimit(ProcessLimits.Connections(int.MaxValue));
+        listener.Use(next => connection => anonymous.ServeAsync(connection, next, known));
     }
 
-    /// <summary>Serves a connection for as long as it has a place.</summary>
-    /// <param name="connection">The connection.</param>
-    /// <param name="next">What serves it.</param>
-    /// <param name="known">Where it counts once it has an identity (<see cref="ConnectionIdentity"/>); null: here.</param>
+    /// <summary>
+    /// Serves a connection until it closes or is evicted. After authentication (<see cref="ConnectionIdentity"/>), it counts
+    /// against <paramref name="known"/>, or still against this limit if that is null.
+    /// </summary>
     public async Task ServeAsync(ConnectionContext connection, ConnectionDelegate next, ConnectionLimit? known = null)
     {
         ArgumentNullException.ThrowIfNull(connection);
@@ -41,13 +45,14 @@ public sealed class ConnectionLimit(int most)
         }
     }
 
-    /// <summary>Why somebody finds no place.</summary>
+    /// <summary>Gets the message for a rejected connection.</summary>
     internal string Problem =>
         $"this node has reached its limit of {most} connections: use another node, or raise the process's open-file limit";
 
-    internal LinkedListNode<ConnectionContext> Enter(object group, ConnectionContext connection) => TryEnter(group, connection, replacesItsLike: true)!;
+    internal LinkedListNode<ConnectionContext> Enter(object group, ConnectionContext connection) =>
+        TryEnter(group, connection, replacesItsLike: true)!;
 
-    /// <summary>Null when there are too many of a group, and it does not replace the oldest of them.</summary>
+    /// <summary>Admits a connection, or returns null if that would evict one of its own group and it may not.</summary>
     internal LinkedListNode<ConnectionContext>? TryEnter(object group, ConnectionContext connection, bool replacesItsLike)
     {
         var (place, loser) = Add(group, connection, replacesItsLike);
@@ -55,7 +60,8 @@ public sealed class ConnectionLimit(int most)
         return place;
     }
 
-    private (LinkedListNode<ConnectionContext>? Place, ConnectionContext? Loser) Add(object group, ConnectionContext connection, bool replacesItsLike)
+    private (LinkedListNode<ConnectionContext>? Entry, ConnectionContext? Evicted) Add(
+        object group, ConnectionContext connection, bool replacesItsLike)
     {
         lock (_lock)
         {
@@ -87,7 +93,7 @@ public sealed class ConnectionLimit(int most)
     {
         lock (_lock)
         {
-            // Null where it lost its place to another.
+            // The list is null if the connection was evicted.
             if (place.List is not null)
             {
                 Remove(group, place);

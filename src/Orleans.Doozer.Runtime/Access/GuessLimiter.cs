@@ -3,30 +3,28 @@ using System.Net;
 namespace Orleans.Doozer.Runtime.Access;
 
 /// <summary>
-/// Slows whoever guesses secrets, on however many connections. From each address a few are looked at at once, and a wrong one keeps its place for a second.
-/// So a right one waits only while others guess from the same address.
+/// Slows down brute-force attacks on secrets, across all connections. Each address has a few permits for concurrent checks, and a
+/// failed check holds its permit for one second. A correct secret waits only while wrong ones arrive from the same address.
 /// </summary>
 public sealed class GuessLimiter(TimeProvider time)
 {
-    /// <summary>How many wrong secrets of an address are looked at in a second.</summary>
+    /// <summary>The maximum number of wrong secrets that are checked per address and second.</summary>
     public const int GuessesASecond = 20;
 
     private static readonly TimeSpan Penalty = TimeSpan.FromSeconds(1);
 
-    // Many addresses share a few lines: an attacker with a million of them costs no memory.
-    private readonly SemaphoreSlim[] _lines = [.. Enumerable.Range(0, 1024).Select(_ => new SemaphoreSlim(GuessesASecond))];
+    // Addresses are hashed onto a fixed set of semaphores, so an attacker with many addresses uses no additional memory.
+    private readonly SemaphoreSlim[] _lines =
+        [.. Enumerable.Range(0, 1024).Select(_ => new SemaphoreSlim(GuessesASecond))];
 
-    /// <summary>Looks at a secret when it is the client's turn.</summary>
-    /// <param name="client">Who sent it.</param>
-    /// <param name="isRight">Looks at it.</param>
-    /// <param name="cancellationToken">Gives up waiting.</param>
-    /// <returns>Whether it was right.</returns>
+    /// <summary>Waits for a permit of the client's address, and then checks a secret with <paramref name="isRight"/>.</summary>
+    /// <returns>Whether the secret was correct.</returns>
     public async ValueTask<bool> TryAsync(EndPoint? client, Func<ValueTask<bool>> isRight, CancellationToken cancellationToken)
     {
         ArgumentNullException.ThrowIfNull(isRight);
         var line = _lines[(AddressGroup.Of(client).GetHashCode() & int.MaxValue) % _lines.Length];
 
-        // A client may send all that it wants and hang up: then only those that must wait are given up.
+        // A client may send all its requests and then disconnect, so cancellation applies only to checks that must wait.
         if (!line.Wait(0, CancellationToken.None))
         {
             await line.WaitAsync(cancellationToken).ConfigureAwait(false);

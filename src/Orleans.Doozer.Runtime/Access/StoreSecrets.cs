@@ -3,25 +3,25 @@ using System.Text;
 
 namespace Orleans.Doozer.Runtime.Access;
 
-/// <summary>What a secret allows.</summary>
-/// <param name="CanRead">Reading.</param>
-/// <param name="CanWrite">Writing.</param>
+/// <summary>The permissions that a secret grants.</summary>
 public readonly record struct SecretRights(bool CanRead, bool CanWrite);
 
-/// <summary>The two secrets of a node, kept as hashes. A secret that is not set is the empty one.</summary>
+/// <summary>The two secrets of a node, stored as hashes. An unset secret equals the empty string.</summary>
 public sealed class StoreSecrets(string? readWriteSecret, string? readOnlySecret)
 {
     private readonly byte[] _readWrite = Hash(readWriteSecret);
     private readonly byte[] _readOnly = Hash(readOnlySecret);
 
-    /// <summary>Whether there is a read-write secret.</summary>
+    /// <summary>Gets whether a read-write secret is set.</summary>
     public bool HasReadWrite { get; } = !string.IsNullOrEmpty(readWriteSecret);
 
-    /// <summary>Whether there is a read-only secret.</summary>
+    /// <summary>Gets whether a read-only secret is set.</summary>
     public bool HasReadOnly { get; } = !string.IsNullOrEmpty(readOnlySecret);
 
-    /// <summary>What a secret allows. Both are always compared, as hashes of one length, so the time tells neither which part was
-    /// right nor how long the secret is.</summary>
+    /// <summary>
+    /// Returns the permissions of a secret. It always compares both fixed-length hashes, so the timing reveals neither a partial
+    /// match nor the secret's length.
+    /// </summary>
     public SecretRights Match(ReadOnlySpan<byte> secret)
     {
         Span<byte> hash = stackalloc byte[SHA256.HashSizeInBytes];

@@ -1,6 +1,6 @@
 namespace Orleans.Doozer.Runtime.Diagnostics;
 
-/// <summary>Since when nodes have not answered, and since when the cluster stands as it does, as far as this node has looked.</summary>
+/// <summary>Tracks when this node first observed each unreachable node and the cluster's current health status.</summary>
 internal sealed class Absences(TimeProvider time)
 {
     private readonly Lock _lock = new();
@@ -9,7 +9,7 @@ internal sealed class Absences(TimeProvider time)
     private long? _since;
     private bool _hasLooked;
 
-    /// <summary>Whether somebody was away when it last looked.</summary>
+    /// <summary>Gets whether any node was unreachable in the latest observation.</summary>
     public bool Any
     {
         get
@@ -21,11 +21,14 @@ internal sealed class Absences(TimeProvider time)
         }
     }
 
-    /// <summary>Takes a look at all nodes.</summary>
-    /// <param name="away">Those that did not answer.</param>
-    /// <param name="standing">How the cluster stands.</param>
-    /// <returns>Those that are away, and when the standing began; null when it was so at the first look.</returns>
-    public (IReadOnlyDictionary<string, Absence> Away, long? Since) Look(IReadOnlyCollection<string> away, string standing)
+    /// <summary>Records an observation of all nodes.</summary>
+    /// <param name="away">The nodes that did not answer.</param>
+    /// <param name="standing">The cluster's health status.</param>
+    /// <returns>
+    /// The unreachable nodes, and when the health status last changed, or null if it has not changed since the first observation.
+    /// </returns>
+    public (IReadOnlyDictionary<string, Absence> Unreachable, long? Since) Look(
+        IReadOnlyCollection<string> away, string standing)
     {
         lock (_lock)
         {
@@ -51,7 +54,7 @@ internal sealed class Absences(TimeProvider time)
     }
 }
 
-/// <summary>That a node is away.</summary>
-/// <param name="Since">When that was first seen.</param>
-/// <param name="IsLonger">It was so at the first look: it may have been before.</param>
+/// <summary>Describes how long a node has been unreachable.</summary>
+/// <param name="Since">When it was first observed to be unreachable, in Unix milliseconds.</param>
+/// <param name="IsLonger">Whether that was the first observation, so that the outage may have begun earlier.</param>
 internal readonly record struct Absence(long Since, bool IsLonger);

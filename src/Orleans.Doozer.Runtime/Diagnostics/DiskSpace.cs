@@ -2,14 +2,14 @@ using Orleans.Doozer.Runtime.Front;
 
 namespace Orleans.Doozer.Runtime.Diagnostics;
 
-/// <summary>What a node's data takes on its disk, and what is left there.</summary>
+/// <summary>Measures the size of a node's data directory and the free space on its disk.</summary>
 internal static class DiskSpace
 {
-    /// <summary>Adds it to a status; a node in memory has none.</summary>
+    /// <summary>Adds both figures to a status, unless the node is in memory.</summary>
     public static NodeStatus AddTo(NodeStatus status, string? directory) =>
         DataBytes(directory) is { } bytes ? status with { DataBytes = bytes, FreeBytes = FreeBytes(directory) } : status;
 
-    /// <summary>What the data takes; null for a node in memory, or when the disk does not tell.</summary>
+    /// <summary>Returns the size of the data, or null if the node is in memory or the size cannot be read.</summary>
     public static long? DataBytes(string? directory)
     {
         try
@@ -18,20 +18,26 @@ internal static class DiskSpace
         }
         catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
         {
-            // A file of the journal went away while it was looked at, or the disk does not tell: then it is not known.
+            // A journal file was deleted during the enumeration, or the disk cannot be read.
             return null;
         }
     }
 
-    /// <summary>What is free; null for a node in memory, or when the disk does not tell.</summary>
+    /// <summary>Returns the free space, or null if the node is in memory or the disk cannot be queried.</summary>
     public static long? FreeBytes(string? directory) => Room(directory)?.Free;
 
-    /// <summary>What is free, and how much there is in all; null likewise.</summary>
+    /// <summary>Returns the free and total space, or null if the node is in memory or the disk cannot be queried.</summary>
     public static (long Free, long Total)? Room(string? directory)
     {
+        if (directory is null)
+        {
+            return null;
+        }
+
         try
         {
-            return directory is null ? null : new DriveInfo(directory) is var disk ? (disk.AvailableFreeSpace, disk.TotalSize) : null;
+            var disk = new DriveInfo(directory);
+            return (disk.AvailableFreeSpace, disk.TotalSize);
         }
         catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
         {

@@ -5,36 +5,36 @@ using Orleans.Doozer.Runtime.Front;
 namespace Orleans.Doozer.Runtime.Diagnostics;
 
 /// <summary>
-/// A node's numbers, under the meter <c>Orleans.Doozer</c>. Nothing is counted while nobody listens, and counting allocates nothing.
-/// It may outlive the silo: a host that restarts its silo inside the process goes on counting.
+/// A node's metrics, under the meter <c>Orleans.Doozer</c>. Nothing is recorded without a listener, and recording does not
+/// allocate. An instance may outlive the silo, so counters continue when a host restarts its silo in the same process.
 /// </summary>
 public sealed class DoozerMetrics : IDisposable
 {
     /// <summary>The meter's name.</summary>
     public const string MeterName = "Orleans.Doozer";
 
-    /// <summary>Seconds that writes took at this node's front door, with what became of them (<c>outcome</c>).</summary>
+    /// <summary>The duration in seconds of writes that this node received, tagged with their <c>outcome</c>.</summary>
     public const string WriteDuration = "doozer.write.duration";
 
-    /// <summary>Seconds that reads took at this node's front door.</summary>
+    /// <summary>The duration in seconds of reads that this node received.</summary>
     public const string ReadDuration = "doozer.read.duration";
 
-    /// <summary>Seconds that the journal's syncs took.</summary>
+    /// <summary>The duration in seconds of the journal's disk syncs.</summary>
     public const string SyncDuration = "doozer.journal.sync.duration";
 
     /// <summary>Events delivered to watches on this node.</summary>
     public const string WatchEvents = "doozer.watch.events";
 
-    /// <summary>Bytes that are free on the disk of the node's data; none for a node in memory.</summary>
+    /// <summary>The free bytes on the node's data disk. An in-memory node does not report it.</summary>
     public const string DiskFree = "doozer.disk.free";
 
     /// <summary>The tag of <see cref="WriteDuration"/> and <see cref="ReadDuration"/>.</summary>
     public const string OutcomeTag = "outcome";
 
-    /// <summary>Its value for what was done.</summary>
+    /// <summary>The value of <see cref="OutcomeTag"/> for a successful request.</summary>
     public const string OutcomeOk = "ok";
 
-    // From a tenth of a millisecond, a read in memory, to the 10 seconds after which a request is given up.
+    // The buckets range from 0.1 ms, an in-memory read, to the request timeout of 10 s.
     private static readonly InstrumentAdvice<double> Buckets = new()
     {
         HistogramBucketBoundaries =
@@ -50,7 +50,7 @@ public sealed class DoozerMetrics : IDisposable
     private volatile Func<IEnumerable<NodeStatus>>? _stores;
     private volatile Func<long?>? _freeBytes;
 
-    /// <summary>Makes the meter.</summary>
+    /// <summary>Creates the meter and its instruments.</summary>
     public DoozerMetrics()
         : this(isHeard: true)
     {
@@ -102,29 +102,31 @@ public sealed class DoozerMetrics : IDisposable
             "Free space on the node's data disk.");
     }
 
-    /// <summary>Numbers that nobody hears of, for a part beside the node itself. An exporter takes two meters of one name for one: with the second it would drop the
-    /// node's own numbers when that ends.</summary>
+    /// <summary>
+    /// Creates metrics that are never published, for a component that runs beside the node. Exporters merge meters with the same
+    /// name, so disposing a second live meter would drop the node's own metrics.
+    /// </summary>
     public static DoozerMetrics Unheard() => new(isHeard: false);
 
-    /// <summary>The meter: whoever listens to one of several nodes in a process tells them apart by it.</summary>
+    /// <summary>Gets the meter, by which a listener distinguishes several nodes in one process.</summary>
     public Meter Meter { get; }
 
     /// <inheritdoc/>
     public void Dispose() => Meter.Dispose();
 
-    /// <summary>The stores that this node has as soon as it serves.</summary>
+    /// <summary>Gets or sets the names of the stores that this node will host once it serves.</summary>
     internal IEnumerable<string> Expected { get; set; } = [];
 
-    /// <summary>Whether a node is not among those that run.</summary>
+    /// <summary>Gets or sets the function that determines whether a node is unreachable or was declared dead.</summary>
     internal Func<NodeId, bool> IsMissing { get; set; } = _ => false;
 
     /// <summary>Gets or sets the function that returns a store's health monitor.</summary>
     internal Func<string, ClusterHealthMonitor>? HealthOf { get; set; }
 
-    /// <summary>The stores whose gauges are shown; null while none is open.</summary>
+    /// <summary>Sets the source of the store gauges. Pass null while no store is open.</summary>
     internal void Show(Func<IEnumerable<NodeStatus>>? stores) => _stores = stores;
 
-    /// <summary>What is free on the disk of the node's data; null for a node in memory.</summary>
+    /// <summary>Sets the source of the free disk space, which returns null for an in-memory node.</summary>
     internal void ShowDisk(Func<long?> freeBytes) => _freeBytes = freeBytes;
 
     internal void Wrote(TimeSpan took, DoozerErrorCode error) => _writes.Record(took.TotalSeconds, Outcome(error));
@@ -155,11 +157,16 @@ public sealed class DoozerMetrics : IDisposable
         () => (_stores?.Invoke() ?? []).Select(status => Measure(status.Store, read(status))),
         description: description);
 
-    /// <summary>What alerts are set on. It is 0 while the stores are not open: an alert never fires on a number that is missing.</summary>
+    /// <summary>
+    /// Creates a 0-or-1 gauge for alerts. It reports 0 while the stores are not open, because a missing series triggers no alert.
+    /// </summary>
     private void Sign(string name, string description, Func<NodeStatus, bool> read) => Meter.CreateObservableGauge(
         name,
-        () => _stores is { } open ? open().Select(status => Measure(status.Store, read(status) ? 1 : 0)) : Expected.Select(store => Measure(store, 0)),
+        () => _stores is { } open
+            ? open().Select(status => Measure(status.Store, read(status) ? 1 : 0))
+            : Expected.Select(store => Measure(store, 0)),
         description: description);
 
-    private static Measurement<long> Measure(string store, long value) => new(value, new KeyValuePair<string, object?>("store", store));
+    private static Measurement<long> Measure(string store, long value) =>
+        new(value, new KeyValuePair<string, object?>("store", store));
 }

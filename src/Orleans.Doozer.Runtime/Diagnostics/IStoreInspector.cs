@@ -4,46 +4,49 @@ using Orleans.Doozer.Runtime.Front;
 namespace Orleans.Doozer.Runtime.Diagnostics;
 
 /// <summary>
-/// Looks at one store on all its nodes, from this one: for people, never for decisions. Each node is asked for its own word.
+/// Inspects one store on all its nodes, each of which reports its own view. The results are for operators, never for protocol
+/// decisions.
 /// </summary>
 public interface IStoreInspector
 {
-    /// <summary>This node.</summary>
+    /// <summary>Gets this node's id.</summary>
     NodeId Self { get; }
 
     /// <summary>Gets the store's health monitor.</summary>
     internal ClusterHealthMonitor Health { get; }
 
-    /// <summary>The nodes there are: those that wrote about themselves below <c>/ctl/node</c>, and those whose silos are active.
-    /// </summary>
+    /// <summary>Gets the known nodes: those registered below <c>/ctl/node</c>, and those whose silos are active.</summary>
     IReadOnlyList<NodeId> Nodes { get; }
 
-    /// <summary>Whether a node's silo is in the cluster now, as far as is known here.</summary>
+    /// <summary>Determines whether a node's silo is active, according to this node's view of the membership.</summary>
     bool IsActive(NodeId node);
 
-    /// <summary>Asks a node how it stands, its disk included.</summary>
-    /// <exception cref="DoozerException">It cannot be asked now.</exception>
+    /// <summary>Queries a node's status, including its disk usage.</summary>
+    /// <exception cref="DoozerException">The node is unreachable or rejects the query.</exception>
     Task<NodeStatus> AskStatusAsync(NodeId node, CancellationToken cancellationToken);
 
-    /// <summary>Finds out at which members' addresses other nodes run now, because the disks there were replaced.</summary>
-    Task<IReadOnlyList<string>> FindReplacedAsync(CancellationToken cancellationToken) => Task.FromResult<IReadOnlyList<string>>([]);
+    /// <summary>Finds the member addresses at which a different node now runs because the disk was replaced.</summary>
+    Task<IReadOnlyList<string>> FindReplacedAsync(CancellationToken cancellationToken) =>
+        Task.FromResult<IReadOnlyList<string>>([]);
 
-    /// <summary>The id of another cluster whose node runs at a member's address; null when none is known.</summary>
+    /// <summary>Returns the id of another cluster whose node runs at a member's address, or null if none is known.</summary>
     string? FindOtherCluster(NodeId node) => null;
 
-    /// <summary>Asks a node for its protocol's events after a number. The node keeps them from the first call on, and as long as it is
-    /// asked at least every 5 s.</summary>
-    /// <exception cref="DoozerException">It cannot be asked now.</exception>
+    /// <summary>
+    /// Queries a node's protocol events after the given event number. The node starts recording at the first call, and continues
+    /// while it is queried at least every 5 s.
+    /// </summary>
+    /// <exception cref="DoozerException">The node is unreachable or rejects the query.</exception>
     Task<ProtocolPage> AskProtocolAsync(NodeId node, long after, int limit, CancellationToken cancellationToken);
 
     /// <summary>Completes when the store's replica on this node has taken a new input, which shows that it still steps.</summary>
     Task PingAsync(CancellationToken cancellationToken);
 }
 
-/// <summary>The inspectors of the stores on this node.</summary>
+/// <summary>Provides the inspectors of the stores on this node.</summary>
 public interface IStoreInspectors
 {
-    /// <summary>That of a store.</summary>
-    /// <exception cref="DoozerException">There is no such store here.</exception>
+    /// <summary>Returns a store's inspector.</summary>
+    /// <exception cref="DoozerException">This node does not host the store.</exception>
     IStoreInspector Inspect(string store);
 }

@@ -2,23 +2,24 @@ using Orleans.Doozer.Consensus;
 
 namespace Orleans.Doozer.Runtime.Diagnostics;
 
-/// <summary>What a node's host knows and its store does not; told with the node's status.</summary>
-/// <param name="Notices">Sentences for the operator.</param>
-/// <param name="RegisterKeepers">The ids of the nodes that keep the membership register.</param>
+/// <summary>Callbacks through which the host supplies information that the store lacks, mostly for the node's status.</summary>
+/// <param name="Notices">Returns notices for the operator.</param>
+/// <param name="RegisterKeepers">Returns the ids of the nodes that host the membership register.</param>
 internal sealed record NodeWords(Func<IEnumerable<string>> Notices, Func<IEnumerable<string>> RegisterKeepers)
 {
-    /// <summary>Finds out at which members' addresses other nodes run now, because the disks there were replaced.</summary>
-    public Func<CancellationToken, Task<IReadOnlyList<string>>> FindReplaced { get; init; } = _ => Task.FromResult<IReadOnlyList<string>>([]);
+    /// <summary>Finds the member addresses at which a different node now runs because the disk was replaced.</summary>
+    public Func<CancellationToken, Task<IReadOnlyList<string>>> FindReplaced { get; init; } =
+        _ => Task.FromResult<IReadOnlyList<string>>([]);
 
-    /// <summary>Why the node at an address runs, and does not let this one in; null when that is not known.</summary>
+    /// <summary>Returns why the running node at an address rejects this node, or null if that is unknown.</summary>
     public Func<string, string?> WhyRefused { get; init; } = _ => null;
 
-    /// <summary>The id of another cluster whose node runs at an address; null when none is known.</summary>
+    /// <summary>Returns the id of another cluster whose node runs at an address, or null if none is known.</summary>
     public Func<string, string?> OtherClusterAt { get; init; } = _ => null;
 
-    /// <summary>Whether a node does not answer. Without a majority nobody is declared dead.</summary>
+    /// <summary>Returns whether a node is unresponsive. Without a majority, the membership declares no node dead.</summary>
     public Func<NodeId, bool> IsSilent { get; init; } = _ => false;
 
-    /// <summary>Asks the other nodes whether this one's cluster still is the one, after it stood still.</summary>
+    /// <summary>Checks with the other nodes, after this node was paused, that its cluster has not been superseded.</summary>
     public Func<Task<bool>>? MayGoOn { get; init; }
 }

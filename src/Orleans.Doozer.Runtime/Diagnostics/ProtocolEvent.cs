@@ -3,28 +3,28 @@ using Orleans.Doozer.Runtime.Front;
 
 namespace Orleans.Doozer.Runtime.Diagnostics;
 
-/// <summary>What happened in the protocol: the messages of Consensus/Messages.cs, and what followed from them.</summary>
+/// <summary>Specifies the kind of a protocol event: a message of Consensus/Messages.cs, or a resulting state change.</summary>
 public enum ProtocolKind
 {
-    /// <summary>Would you elect me?</summary>
+    /// <summary>A node asks whether it would be elected.</summary>
     PreVote,
 
-    /// <summary>Its answer.</summary>
+    /// <summary>The reply to a pre-vote.</summary>
     PreVoteReply,
 
-    /// <summary>Phase 1.</summary>
+    /// <summary>The request of Paxos phase 1.</summary>
     Prepare,
 
-    /// <summary>Its answer, durable.</summary>
+    /// <summary>The reply to a prepare, sent once the promise is durable.</summary>
     Promise,
 
-    /// <summary>Phase 2.</summary>
+    /// <summary>The request of Paxos phase 2.</summary>
     Accept,
 
-    /// <summary>Its answer, durable.</summary>
+    /// <summary>The reply to an accept, sent once the vote is durable.</summary>
     Accepted,
 
-    /// <summary>A ballot was turned down for a higher one.</summary>
+    /// <summary>A ballot was rejected in favor of a higher one.</summary>
     Rejected,
 
     /// <summary>The slot lies below the acceptor's snapshot.</summary>
@@ -33,94 +33,94 @@ public enum ProtocolKind
     /// <summary>A replica asks for decided slots.</summary>
     Fetch,
 
-    /// <summary>Its answer.</summary>
+    /// <summary>The reply to a fetch.</summary>
     Fetched,
 
     /// <summary>Slots were decided and applied here.</summary>
     Decided,
 
-    /// <summary>Another leader or ballot, or none.</summary>
+    /// <summary>The leader or its ballot changed, or the leader was lost.</summary>
     Leader,
 
-    /// <summary>Other voters.</summary>
+    /// <summary>The voters changed.</summary>
     Voters,
 
-    /// <summary>The leader speaks; counted only.</summary>
+    /// <summary>The leader's heartbeat. It is only counted.</summary>
     Heartbeat,
 
-    /// <summary>Its answer; counted only.</summary>
+    /// <summary>The reply to a heartbeat. It is only counted.</summary>
     HeartbeatReply,
 
-    /// <summary>A reader asks; counted only.</summary>
+    /// <summary>A linearizable read's query for the highest accepted slot. It is only counted.</summary>
     HighestAcceptedQuery,
 
-    /// <summary>Its answer; counted only.</summary>
+    /// <summary>The reply with the highest accepted slot. It is only counted.</summary>
     HighestAccepted,
 
-    /// <summary>The leader asks how far the voters to come are; counted only.</summary>
+    /// <summary>The leader's query for the applied slot of a future voter. It is only counted.</summary>
     AppliedQuery,
 
-    /// <summary>Its answer; counted only.</summary>
+    /// <summary>The reply with the applied slot. It is only counted.</summary>
     AppliedReply,
 }
 
-/// <summary>One event at one node. What does not belong to its kind is left at its default.</summary>
+/// <summary>A protocol event on one node. Properties that do not apply to its kind have their default values.</summary>
 [GenerateSerializer, Immutable, Alias("doozer.ProtocolEvent")]
 public sealed record ProtocolEvent
 {
-    /// <summary>Counts the node's events, from 1 at each start.</summary>
+    /// <summary>Gets the sequence number, which starts at 1 whenever the node starts.</summary>
     [Id(0)]
     public long Number { get; init; }
 
-    /// <summary>When, by the node's clock.</summary>
+    /// <summary>Gets the time of the event by the node's clock.</summary>
     [Id(1)]
     public DateTimeOffset At { get; init; }
 
-    /// <summary>What.</summary>
+    /// <summary>Gets the kind of event.</summary>
     [Id(2)]
     public ProtocolKind Kind { get; init; }
 
-    /// <summary>Whether it came from <see cref="Peer"/>, true, or went to it, false; null for what is no message.</summary>
+    /// <summary>Gets whether the message came from <see cref="Peer"/> or was sent to it; null if it is not a message.</summary>
     [Id(3)]
     public bool? IsIncoming { get; init; }
 
-    /// <summary>The other side; it may be the node itself. For <see cref="ProtocolKind.Leader"/> who leads.</summary>
+    /// <summary>Gets the peer, which may be this node. For <see cref="ProtocolKind.Leader"/>, it is the leader.</summary>
     [Id(4)]
     public NodeId Peer { get; init; }
 
-    /// <summary>The ballot.</summary>
+    /// <summary>Gets the ballot.</summary>
     [Id(5)]
     public Ballot Ballot { get; init; }
 
-    /// <summary>The slot.</summary>
+    /// <summary>Gets the slot.</summary>
     [Id(6)]
     public Slot Slot { get; init; }
 
-    /// <summary>The higher ballot of a rejection.</summary>
+    /// <summary>Gets the higher ballot that caused a rejection.</summary>
     [Id(7)]
     public Ballot Promised { get; init; }
 
-    /// <summary>Bytes of the batch of an Accept.</summary>
+    /// <summary>Gets the size in bytes of the batch in an Accept message.</summary>
     [Id(8)]
     public int? Bytes { get; init; }
 
-    /// <summary>How many entries a Promise or Fetched holds.</summary>
+    /// <summary>Gets the number of entries in a Promise or Fetched message.</summary>
     [Id(9)]
     public int? Entries { get; init; }
 
-    /// <summary>Whether a pre-vote was granted.</summary>
+    /// <summary>Gets whether a pre-vote was granted.</summary>
     [Id(10)]
     public bool? IsGranted { get; init; }
 
-    /// <summary>The voters.</summary>
+    /// <summary>Gets the new voters.</summary>
     [Id(11)]
     public IReadOnlyList<NodeId>? Voters { get; init; }
 }
 
-/// <summary>What a node tells of its protocol.</summary>
-/// <param name="Status">How it stands.</param>
-/// <param name="Counts">How often each <see cref="ProtocolKind"/> happened since the node began to look, by the kind's number.</param>
-/// <param name="Events">The newest events after the number that was asked for, in order. Those that did not fit are older.</param>
+/// <summary>A page of a node's protocol events.</summary>
+/// <param name="Status">The node's status.</param>
+/// <param name="Counts">The number of events since recording began, indexed by <see cref="ProtocolKind"/>.</param>
+/// <param name="Events">The newest events after the requested number, in order. Older ones that did not fit are omitted.</param>
 /// <param name="Last">The number of the last event so far.</param>
 [GenerateSerializer, Immutable, Alias("doozer.ProtocolPage")]
 public sealed record ProtocolPage(

@@ -3,12 +3,12 @@ using Orleans.Doozer.Consensus;
 namespace Orleans.Doozer.Runtime.Diagnostics;
 
 /// <summary>
-/// The last events of one store's protocol on this node. It is off, and then costs the look at one field for each message, until
-/// somebody reads it; it goes off again, and forgets, when nobody has read it for a while.
+/// Records the latest protocol events of one store on this node. Recording starts at the first read; until then, each message
+/// costs only one field check. After a period without reads, recording stops and the events are discarded.
 /// </summary>
 internal sealed class ProtocolTap(TimeProvider time)
 {
-    /// <summary>How many events are kept.</summary>
+    /// <summary>The number of events that are retained.</summary>
     public const int Kept = 2048;
 
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(5);
@@ -20,10 +20,10 @@ internal sealed class ProtocolTap(TimeProvider time)
     private long _readAt;
     private volatile bool _isOn;
 
-    /// <summary>Whether anybody looks: ask before anything is put together for it.</summary>
+    /// <summary>Gets whether recording is on. Check it before building an event.</summary>
     public bool IsOn => _isOn;
 
-    /// <summary>The newest events after a number, and the counts. Turns it on.</summary>
+    /// <summary>Returns the counts and the newest events after an event number, and starts recording.</summary>
     public (long[] Counts, ProtocolEvent[] Events, long Last) Read(long after, int limit)
     {
         lock (_lock)
@@ -36,13 +36,13 @@ internal sealed class ProtocolTap(TimeProvider time)
                 _isOn = true;
             }
 
-            // A number from before the node's last start may be higher than any it has given out since.
+            // A number from before the node's last restart may be higher than any that it has assigned since.
             var known = after > _last ? 0 : after;
             var first = Math.Max(Math.Max(known + 1, _last - Math.Min(limit, Kept) + 1), 1);
             var events = new List<ProtocolEvent>();
             for (var number = first; number <= _last; number++)
             {
-                // What was told before it went off is forgotten.
+                // Events from before recording last stopped were discarded.
                 if (_ring[number % Kept] is { } kept)
                 {
                     events.Add(kept);
@@ -53,7 +53,7 @@ internal sealed class ProtocolTap(TimeProvider time)
         }
     }
 
-    /// <summary>Goes off when nobody looks any more; called now and then.</summary>
+    /// <summary>Stops recording if there was no recent read. It is called periodically.</summary>
     public void Expire()
     {
         if (!_isOn)
@@ -84,7 +84,7 @@ internal sealed class ProtocolTap(TimeProvider time)
     public void VotersChanged(VotingConfiguration? voters, Slot from) =>
         Add(new() { Kind = ProtocolKind.Voters, Voters = voters?.Voters ?? [], Slot = from });
 
-    /// <summary>What a message is; null for one that nobody here knows, which must not stop the node.</summary>
+    /// <summary>Converts a message to an event. Returns null for an unknown message, which must not stop the node.</summary>
     internal static ProtocolEvent? Describe(Message message) => message switch
     {
         PreVote => new() { Kind = ProtocolKind.PreVote },
@@ -142,7 +142,7 @@ internal sealed class ProtocolTap(TimeProvider time)
 
             _counts[(int)happened.Kind]++;
 
-            // They come several times a second whatever happens, and would push everything else out.
+            // Heartbeats and queries occur several times per second, and would push all other events out of the ring.
             if (happened.Kind < ProtocolKind.Heartbeat)
             {
                 _last++;

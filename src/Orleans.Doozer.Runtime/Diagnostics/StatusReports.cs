@@ -3,7 +3,7 @@ using Orleans.Doozer.Runtime.Front;
 
 namespace Orleans.Doozer.Runtime.Diagnostics;
 
-/// <summary>A node's status as the cluster's state is judged by it (<c>ClusterState</c>).</summary>
+/// <summary>Converts a node's status to the report from which <c>ClusterState</c> evaluates the cluster.</summary>
 internal static class StatusReports
 {
     public static StatusReport Of(NodeStatus status)

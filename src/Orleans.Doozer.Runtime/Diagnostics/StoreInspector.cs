@@ -7,8 +7,9 @@ using Orleans.Doozer.Runtime.Stores;
 
 namespace Orleans.Doozer.Runtime.Diagnostics;
 
-/// <summary>Asks the other nodes through their key store grains, and this one directly.</summary>
-internal sealed class StoreInspector(StoreHost host, StoreNode node, StoreHostServices services, NodeWords? words) : IStoreInspector
+/// <summary>Queries the other nodes through their key store grains, and this node directly.</summary>
+internal sealed class StoreInspector(StoreHost host, StoreNode node, StoreHostServices services, NodeWords? words)
+    : IStoreInspector
 {
     private const int EventsMax = 1000;
 
@@ -39,9 +40,10 @@ internal sealed class StoreInspector(StoreHost host, StoreNode node, StoreHostSe
         ? Task.FromResult(ReadStatus())
         : AskAsync(other, grain => grain.Status(Envelope), cancellationToken);
 
-    public Task<ProtocolPage> AskProtocolAsync(NodeId other, long after, int limit, CancellationToken cancellationToken) => other == Self
-        ? Task.FromResult(ReadProtocol(after, limit))
-        : AskAsync(other, grain => grain.Protocol(Envelope, after, limit), cancellationToken);
+    public Task<ProtocolPage> AskProtocolAsync(NodeId other, long after, int limit, CancellationToken cancellationToken) =>
+        other == Self
+            ? Task.FromResult(ReadProtocol(after, limit))
+            : AskAsync(other, grain => grain.Protocol(Envelope, after, limit), cancellationToken);
 
     public Task<IReadOnlyList<string>> FindReplacedAsync(CancellationToken cancellationToken) =>
         words?.FindReplaced(cancellationToken) ?? Task.FromResult<IReadOnlyList<string>>([]);
@@ -55,14 +57,14 @@ internal sealed class StoreInspector(StoreHost host, StoreNode node, StoreHostSe
         return taken.Task.WaitAsync(cancellationToken);
     }
 
-    /// <summary>How this node stands, its disk included, and what its host says.</summary>
+    /// <summary>Returns this node's status, including its disk usage and the information from its host.</summary>
     public NodeStatus ReadStatus() => DiskSpace.AddTo(node.Status, services.Identity.Directory?.Path) with
     {
         Notices = words is null ? null : [.. words.Notices()],
         RegisterKeepers = words is null ? null : [.. words.RegisterKeepers()],
     };
 
-    /// <summary>This node's events.</summary>
+    /// <summary>Returns this node's protocol events.</summary>
     public ProtocolPage ReadProtocol(long after, int limit)
     {
         var (counts, events, last) = host.Tap.Read(after, Math.Clamp(limit, 0, EventsMax));
@@ -73,7 +75,7 @@ internal sealed class StoreInspector(StoreHost host, StoreNode node, StoreHostSe
 
     private async Task<T> AskAsync<T>(NodeId other, Func<IKeyStoreGrain, Task<T>> ask, CancellationToken cancellationToken)
     {
-        // A node that is down gets no call: it would fail with an exception and a line in Orleans' log.
+        // A call to a node that is down would only fail with an exception and add a line to the Orleans log.
         if (!IsActive(other))
         {
             throw DescribeSilence(other);
@@ -81,9 +83,11 @@ internal sealed class StoreInspector(StoreHost host, StoreNode node, StoreHostSe
 
         try
         {
-            return await ask(services.Grains.GetGrain<IKeyStoreGrain>(NodeGrainKeys.Create(host.Store, other.Value))).WaitAsync(cancellationToken);
+            var grain = services.Grains.GetGrain<IKeyStoreGrain>(NodeGrainKeys.Create(host.Store, other.Value));
+            return await ask(grain).WaitAsync(cancellationToken);
         }
-        catch (Exception exception) when (exception is not DoozerException && (exception is not OperationCanceledException || DescribeSilence(other).Code == DoozerErrorCode.AccessDenied))
+        catch (Exception exception) when (exception is not DoozerException
+            && (exception is not OperationCanceledException || DescribeSilence(other).Code == DoozerErrorCode.AccessDenied))
         {
             throw DescribeSilence(other);
         }
@@ -93,5 +97,6 @@ internal sealed class StoreInspector(StoreHost host, StoreNode node, StoreHostSe
 
     private DoozerException DescribeSilence(NodeId other) =>
         AddressOf(other) is { } address && words?.WhyRefused(address) is { } reason
-            ? new DoozerException(DoozerErrorCode.AccessDenied, reason) : new DoozerUnavailableException("it does not answer");
+            ? new DoozerException(DoozerErrorCode.AccessDenied, reason)
+            : new DoozerUnavailableException("it does not answer");
 }

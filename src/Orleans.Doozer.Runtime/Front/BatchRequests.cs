@@ -2,7 +2,7 @@ using Orleans.Doozer.Grains;
 
 namespace Orleans.Doozer.Runtime.Front;
 
-/// <summary>Answers the calls that carry several requests: each is admitted, carried out and answered by itself.</summary>
+/// <summary>Handles batched calls. Each request is admitted, executed and answered independently.</summary>
 internal static class BatchRequests
 {
     public static async Task<WriteReply[]> WriteAsync(IStoreNode node, WriteRequest[] requests)
@@ -20,13 +20,14 @@ internal static class BatchRequests
     {
         if (TooMany(requests.Length) is { } problem)
         {
-            return Array.ConvertAll(requests, _ => new GetReply(new ReadStatus(DoozerErrorCode.LimitExceeded, problem, default, 0), null));
+            return Array.ConvertAll(
+                requests, _ => new GetReply(new ReadStatus(DoozerErrorCode.LimitExceeded, problem, default, 0), null));
         }
 
         var replies = await Task.WhenAll(Array.ConvertAll(requests, request => reads.GetAsync(request, CancellationToken.None)))
             .ConfigureAwait(false);
 
-        // An answer that is too large for Orleans would close the connection that all others use. The first always goes.
+        // A response that is too large for Orleans would close the shared connection. The first reply is always included.
         var answered = new GetReply?[replies.Length];
         var bytes = 0;
         for (var i = 0; i < replies.Length && (i == 0 || bytes < StoreBatches.FullBytes); i++)

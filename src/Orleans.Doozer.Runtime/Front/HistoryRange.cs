@@ -3,16 +3,16 @@ using Orleans.Doozer.KeyStore;
 
 namespace Orleans.Doozer.Runtime.Front;
 
-/// <summary>What a watch finds in a range of the history.</summary>
-/// <param name="TooLate">The range begins before the kept history.</param>
-/// <param name="Events">The changes that match.</param>
-/// <param name="Next">Where to go on.</param>
+/// <summary>The changes that a watch finds in a range of the history.</summary>
+/// <param name="TooLate">Whether the range begins before the retained history.</param>
+/// <param name="Events">The matching changes.</param>
+/// <param name="Next">The revision to continue from.</param>
 internal readonly record struct HistoryRange(bool TooLate, IReadOnlyList<DoozerEvent> Events, Revision Next)
 {
     private const int PageEvents = 1024;
     private const int BytesMax = 1 << 20;
 
-    /// <summary>Reads from a revision to another until there are enough events, or bytes.</summary>
+    /// <summary>Reads a range of revisions, and stops early at the limit of events or bytes.</summary>
     public static async ValueTask<HistoryRange> ReadAsync(
         StateMachine machine, Revision from, Revision to, int limit, Func<DoozerEvent, bool> matches, TimeProvider time,
         CancellationToken cancellationToken)
@@ -36,7 +36,7 @@ internal readonly record struct HistoryRange(bool TooLate, IReadOnlyList<DoozerE
                     await work.RestAsync(cancellationToken).ConfigureAwait(false);
                 }
 
-                // All changes of a revision go together: a range ends between revisions only.
+                // A range ends only between revisions, so all changes of one revision are returned together.
                 if (change.Revision > to || (change.Revision > next && (events.Count >= limit || bytes > BytesMax)))
                 {
                     return new(false, events, change.Revision);
@@ -60,15 +60,16 @@ internal readonly record struct HistoryRange(bool TooLate, IReadOnlyList<DoozerE
         return new(false, events, next);
     }
 
-    /// <summary>The status of a reply that was read from <paramref name="from"/> on.</summary>
+    /// <summary>Returns the status of a reply that was read starting at <paramref name="from"/>.</summary>
     public ReadStatus StatusOf(StateMachine machine, Revision from) =>
         TooLate ? StatusOf(machine, DoozerErrorCode.TooLate, TooLateDetail(machine, from)) : StatusOf(machine);
 
-    /// <summary>Says that a revision is gone.</summary>
+    /// <summary>Returns the error message for a revision that is no longer in the history.</summary>
     public static string TooLateDetail(StateMachine machine, Revision from) =>
         $"revision {from} is no longer in the history, which starts at revision {machine.History.Oldest}";
 
-    /// <summary>The status of a reply: where the store is, and what was wrong, if anything was.</summary>
-    public static ReadStatus StatusOf(StateMachine? machine, DoozerErrorCode error = DoozerErrorCode.None, string? detail = null) =>
+    /// <summary>Returns a reply's status, with the store's revision and position and an optional error.</summary>
+    public static ReadStatus StatusOf(
+        StateMachine? machine, DoozerErrorCode error = DoozerErrorCode.None, string? detail = null) =>
         new(error, detail, machine?.Current.Revision ?? default, machine?.Current.Position.Value ?? 0);
 }

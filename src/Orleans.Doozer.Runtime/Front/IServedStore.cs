@@ -1,11 +1,15 @@
 namespace Orleans.Doozer.Runtime.Front;
 
-/// <summary>What the gateway needs to know of a store beside <see cref="IStoreNode"/>, which is public and may be anybody's.</summary>
+/// <summary>
+/// The store features that the gateway needs beyond <see cref="IStoreNode"/>, which is public and may have other implementations.
+/// </summary>
 internal interface IServedStore
 {
-    /// <summary>The watches of clients that have many.</summary>
+    /// <summary>Gets the watch streams, each of which multiplexes the watches of one client.</summary>
     WatchStreams Streams { get; }
 
-    /// <summary>Whether the store may have so many bytes. A node with less memory than the leader takes what the leader takes.</summary>
+    /// <summary>
+    /// Determines whether the store may have the given size. A node with less memory than the leader uses the leader's limit.
+    /// </summary>
     ValueTask<bool> HasRoomAsync(long bytes);
 }

@@ -3,7 +3,9 @@ using Orleans.Doozer.Runtime.Stores;
 
 namespace Orleans.Doozer.Runtime.Front;
 
-/// <summary>Brings requests about leases to the leader, which keeps their time. They may be made again freely: each prolongs from its own moment on.</summary>
+/// <summary>
+/// Forwards lease requests to the leader, which tracks expiry. Retries are safe, because each renews from the time it arrives.
+/// </summary>
 internal sealed class LeaseForwarder(StoreHost host, StoreHostServices services)
 {
     private static readonly TimeSpan CallTimeout = TimeSpan.FromSeconds(2);
@@ -15,7 +17,8 @@ internal sealed class LeaseForwarder(StoreHost host, StoreHostServices services)
         {
             return Refusal(
                 DoozerErrorCode.LimitExceeded,
-                $"the call names {request.Leases.Length} leases; at most {StoreBatches.MaxLeases} are allowed (StoreBatches.MaxLeases)");
+                $"the call names {request.Leases.Length} leases; "
+                    + $"at most {StoreBatches.MaxLeases} are allowed (StoreBatches.MaxLeases)");
         }
 
         var started = services.Time.GetTimestamp();
@@ -31,8 +34,10 @@ internal sealed class LeaseForwarder(StoreHost host, StoreHostServices services)
             await Task.Delay(Pause, services.Time, host.Leader.Changed).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
 
-        return Refusal(DoozerErrorCode.Unavailable, host.Broken is not null ? host.WhyNotServed
-            : "no leader with a quorum is reachable; no lease was renewed; try again later");
+        var detail = host.Broken is not null
+            ? host.WhyNotServed
+            : "no leader with a quorum is reachable; no lease was renewed; try again later";
+        return Refusal(DoozerErrorCode.Unavailable, detail);
     }
 
     private static LeaseReply Refusal(DoozerErrorCode error, string detail) => new(new ReadStatus(error, detail, default, 0), []);
@@ -42,7 +47,9 @@ internal sealed class LeaseForwarder(StoreHost host, StoreHostServices services)
         var leader = host.Leader;
         try
         {
-            var call = leader.Node == host.Self ? host.AskLeasesAsync(request) : services.Peers.Find(host.Store, leader.Node)?.AskLeasesAsync(services.Envelope, request);
+            var call = leader.Node == host.Self
+                ? host.AskLeasesAsync(request)
+                : services.Peers.Find(host.Store, leader.Node)?.AskLeasesAsync(services.Envelope, request);
             return call is null ? null : await call.WaitAsync(CallTimeout, services.Time, leader.Changed).ConfigureAwait(false);
         }
         catch (Exception exception) when (exception is not OutOfMemoryException)

@@ -1,10 +1,11 @@
 namespace Orleans.Doozer.Runtime.Front;
 
 /// <summary>
-/// Work that may take long because of what a client asked: a walk, a look through the history. It is done in short pieces. The first is free; for more, all take
-/// turns, as many at once as half the processors. So the consensus finds a thread in time, whatever is asked and by how many.
+/// Divides potentially slow client requests, such as a walk or a history scan, into short time slices. The first slice runs
+/// immediately. Later slices need a permit, and there are half as many permits as processors. Consensus therefore gets a thread
+/// in time, regardless of the requests and the number of clients.
 /// </summary>
-/// <remarks>Not safe for concurrent use. Dispose it as soon as the work is done, and never wait for a client in between.</remarks>
+/// <remarks>Not thread-safe. Dispose it as soon as the work is done, and never wait for a client before that.</remarks>
 public sealed class LongWork : IDisposable
 {
     private static readonly TimeSpan Piece = TimeSpan.FromMilliseconds(0.5);
@@ -21,19 +22,19 @@ public sealed class LongWork : IDisposable
 
     internal LongWork(TimeProvider time) => (_time, _begun) = (time, time.GetTimestamp());
 
-    /// <summary>Whether it is time to rest. To be asked after each small step.</summary>
+    /// <summary>Gets whether the current time slice is used up. Check it after each small step.</summary>
     public bool IsRestDue => _time.GetElapsedTime(_begun) > Piece;
 
-    /// <summary>Lets all others go first, and goes on when it is its turn.</summary>
+    /// <summary>Yields to other work, and waits for a permit for the next time slice.</summary>
     public async Task RestAsync(CancellationToken cancellationToken)
     {
         Dispose();
 
-        // Whoever was in a grain's queue leaves it here.
+        // A caller that runs on a grain's scheduler leaves that scheduler here.
         await Places.WaitAsync(cancellationToken).ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
         _hasPlace = true;
 
-        // A thread prefers what it has queued itself. Only this goes behind what the consensus waits for.
+        // A pool thread prefers its local queue. Only Task.Yield queues this work behind pending consensus work.
         await Task.Yield();
         _begun = _time.GetTimestamp();
     }

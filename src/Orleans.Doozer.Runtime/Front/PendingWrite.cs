@@ -3,12 +3,13 @@ using Orleans.Doozer.Runtime.Grains;
 
 namespace Orleans.Doozer.Runtime.Front;
 
-/// <summary>A write on its way through this node's front door.</summary>
+/// <summary>A write that this node has received and whose outcome is not known yet.</summary>
 /// <param name="command">The encoded command.</param>
-/// <param name="deadlineMs">When it is given up.</param>
-/// <param name="done">Called once with its size when its fate is known.</param>
-/// <remarks>Continuations of its task run where it is finished, in the forwarder's own call: a batch's replies go out without a thousand small
-/// work items.</remarks>
+/// <param name="deadlineMs">The time after which it is no longer retried.</param>
+/// <param name="done">Called once, with the command's size, when the write completes.</param>
+/// <remarks>
+/// Continuations of its task run inline in the forwarder's call, so the replies of a batch do not need one work item each.
+/// </remarks>
 internal sealed class PendingWrite(byte[] command, long deadlineMs, Action<int> done) : TaskCompletionSource<WriteReply>
 {
     private int _finished;
@@ -17,12 +18,12 @@ internal sealed class PendingWrite(byte[] command, long deadlineMs, Action<int> 
 
     public long DeadlineMs => deadlineMs;
 
-    /// <summary>Whether a leader may have proposed it: then giving up means that its outcome is unknown.</summary>
+    /// <summary>Gets or sets whether a leader may have proposed it. If so, abandoning it makes its outcome unknown.</summary>
     public bool MayHaveHappened { get; set; }
 
-    /// <summary>The log has an answer.</summary>
-    /// <param name="result">It.</param>
-    /// <param name="atLeader">Whether this node is the leader that gave it.</param>
+    /// <summary>
+    /// Completes the write with the leader's result. <paramref name="atLeader"/> specifies whether this node is that leader.
+    /// </summary>
     public void Complete(CommandResult result, bool atLeader)
     {
         if (result.Error == DoozerErrorCode.OutcomeUnknown)
@@ -35,10 +36,10 @@ internal sealed class PendingWrite(byte[] command, long deadlineMs, Action<int> 
         Finish(new WriteReply(result.Error, null, result.Revision, result.Slot.Value, atLeader) { TimeMs = result.TimeMs });
     }
 
-    /// <summary>It is not tried again.</summary>
-    /// <param name="error">Why, if no attempt can have succeeded.</param>
-    /// <param name="detail">The same in words.</param>
-    /// <param name="badDisks">What is known of full disks: the remedy is the same, whatever became of the attempts. Null when nothing is.</param>
+    /// <summary>Fails the write without another retry.</summary>
+    /// <param name="error">The error to report if no attempt can have succeeded.</param>
+    /// <param name="detail">The message for that error.</param>
+    /// <param name="badDisks">Describes full disks, or null if none is known. Its remedy applies whatever the outcome.</param>
     public void GiveUp(DoozerErrorCode error, string detail, string? badDisks = null)
     {
         if (MayHaveHappened)
@@ -56,7 +57,7 @@ internal sealed class PendingWrite(byte[] command, long deadlineMs, Action<int> 
 
     private void Finish(WriteReply reply)
     {
-        // First room for the next one: the caller may send it before SetResult returns.
+        // Release the capacity first, because the caller may send its next write before SetResult returns.
         if (Interlocked.Exchange(ref _finished, 1) == 0)
         {
             done(command.Length);

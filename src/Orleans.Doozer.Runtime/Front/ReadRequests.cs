@@ -4,8 +4,8 @@ using Orleans.Doozer.KeyStore;
 namespace Orleans.Doozer.Runtime.Front;
 
 /// <summary>
-/// Answers the front door's reads. Not in the grain: what waits there goes on in the grain's own queue, step by step, and a read has
-/// several; here it goes on where its round of votes ended, and the grain hears of it once.
+/// Handles client reads outside the grain. In a grain, each of a read's several awaits would resume through the grain's queue.
+/// Here a read resumes on the thread that completed its quorum round, and returns to the grain only once.
 /// </summary>
 internal sealed class ReadRequests(IStoreNode node, TimeProvider time)
 {
@@ -57,7 +57,8 @@ internal sealed class ReadRequests(IStoreNode node, TimeProvider time)
     {
         if (!Glob.TryParse(request.Glob, out var glob))
         {
-            return new WalkReply(new ReadStatus(DoozerErrorCode.BadPath, $"invalid glob pattern: {request.Glob}", default, 0), [], false);
+            var invalid = new ReadStatus(DoozerErrorCode.BadPath, $"invalid glob pattern: {request.Glob}", default, 0);
+            return new WalkReply(invalid, [], false);
         }
 
         var (status, view) = await ReadAsync(request.Read, null, cancellationToken).ConfigureAwait(false);
@@ -107,7 +108,7 @@ internal sealed class ReadRequests(IStoreNode node, TimeProvider time)
 
         try
         {
-            // The store gives the others a deadline of its own, and a token would cost each a registration.
+            // The store has its own deadline for the other consistency levels, and a token would cost each read a registration.
             var view = read.Consistency is ReadConsistency.At or ReadConsistency.AtLeast
                 ? await ReadRevisionAsync(read, cancellationToken).ConfigureAwait(false)
                 : await node.ReadAsync(read, CancellationToken.None).ConfigureAwait(false);
@@ -119,7 +120,10 @@ internal sealed class ReadRequests(IStoreNode node, TimeProvider time)
         }
     }
 
-    /// <summary>Waits while this node is behind. A revision that the whole store has not reached was told by another one, and may never come.</summary>
+    /// <summary>
+    /// Reads a revision, and waits while this node is behind. A revision that the whole cluster has not reached came from a
+    /// different store and may never be reached, so the read fails.
+    /// </summary>
     private async Task<StoreView> ReadRevisionAsync(DoozerRead read, CancellationToken cancellationToken)
     {
         using var patience = new CancellationTokenSource(RevisionWait, time);
@@ -133,7 +137,8 @@ internal sealed class ReadRequests(IStoreNode node, TimeProvider time)
             var newest = await node.ReadAsync(DoozerRead.Linearizable, cancellationToken).ConfigureAwait(false);
             return newest.Revision >= read.Revision
                 ? await node.ReadAsync(read, cancellationToken).ConfigureAwait(false)
-                : throw new DoozerTooLateException($"this store has no revision {read.Revision}: its latest is {newest.Revision}. "
+                : throw new DoozerTooLateException(
+                    $"this store has no revision {read.Revision}: its latest is {newest.Revision}. "
                     + "If the revision came from an earlier reply, the cluster has been bootstrapped again since then. "
                     + "Read the current state and continue from its revision");
         }

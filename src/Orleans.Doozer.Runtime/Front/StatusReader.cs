@@ -2,7 +2,7 @@ using Orleans.Doozer.Runtime.Stores;
 
 namespace Orleans.Doozer.Runtime.Front;
 
-/// <summary>Puts a node's status together from what its host publishes: a few reads of memory, no lock and no message.</summary>
+/// <summary>Builds a node's status from the state that its store host publishes, without locks or messages.</summary>
 internal sealed class StatusReader(StoreHost host, StoreHostServices services)
 {
     private static readonly string Version = typeof(StatusReader).Assembly.GetName().Version?.ToString(3) ?? "0";
@@ -11,7 +11,8 @@ internal sealed class StatusReader(StoreHost host, StoreHostServices services)
 
     public NodeStatus Read()
     {
-        // The replica's figures are published after the state they tell of, so the state is read last: it may be newer, never older.
+        // The replica's status is published after the state that it describes. Reading the state last ensures that the state is
+        // never older than the status.
         var leader = host.Leader;
         var replica = host.Status;
         var machine = host.Machine;

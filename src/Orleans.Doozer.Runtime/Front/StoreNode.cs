@@ -7,7 +7,7 @@ using Orleans.Doozer.Runtime.Stores;
 
 namespace Orleans.Doozer.Runtime.Front;
 
-/// <summary>The front door of one store on this node: validates, admits, and knows where to go.</summary>
+/// <summary>The entry point for one store's requests on this node. It validates, admits and routes them.</summary>
 internal sealed class StoreNode(StoreHost host, StoreHostServices services, AuditTrail audit) : IStoreNode, IServedStore
 {
     private readonly WriteForwarder _forwarder = new(host, services);
@@ -69,7 +69,9 @@ internal sealed class StoreNode(StoreHost host, StoreHostServices services, Audi
             return new(problem.Error, problem.Detail, view?.Revision ?? default, view?.Position.Value ?? 0);
         }
 
-        if (view?.SizeBytes > services.Options.MaxStoreBytes && WriteLimits.Adds(request) && !await HasRoomAsync(view.SizeBytes).ConfigureAwait(false))
+        if (view?.SizeBytes > services.Options.MaxStoreBytes
+            && WriteLimits.Adds(request)
+            && !await HasRoomAsync(view.SizeBytes).ConfigureAwait(false))
         {
             return new(
                 DoozerErrorCode.LimitExceeded,
@@ -81,7 +83,8 @@ internal sealed class StoreNode(StoreHost host, StoreHostServices services, Audi
         }
 
         var started = services.Time.GetTimestamp();
-        var command = CommandCodec.Encode(new Command(request.Id, request.Transaction) { Author = host.Format >= StoreFormat.Stamps ? request.Author : null });
+        var author = host.Format >= StoreFormat.Stamps ? request.Author : null;
+        var command = CommandCodec.Encode(new Command(request.Id, request.Transaction) { Author = author });
         var reply = await _forwarder.WriteAsync(command, cancellationToken).ConfigureAwait(false);
         services.Metrics.Wrote(services.Time.GetElapsedTime(started), reply.Error);
         audit.Wrote(request, reply);
@@ -90,9 +93,12 @@ internal sealed class StoreNode(StoreHost host, StoreHostServices services, Audi
             : reply;
     }
 
-    /// <summary>Writes a file as a node and no client (<see cref="Command.Request"/>), if it is not newer than <paramref name="expected"/>. A lost call is
-    /// made again: then the answer may be that the file is newer, though it was this write.</summary>
-    internal Task<WriteReply> WriteAsNodeAsync(string path, ReadOnlyMemory<byte> value, Revision expected, CancellationToken cancellationToken) =>
+    /// <summary>
+    /// Writes a file without a client's request id (<see cref="Command.Request"/>), if the file is not newer than
+    /// <paramref name="expected"/>. A lost call is retried, so a revision mismatch may be caused by this write's first attempt.
+    /// </summary>
+    internal Task<WriteReply> WriteAsNodeAsync(
+        string path, ReadOnlyMemory<byte> value, Revision expected, CancellationToken cancellationToken) =>
         _forwarder.WriteAsync(CommandCodec.Encode(new Command(null, WriteKind.Set, path, value, expected)), cancellationToken);
 
     public Task<LeaseReply> AskLeasesAsync(LeaseRequest request) => _leases.SendAsync(request);
@@ -101,7 +107,8 @@ internal sealed class StoreNode(StoreHost host, StoreHostServices services, Audi
     {
         var leader = host.Leader;
         return bytes <= services.Options.MaxStoreBytes
-            || (leader.Node != Self && bytes <= await _leadersRoom.GetAsync(leader, () => AskRoomAsync(leader)).ConfigureAwait(false));
+            || (leader.Node != Self
+                && bytes <= await _leadersRoom.GetAsync(leader, () => AskRoomAsync(leader)).ConfigureAwait(false));
     }
 
     public async Task<WatchReply> WatchAsync(WatchRequest request, CancellationToken cancellationToken)
@@ -113,7 +120,7 @@ internal sealed class StoreNode(StoreHost host, StoreHostServices services, Audi
 
     private async Task<long> AskRoomAsync(LeaderView leader)
     {
-        // Without a leader the write waits for one, and is told so if none comes.
+        // Without a leader, the write is admitted. It waits for a leader and fails with that reason if none is elected.
         if (leader.Node.IsNone || services.Locator.Find(leader.Node.Value) is null)
         {
             return long.MaxValue;
@@ -151,12 +158,13 @@ internal sealed class StoreNode(StoreHost host, StoreHostServices services, Audi
 
     private async Task<StoreView> ReadAtAsync(Revision revision, CancellationToken cancellationToken)
     {
-        // As in Doozer, a revision before the first is the first.
+        // As in the original Doozer, a revision below 1 is treated as 1.
         var at = revision < new Revision(1) ? new Revision(1) : revision;
         await WaitForAsync(at, cancellationToken);
         return Machine.History.TryGetView(at, out var view)
             ? view
-            : throw new DoozerTooLateException($"revision {at} is no longer in the history, which starts at revision {Machine.History.Oldest}");
+            : throw new DoozerTooLateException(
+                $"revision {at} is no longer in the history, which starts at revision {Machine.History.Oldest}");
     }
 
     private async Task WaitForAsync(Revision revision, CancellationToken cancellationToken)
@@ -173,8 +181,10 @@ internal sealed class StoreNode(StoreHost host, StoreHostServices services, Audi
         }
     }
 
-    /// <summary>What is at some paths just after a transaction: a retry finds the same. Null when the history no longer has it, or
-    /// this node, cut off perhaps, does not get there in time.</summary>
+    /// <summary>
+    /// Reads paths as of a transaction's revision, so that a retry gets the same results. Returns null if the revision has left
+    /// the history, or if this node does not reach it in time, for example because it is partitioned.
+    /// </summary>
     private async Task<DoozerFound[]?> FindAsync(string[] paths, Revision revision, CancellationToken cancellationToken)
     {
         if (Current.Revision < revision)

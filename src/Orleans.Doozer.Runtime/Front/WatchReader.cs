@@ -5,8 +5,8 @@ using Orleans.Doozer.Runtime.Watches;
 namespace Orleans.Doozer.Runtime.Front;
 
 /// <summary>
-/// Answers a watch from the history, from the revision the watcher asks for. Nothing is kept between two answers: the revision is the
-/// cursor, so no event is lost or doubled whichever node continues.
+/// Serves a watch from the history, starting at the requested revision. The revision is the cursor and no state is kept between
+/// replies, so any node can continue the watch without losing or duplicating an event.
 /// </summary>
 internal sealed class WatchReader(StoreHost host, TimeProvider time)
 {
@@ -70,7 +70,7 @@ internal sealed class WatchReader(StoreHost host, TimeProvider time)
                 return new(page.StatusOf(machine, from), [.. page.Events], page.Next);
             }
 
-            // A linked source for each would be five objects more, and a hundred thousand may wait.
+            // A linked token source would allocate five more objects per watch, and 100,000 watches may be waiting.
             var rest = TimeSpan.FromTicks(Math.Max(0, (request.MaxWait - time.GetElapsedTime(started)).Ticks));
             await woken.WaitAsync(rest, time, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             cancellationToken.ThrowIfCancellationRequested();
@@ -78,5 +78,6 @@ internal sealed class WatchReader(StoreHost host, TimeProvider time)
         }
     }
 
-    private WatchReply Refusal(DoozerErrorCode error, string detail) => new(HistoryRange.StatusOf(host.Machine, error, detail), [], default);
+    private WatchReply Refusal(DoozerErrorCode error, string detail) =>
+        new(HistoryRange.StatusOf(host.Machine, error, detail), [], default);
 }

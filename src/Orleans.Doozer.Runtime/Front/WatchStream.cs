@@ -5,12 +5,12 @@ using Orleans.Doozer.Runtime.Watches;
 
 namespace Orleans.Doozer.Runtime.Front;
 
-/// <summary>All the watches of one client at this node: one watcher under many globs, and what it was told of is read once.</summary>
+/// <summary>All watches of one client on this node. They share one subscriber, so each change is read only once.</summary>
 internal sealed class WatchStream(StoreHost host, TimeProvider time)
 {
     private const int EventsMax = 1000;
 
-    // An election takes less, so a healthy change of leader moves no stream.
+    // An election takes less time than this, so a normal leader change does not move streams to other nodes.
     private static readonly TimeSpan LeaderlessMax = TimeSpan.FromSeconds(2);
     private readonly Lock _lock = new();
     private readonly Dictionary<string, Subscription> _subscriptions = new(StringComparer.Ordinal);
@@ -21,10 +21,11 @@ internal sealed class WatchStream(StoreHost host, TimeProvider time)
     private int _asking;
     private long _lastAsked = time.GetTimestamp();
 
-    /// <summary>For how long nobody has asked.</summary>
-    public TimeSpan Silence => Volatile.Read(ref _asking) > 0 ? TimeSpan.Zero : time.GetElapsedTime(Volatile.Read(ref _lastAsked));
+    /// <summary>Gets the time since the last request completed, or zero while a request is pending.</summary>
+    public TimeSpan Silence =>
+        Volatile.Read(ref _asking) > 0 ? TimeSpan.Zero : time.GetElapsedTime(Volatile.Read(ref _lastAsked));
 
-    /// <summary>Adds and removes globs; null when the change does not follow the last one or the stream is closed.</summary>
+    /// <summary>Adds and removes globs. Returns null if the change is out of sequence or the stream is closed.</summary>
     public RefusedGlob[]? TryChange(WatchStreamChange change)
     {
         lock (_lock)
@@ -49,15 +50,16 @@ internal sealed class WatchStream(StoreHost host, TimeProvider time)
         }
     }
 
-    /// <summary>Reads what has come; waits when nothing has.</summary>
-    /// <exception cref="DoozerUnavailableException">This node does not serve any more.</exception>
+    /// <summary>Reads the next changes, and waits if there are none.</summary>
+    /// <exception cref="DoozerUnavailableException">This node has stopped serving.</exception>
     public async Task<WatchStreamReply> FollowAsync(WatchStreamRequest request, CancellationToken cancellationToken)
     {
         Interlocked.Increment(ref _asking);
         try
         {
             using var patience = new CancellationTokenSource(request.MaxWait, time);
-            using var canceled = cancellationToken.UnsafeRegister(static source => ((CancellationTokenSource)source!).Cancel(), patience);
+            using var canceled = cancellationToken.UnsafeRegister(
+                static source => ((CancellationTokenSource)source!).Cancel(), patience);
             var limit = Math.Clamp(request.Limit, 1, EventsMax);
             while (true)
             {
@@ -75,7 +77,8 @@ internal sealed class WatchStream(StoreHost host, TimeProvider time)
                 if (host.Leaderless >= LeaderlessMax || host.IsBacklogged)
                 {
                     // This node cannot know that nothing has changed. The client reopens the stream at another node.
-                    var detail = $"node {host.Self} may be missing changes: it has no leader, or its disk is stalled; use another node";
+                    var detail = $"node {host.Self} may be missing changes: "
+                        + "it has no leader, or its disk is stalled; use another node";
                     return new(HistoryRange.StatusOf(machine, DoozerErrorCode.Unavailable, detail), [], default, 0);
                 }
                 else if (patience.IsCancellationRequested)
@@ -96,8 +99,10 @@ internal sealed class WatchStream(StoreHost host, TimeProvider time)
         }
     }
 
-    /// <summary>What is to be read, and the changes that it covers. Not while a change is made: what a reply holds for globs of a change that it
-    /// does not name is left out by the client, and would not be read again.</summary>
+    /// <summary>
+    /// Returns the range to read and the number of the last stream change that it covers. The lock excludes a concurrent change:
+    /// the client drops events for globs of a change that the reply does not name, and they would not be read again.
+    /// </summary>
     private (UnreadRange Unread, long Changes) Take()
     {
         lock (_lock)
@@ -106,7 +111,7 @@ internal sealed class WatchStream(StoreHost host, TimeProvider time)
         }
     }
 
-    /// <summary>Takes all its globs away.</summary>
+    /// <summary>Closes the stream and unsubscribes all its globs.</summary>
     public void Close()
     {
         lock (_lock)

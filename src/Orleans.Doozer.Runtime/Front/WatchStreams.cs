@@ -5,8 +5,8 @@ using Orleans.Doozer.Runtime.Stores;
 namespace Orleans.Doozer.Runtime.Front;
 
 /// <summary>
-/// The watch streams of a store at this node, each all the watches of one client. A stream may be forgotten at any time: its client
-/// knows what each watch was told and opens another, here or elsewhere.
+/// The watch streams of a store on this node, each with all watches of one client. A stream may be discarded at any time,
+/// because its client knows each watch's cursor and opens a new stream on any node.
 /// </summary>
 internal sealed class WatchStreams : IDisposable
 {
@@ -23,7 +23,7 @@ internal sealed class WatchStreams : IDisposable
         _sweep = services.Time.CreateTimer(_ => Forget(SilenceMax), null, SweepEvery, SweepEvery);
     }
 
-    /// <summary>Carries out a change; the first of a stream opens it.</summary>
+    /// <summary>Applies a change to a stream. The first change opens the stream.</summary>
     public WatchStreamChanged Change(WatchStreamChange change)
     {
         if (_host.Machine is null)
@@ -33,19 +33,24 @@ internal sealed class WatchStreams : IDisposable
 
         if (change.Added.Length > WatchStreamChange.MaxGlobs || change.Removed.Length > WatchStreamChange.MaxGlobs)
         {
-            return Refusal(DoozerErrorCode.LimitExceeded, $"one call can add or remove at most {WatchStreamChange.MaxGlobs} globs");
+            return Refusal(
+                DoozerErrorCode.LimitExceeded, $"one call can add or remove at most {WatchStreamChange.MaxGlobs} globs");
         }
 
         if (!_streams.TryGetValue(change.Stream, out var stream))
         {
             if (change.Number != 1)
             {
-                return Refusal(DoozerErrorCode.Unavailable, $"node {_host.Self} does not have the watch stream {change.Stream}; open a new one");
+                return Refusal(
+                    DoozerErrorCode.Unavailable,
+                    $"node {_host.Self} does not have the watch stream {change.Stream}; open a new one");
             }
 
             if (_streams.Count >= _services.Options.MaxWatchers)
             {
-                return Refusal(DoozerErrorCode.LimitExceeded, $"node {_host.Self} has {_streams.Count} watch streams, its limit (MaxWatchers)");
+                return Refusal(
+                    DoozerErrorCode.LimitExceeded,
+                    $"node {_host.Self} has {_streams.Count} watch streams, its limit (MaxWatchers)");
             }
 
             stream = _streams.GetOrAdd(change.Stream, _ => new WatchStream(_host, _services.Time));
@@ -53,11 +58,13 @@ internal sealed class WatchStreams : IDisposable
 
         var refused = stream.TryChange(change);
         return refused is null
-            ? Refusal(DoozerErrorCode.Unavailable, $"watch stream {change.Stream} missed a change before change {change.Number}; open a new one")
+            ? Refusal(
+                DoozerErrorCode.Unavailable,
+                $"watch stream {change.Stream} missed a change before change {change.Number}; open a new one")
             : new(HistoryRange.StatusOf(_host.Machine), refused);
     }
 
-    /// <summary>What a stream has next.</summary>
+    /// <summary>Reads the next changes of a stream, and closes the stream after an error.</summary>
     public async Task<WatchStreamReply> FollowAsync(WatchStreamRequest request, CancellationToken cancellationToken)
     {
         if (!_streams.TryGetValue(request.Stream, out var stream))
@@ -90,7 +97,7 @@ internal sealed class WatchStreams : IDisposable
         }
     }
 
-    /// <summary>Forgets the streams that nobody has asked for longer than that.</summary>
+    /// <summary>Closes the streams that have had no request for longer than <paramref name="silence"/>.</summary>
     public void Forget(TimeSpan silence)
     {
         foreach (var (id, stream) in _streams)
@@ -104,7 +111,7 @@ internal sealed class WatchStreams : IDisposable
 
     public void Dispose() => _sweep.Dispose();
 
-    /// <summary>Its client has gone.</summary>
+    /// <summary>Closes and removes a stream, for example because its client has disconnected.</summary>
     public void Forget(Guid id)
     {
         if (_streams.TryRemove(id, out var stream))
@@ -113,5 +120,6 @@ internal sealed class WatchStreams : IDisposable
         }
     }
 
-    private WatchStreamChanged Refusal(DoozerErrorCode error, string detail) => new(HistoryRange.StatusOf(_host.Machine, error, detail), []);
+    private WatchStreamChanged Refusal(DoozerErrorCode error, string detail) =>
+        new(HistoryRange.StatusOf(_host.Machine, error, detail), []);
 }

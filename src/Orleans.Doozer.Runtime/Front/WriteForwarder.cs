@@ -7,9 +7,8 @@ using Orleans.Doozer.Runtime.Stores;
 namespace Orleans.Doozer.Runtime.Front;
 
 /// <summary>
-/// Brings a node's writes to the leader, wherever it is, several in a call (<see cref="Gathering{T}"/>). A call whose answer does not come, or
-/// whose leader lost the lead, is made again with the same commands: their request ids make the store apply each once and answer as the
-/// first time.
+/// Forwards a node's writes to the leader in batches (<see cref="Gathering{T}"/>). If a call times out or the leader changes, the
+/// same commands are sent again. Their request ids ensure that the store applies each once and repeats its original reply.
 /// </summary>
 internal sealed class WriteForwarder
 {
@@ -38,7 +37,7 @@ internal sealed class WriteForwarder
 
     private long NowMs => (long)_services.Time.GetElapsedTime(_started).TotalMilliseconds;
 
-    /// <summary>Takes an encoded write, unless too many are under way already.</summary>
+    /// <summary>Submits an encoded write, or rejects it if too many are pending.</summary>
     public Task<WriteReply> WriteAsync(byte[] command, CancellationToken cancellationToken)
     {
         var options = _services.Options;
@@ -50,12 +49,13 @@ internal sealed class WriteForwarder
             return Task.FromResult(new WriteReply(
                 DoozerErrorCode.LimitExceeded,
                 $"node {_host.Self} is overloaded: {pending} writes with {bytes} bytes are waiting; it allows "
-                + $"{options.MaxPendingRequests} (MaxPendingRequests) with {options.MaxPendingBytes} bytes (MaxPendingBytes); retry later",
+                + $"{options.MaxPendingRequests} (MaxPendingRequests) "
+                + $"with {options.MaxPendingBytes} bytes (MaxPendingBytes); retry later",
                 default,
                 0));
         }
 
-        // It counts until its fate is known, also when its caller no longer waits: a queue of abandoned writes must not grow either.
+        // A write counts as pending until it completes, even if its caller cancels, so that abandoned writes are bounded too.
         var write = new PendingWrite(command, NowMs + (long)options.RequestTimeout.TotalMilliseconds, _release);
         _gathering.Add(write);
         return write.Task.WaitAsync(cancellationToken);
@@ -76,7 +76,7 @@ internal sealed class WriteForwarder
         }
         catch (Exception exception) when (exception is not OutOfMemoryException)
         {
-            // The call was lost, timed out or its leader fell: whether the commands were proposed is not known, so they go again.
+            // The call failed or timed out, or the leader changed. The commands may or may not have been proposed.
             StoreLog.MessageLost(_services.Logger, _host.Store, _host.Leader.Node, exception.Message);
             batch.ForEach(write => write.MayHaveHappened = true);
         }
@@ -91,7 +91,7 @@ internal sealed class WriteForwarder
         }
     }
 
-    /// <summary>Sends a batch to the leader and completes what has an outcome.</summary>
+    /// <summary>Sends a batch to the leader, and completes the writes whose outcome is known.</summary>
     /// <returns>The writes to send again.</returns>
     private async Task<List<PendingWrite>> ProposeAsync(List<PendingWrite> batch)
     {
@@ -118,10 +118,11 @@ internal sealed class WriteForwarder
                 case CommandFate.Unreadable:
                     batch[i].GiveUp(
                         DoozerErrorCode.UnknownVerb,
-                        "some nodes run an older version that cannot read this write; nothing was changed; upgrade them first (/ctl/node/*/version shows which)");
+                        "some nodes run an older version that cannot read this write; nothing was changed; "
+                        + "upgrade them first (/ctl/node/*/version shows which)");
                     break;
-                // A node that has just joined was perhaps not heard yet.
-                case CommandFate.LosesQuorum when NowMs > batch[i].DeadlineMs - (long)_services.Options.RequestTimeout.TotalMilliseconds + PatienceToHearMs:
+                // The leader may not have heard from a newly joined node yet, so this result is retried for a short time.
+                case CommandFate.LosesQuorum when NowMs > SubmittedAtMs(batch[i]) + PatienceToHearMs:
                     batch[i].GiveUp(
                         DoozerErrorCode.VoteNeeded,
                         "a majority of the resulting voters is unreachable, so the store would become unavailable; "
@@ -136,13 +137,18 @@ internal sealed class WriteForwarder
 
         if (again.Count > 0)
         {
-            // Either it no longer leads, and the news of that ends the wait; or too many commands wait there, and more would only slow it down.
-            await Task.Delay(FullLeaderPause, _services.Time, leader.Changed).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            // Either the node is no longer the leader, and the leader change cancels this delay, or it is overloaded, and
+            // immediate retries would only slow it down.
+            await Task.Delay(FullLeaderPause, _services.Time, leader.Changed)
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
 
         return again;
     }
 
+    private long SubmittedAtMs(PendingWrite write) => write.DeadlineMs - (long)_services.Options.RequestTimeout.TotalMilliseconds;
+
+    /// <summary>Fails the writes whose deadline has passed, or all if this node has failed, and returns the others.</summary>
     private List<PendingWrite> GiveUpLate(List<PendingWrite> writes)
     {
         var now = NowMs;

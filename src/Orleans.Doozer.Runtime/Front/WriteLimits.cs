@@ -2,12 +2,12 @@ using Orleans.Doozer.Grains;
 
 namespace Orleans.Doozer.Runtime.Front;
 
-/// <summary>What a write must keep to before it may go to the leader. What the state depends on is judged there once more.</summary>
+/// <summary>
+/// Validates a write before it is forwarded to the leader. Rules that affect the replicated state are checked again there.
+/// </summary>
 internal static class WriteLimits
 {
-    /// <summary>Says in a sentence why a write is refused; null when it is not.</summary>
-    /// <param name="request">The write.</param>
-    /// <param name="options">The limits.</param>
+    /// <summary>Returns the error and message with which a write is rejected, or null if it is valid.</summary>
     public static (DoozerErrorCode Error, string Detail)? Describe(WriteRequest request, DoozerOptions options)
     {
         var (compares, then, otherwise) = request.Transaction;
@@ -43,7 +43,7 @@ internal static class WriteLimits
         return Describe(then, options) ?? Describe(otherwise, options);
     }
 
-    /// <summary>Whether a write may make the store larger. Deleting is how a full one gets room again.</summary>
+    /// <summary>Determines whether a write may enlarge the store. A full store must still accept deletes.</summary>
     public static bool Adds(WriteRequest request) =>
         request.Transaction.Then.Concat(request.Transaction.Else).Any(write => write.Kind is WriteKind.Set or WriteKind.Append);
 
@@ -60,8 +60,8 @@ internal static class WriteLimits
             if (!Enum.IsDefined(write.Kind))
             {
                 return (DoozerErrorCode.UnknownVerb,
-                    $"this node's version does not support writes of kind {(int)write.Kind}; nothing was changed; upgrade the "
-                        + $"nodes first");
+                    $"this node's version does not support writes of kind {(int)write.Kind}; nothing was changed; "
+                        + "upgrade the nodes first");
             }
 
             if (write.Kind != WriteKind.Nop && DoozerPath.Describe(write.Path, options.MaxPathLength) is { } problem)

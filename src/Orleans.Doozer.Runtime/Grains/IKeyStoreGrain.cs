@@ -7,46 +7,46 @@ using Orleans.Doozer.Runtime.Front;
 namespace Orleans.Doozer.Runtime.Grains;
 
 /// <summary>
-/// A node's replica of a store: proposes, learns the decided log, applies it. Its state belongs to the silo, not to the activation.
-/// Key: <c>store/node</c>; it lives on that node and nowhere else.
+/// A node's replica of a store, which proposes commands and learns and applies the decided log. Its state belongs to the silo,
+/// not to the activation. The key is <c>store/node</c>, and the grain is activated only on that node.
 /// </summary>
 [Alias("doozer.IKeyStoreGrain")]
 public interface IKeyStoreGrain : IGrainWithStringKey
 {
-    /// <summary>The leader speaks.</summary>
+    /// <summary>Handles the leader's heartbeat.</summary>
     [Alias("Heartbeat"), AlwaysInterleave, ResponseTimeout("00:00:02")]
     Task<Message> Heartbeat(Envelope envelope, Heartbeat heartbeat);
 
-    /// <summary>The leader asks how far this replica is, durably.</summary>
+    /// <summary>Reports this replica's durable progress to the leader.</summary>
     [Alias("Applied"), AlwaysInterleave, ResponseTimeout("00:00:02")]
     Task<Message> Applied(Envelope envelope, AppliedQuery query);
 
-    /// <summary>A would-be candidate asks.</summary>
+    /// <summary>Handles a prospective candidate's pre-vote request.</summary>
     [Alias("PreVote"), AlwaysInterleave, ResponseTimeout("00:00:02")]
     Task<Message> PreVote(Envelope envelope, PreVote preVote);
 
-    /// <summary>A replica asks for decided slots.</summary>
+    /// <summary>Returns decided slots to another replica.</summary>
     [Alias("Fetch"), AlwaysInterleave, ResponseTimeout("00:00:05")]
     Task<Message> Fetch(Envelope envelope, Fetch fetch);
 
-    /// <summary>A front door hands commands to the leader; answered when each is applied or given up.</summary>
+    /// <summary>Proposes commands that another node forwarded. Returns when each is applied or abandoned.</summary>
     [Alias("Propose"), AlwaysInterleave, ResponseTimeout("00:00:05")]
     Task<ProposeReply> Propose(Envelope envelope, ProposeRequest request);
 
-    /// <summary>A front door asks the leader about leases: the milliseconds that are left for each, -1 when it has ended; null when this node does
-    /// not lead.</summary>
+    /// <summary>Renews or queries leases on behalf of another node.</summary>
+    /// <returns>The remaining milliseconds of each lease, or -1 if it has expired; null if this node is not the leader.</returns>
     [Alias("Leases"), AlwaysInterleave, ResponseTimeout("00:00:03")]
     Task<int[]?> Leases(Envelope envelope, LeaseRequest request);
 
-    /// <summary>A joining replica copies the base snapshot, chunk after chunk from 0.</summary>
+    /// <summary>Returns a chunk of the base snapshot. A joining replica reads the chunks in order, starting at 0.</summary>
     [Alias("FetchSnapshot"), AlwaysInterleave, ResponseTimeout("00:00:10")]
     Task<SnapshotChunk> FetchSnapshot(Envelope envelope, int chunk);
 
-    /// <summary>Another node's web view asks how this node stands.</summary>
+    /// <summary>Returns this node's status to another node.</summary>
     [Alias("Status"), AlwaysInterleave, ResponseTimeout("00:00:02")]
     Task<NodeStatus> Status(Envelope envelope);
 
-    /// <summary>Another node's web view looks at the protocol at work.</summary>
+    /// <summary>Returns this node's protocol events, for another node's web UI.</summary>
     [Alias("Protocol"), AlwaysInterleave, ResponseTimeout("00:00:02")]
     Task<ProtocolPage> Protocol(Envelope envelope, long after, int limit);
 }

@@ -4,7 +4,7 @@ using Orleans.Doozer.Runtime.Stores;
 
 namespace Orleans.Doozer.Runtime.Grains;
 
-/// <summary>What the grains that are bound to a node share: they find their store's host and refuse strangers.</summary>
+/// <summary>The base of grains that are pinned to a node. It finds the store's host and rejects other clusters' nodes.</summary>
 internal abstract class NodeGrain(StoreHosts stores) : Grain
 {
     private StoreHost? _host;
@@ -15,7 +15,7 @@ internal abstract class NodeGrain(StoreHosts stores) : Grain
 
     public override Task OnActivateAsync(CancellationToken cancellationToken)
     {
-        // The directory already refuses the wrong silo; this is the second lock on the same door.
+        // The grain directory already rejects the wrong silo; this check is defense in depth.
         if (!NodeGrainKeys.TryParse(this.GetPrimaryKeyString(), out var store, out var node) || node != stores.Self.Value)
         {
             throw new DoozerException(
@@ -26,7 +26,7 @@ internal abstract class NodeGrain(StoreHosts stores) : Grain
         return Task.CompletedTask;
     }
 
-    /// <summary>The sender, if it belongs to this node's cluster.</summary>
+    /// <summary>Returns the sender, or throws if it does not belong to this node's cluster.</summary>
     protected NodeId Checked(Envelope envelope)
     {
         if (stores.ClusterId is not { } own || envelope.ClusterId != own)
@@ -40,10 +40,10 @@ internal abstract class NodeGrain(StoreHosts stores) : Grain
         return Named(envelope);
     }
 
-    /// <summary>The sender, if it belongs to this node's cluster or to none yet.</summary>
+    /// <summary>Returns the sender, or throws if it belongs to another cluster. A joining node has no cluster yet.</summary>
     protected NodeId CheckedOrJoining(Envelope envelope) => envelope.ClusterId is null ? Named(envelope) : Checked(envelope);
 
-    // It is kept here and there; no node has a longer name.
+    // The sender's id is retained in several places, so its length is bounded. No valid id is longer.
     private static NodeId Named(Envelope envelope) => envelope.From.Value.Length <= NodeId.MostCharacters
         ? envelope.From
         : throw new DoozerException(DoozerErrorCode.Other, "the node id is too long");

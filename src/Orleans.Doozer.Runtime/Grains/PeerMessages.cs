@@ -3,22 +3,24 @@ using Orleans.Doozer.KeyStore;
 
 namespace Orleans.Doozer.Runtime.Grains;
 
-/// <summary>Who speaks, and in which cluster. A message of another cluster is refused: two clusters that were mixed up must not vote
-/// for each other.</summary>
+/// <summary>
+/// Identifies a message's sender and cluster. Messages from another cluster are rejected, so that two clusters that are connected
+/// by mistake never vote for each other.
+/// </summary>
 /// <param name="ClusterId">The sender's cluster; null for a node that has yet to join one.</param>
 /// <param name="From">The sender.</param>
 [GenerateSerializer, Immutable, Alias("doozer.Envelope")]
 public readonly record struct Envelope([property: Id(0)] string? ClusterId, [property: Id(1)] NodeId From);
 
-/// <summary>Commands on their way to the leader.</summary>
+/// <summary>Encoded commands that are forwarded to the leader.</summary>
 [GenerateSerializer, Immutable, Alias("doozer.ProposeRequest")]
 public sealed record ProposeRequest([property: Id(0)] byte[][] Commands);
 
-/// <summary>What became of the commands, in their order.</summary>
+/// <summary>The results of the commands, in request order.</summary>
 [GenerateSerializer, Immutable, Alias("doozer.ProposeReply")]
 public sealed record ProposeReply([property: Id(0)] CommandResult[] Results);
 
-/// <summary>What became of one command. The store's time is in milliseconds since 1970; 0 for none.</summary>
+/// <summary>The result of one command. The store's time is in Unix milliseconds, or 0 for none.</summary>
 [GenerateSerializer, Immutable, Alias("doozer.CommandResult")]
 public readonly record struct CommandResult(
     [property: Id(0)] CommandFate Fate,
@@ -34,4 +36,7 @@ public readonly record struct CommandResult(
 /// <param name="Format">The <see cref="StoreFormat"/> that the log after it may have.</param>
 [GenerateSerializer, Immutable, Alias("doozer.SnapshotChunk")]
 public sealed record SnapshotChunk(
-    [property: Id(0)] string ClusterId, [property: Id(1)] Slot Slot, [property: Id(2)] byte[]? Bytes, [property: Id(3)] int Format = StoreFormat.First);
+    [property: Id(0)] string ClusterId,
+    [property: Id(1)] Slot Slot,
+    [property: Id(2)] byte[]? Bytes,
+    [property: Id(3)] int Format = StoreFormat.First);

@@ -5,36 +5,48 @@ using Orleans.Doozer.Runtime.Placement;
 
 namespace Orleans.Doozer.Runtime.Grains;
 
-/// <summary>The front door: hands requests to this silo's own <see cref="IStoreNode"/>. Orleans makes it in silos without <c>AddDoozer</c>, too: then there is nothing to give it.</summary>
+/// <summary>
+/// Passes client requests to this silo's <see cref="IStoreNode"/>. Orleans also activates this grain in silos without
+/// <c>AddDoozer</c>, which is why its dependencies are optional.
+/// </summary>
 [StatelessWorker, Reentrant]
-internal sealed class StoreGrain(IStoreNodes? stores = null, NodeLocator? locator = null, TimeProvider? time = null) : Grain, IStoreGrain
+internal sealed class StoreGrain(IStoreNodes? stores = null, NodeLocator? locator = null, TimeProvider? time = null)
+    : Grain, IStoreGrain
 {
     private IStoreNode? _node;
     private ReadRequests? _reads;
 
-    private IStoreNode Node =>
-        _node ??= (stores ?? throw new StoreMissingException($"the store is missing in the silos; {StoreMissingException.Advice}")).Get(StoreGrainKeys.StoreOf(this.GetPrimaryKeyString()));
+    private IStoreNodes Stores =>
+        stores ?? throw new StoreMissingException($"the store is missing in the silos; {StoreMissingException.Advice}");
+
+    private IStoreNode Node => _node ??= Stores.Get(StoreGrainKeys.StoreOf(this.GetPrimaryKeyString()));
 
     private ReadRequests Reads => _reads ??= new ReadRequests(Node, time!);
 
     public Task<WriteReply> Write(WriteRequest request, CancellationToken cancellationToken) =>
         Node.WriteAsync(Checked(request), cancellationToken);
 
-    public Task<WriteReply[]> WriteAll(WriteRequest[] requests) => BatchRequests.WriteAsync(Node, Array.ConvertAll(requests, Checked));
+    public Task<WriteReply[]> WriteAll(WriteRequest[] requests) =>
+        BatchRequests.WriteAsync(Node, Array.ConvertAll(requests, Checked));
 
     public Task<LeaseReply> Leases(LeaseRequest request) => Node.AskLeasesAsync(request);
 
     public Task<GetReply?[]> GetAll(PathRequest[] requests) => BatchRequests.ReadAsync(Reads, requests);
 
-    public Task<GetReply> Get(PathRequest request, CancellationToken cancellationToken) => Reads.GetAsync(request, cancellationToken);
+    public Task<GetReply> Get(PathRequest request, CancellationToken cancellationToken) =>
+        Reads.GetAsync(request, cancellationToken);
 
-    public Task<StatReply> Stat(PathRequest request, CancellationToken cancellationToken) => Reads.StatAsync(request, cancellationToken);
+    public Task<StatReply> Stat(PathRequest request, CancellationToken cancellationToken) =>
+        Reads.StatAsync(request, cancellationToken);
 
-    public Task<ListReply> List(PathRequest request, CancellationToken cancellationToken) => Reads.ListAsync(request, cancellationToken);
+    public Task<ListReply> List(PathRequest request, CancellationToken cancellationToken) =>
+        Reads.ListAsync(request, cancellationToken);
 
-    public Task<WalkReply> Walk(WalkRequest request, CancellationToken cancellationToken) => Reads.WalkAsync(request, cancellationToken);
+    public Task<WalkReply> Walk(WalkRequest request, CancellationToken cancellationToken) =>
+        Reads.WalkAsync(request, cancellationToken);
 
-    public Task<ReadStatus> Position(DoozerRead read, CancellationToken cancellationToken) => Reads.PositionAsync(read, cancellationToken);
+    public Task<ReadStatus> Position(DoozerRead read, CancellationToken cancellationToken) =>
+        Reads.PositionAsync(read, cancellationToken);
 
     public Task<RouteReply> Route()
     {
@@ -52,7 +64,10 @@ internal sealed class StoreGrain(IStoreNodes? stores = null, NodeLocator? locato
         return Task.FromResult(new RouteReply(Node.Self.Value, [.. locator!.ActiveNodes().Select(node => node.Value)], status));
     }
 
-    /// <summary>A client says itself who it is.</summary>
-    private static WriteRequest Checked(WriteRequest request) =>
-        AuthorName.Claimed(request.Author) is var author && ReferenceEquals(author, request.Author) ? request : request with { Author = author };
+    /// <summary>Sanitizes the author, which the client declares and the node has not authenticated.</summary>
+    private static WriteRequest Checked(WriteRequest request)
+    {
+        var author = AuthorName.Claimed(request.Author);
+        return ReferenceEquals(author, request.Author) ? request : request with { Author = author };
+    }
 }

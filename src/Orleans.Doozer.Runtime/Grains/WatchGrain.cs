@@ -6,11 +6,11 @@ using Orleans.GrainDirectory;
 
 namespace Orleans.Doozer.Runtime.Grains;
 
-/// <summary>A door to the watches that the silo holds.</summary>
+/// <summary>Exposes the silo's watches to Orleans clients.</summary>
 [AcceptorQuorumPlacement, GrainDirectory(NodeGrainDirectory.Name), KeepAlive, Orleans.Placement.Immovable, Reentrant]
 internal sealed class WatchGrain(StoreHosts stores) : NodeGrain(stores), IWatchGrain
 {
-    // Long calls are lost calls to Orleans: whoever wants to wait longer asks again.
+    // Orleans treats a long call as lost, so a client that wants to wait longer polls again.
     private static readonly TimeSpan WaitMax = TimeSpan.FromSeconds(5);
 
     public Task<WatchReply> Wait(WatchRequest request, CancellationToken cancellationToken) =>
