@@ -31,7 +31,7 @@ public sealed class DoozerTestCluster : IAsyncDisposable
         var builder = new InProcessTestClusterBuilder(0);
         builder.Options.GatewayPerSilo = true;
 
-        // Orleans would write a file for each silo into the working directory of whoever runs this. Logging is the host's: ConfigureSilo.
+        // Orleans would write one log file per silo into the working directory. Tests configure logging with ConfigureSilo.
         builder.Options.ConfigureFileLogging = false;
         builder.ConfigureSilo(ConfigureSilo);
         builder.ConfigureClient(ConfigureClient);
@@ -190,21 +190,29 @@ public sealed class DoozerTestCluster : IAsyncDisposable
         await LeaderAsync(cancellationToken);
     }
 
-    /// <summary>Gives a node a vote in each store, as an operator would, unless the leader was first. By name: of itself a leader makes
-    /// no two voters of one.</summary>
+    /// <summary>
+    /// Makes a node a voter in each store, as an operator would, unless the leader has already filled the slot. It names the node
+    /// explicitly, because a leader never grows from one voter to two automatically.
+    /// </summary>
     private async Task AddVoteAsync(int slot, NodeId voter, CancellationToken cancellationToken)
     {
         var node = Nodes[0];
         foreach (var name in node.Services.GetRequiredService<IOptions<DoozerOptions>>().Value.Stores)
         {
             var store = node.GetStore(name);
-            await UntilAsync(() => ControlFiles.Address(store.Current, voter) is not null, $"node {voter} has not registered", cancellationToken);
+            await UntilAsync(
+                () => ControlFiles.Address(store.Current, voter) is not null,
+                $"node {voter} has not registered",
+                cancellationToken);
             var request = new WriteRequest(
-                store.NewRequestId(), WriteKind.Set, $"{ControlFiles.VotersDirectory}/{slot}", Encoding.UTF8.GetBytes(voter.Value), Revision.Missing);
+                store.NewRequestId(), WriteKind.Set, $"{ControlFiles.VotersDirectory}/{slot}",
+                Encoding.UTF8.GetBytes(voter.Value), Revision.Missing);
             var reply = await store.WriteAsync(request, cancellationToken);
-            for (var attempt = 1; attempt < VoteAttempts && reply.Error is DoozerErrorCode.Unavailable or DoozerErrorCode.OutcomeUnknown; attempt++)
+            for (var attempt = 1;
+                attempt < VoteAttempts && reply.Error is DoozerErrorCode.Unavailable or DoozerErrorCode.OutcomeUnknown;
+                attempt++)
             {
-                // On a busy machine the lead may change while the votes are given. The request is the same, so it is carried out once.
+                // On a busy machine, the leader may change meanwhile. The retry has the same id, so it is applied at most once.
                 reply = await store.WriteAsync(request, cancellationToken);
             }
 
@@ -221,7 +229,7 @@ public sealed class DoozerTestCluster : IAsyncDisposable
 
     private void ConfigureSilo(InProcessTestSiloSpecificOptions silo, ISiloBuilder builder)
     {
-        // The only thing that the test cluster tells about a silo before it exists is its name, Silo_0 and so on.
+        // Before a silo exists, the test cluster exposes only its name: Silo_0, Silo_1 and so on.
         var number = silo.SiloName.AsSpan(silo.SiloName.IndexOf('_', StringComparison.Ordinal) + 1);
         var index = int.Parse(number, CultureInfo.InvariantCulture);
         builder.AddDoozer(options =>
