@@ -2,21 +2,27 @@ using Microsoft.Extensions.Logging;
 
 namespace Orleans.Doozer.Clustering;
 
-/// <summary>Every log line of the project.</summary>
+/// <summary>The log messages of this project.</summary>
 internal static partial class Log
 {
-    [LoggerMessage(1, LogLevel.Information, "Bootstrapped cluster {ClusterId} ('{ClusterName}'); the membership register listens at {Address}.")]
+    [LoggerMessage(1, LogLevel.Information,
+        "Bootstrapped cluster {ClusterId} ('{ClusterName}'); the membership register listens at {Address}.")]
     public static partial void Bootstrapped(this ILogger logger, string clusterId, string clusterName, string address);
 
-    [LoggerMessage(16, LogLevel.Information, "This node is the only member of the new cluster. If the node belongs to another cluster, stop it now, and start it with an empty data directory and the list of all nodes.")]
+    [LoggerMessage(16, LogLevel.Information,
+        "This node is the only member of the new cluster. If the node belongs to another cluster, stop it now, "
+        + "and start it with an empty data directory and the list of all nodes.")]
     public static partial void BootstrappedAlone(this ILogger logger);
 
-    [LoggerMessage(2, LogLevel.Information, "Joined the membership register of cluster {ClusterId} ('{ClusterName}') through {Address}.")]
+    [LoggerMessage(2, LogLevel.Information,
+        "Joined the membership register of cluster {ClusterId} ('{ClusterName}') through {Address}.")]
     public static partial void Attached(this ILogger logger, string clusterId, string clusterName, string address);
 
     [LoggerMessage(3, LogLevel.Information,
-        "Restarted in cluster {ClusterId} ('{ClusterName}'); the membership register listens at {Address}; its acceptors were at {Acceptors}.")]
-    public static partial void Restarted(this ILogger logger, string clusterId, string clusterName, string address, string acceptors);
+        "Restarted in cluster {ClusterId} ('{ClusterName}'); the membership register listens at {Address}; "
+        + "its acceptors were at {Acceptors}.")]
+    public static partial void Restarted(
+        this ILogger logger, string clusterId, string clusterName, string address, string acceptors);
 
     [LoggerMessage(4, LogLevel.Warning, "Waiting to join: {Reason}. {Problems}")]
     public static partial void WaitingToAttach(this ILogger logger, string reason, string problems);
@@ -47,7 +53,8 @@ internal static partial class Log
     public static partial void DeclaredDead(this ILogger logger, string silos, string reason);
 
     [LoggerMessage(12, LogLevel.Warning,
-        "Could not write the status {Status} to the membership table; the other silos will notice that this one is gone. {Reason}")]
+        "Could not write the status {Status} to the membership table; the other silos will notice that this one is gone. "
+        + "{Reason}")]
     public static partial void StatusNotWritten(this ILogger logger, string status, string reason);
 
     [LoggerMessage(13, LogLevel.Information, "This silo is now one of the {Acceptors} acceptors of the membership register.")]

@@ -24,7 +24,7 @@ internal sealed class BootstrapPromise
         }
     }
 
-    /// <summary>Records that the node starts a round of questions.</summary>
+    /// <summary>Records that the node starts a round of probes.</summary>
     public void BeginRound()
     {
         lock (_lock)

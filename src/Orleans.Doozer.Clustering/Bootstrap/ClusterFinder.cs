@@ -7,7 +7,8 @@ namespace Orleans.Doozer.Clustering;
 
 /// <summary>Finds the cluster to join, and its acceptors after they moved.</summary>
 internal sealed class ClusterFinder(
-    RegisterNodeOptions options, KnownPeers peers, DurableAcceptor acceptor, RegisterClient client, TimeProvider time, ILogger logger)
+    RegisterNodeOptions options, KnownPeers peers, DurableAcceptor acceptor, RegisterClient client, TimeProvider time,
+    ILogger logger)
 {
     private static readonly TimeSpan FirstPause = TimeSpan.FromMilliseconds(10);
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(250);
@@ -15,22 +16,22 @@ internal sealed class ClusterFinder(
     private static readonly TimeSpan LastNotice = TimeSpan.FromSeconds(30);
     private const int MaxMembers = 64;
 
-    // Members of a cluster that asked for this node's address: one that moved, and is on nobody's list.
+    // The addresses of cluster members that probed this node. A member that has moved may be on no node list.
     private readonly ConcurrentDictionary<string, bool> _members = new(StringComparer.Ordinal);
     private volatile string? _claimant;
 
-    /// <summary>Drawn anew by each process: tells it from another that runs on a copy of its data.</summary>
+    /// <summary>Gets a random id of this process, which distinguishes it from one that runs on a copy of its data.</summary>
     public long Instance { get; } = Random.Shared.NextInt64();
 
     /// <summary>Gets the candidate that this node supports, which is itself if it is first on its list.</summary>
     public BootstrapPromise Promise { get; } = new();
 
-    /// <summary>What the node waits for before it has a cluster; null before it has looked for one.</summary>
+    /// <summary>Gets what the node waits for before it has a cluster, or null before the first search.</summary>
     public string? Waits { get; private set; }
 
     private string ClusterId => acceptor.Votes.ClusterId;
 
-    /// <summary>A node of a cluster asked who is here. Where it is, there is a cluster to join, and none must be bootstrapped beside it.</summary>
+    /// <summary>Records a probe from a cluster member. Its cluster can be joined, so no second one may be bootstrapped.</summary>
     public void OnMemberSeen(string address)
     {
         if (_members.Count < MaxMembers)
@@ -51,9 +52,12 @@ internal sealed class ClusterFinder(
         }
     }
 
-    /// <summary>Joins, however long it takes: the cluster's id is taken from whoever answers, once, and is kept for ever.</summary>
-    /// <returns>Whether it joined; false when there is no cluster and this node is to bootstrap it.</returns>
-    /// <exception cref="RegisterConfigurationException">It is another cluster than this node is configured to join.</exception>
+    /// <summary>
+    /// Waits without a timeout to join a cluster. The id is taken once from a responding member and never changes.
+    /// </summary>
+    /// <returns>True if the node joined; false if there is no cluster and this node must bootstrap it.</returns>
+    /// <exception cref="RegisterConfigurationException">The cluster is not the one that this node is configured to
+    /// join.</exception>
     public async Task<bool> AttachAsync(CancellationToken cancellationToken)
     {
         var began = time.GetTimestamp();
@@ -67,7 +71,8 @@ internal sealed class ClusterFinder(
             var problems = new Problems();
             Promise.BeginRound();
             string[] candidates = Promise.Candidate is { } other && other.Node != peers.Self.Node ? [other.Address] : [];
-            var addresses = (await FindAddressesAsync(problems, cancellationToken)).Concat(_members.Keys).Concat(candidates).Distinct(StringComparer.Ordinal).ToList();
+            var addresses = (await FindAddressesAsync(problems, cancellationToken))
+                .Concat(_members.Keys).Concat(candidates).Distinct(StringComparer.Ordinal).ToList();
             var asksByName = isCandidate && addresses.TrueForAll(answers.ContainsKey);
             answers = await AskAllAsync(addresses, asksByName ? answers : [], problems, cancellationToken);
             Promise.Review(answers);
@@ -98,10 +103,11 @@ internal sealed class ClusterFinder(
                 Promise.Withdraw(peers.Self.Node);
             }
 
-            // Said at once, then ever less often: a node may wait for days.
+            // A node may wait for days, so the reason is logged immediately and then at growing intervals.
             var reason = Explain(step, string.Join(", ", about.Select(options.NameOf)), answers.Count > 0);
             Waits = $"{reason}. {problems}".Trim();
-            if (time.GetElapsedTime(began) is var waited && waited >= notice)
+            var waited = time.GetElapsedTime(began);
+            if (waited >= notice)
             {
                 notice = waited + TimeSpan.FromTicks(Math.Min((waited + FirstNotice).Ticks, LastNotice.Ticks));
                 logger.WaitingToAttach(reason, $"{problems}");
@@ -114,41 +120,46 @@ internal sealed class ClusterFinder(
         }
     }
 
-    /// <summary>Asks everybody that might know where the acceptors are now; answers of other clusters are no hint.</summary>
+    /// <summary>Asks all known addresses for the current acceptors. Answers from other clusters are ignored.</summary>
     public async Task FindAcceptorsAsync(Problems problems, CancellationToken cancellationToken)
     {
-        var addresses = (await FindAddressesAsync(problems, cancellationToken)).Concat(peers.Acceptors.Select(peer => peer.Address));
-        await Task.WhenAll(addresses.Where(address => address != peers.Self.Address).Distinct(StringComparer.Ordinal).Select(async address =>
+        var addresses = (await FindAddressesAsync(problems, cancellationToken))
+            .Concat(peers.Acceptors.Select(peer => peer.Address))
+            .Where(address => address != peers.Self.Address).Distinct(StringComparer.Ordinal);
+        await Task.WhenAll(addresses.Select(async address =>
         {
-            if (await HelloAsync(address, ClusterId, problems, cancellationToken) is { } welcome && welcome.ClusterId == ClusterId)
+            if (await HelloAsync(address, ClusterId, problems, cancellationToken) is { } welcome
+                && welcome.ClusterId == ClusterId)
             {
                 peers.Learn(welcome.KnownVersion, welcome.KnownAcceptors);
             }
         }));
     }
 
-    /// <summary>Which nodes of this cluster answer, by the addresses at which they were asked.</summary>
+    /// <summary>Returns the members of this cluster that respond, by the address at which each was probed.</summary>
     public async Task<IReadOnlyDictionary<string, NodeId>> ProbeMembersAsync(CancellationToken cancellationToken)
     {
-        var addresses = (await FindAddressesAsync(new Problems(), cancellationToken)).Concat(peers.Acceptors.Select(peer => peer.Address)).Concat(peers.ReportedAddresses)
+        var addresses = (await FindAddressesAsync(new Problems(), cancellationToken))
+            .Concat(peers.Acceptors.Select(peer => peer.Address)).Concat(peers.ReportedAddresses)
             .Where(address => address != peers.Self.Address).Distinct(StringComparer.Ordinal).ToList();
-        var answers = await Task.WhenAll(addresses.Select(address => HelloAsync(address, ClusterId, new Problems(), cancellationToken)));
-        return addresses.Zip(answers).Where(pair => pair.Second is { } welcome && welcome.ClusterId == ClusterId && welcome.Node != peers.Self.Node)
+        var answers = await Task.WhenAll(
+            addresses.Select(address => HelloAsync(address, ClusterId, new Problems(), cancellationToken)));
+        return addresses.Zip(answers)
+            .Where(pair => pair.Second is { } welcome && welcome.ClusterId == ClusterId && welcome.Node != peers.Self.Node)
             .ToDictionary(pair => pair.First, pair => pair.Second!.Node, StringComparer.Ordinal);
     }
 
-    /// <summary>
-    /// Asks who is at an address, without naming this cluster. Returns null unless a member of some cluster answers.
-    /// </summary>
+    /// <summary>Probes an address without naming this cluster. Returns null unless a member of some cluster answers.</summary>
     public Task<WelcomeReply?> ProbeAsync(string address, CancellationToken cancellationToken) =>
         HelloAsync(address, "", new Problems(), cancellationToken);
 
-    /// <summary>Tells a node of another cluster that this cluster expects a member at its address.</summary>
+    /// <summary>Notifies a node of another cluster that this cluster expects a member at its address.</summary>
     public Task ClaimAsync(PeerFacts peer, CancellationToken cancellationToken) =>
         AskAsync(peer.Address, ClusterId, new Problems(), cancellationToken, peer.Node);
 
-    /// <summary>Waits a moment until a node answers at its address as one of this cluster.</summary>
-    /// <exception cref="RegisterUnavailableException">It does not.</exception>
+    /// <summary>Waits until a node answers at its address as a member of this cluster.</summary>
+    /// <exception cref="RegisterUnavailableException">Another node answers, or none does within the operation
+    /// timeout.</exception>
     public async Task RequireAnswerAsync(RegisterPeer peer, CancellationToken cancellationToken)
     {
         for (var began = time.GetTimestamp(); peer != peers.Self;)
@@ -162,10 +173,11 @@ internal sealed class ClusterFinder(
                 }
 
                 throw new RegisterUnavailableException(
-                    $"Node {peer.Node} cannot become an acceptor: {peer.Address} belongs to node {welcome.Node} of cluster {welcome.ClusterId}.");
+                    $"Node {peer.Node} cannot become an acceptor: {peer.Address} belongs to node {welcome.Node} "
+                    + $"of cluster {welcome.ClusterId}.");
             }
 
-            // A listener that has just come up may be slow to answer the first time; one that stays silent is refused.
+            // A listener that has just started may be slow to answer, so the probe is retried until the timeout.
             if (time.GetElapsedTime(began) >= options.OperationTimeout)
             {
                 throw new RegisterUnavailableException($"Node {peer.Node} cannot become an acceptor: {problems}.");
@@ -185,7 +197,8 @@ internal sealed class ClusterFinder(
     private string Explain(BootstrapStep step, string about, bool isAnswered) => step switch
     {
         _ when _claimant is { } caller =>
-            $"cluster {caller} is still running and expects a member at this address, whose disk was replaced. To join it, name one "
+            $"cluster {caller} is still running and expects a member at this address, whose disk was replaced. "
+            + "To join it, name one "
             + "of its nodes with -a. To abandon it, stop it permanently and restart this node",
         BootstrapStep.AwaitAnswers => $"no cluster is known yet, and bootstrapping one requires an answer from {about}",
         BootstrapStep.AwaitCandidate => $"there is no cluster yet; {about} will bootstrap it",
@@ -198,13 +211,17 @@ internal sealed class ClusterFinder(
     };
 
     private async Task<Dictionary<string, WelcomeReply>> AskAllAsync(
-        IReadOnlyList<string> addresses, Dictionary<string, WelcomeReply> known, Problems problems, CancellationToken cancellationToken)
+        IReadOnlyList<string> addresses, Dictionary<string, WelcomeReply> known, Problems problems,
+        CancellationToken cancellationToken)
     {
         // This node may not reach itself at the address by which the others know it.
-        var own = new WelcomeReply("", options.ClusterName, peers.Self.Node, 0, Promise.Candidate is { } candidate ? [candidate] : [], Instance);
-        var answers = await Task.WhenAll(addresses.Select(async address =>
-            address == peers.Self.Address ? own : await AskAsync(address, "", problems, cancellationToken, known.GetValueOrDefault(address)?.Node ?? default)));
-        return addresses.Zip(answers).Where(pair => pair.Second is not null).ToDictionary(pair => pair.First, pair => pair.Second!, StringComparer.Ordinal);
+        var own = new WelcomeReply(
+            "", options.ClusterName, peers.Self.Node, 0, Promise.Candidate is { } candidate ? [candidate] : [], Instance);
+        var answers = await Task.WhenAll(addresses.Select(async address => address == peers.Self.Address
+            ? own
+            : await AskAsync(address, "", problems, cancellationToken, known.GetValueOrDefault(address)?.Node ?? default)));
+        return addresses.Zip(answers).Where(pair => pair.Second is not null)
+            .ToDictionary(pair => pair.First, pair => pair.Second!, StringComparer.Ordinal);
     }
 
     private async Task JoinAsync(string address, WelcomeReply welcome, CancellationToken cancellationToken)
@@ -227,13 +244,15 @@ internal sealed class ClusterFinder(
         if (!string.IsNullOrEmpty(options.ClusterId) && welcome.ClusterId != options.ClusterId)
         {
             throw new RegisterConfigurationException(
-                $"The node at {address} belongs to cluster {welcome.ClusterId}; this node is configured to join {options.ClusterId}.");
+                $"The node at {address} belongs to cluster {welcome.ClusterId}; "
+                + $"this node is configured to join {options.ClusterId}.");
         }
 
         if (welcome.ClusterName != options.ClusterName)
         {
             throw new RegisterConfigurationException(
-                $"The node at {address} belongs to the cluster named '{welcome.ClusterName}'; this node is configured to join '{options.ClusterName}'.");
+                $"The node at {address} belongs to the cluster named '{welcome.ClusterName}'; "
+                + $"this node is configured to join '{options.ClusterName}'.");
         }
     }
 
@@ -242,7 +261,8 @@ internal sealed class ClusterFinder(
         try
         {
             var discovered = options.Discover is { } discover ? await discover(cancellationToken) : [];
-            return [.. options.Attach.Concat(discovered.Where(address => address != peers.Self.Address)).Distinct(StringComparer.Ordinal)];
+            var others = discovered.Where(address => address != peers.Self.Address);
+            return [.. options.Attach.Concat(others).Distinct(StringComparer.Ordinal)];
         }
         catch (IOException exception)
         {
@@ -251,16 +271,20 @@ internal sealed class ClusterFinder(
         }
     }
 
-    /// <summary>What a node of a cluster says about itself; null for any other.</summary>
-    private async Task<WelcomeReply?> HelloAsync(string address, string clusterId, Problems problems, CancellationToken cancellationToken) =>
+    /// <summary>Sends a hello. Returns null unless the node answers and belongs to a cluster.</summary>
+    private async Task<WelcomeReply?> HelloAsync(
+        string address, string clusterId, Problems problems, CancellationToken cancellationToken) =>
         await AskAsync(address, clusterId, problems, cancellationToken) is { ClusterId.Length: > 0 } welcome ? welcome : null;
 
-    // Under the cluster's id the other notes where this node is. Without, it only says who it is; if it is asked by name, it gives this node its promise.
-    private async Task<WelcomeReply?> AskAsync(string address, string clusterId, Problems problems, CancellationToken cancellationToken, NodeId name = default)
+    // With a cluster id, the receiver records this node's address. Without one it only identifies itself, and if the hello is
+    // addressed to its node id, it also gives this node its bootstrap promise.
+    private async Task<WelcomeReply?> AskAsync(
+        string address, string clusterId, Problems problems, CancellationToken cancellationToken, NodeId name = default)
     {
         try
         {
-            var reply = await client.CallAsync(address, clusterId, new HelloRequest(peers.Self.Node, peers.Self.Address), cancellationToken, name);
+            var request = new HelloRequest(peers.Self.Node, peers.Self.Address);
+            var reply = await client.CallAsync(address, clusterId, request, cancellationToken, name);
             if (PeerRules.Refuse(reply) is { } flaw)
             {
                 throw new IOException($"{address}: invalid reply: {flaw}");
@@ -268,7 +292,8 @@ internal sealed class ClusterFinder(
 
             if (reply is not WelcomeReply { ClusterId.Length: > 0 } welcome)
             {
-                problems[address] = $"{address}: {(reply is RejectedReply rejected ? rejected.Reason : "that node has not joined a cluster yet")}";
+                var reason = reply is RejectedReply rejected ? rejected.Reason : "that node has not joined a cluster yet";
+                problems[address] = $"{address}: {reason}";
                 return reply as WelcomeReply;
             }
 

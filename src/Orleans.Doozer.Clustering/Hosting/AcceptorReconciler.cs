@@ -6,8 +6,8 @@ using Orleans.Doozer.Consensus;
 namespace Orleans.Doozer.Hosting;
 
 /// <summary>
-/// Has the silos of an application's own cluster keep the register: each that is Active adds itself while there are too few. (doozerd
-/// has the voters of its store keep it instead.)
+/// Maintains the register's acceptor set in an application's own cluster: each active silo adds itself while there are too few
+/// acceptors. doozerd uses the voters of its store instead.
 /// </summary>
 internal sealed class AcceptorReconciler(
     RegisterNode register, IOptions<DoozerClusteringOptions> options, TimeProvider time, ILogger<AcceptorReconciler> logger)
@@ -17,7 +17,7 @@ internal sealed class AcceptorReconciler(
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan Beginning = TimeSpan.FromSeconds(30);
 
-    // The last silos that stop have no majority to which they could give their places.
+    // The last silos to stop have no majority left that could record their replacements.
     private static readonly TimeSpan LeaveTimeout = TimeSpan.FromSeconds(1);
     private readonly CancellationTokenSource _stop = new();
     private readonly Dictionary<NodeId, long> _silentSince = [];
@@ -64,13 +64,13 @@ internal sealed class AcceptorReconciler(
         }
         catch (OperationCanceledException) when (_stop.IsCancellationRequested)
         {
-            // The silo stops.
+            // The silo is stopping.
         }
     }
 
     private ValueTask<bool> NextAsync(PeriodicTimer timer)
     {
-        // Silos that start find each other soon; later there is seldom anything to do.
+        // Polling is frequent at first so that starting silos find each other quickly. Later changes are rare.
         timer.Period = time.GetElapsedTime(_began) < Beginning ? FirstInterval : Interval;
         return timer.WaitForNextTickAsync(_stop.Token);
     }
@@ -95,10 +95,11 @@ internal sealed class AcceptorReconciler(
             }
         }
 
-        // The only one may be the only one that all others know.
+        // The sole acceptor also adds other silos, because it may be the only node that all of them know.
         if (ready.Count > 0 && (register.Acceptors.Count < wanted || register.Acceptors.Any(peer => peer.Node == self.Node)))
         {
-            var (after, joined) = await register.UpdateAsync(state => AcceptorChanges.Join(state, ready, wanted), cancellationToken);
+            var (after, joined) = await register.UpdateAsync(
+                state => AcceptorChanges.Join(state, ready, wanted), cancellationToken);
             if (joined)
             {
                 logger.BecameAcceptor(after.Acceptors.Length);
@@ -106,7 +107,7 @@ internal sealed class AcceptorReconciler(
         }
     }
 
-    /// <summary>Acceptors that will not come back: another node is at their address, or they have been silent for long.</summary>
+    /// <summary>Finds the acceptors whose address another node has taken, or that have been unresponsive for too long.</summary>
     private HashSet<NodeId> FindGone(IReadOnlyDictionary<string, NodeId> others)
     {
         var gone = new HashSet<NodeId>();
@@ -117,7 +118,8 @@ internal sealed class AcceptorReconciler(
                 _silentSince.Remove(peer.Node);
             }
             else if (peer.Address == register.Address || others.ContainsKey(peer.Address)
-                || (!_silentSince.TryAdd(peer.Node, time.GetTimestamp()) && time.GetElapsedTime(_silentSince[peer.Node]) >= options.Value.ReplaceAfter))
+                || (!_silentSince.TryAdd(peer.Node, time.GetTimestamp())
+                    && time.GetElapsedTime(_silentSince[peer.Node]) >= options.Value.ReplaceAfter))
             {
                 gone.Add(peer.Node);
             }

@@ -26,7 +26,8 @@ public static class DoozerClusteringExtensions
     /// without that, memory: the silo then restarts as a new member, and the table is lost when all silos stop.</param>
     /// <param name="secret">The shared secret that authenticates and encrypts all connections, or null for none.</param>
     public static ISiloBuilder UseDoozerClustering(
-        this ISiloBuilder builder, string listen, IEnumerable<string> silos, string? directory = "doozer-register", string? secret = null)
+        this ISiloBuilder builder, string listen, IEnumerable<string> silos, string? directory = "doozer-register",
+        string? secret = null)
     {
         var section = new ConfigurationBuilder().AddInMemoryCollection(new Dictionary<string, string?>
         {
@@ -46,7 +47,8 @@ public static class DoozerClusteringExtensions
         builder.Services.TryAddSingleton(TimeProvider.System);
         builder.Services.AddSingleton<IConfigurationValidator, DoozerClusteringValidator>();
         builder.Services.AddSingleton(services => new RegisterNode(
-            services.GetRequiredService<IOptions<DoozerClusteringOptions>>().Value, services.GetRequiredService<ILogger<RegisterNode>>()));
+            services.GetRequiredService<IOptions<DoozerClusteringOptions>>().Value,
+            services.GetRequiredService<ILogger<RegisterNode>>()));
         builder.Services.AddSingleton<ILifecycleParticipant<ISiloLifecycle>, RegisterLifecycle>();
         builder.Services.AddSingleton<ILifecycleParticipant<ISiloLifecycle>, AcceptorReconciler>();
         builder.Services.AddOptions<SiloOptions>().Configure<IOptions<DoozerClusteringOptions>>(
@@ -60,16 +62,18 @@ public static class DoozerClusteringExtensions
     /// Adds clustering through a register node that the caller starts and stops. The node outlives restarts of the silo, so an
     /// unresponsive silo is declared dead quickly.
     /// </summary>
-    public static ISiloBuilder UseDoozerClustering(this ISiloBuilder builder, RegisterNode register, DoozerTableOptions? table = null)
+    public static ISiloBuilder UseDoozerClustering(
+        this ISiloBuilder builder, RegisterNode register, DoozerTableOptions? table = null)
     {
-        // Given as an instance, which the container does not dispose.
+        // The container does not dispose a service that is registered as an instance.
         builder.Services.AddSingleton(register);
         builder.Services.Configure<SiloOptions>(silo => silo.SiloName = register.Self.Value);
         builder.Services.Configure<ClusterOptions>(cluster => cluster.ClusterId = register.ClusterName);
         builder.Services.Configure<ClusterMembershipOptions>(Hurry);
 
-        // Each silo tells all others each second how busy it is, for the placement of an application's grains. There are none here.
-        builder.Services.Configure<DeploymentLoadPublisherOptions>(load => load.DeploymentLoadPublisherRefreshTime = TimeSpan.FromSeconds(30));
+        // By default each silo publishes its load every second, for the placement of application grains. There are none here.
+        builder.Services.Configure<DeploymentLoadPublisherOptions>(
+            load => load.DeploymentLoadPublisherRefreshTime = TimeSpan.FromSeconds(30));
         return builder.AddTable(_ => table ?? new DoozerTableOptions());
     }
 
@@ -121,8 +125,8 @@ public static class DoozerClusteringExtensions
         }
     }
 
-    // Dead within about 3 s of kill -9 and within 10 s of silence. An application's own silos are as patient as Orleans: there a busy process that is declared
-    // dead takes its grains with it.
+    // A silo is declared dead about 3 s after kill -9, and within 10 s of becoming unresponsive. An application's own silos keep
+    // the Orleans defaults, because a busy process that is declared dead loses its grains.
     private static void Hurry(ClusterMembershipOptions membership)
     {
         membership.ProbeTimeout = TimeSpan.FromSeconds(1);
@@ -134,14 +138,14 @@ public static class DoozerClusteringExtensions
 
     private static void Tune(ClusterMembershipOptions membership)
     {
-        // By these signs a silo that starts tells those that live from those that were killed; they cost no write.
+        // A starting silo uses these heartbeats to distinguish live silos from killed ones. They cost no disk write.
         membership.IAmAliveTablePublishTimeout = TimeSpan.FromSeconds(1);
         membership.NumMissedTableIAmAliveLimit = 5;
         membership.TableRefreshTimeout = TimeSpan.FromSeconds(5);
         membership.MaxJoinAttemptTime = TimeSpan.FromMinutes(2);
 
-        // It goes by the joining silo's clock: one that is minutes behind would be declared dead as soon as it comes. What is left of
-        // a silo that died while it joined is buried by the next one that does.
+        // Eviction uses the joining silo's clock, so a silo whose clock is minutes behind would be declared dead on arrival. The
+        // row of a silo that died while joining is marked dead by the next silo that joins.
         membership.EvictWhenMaxJoinAttemptTimeExceeded = false;
     }
 }

@@ -18,6 +18,6 @@ public sealed class DoozerClusteringOptions : RegisterNodeOptions
     /// </summary>
     public TimeSpan ReplaceAfter { get; set; } = TimeSpan.FromMinutes(1);
 
-    /// <summary>How the table treats silos that were killed.</summary>
+    /// <summary>Gets the options for detecting silos that were killed.</summary>
     public DoozerTableOptions Table { get; } = new();
 }

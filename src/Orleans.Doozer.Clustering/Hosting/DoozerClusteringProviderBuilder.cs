@@ -11,19 +11,23 @@ using Orleans.Providers;
 
 namespace Orleans.Doozer.Hosting;
 
-/// <summary>Clustering by configuration: <c>Orleans:Clustering:ProviderType=Doozer</c>, for silos. Clients have theirs in Orleans.Doozer.Client.</summary>
+/// <summary>
+/// Configures a silo's clustering from <c>Orleans:Clustering:ProviderType=Doozer</c>. The provider for clients is in
+/// Orleans.Doozer.Client.
+/// </summary>
 internal sealed class DoozerClusteringProviderBuilder : IProviderBuilder<ISiloBuilder>
 {
     private const string Membership = "Orleans.Doozer.MembershipProvider, Orleans.Doozer.Providers";
 
     public void Configure(ISiloBuilder builder, string? name, IConfigurationSection configurationSection)
     {
-        // Mistakes are told while the host is built; the directory is opened only when the silo is made.
+        // Configuration errors are reported while the host is built. The directory is opened only when the silo is created.
         var section = new ClusteringSection(configurationSection);
         if (section.ReadService(builder.Configuration) is not null)
         {
-            // Both packages have a provider of this name, and Orleans takes either.
-            var type = Type.GetType(Membership) ?? throw section.Wrong("storing membership in a doozerd cluster requires the package Orleans.Doozer.Providers: add it.");
+            // Both packages register a provider with this name, and Orleans may pick either.
+            var type = Type.GetType(Membership) ?? throw section.Wrong(
+                "storing membership in a doozerd cluster requires the package Orleans.Doozer.Providers: add it.");
             ((IProviderBuilder<ISiloBuilder>)Activator.CreateInstance(type)!).Configure(builder, name, configurationSection);
             return;
         }
@@ -52,7 +56,9 @@ internal sealed class DoozerClusteringProviderBuilder : IProviderBuilder<ISiloBu
             builder.Services.AddOptions<DoozerClusteringOptions>().Configure<IServiceProvider>((options, services) =>
             {
                 var records = services.GetService<INodeRecords>();
-                options.Self = records is null ? NodeId.FromRandom(RandomNumberGenerator.GetBytes(10)) : NodeId.Parse(records.Node);
+                options.Self = records is null
+                    ? NodeId.FromRandom(RandomNumberGenerator.GetBytes(10))
+                    : NodeId.Parse(records.Node);
                 options.Storage = records is { AreKept: true } ? new RecordedVotes(records) : options.Storage;
             });
         }
@@ -66,16 +72,17 @@ internal sealed class DoozerClusteringProviderBuilder : IProviderBuilder<ISiloBu
             });
         }
 
-        // Of a silo that founds a cluster only; every other learns the id from its votes or from the node it attaches to.
-        builder.Services.AddSingleton<IPostConfigureOptions<DoozerClusteringOptions>>(new PostConfigureOptions<DoozerClusteringOptions>(
-            Options.DefaultName,
-            options =>
-            {
-                if (options.Attach.Count == 0 && options.Storage.Load() is not { ClusterId.Length: > 0 })
+        // Only a bootstrap node creates a cluster id. Other silos learn it from their stored votes or from the node they join.
+        builder.Services.AddSingleton<IPostConfigureOptions<DoozerClusteringOptions>>(
+            new PostConfigureOptions<DoozerClusteringOptions>(
+                Options.DefaultName,
+                options =>
                 {
-                    options.ClusterId ??= NewClusterId();
-                }
-            }));
+                    if (options.Attach.Count == 0 && options.Storage.Load() is not { ClusterId.Length: > 0 })
+                    {
+                        options.ClusterId ??= NewClusterId();
+                    }
+                }));
     }
 
     private static string NewClusterId() => Convert.ToHexStringLower(RandomNumberGenerator.GetBytes(16));

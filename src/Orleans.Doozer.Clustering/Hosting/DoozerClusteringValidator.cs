@@ -2,7 +2,7 @@ using Microsoft.Extensions.Options;
 
 namespace Orleans.Doozer.Hosting;
 
-/// <summary>Refuses a silo whose clustering cannot work, in sentences.</summary>
+/// <summary>Validates the clustering options, and reports all errors in one exception.</summary>
 internal sealed class DoozerClusteringValidator(IOptions<DoozerClusteringOptions> options) : IConfigurationValidator
 {
     public void ValidateConfiguration()

@@ -5,20 +5,24 @@ using Orleans.Doozer.Security;
 
 namespace Orleans.Doozer.Clustering;
 
-/// <summary>Orleans' own connections, between silos and from clients, opened with the proof that both sides belong to the cluster.</summary>
+/// <summary>Configures mutual TLS for Orleans connections, between silos and from clients.</summary>
 internal static class OrleansTls
 {
-    /// <summary>Has connections last no longer than the secret or authority by which the other side came in. After the encryption.</summary>
-    public static void EndWith(ClusterIdentity identity, IConnectionBuilder connections) => connections.Use(next => async connection =>
-    {
-        using var accepted = identity.WhileAccepted(
-            connection.Features.Get<ITlsConnectionFeature>()?.RemoteCertificate, () => connection.Abort(new("the peer's secret or certificate is no longer trusted")));
-        await next(connection);
-    });
+    /// <summary>
+    /// Aborts a connection when the secret or CA that authenticated its peer is removed. Add it after the TLS middleware.
+    /// </summary>
+    public static void EndWith(ClusterIdentity identity, IConnectionBuilder connections) =>
+        connections.Use(next => async connection =>
+        {
+            using var accepted = identity.WhileAccepted(
+                connection.Features.Get<ITlsConnectionFeature>()?.RemoteCertificate,
+                () => connection.Abort(new("the peer's secret or certificate is no longer trusted")));
+            await next(connection);
+        });
 
     public static TlsOptions For(ClusterIdentity identity) => new()
     {
-        // Orleans wants a certificate here. Each connection gets the one that counts when it opens.
+        // Orleans requires a certificate here. The callbacks below give each new connection the current one.
         LocalCertificate = identity.ForServer().ServerCertificateContext?.TargetCertificate,
         RemoteCertificateMode = RemoteCertificateMode.RequireCertificate,
         ClientCertificateMode = RemoteCertificateMode.AllowCertificate,

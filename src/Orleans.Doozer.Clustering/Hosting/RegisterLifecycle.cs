@@ -2,7 +2,7 @@ using Orleans.Doozer.Clustering;
 
 namespace Orleans.Doozer.Hosting;
 
-/// <summary>Starts the register before anything of the silo needs the table, and ends it after the silo has left the table.</summary>
+/// <summary>Starts the register before the silo needs the membership table, and stops it after the silo has left.</summary>
 internal sealed class RegisterLifecycle(RegisterNode register) : ILifecycleParticipant<ISiloLifecycle>
 {
     public void Participate(ISiloLifecycle lifecycle) => lifecycle.Subscribe(

@@ -41,7 +41,7 @@ internal sealed class IdentityMonitor(
     /// <summary>The time that another cluster gets to notice a conflict and stop.</summary>
     private TimeSpan GracePeriod => options.OperationTimeout * 2;
 
-    /// <summary>Asks a node that has answered a hello whether its cluster has a quorum, and who has joined it.</summary>
+    /// <summary>Queries a node that has answered a hello for its cluster's quorum and members.</summary>
     public static async Task<PeerFacts> InspectAsync(
         RegisterClient client, string address, WelcomeReply welcome, CancellationToken cancellationToken)
     {
@@ -150,7 +150,7 @@ internal sealed class IdentityMonitor(
     private async Task<(NodeFacts Self, IdentityDecision Decision)> DecideAsync(
         bool probesMembers, CancellationToken cancellationToken)
     {
-        // Addresses from which nodes merely greeted once are left out: anyone may reuse the address of a retired node.
+        // Addresses known only from a hello are left out, because any process may reuse the address of a retired node.
         var addresses = options.Attach.Concat(peers.Acceptors.Select(peer => peer.Address))
             .Where(address => address != peers.Self.Address).Distinct(StringComparer.Ordinal).ToList();
         var duplicate = FindDuplicateAsync(cancellationToken);
@@ -223,7 +223,7 @@ internal sealed class IdentityMonitor(
         catch (Exception exception) when (exception is RegisterUnavailableException or OperationCanceledException
             && !cancellationToken.IsCancellationRequested)
         {
-            // The missing quorum is the fact that was asked for.
+            // A failed read is the result: this node has no quorum.
             return null;
         }
     }

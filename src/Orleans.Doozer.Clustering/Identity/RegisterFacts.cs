@@ -6,7 +6,7 @@ namespace Orleans.Doozer.Clustering;
 /// <summary>Derives the inputs of <see cref="IdentityRules"/> from messages that every released version sends.</summary>
 internal static class RegisterFacts
 {
-    // The table also has one row for each store, which records its bootstrap node and is no node.
+    // The table also has one row for each store, which records its bootstrap node and does not represent a node.
     private const string StoreRowPrefix = "doozer:";
 
     /// <summary>Derives the facts of a node's cluster.</summary>

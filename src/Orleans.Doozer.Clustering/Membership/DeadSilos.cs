@@ -5,10 +5,11 @@ using Orleans.Doozer.Consensus.Identity;
 namespace Orleans.Doozer.Clustering;
 
 /// <summary>
-/// What a silo that starts does about silos that died with nobody left to notice. Orleans lets it join only once it reached every
-/// Active silo, and rows of a cluster that was killed stay Active for ever.
+/// Lets a starting silo mark silos as dead whose failure no running silo detected. Orleans admits a silo only after it has
+/// reached every Active silo, and the rows of a cluster that was killed would otherwise stay Active forever.
 /// </summary>
-internal sealed class DeadSilos(RegisterNode register, SiloIdentity starting, DoozerTableOptions options, TimeProvider time, ILogger logger)
+internal sealed class DeadSilos(
+    RegisterNode register, SiloIdentity starting, DoozerTableOptions options, TimeProvider time, ILogger logger)
 {
     private static readonly TimeSpan WatchDelay = TimeSpan.FromMilliseconds(500);
     private static readonly TimeSpan DuplicateCheckDuration = TimeSpan.FromSeconds(4);
@@ -21,8 +22,8 @@ internal sealed class DeadSilos(RegisterNode register, SiloIdentity starting, Do
         None,
     }
 
-    /// <summary>Makes room in the table before Orleans reads it for the first time.</summary>
-    /// <exception cref="RegisterConfigurationException">The node runs already, elsewhere.</exception>
+    /// <summary>Marks stale rows as dead before Orleans reads the table for the first time.</summary>
+    /// <exception cref="RegisterConfigurationException">The node is already running elsewhere.</exception>
     public async Task ClearAsync(CancellationToken cancellationToken)
     {
         await RequireSingleAsync(cancellationToken);
@@ -30,7 +31,7 @@ internal sealed class DeadSilos(RegisterNode register, SiloIdentity starting, Do
         await MarkUnreachableDeadAsync(cancellationToken);
     }
 
-    /// <summary>Goes on while the silo joins.</summary>
+    /// <summary>Continues to mark unreachable silos as dead while this silo joins.</summary>
     public async Task WatchWhileJoiningAsync(CancellationToken stopping)
     {
         var until = time.GetUtcNow() + options.WatchFor;
@@ -42,9 +43,10 @@ internal sealed class DeadSilos(RegisterNode register, SiloIdentity starting, Do
                 await Task.Delay(WatchDelay, time, stopping);
                 try
                 {
-                    // Once Active, Orleans' own probes do this.
+                    // Once this silo is Active, Orleans' own probes take over.
                     var state = await register.ReadAsync(stopping);
-                    if (state.Rows.TryGetValue(key, out var own) && own.Status != (int)SiloStatus.Joining && own.Status != (int)SiloStatus.Created)
+                    if (state.Rows.TryGetValue(key, out var own)
+                        && own.Status != (int)SiloStatus.Joining && own.Status != (int)SiloStatus.Created)
                     {
                         return;
                     }
@@ -59,11 +61,12 @@ internal sealed class DeadSilos(RegisterNode register, SiloIdentity starting, Do
         }
         catch (OperationCanceledException)
         {
-            // The silo stops.
+            // The silo is stopping.
         }
     }
 
-    // A predecessor elsewhere that goes on giving signs of life is no predecessor. One whose port refuses has ended.
+    // A silo with this name that still sends heartbeats from another endpoint is a duplicate, not a predecessor. One whose port
+    // refuses connections has exited.
     private async Task RequireSingleAsync(CancellationToken cancellationToken)
     {
         var state = await register.ReadAsync(cancellationToken);
@@ -91,8 +94,8 @@ internal sealed class DeadSilos(RegisterNode register, SiloIdentity starting, Do
 
     private async Task MarkPredecessorsDeadAsync(CancellationToken cancellationToken)
     {
-        // Here, before Orleans reads the table for the first time, and not only with the row's insertion: the inserter
-        // computes its view of the version it made by itself, and would not see a second row change in it.
+        // This must precede Orleans' first read of the table. After inserting its row, a silo computes its view of the new
+        // version locally, and would miss a change to a second row in that version.
         var (_, changed) = await register.UpdateAsync(
             state => MembershipRows.MarkPredecessorsDead(state, starting.Name, starting.Address), cancellationToken);
         if (changed)
@@ -101,15 +104,16 @@ internal sealed class DeadSilos(RegisterNode register, SiloIdentity starting, Do
         }
     }
 
-    // Both must hold: no sign of life at a majority for seconds, and nobody listening where it was. A silo that is only cut off
-    // from us keeps giving signs of life; one with a wrong clock or a slow disk can be connected to.
+    // Both conditions must hold: a majority has seen no heartbeat for seconds, and the endpoint accepts no connection. A silo
+    // that is partitioned only from this one still sends heartbeats. One with a wrong clock or a slow disk accepts connections.
     private async Task MarkUnreachableDeadAsync(CancellationToken cancellationToken)
     {
         var alive = await register.ReadAliveAsync(cancellationToken);
         var state = await register.ReadAsync(cancellationToken);
         var silentSince = (time.GetUtcNow() - options.SilentAfter).UtcTicks;
         var silent = state.Rows.Values.Where(row => row.Status is not ((int)SiloStatus.Dead) and not ((int)SiloStatus.Created)
-            && row.Silo != starting.Address.ToParsableString() && IsSilent(row, MembershipRows.LastHeartbeat(row, alive), silentSince)).ToList();
+            && row.Silo != starting.Address.ToParsableString()
+            && IsSilent(row, MembershipRows.LastHeartbeat(row, alive), silentSince)).ToList();
         var unreachable = new List<MembershipRow>();
         await Task.WhenAll(silent.Select(async row =>
         {
@@ -121,13 +125,14 @@ internal sealed class DeadSilos(RegisterNode register, SiloIdentity starting, Do
                 }
             }
         }));
-        if (unreachable.Count > 0 && (await register.UpdateAsync(now => MembershipRows.MarkDead(now, unreachable), cancellationToken)).Changed)
+        if (unreachable.Count > 0
+            && (await register.UpdateAsync(now => MembershipRows.MarkDead(now, unreachable), cancellationToken)).Changed)
         {
             logger.DeclaredDead(string.Join(", ", unreachable.Select(row => row.Silo)), "no heartbeat, and its port is closed");
         }
     }
 
-    // Clocks differ: a sign from a clock ahead of ours looks fresh for ever, so one that does not move for as long counts as old too.
+    // A heartbeat from a clock that runs ahead keeps looking fresh, so one that stays unchanged for SilentAfter is also stale.
     private bool IsSilent(MembershipRow row, long heartbeat, long silentSince)
     {
         if (!_heartbeats.TryGetValue(row.Silo, out var seen) || seen.Heartbeat != heartbeat)

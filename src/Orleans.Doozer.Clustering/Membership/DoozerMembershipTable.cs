@@ -4,20 +4,22 @@ using Microsoft.Extensions.Logging.Abstractions;
 namespace Orleans.Doozer.Clustering;
 
 /// <summary>
-/// Orleans' membership table in the register. Reads are linearizable; a table that cannot be read is an exception, never an empty one.
+/// Stores Orleans' membership table in the register. Reads are linearizable. A failed read throws an exception and never returns
+/// an empty table.
 /// </summary>
-/// <param name="register">The node's register; started.</param>
-/// <param name="self">The silo that this table serves; null for a reader.</param>
-/// <param name="options">How long a silo may be silent.</param>
-/// <param name="logger">The log.</param>
-/// <param name="time">The clock.</param>
-/// <param name="leaving">Cancelled when the silo begins to stop.</param>
+/// <param name="register">The started register node.</param>
+/// <param name="self">The silo that this table serves, or null for a reader.</param>
+/// <param name="options">The timeouts for detecting killed silos, or null for the defaults.</param>
+/// <param name="logger">The logger, or null for none.</param>
+/// <param name="time">The clock, or null for the system clock.</param>
+/// <param name="leaving">Canceled when the silo begins to stop.</param>
 public sealed class DoozerMembershipTable(
     RegisterNode register, SiloIdentity? self = null, DoozerTableOptions? options = null,
     ILogger<DoozerMembershipTable>? logger = null, TimeProvider? time = null, CancellationToken leaving = default)
     : IMembershipTable, IDisposable
 {
-    // Orleans would try for minutes to say goodbye; the last nodes of a cluster that stops have no majority to say it to.
+    // Orleans would retry the shutdown status for minutes, but the last nodes of a stopping cluster have no majority to record
+    // it.
     private static readonly TimeSpan FarewellTimeout = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan Turn = TimeSpan.FromMilliseconds(25);
     private readonly DoozerTableOptions _options = options ?? new DoozerTableOptions();
@@ -28,7 +30,7 @@ public sealed class DoozerMembershipTable(
     private TimeSpan _activationWaitLeft = TimeSpan.FromSeconds(1);
     private TimeSpan _insertWaitLeft = TimeSpan.FromSeconds(1);
 
-    // Orleans has three things to say when a silo stops, each after a look at the table. If nobody heard the first, nobody will hear the next.
+    // A stopping silo writes three statuses, each after a read. Once one call finds no majority, the rest fail without waiting.
     private volatile bool _isAlone;
 
     /// <summary>
@@ -37,7 +39,7 @@ public sealed class DoozerMembershipTable(
     /// </summary>
     public async Task InitializeMembershipTableAsync(bool tryInitTableVersion, CancellationToken cancellationToken)
     {
-        // Also ends with the host: an operator must be able to stop a silo that waits for others.
+        // Host shutdown also cancels the wait, so that an operator can stop a silo that waits for its peers.
         using var ending = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, leaving, _stopping.Token);
         var deadSilos = tryInitTableVersion && self is not null ? new DeadSilos(register, self, _options, _time, _logger) : null;
         while (true)
@@ -58,13 +60,13 @@ public sealed class DoozerMembershipTable(
             }
             catch (RegisterUnavailableException exception)
             {
-                // Each try takes the register's operation timeout, so this is a line every few seconds.
+                // Each attempt takes the operation timeout, so this logs a line every few seconds.
                 _logger.WaitingForTable(exception.Message);
             }
         }
     }
 
-    /// <summary>Removes the rows of this cluster; there are none of any other here.</summary>
+    /// <summary>Removes the rows of this cluster. The register holds no rows of other clusters.</summary>
     public async Task DeleteMembershipTableEntriesAsync(string clusterId, CancellationToken cancellationToken)
     {
         if (clusterId == register.ClusterName)
@@ -81,7 +83,8 @@ public sealed class DoozerMembershipTable(
     }
 
     /// <inheritdoc/>
-    public Task<MembershipTableData> ReadRowAsync(SiloAddress key, CancellationToken cancellationToken) => ReadAsync(key, cancellationToken);
+    public Task<MembershipTableData> ReadRowAsync(SiloAddress key, CancellationToken cancellationToken) =>
+        ReadAsync(key, cancellationToken);
 
     /// <inheritdoc/>
     public Task<MembershipTableData> ReadAllAsync(CancellationToken cancellationToken) => ReadAsync(null, cancellationToken);
@@ -89,8 +92,9 @@ public sealed class DoozerMembershipTable(
     /// <inheritdoc/>
     public async Task<bool> InsertRowAsync(MembershipEntry entry, TableVersion tableVersion, CancellationToken cancellationToken)
     {
-        // Silos that start together, at first or after a power cut, change the table at once. Whoever lost would wait for seconds before it tried again. Its
-        // row concerns no other, and before it becomes active it reads the table anew.
+        // Silos that start together change the table concurrently, and Orleans retries a conflict only after seconds. The version
+        // check is skipped for a silo's own Joining row, which affects no other row. The silo reads the table again before it
+        // becomes active.
         var isOwnBeginning = entry.Status == SiloStatus.Joining && entry.SiloAddress.Equals(self?.Address);
         while (true)
         {
@@ -114,21 +118,26 @@ public sealed class DoozerMembershipTable(
     }
 
     /// <inheritdoc/>
-    public async Task<bool> UpdateRowAsync(MembershipEntry entry, string etag, TableVersion tableVersion, CancellationToken cancellationToken)
+    public async Task<bool> UpdateRowAsync(
+        MembershipEntry entry, string etag, TableVersion tableVersion, CancellationToken cancellationToken)
     {
         using var hurry = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         using var hurries = HurryWhenLeaving(hurry);
         var isFarewell = IsOwnFarewell(entry);
         try
         {
-            // Silos that stop together change the table at once. Whoever lost would wait for seconds before it tried again, and then be alone.
+            // Silos that stop together change the table concurrently. After a conflict Orleans waits for seconds, and by then the
+            // majority is gone, so a silo's own shutdown status skips the version check.
             var (_, updated) = await register.UpdateAsync(
-                state => isFarewell ? MembershipRows.Leave(state, entry) : MembershipRows.Update(state, entry, etag, tableVersion), hurry.Token);
+                state => isFarewell
+                    ? MembershipRows.Leave(state, entry)
+                    : MembershipRows.Update(state, entry, etag, tableVersion),
+                hurry.Token);
             return updated || isFarewell;
         }
         catch (Exception exception) when (isFarewell && IsUnavailable(exception, cancellationToken))
         {
-            // Claimed as done: this silo ends either way, and to everybody else a silo that left unnoted is one that died.
+            // Reporting success is safe: this silo exits either way, and its peers treat an unrecorded shutdown as a crash.
             _isAlone = true;
             _logger.StatusNotWritten(entry.Status.ToString(), exception.Message);
             return true;
@@ -142,7 +151,8 @@ public sealed class DoozerMembershipTable(
     /// <inheritdoc/>
     public void Dispose() => _stopping.Cancel();
 
-    // The members without a token are obsolete but abstract in Orleans 10.4.2, and its membership manager still calls some of them.
+    // The overloads without a cancellation token are obsolete but abstract in Orleans 10.4.2, and its membership manager still
+    // calls some of them.
 #pragma warning disable CS0618
     Task IMembershipTable.InitializeMembershipTable(bool tryInitTableVersion) =>
         InitializeMembershipTableAsync(tryInitTableVersion, CancellationToken.None);
@@ -170,16 +180,18 @@ public sealed class DoozerMembershipTable(
             _lastRead = state;
             return MembershipRows.ToTable(state, await alive, only);
         }
-        catch (Exception exception) when (_lastRead is not null && leaving.IsCancellationRequested && IsUnavailable(exception, cancellationToken))
+        catch (Exception exception) when (
+            _lastRead is not null && leaving.IsCancellationRequested && IsUnavailable(exception, cancellationToken))
         {
-            // Only to a silo that stops: it must read before it may say goodbye, and what it writes is still checked by version.
+            // Only a stopping silo gets a stale table, because it must read before it writes its shutdown status. An update that
+            // is based on this table is still checked by version.
             _isAlone = true;
             return MembershipRows.ToTable(_lastRead, new Dictionary<string, long>(), only);
         }
     }
 
-    // Orleans reads the table before each change, and whoever has lost against another change waits for seconds. So silos that start together, at first or
-    // after a power cut, become active one after the other. One that has died as it joined costs them a second.
+    // Orleans reads the table before each change, and waits for seconds after a conflict. Delaying the read lets silos that start
+    // together become active one at a time. A silo that died while joining delays them by one second.
     private async Task<RegisterState> ReadInTurnAsync(CancellationToken cancellationToken)
     {
         var state = await register.ReadAsync(cancellationToken);
@@ -198,23 +210,26 @@ public sealed class DoozerMembershipTable(
     private bool BlocksInsert(RegisterState state) =>
         self is not null && _insertWaitLeft > TimeSpan.Zero && MembershipRows.IsAnotherJoining(state, self.Address);
 
-    // Also for a call that is under way when the silo begins to stop: without a majority it takes all its time, and the farewell waits for it.
+    // This also shortens a call that is in flight when the silo begins to stop. Without a majority it would otherwise delay the
+    // shutdown for its whole timeout.
     private CancellationTokenRegistration HurryWhenLeaving(CancellationTokenSource call) =>
         leaving.Register(() => call.CancelAfter(_isAlone ? TimeSpan.Zero : FarewellTimeout));
 
     private bool IsOwnFarewell(MembershipEntry entry) => self is not null && leaving.IsCancellationRequested
-        && entry.SiloAddress.Equals(self.Address) && entry.Status is SiloStatus.ShuttingDown or SiloStatus.Stopping or SiloStatus.Dead;
+        && entry.SiloAddress.Equals(self.Address)
+        && entry.Status is SiloStatus.ShuttingDown or SiloStatus.Stopping or SiloStatus.Dead;
 
     private static bool IsUnavailable(Exception exception, CancellationToken cancellationToken) =>
-        exception is RegisterUnavailableException || (exception is OperationCanceledException && !cancellationToken.IsCancellationRequested);
+        exception is RegisterUnavailableException
+        || (exception is OperationCanceledException && !cancellationToken.IsCancellationRequested);
 }
 
 /// <summary>The silo that a table serves.</summary>
-/// <param name="Name">Its name: the node id.</param>
-/// <param name="Address">Its address of this generation.</param>
+/// <param name="Name">The silo name, which is the node id.</param>
+/// <param name="Address">The silo address, including the current generation.</param>
 public sealed record SiloIdentity(string Name, SiloAddress Address);
 
-/// <summary>How the table treats silos that were killed.</summary>
+/// <summary>Configures how the membership table detects silos that were killed.</summary>
 public sealed class DoozerTableOptions
 {
     /// <summary>
@@ -223,7 +238,7 @@ public sealed class DoozerTableOptions
     /// </summary>
     public TimeSpan SilentAfter { get; set; } = TimeSpan.FromSeconds(5);
 
-    /// <summary>How long a connection attempt to such a silo may take.</summary>
+    /// <summary>Gets or sets the timeout for connecting to a silo that sends no heartbeats.</summary>
     public TimeSpan ConnectTimeout { get; set; } = TimeSpan.FromMilliseconds(500);
 
     /// <summary>Gets or sets the maximum time that a starting silo spends checking such silos.</summary>

@@ -3,16 +3,19 @@ using System.Globalization;
 
 namespace Orleans.Doozer.Clustering;
 
-/// <summary>Orleans' membership contract as pure changes of the register's value; null means that the caller lost.</summary>
+/// <summary>
+/// Implements Orleans' membership contract as pure functions of the register's value. Each change returns null on a conflict, or
+/// if there is nothing to change.
+/// </summary>
 internal static class MembershipRows
 {
     private const int Joining = (int)SiloStatus.Joining;
     private const int Dead = (int)SiloStatus.Dead;
 
-    /// <param name="state">The value.</param>
-    /// <param name="entry">The new row.</param>
-    /// <param name="next">Who has changed the table meanwhile wins; null where that does not matter.</param>
-    /// <param name="replaces">The node whose earlier generations end with it.</param>
+    /// <summary>
+    /// Inserts a row. If <paramref name="next"/> is null, the table version is not checked. If the row belongs to the node
+    /// <paramref name="replaces"/>, that node's earlier generations are marked as dead.
+    /// </summary>
     public static RegisterState? Insert(RegisterState state, MembershipEntry entry, TableVersion? next, string? replaces)
     {
         var key = entry.SiloAddress.ToParsableString();
@@ -24,8 +27,10 @@ internal static class MembershipRows
         var etag = Etag(state);
         var inserted = state with { Rows = state.Rows.Add(key, ToRow(entry, etag)) };
 
-        // A node that starts again is the proof that its earlier generations are gone: one change, one version.
-        var cleaned = replaces is not null && entry.SiloName == replaces ? WithoutPredecessors(inserted, replaces, entry.SiloAddress, etag) : null;
+        // A restart proves that the node's earlier generations have exited, so they are marked dead in the same table version.
+        var cleaned = replaces is not null && entry.SiloName == replaces
+            ? WithoutPredecessors(inserted, replaces, entry.SiloAddress, etag)
+            : null;
         return Step(cleaned ?? inserted, etag);
     }
 
@@ -41,11 +46,11 @@ internal static class MembershipRows
         return Step(state with { Rows = state.Rows.SetItem(key, ToRow(entry, etag)) }, etag);
     }
 
-    /// <summary>Whether another silo has entered the table and is about to become active.</summary>
+    /// <summary>Returns whether another silo has inserted its row and is about to become active.</summary>
     public static bool IsAnotherJoining(RegisterState state, SiloAddress self) =>
         state.Rows.Values.Any(row => row.Status == Joining && row.Silo != self.ToParsableString());
 
-    /// <summary>Whether a silo that joins lets another one that joins too become active first.</summary>
+    /// <summary>Returns whether a joining silo must let another joining silo become active first.</summary>
     public static bool LetsOthersJoin(RegisterState state, SiloAddress joining)
     {
         var key = joining.ToParsableString();
@@ -53,7 +58,7 @@ internal static class MembershipRows
             && state.Rows.Values.Any(row => row.Status == Joining && string.CompareOrdinal(row.Silo, key) < 0);
     }
 
-    /// <summary>Notes that a silo goes, whatever else has changed meanwhile.</summary>
+    /// <summary>Records a silo's shutdown status, regardless of concurrent changes.</summary>
     public static RegisterState? Leave(RegisterState state, MembershipEntry entry)
     {
         var (key, etag) = (entry.SiloAddress.ToParsableString(), Etag(state));
@@ -69,7 +74,7 @@ internal static class MembershipRows
         return WithoutPredecessors(state, siloName, starting, etag) is { } changed ? Step(changed, etag) : null;
     }
 
-    /// <summary>Marks rows as dead that still are just as they were when they were found to be so.</summary>
+    /// <summary>Marks the given rows as dead, except those that have changed since they were read.</summary>
     public static RegisterState? MarkDead(RegisterState state, IReadOnlyCollection<MembershipRow> found)
     {
         var etag = Etag(state);
@@ -130,17 +135,20 @@ internal static class MembershipRows
         return ReferenceEquals(rows, state.Rows) ? null : state with { Rows = rows };
     }
 
-    // Unique among all tags of this register, because the number of a decided value is.
+    // The tag is unique within this register, because each decided value has a unique number.
     private static string Etag(RegisterState state) => (state.Number + 1).ToString(CultureInfo.InvariantCulture);
 
-    // A broken member can lead the version to its end. Then it begins anew: silos that run take no news from the table until they are restarted.
+    // A faulty member can push the version to its maximum. It then wraps to zero, and running silos ignore table updates until
+    // they are restarted.
     private static RegisterState Step(RegisterState state, string etag) =>
         state with { TableVersion = state.TableVersion == int.MaxValue ? 0 : state.TableVersion + 1, TableEtag = etag };
 
     private static MembershipRow ToRow(MembershipEntry entry, string etag) => new(
-        entry.SiloAddress.ToParsableString(), etag, (int)entry.Status, entry.SiloName, entry.HostName, entry.RoleName, entry.ProxyPort,
-        entry.UpdateZone, entry.FaultZone, entry.StartTime.Ticks, entry.IAmAliveTime.Ticks,
-        entry.SuspectTimes is { } votes ? [.. votes.Select(vote => new SiloTime(vote.Item1.ToParsableString(), vote.Item2.Ticks))] : null);
+        entry.SiloAddress.ToParsableString(), etag, (int)entry.Status, entry.SiloName, entry.HostName, entry.RoleName,
+        entry.ProxyPort, entry.UpdateZone, entry.FaultZone, entry.StartTime.Ticks, entry.IAmAliveTime.Ticks,
+        entry.SuspectTimes is { } votes
+            ? [.. votes.Select(vote => new SiloTime(vote.Item1.ToParsableString(), vote.Item2.Ticks))]
+            : null);
 
     private static MembershipEntry ToEntry(MembershipRow row, IReadOnlyDictionary<string, long> alive) => new()
     {
@@ -155,7 +163,8 @@ internal static class MembershipRows
         StartTime = new DateTime(row.StartTicks, DateTimeKind.Utc),
         IAmAliveTime = new DateTime(Math.Max(row.IAmAliveTicks, alive.GetValueOrDefault(row.Silo)), DateTimeKind.Utc),
         SuspectTimes = row.Suspects is { } votes
-            ? [.. votes.Select(vote => Tuple.Create(SiloAddress.FromParsableString(vote.Silo), new DateTime(vote.Ticks, DateTimeKind.Utc)))]
+            ? [.. votes.Select(vote =>
+                Tuple.Create(SiloAddress.FromParsableString(vote.Silo), new DateTime(vote.Ticks, DateTimeKind.Utc)))]
             : null,
     };
 }

@@ -6,31 +6,34 @@ using Orleans.Doozer.Consensus;
 namespace Orleans.Doozer.Clustering;
 
 /// <summary>
-/// What another node can say. A message outside of it is refused before it changes anything: the other node is broken or stolen, and what it says would
-/// be kept on disks and passed on. Each limit is far beyond what a cluster reaches.
+/// Validates messages from other nodes. An invalid message is rejected before it changes any state: its sender is faulty or
+/// compromised, and its content would be persisted and replicated. Each limit is far above what a real cluster reaches.
 /// </summary>
 internal static class PeerRules
 {
-    /// <summary>The longest name of a host has 253 characters, a port 5.</summary>
+    /// <summary>The maximum length of an address. A host name has at most 253 characters, and a port 5.</summary>
     public const int AddressLength = 300;
 
-    /// <summary>An IPv6 address with its zone, a port and a generation take less than 100 characters.</summary>
+    /// <summary>
+    /// The maximum length of a silo address. An IPv6 address, zone, port and generation take fewer than 100 characters.
+    /// </summary>
     public const int SiloLength = 128;
 
-    /// <summary>The names of clusters, machines, roles: chosen by people, or by the system with at most 255 characters.</summary>
+    /// <summary>The maximum length of a cluster, host or role name. System-assigned names have at most 255 characters.</summary>
     public const int NameLength = 1024;
 
-    /// <summary>More than a table of some thousand rows. What is larger would not fit into the frame of an answer, and nobody could read the register.</summary>
+    /// <summary>
+    /// The maximum size of the serialized value, enough for a few thousand rows. A larger value might not fit into a reply frame,
+    /// which would make the register unreadable.
+    /// </summary>
     public const int BytesOfState = FrameStream.Limit / 4 * 3;
 
     private const int MaxAcceptors = 64;
 
-    // Each change has a ballot of its own. Some nodes may come through one after the other in one round, never more than there are.
+    // Each change has its own ballot. Several nodes may succeed in the same round, but each of them only once.
     private const ulong ChangesOfARound = 1024;
 
-    /// <summary>Why a request cannot be true; null when it can.</summary>
-    /// <param name="request">The request.</param>
-    /// <param name="promised">What this node has promised.</param>
+    /// <summary>Returns why a request is invalid, given this node's promise, or null if it is valid.</summary>
     public static string? Refuse(RegisterRequest request, Ballot promised) => request switch
     {
         PrepareRequest prepare => Refuse(prepare.Ballot, promised),
@@ -40,48 +43,56 @@ internal static class PeerRules
         _ => null,
     };
 
-    /// <summary>Why an answer cannot be true; null when it can.</summary>
+    /// <summary>Returns why a reply is invalid, or null if it is valid.</summary>
     public static string? Refuse(RegisterReply reply) => reply switch
     {
-        // It was asked about a ballot that nobody had used before.
-        PromiseReply promise when promise.AcceptedBallot > promise.Ballot => "it accepted something under a ballot above the one that it promises",
+        // An acceptor never promises a ballot below one that it has accepted.
+        PromiseReply promise when promise.AcceptedBallot > promise.Ballot =>
+            "it accepted something under a ballot above the one that it promises",
         PromiseReply { Accepted: { } state } promise => Refuse(state, promise.AcceptedBallot),
         HoldingReply { Accepted: { } state } holding => Refuse(state, holding.AcceptedBallot),
         ReadReply read => Refuse(read.State),
         AliveReply alive when !alive.Alive.All(IsHeartbeat) => "it has an invalid heartbeat",
-        WelcomeReply welcome when welcome.ClusterId.Length > NameLength || welcome.ClusterName.Length > NameLength => "its cluster id or name is too long",
+        WelcomeReply welcome when welcome.ClusterId.Length > NameLength || welcome.ClusterName.Length > NameLength =>
+            "its cluster id or name is too long",
         WelcomeReply welcome when !AreAcceptors(welcome.KnownAcceptors) || welcome.KnownVersion < 0 => "it has invalid acceptors",
         _ => null,
     };
 
-    /// <summary>Whether Orleans can read a row. It reads the whole table or, at one such row, nothing.</summary>
+    /// <summary>Returns whether Orleans can read a row. One unreadable row makes the whole table unreadable.</summary>
     public static bool IsRow(MembershipRow row) =>
         IsSilo(row.Silo) && row.Status is >= 0 and <= (int)SiloStatus.Dead && row.ProxyPort is >= 0 and <= ushort.MaxValue
-        && IsTime(row.StartTicks) && IsTime(row.IAmAliveTicks) && IsName(row.SiloName) && IsName(row.HostName) && IsName(row.RoleName) && IsName(row.Etag)
+        && IsTime(row.StartTicks) && IsTime(row.IAmAliveTicks)
+        && IsName(row.SiloName) && IsName(row.HostName) && IsName(row.RoleName) && IsName(row.Etag)
         && (row.Suspects is not { } votes || votes.All(vote => IsSilo(vote.Silo) && IsTime(vote.Ticks)));
 
     private static string? Refuse(Ballot ballot, Ballot promised) =>
         ballot.Node.IsNone ? "its ballot has no node"
-        : !ballot.CanFollow(promised) ? $"no node can have reached ballot {ballot}: {promised} is the highest that was promised here"
+        : !ballot.CanFollow(promised)
+            ? $"no node can have reached ballot {ballot}: {promised} is the highest that was promised here"
         : null;
 
     private static string? Refuse(RegisterState state, Ballot ballot) =>
-        (ulong)state.Number / ChangesOfARound > (ulong)ballot.Round ? $"the change number is too high for ballot {ballot}" : Refuse(state);
+        (ulong)state.Number / ChangesOfARound > (ulong)ballot.Round
+            ? $"the change number is too high for ballot {ballot}"
+            : Refuse(state);
 
     private static string? Refuse(RegisterState state)
     {
-        // Each change raises both by one at most; a version near its end would leave no room for the next.
+        // Each change raises both versions by at most one. A version near its maximum would leave no room for further changes.
         if (state.Number < 0 || state.TableVersion < 0 || state.TableVersion > state.Number || state.AcceptorsVersion < 1
             || state.AcceptorsVersion - 1 > state.Number || !IsName(state.TableEtag))
         {
             return string.Create(
-                CultureInfo.InvariantCulture, $"change {state.Number} cannot have led to versions {state.TableVersion} and {state.AcceptorsVersion}");
+                CultureInfo.InvariantCulture,
+                $"change {state.Number} cannot have led to versions {state.TableVersion} and {state.AcceptorsVersion}");
         }
 
         return !AreAcceptors(state.Acceptors) ? "it has invalid acceptors"
             : state.Recent.Length > RegisterState.RecentLimit ? "it holds more marks than are kept"
             : state.Rows.Values.FirstOrDefault(row => !IsRow(row)) is not null ? "it holds a row that Orleans cannot read"
-            : JsonSerializer.SerializeToUtf8Bytes(state, RegisterJson.Default.RegisterState).Length > BytesOfState ? "the table is too long"
+            : JsonSerializer.SerializeToUtf8Bytes(state, RegisterJson.Default.RegisterState).Length > BytesOfState
+                ? "the table is too long"
             : null;
     }
 
@@ -89,13 +100,15 @@ internal static class PeerRules
         acceptors.Length <= MaxAcceptors && acceptors.All(peer => !peer.Node.IsNone && IsAddress(peer.Address))
         && acceptors.DistinctBy(peer => peer.Node).Count() == acceptors.Length;
 
-    private static bool IsAddress(string address) => address.Length <= AddressLength && RegisterAddress.TryParse(address, out _, out _);
+    private static bool IsAddress(string address) =>
+        address.Length <= AddressLength && RegisterAddress.TryParse(address, out _, out _);
 
     private static bool IsName(string? name) => name is null || name.Length <= NameLength;
 
     private static bool IsTime(long ticks) => ticks >= DateTime.MinValue.Ticks && ticks <= DateTime.MaxValue.Ticks;
 
-    private static bool IsHeartbeat(SiloTime heartbeat) => heartbeat.Silo.Length is > 0 and <= SiloLength && IsTime(heartbeat.Ticks);
+    private static bool IsHeartbeat(SiloTime heartbeat) =>
+        heartbeat.Silo.Length is > 0 and <= SiloLength && IsTime(heartbeat.Ticks);
 
     private static bool IsSilo(string silo)
     {
@@ -108,9 +121,10 @@ internal static class PeerRules
         {
             return SiloAddress.FromParsableString(silo) is not null;
         }
-        catch (Exception exception) when (exception is FormatException or ArgumentException or OverflowException or IndexOutOfRangeException)
+        catch (Exception exception) when (
+            exception is FormatException or ArgumentException or OverflowException or IndexOutOfRangeException)
         {
-            // Orleans has no way to ask.
+            // Orleans has no TryParse for this format.
             return false;
         }
     }

@@ -3,21 +3,21 @@ using Orleans.Doozer.Consensus;
 
 namespace Orleans.Doozer.Clustering;
 
-/// <summary>An acceptor's decision: the answer, and the votes that must be durable before the answer leaves.</summary>
-/// <param name="Reply">What to answer.</param>
-/// <param name="Votes">The votes after it; the same object as before when there is nothing to save.</param>
+/// <summary>An acceptor's decision: the reply, and the votes that must be durable before it is sent.</summary>
+/// <param name="Reply">The reply to send.</param>
+/// <param name="Votes">The resulting votes; the same instance as before if there is nothing to save.</param>
 public readonly record struct RegisterDecision(RegisterReply Reply, RegisterVotes Votes);
 
 /// <summary>
-/// The rules of an acceptor of the register, as one pure function: votes and a request in, votes and an answer out. The caller saves
-/// the votes, then sends the answer, then takes the next request; when saving fails it keeps the old votes and sends nothing.
+/// The acceptor rules of the register, as a pure function from votes and a request to votes and a reply. The caller saves the
+/// votes, sends the reply, and only then handles the next request. If the save fails, it keeps the old votes and sends nothing.
 /// </summary>
 public static class RegisterAcceptor
 {
-    /// <summary>Decides about one request that says it is of cluster <paramref name="clusterId"/>.</summary>
+    /// <summary>Handles one request whose sender claims to belong to cluster <paramref name="clusterId"/>.</summary>
     public static RegisterDecision Decide(RegisterVotes votes, string clusterId, RegisterRequest request)
     {
-        // A node in no cluster has no vote to give; a vote in another cluster's round would join two logs into one.
+        // A node without a cluster cannot vote, and a vote in another cluster's round would merge two histories.
         if (votes.ClusterId.Length == 0)
         {
             return new RegisterDecision(new RejectedReply($"node {votes.Node} has not joined a cluster yet"), votes);
@@ -25,7 +25,8 @@ public static class RegisterAcceptor
 
         if (!string.Equals(votes.ClusterId, clusterId, StringComparison.Ordinal))
         {
-            var reason = $"node {votes.Node} belongs to cluster {votes.ClusterId} ('{votes.ClusterName}'), not to cluster {clusterId}";
+            var reason = $"node {votes.Node} belongs to cluster {votes.ClusterId} ('{votes.ClusterName}'), "
+                + $"not to cluster {clusterId}";
             return new RegisterDecision(new RejectedReply(reason), votes);
         }
 
@@ -40,13 +41,13 @@ public static class RegisterAcceptor
 
     private static RegisterDecision Prepare(RegisterVotes votes, Ballot ballot)
     {
-        // Whoever was promised a higher ballot may already have counted on nothing below it being accepted here.
+        // The proposer of the higher ballot may already rely on this acceptor accepting nothing below it.
         if (ballot < votes.Promised)
         {
             return new RegisterDecision(new RefusedReply(ballot, votes.Promised), votes);
         }
 
-        // The same ballot again gets the same answer without a write: the network may deliver twice.
+        // A repeated ballot gets the same reply without a write, because the network may duplicate messages.
         var after = ballot == votes.Promised ? votes : votes with { Promised = ballot };
         return new RegisterDecision(new PromiseReply(ballot, after.AcceptedBallot, after.Accepted), after);
     }
@@ -60,14 +61,17 @@ public static class RegisterAcceptor
 
         if (request.Ballot == votes.AcceptedBallot)
         {
-            // One ballot carries one value, for ever. Who sends a second one lies, or runs on copied data. The first may be decided by this vote, so the
-            // second gets none; and neither costs this node its votes, or any sender could take them from all.
+            // A ballot carries exactly one value, so the sender of a second one is faulty or runs on copied data. This vote may
+            // have decided the first value, so the second is rejected. The votes stay intact, or any sender could disable all
+            // acceptors.
             return new RegisterDecision(
-                IsSame(votes.Accepted, request.State) ? new AcceptedReply(request.Ballot) : new RejectedReply($"ballot {request.Ballot} carries two values"),
+                IsSame(votes.Accepted, request.State)
+                    ? new AcceptedReply(request.Ballot)
+                    : new RejectedReply($"ballot {request.Ballot} carries two values"),
                 votes);
         }
 
-        // Accepting is promising too: else a lower ballot could be accepted after this one.
+        // Accepting also raises the promise. Otherwise a lower ballot could be accepted after this one.
         var after = votes with
         {
             Promised = request.Ballot,
@@ -79,7 +83,7 @@ public static class RegisterAcceptor
         return new RegisterDecision(new AcceptedReply(request.Ballot), after);
     }
 
-    // All of it counts, and what travels is all there is. An Accept that arrives twice is rare enough for that.
+    // Comparing the serialized values covers every field. Duplicate accept requests are rare, so the cost is acceptable.
     private static bool IsSame(RegisterState? held, RegisterState asked) =>
         ReferenceEquals(held, asked)
         || (held is not null && JsonSerializer.SerializeToUtf8Bytes(held, RegisterJson.Default.RegisterState)

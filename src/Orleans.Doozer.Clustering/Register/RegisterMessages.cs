@@ -3,7 +3,9 @@ using Orleans.Doozer.Consensus;
 
 namespace Orleans.Doozer.Clustering;
 
-/// <summary>What a proposer asks an acceptor. Every request carries the cluster beside it; another cluster's is refused.</summary>
+/// <summary>
+/// A request to a register node. Its frame carries the cluster id, and requests from other clusters are rejected.
+/// </summary>
 [JsonDerivedType(typeof(PrepareRequest), "prepare")]
 [JsonDerivedType(typeof(AcceptRequest), "accept")]
 [JsonDerivedType(typeof(QueryRequest), "query")]
@@ -12,17 +14,17 @@ namespace Orleans.Doozer.Clustering;
 [JsonDerivedType(typeof(ReadRequest), "read")]
 public abstract record RegisterRequest;
 
-/// <summary>Phase 1: promise to accept nothing below <paramref name="Ballot"/>, and say what you accepted.</summary>
+/// <summary>Phase 1: asks the acceptor to promise <paramref name="Ballot"/> and to report its accepted value.</summary>
 public sealed record PrepareRequest(Ballot Ballot) : RegisterRequest;
 
-/// <summary>Phase 2: accept <paramref name="State"/> under <paramref name="Ballot"/>.</summary>
+/// <summary>Phase 2: asks the acceptor to accept <paramref name="State"/> under <paramref name="Ballot"/>.</summary>
 public sealed record AcceptRequest(Ballot Ballot, RegisterState State) : RegisterRequest;
 
-/// <summary>Say what you accepted, and promise nothing: a read that costs no write.</summary>
-/// <param name="Id">Returned with the answer, so that an answer to an earlier question is not taken for one to this.</param>
+/// <summary>Asks for the accepted value without a promise, so that a read needs no disk write.</summary>
+/// <param name="Id">Echoed in the reply, so that a reply to an earlier query is not mistaken for one to this query.</param>
 public sealed record QueryRequest(long Id) : RegisterRequest;
 
-/// <summary>What an acceptor answers.</summary>
+/// <summary>A reply from a register node.</summary>
 [JsonDerivedType(typeof(PromiseReply), "promise")]
 [JsonDerivedType(typeof(AcceptedReply), "accepted")]
 [JsonDerivedType(typeof(RefusedReply), "refused")]
@@ -33,17 +35,17 @@ public sealed record QueryRequest(long Id) : RegisterRequest;
 [JsonDerivedType(typeof(ReadReply), "read")]
 public abstract record RegisterReply;
 
-/// <summary>The promise for <paramref name="Ballot"/> is durable; this is what the acceptor holds.</summary>
+/// <summary>Confirms a durable promise for <paramref name="Ballot"/>, and reports the accepted value.</summary>
 public sealed record PromiseReply(Ballot Ballot, Ballot AcceptedBallot, RegisterState? Accepted) : RegisterReply;
 
 /// <summary>The value of <paramref name="Ballot"/> is durably accepted.</summary>
 public sealed record AcceptedReply(Ballot Ballot) : RegisterReply;
 
-/// <summary>A higher ballot was promised; the one asked for has lost here.</summary>
+/// <summary>Refuses a ballot because a higher one was promised.</summary>
 public sealed record RefusedReply(Ballot Ballot, Ballot Promised) : RegisterReply;
 
-/// <summary>What the acceptor holds.</summary>
+/// <summary>Reports the accepted value in reply to a query.</summary>
 public sealed record HoldingReply(long Id, Ballot AcceptedBallot, RegisterState? Accepted) : RegisterReply;
 
-/// <summary>The request is not for this node: another cluster's, or of a node that has joined none.</summary>
+/// <summary>Rejects a request that is invalid, or is meant for another node or cluster.</summary>
 public sealed record RejectedReply(string Reason) : RegisterReply;

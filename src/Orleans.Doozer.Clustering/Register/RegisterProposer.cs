@@ -4,10 +4,11 @@ using Orleans.Doozer.Consensus;
 namespace Orleans.Doozer.Clustering;
 
 /// <summary>
-/// Changes the register: prepare at a majority, take the value of the highest ballot, change it, have a majority accept it (CASPaxos).
-/// A pure step machine that its host drives; one change at a time. Begin again after silence: the mark makes a change happen once.
+/// Changes the register with CASPaxos: prepares at a majority, applies the change to the value of the highest ballot, and has a
+/// majority accept the result. It is a pure state machine that its host drives, one change at a time. After a timeout the host
+/// begins again, and the change id ensures that the change is applied at most once.
 /// </summary>
-/// <param name="self">The node whose acceptor promises each ballot before anybody else hears of it.</param>
+/// <param name="self">The local node, whose acceptor promises each ballot before it is sent to any other.</param>
 public class RegisterProposer(RegisterPeer self)
 {
     private enum Phase
@@ -33,14 +34,15 @@ public class RegisterProposer(RegisterPeer self)
     private RegisterState? _proposed;
     private Ballot _decided;
 
-    /// <summary>The acceptors that the proposer counts; what it learned last.</summary>
+    /// <summary>Gets the acceptor set that the proposer learned last.</summary>
     public ImmutableArray<RegisterPeer> Acceptors => _acceptors;
 
     /// <summary>Starts an attempt.</summary>
-    /// <param name="acceptors">The acceptors as known; when they are outdated, the attempt finds out and goes on with the right ones.</param>
-    /// <param name="ownPromise">The durable promise of the own acceptor: no round up to it is drawn again, also after a crash.</param>
-    /// <param name="change">Makes the next value, or null to change nothing. Must be pure: it may run several times.</param>
-    /// <param name="mark">Names the change: the same in every attempt of one change, and in no other.</param>
+    /// <param name="acceptors">The known acceptors. If they are outdated, the attempt continues with the current ones.</param>
+    /// <param name="ownPromise">The local acceptor's durable promise. No round up to it is reused, even after a crash.</param>
+    /// <param name="change">Computes the next value, or returns null to change nothing. It must be pure, because it may run
+    /// several times.</param>
+    /// <param name="mark">The unique id of the change, which is the same in all its attempts.</param>
     public RegisterStep Begin(
         ImmutableArray<RegisterPeer> acceptors, Ballot ownPromise, Func<RegisterState, RegisterState?> change, long mark)
     {
@@ -55,7 +57,7 @@ public class RegisterProposer(RegisterPeer self)
         return Restart(acceptors);
     }
 
-    /// <summary>Takes an answer. Late, doubled and foreign ones are ignored.</summary>
+    /// <summary>Handles a reply. Late, duplicate and unrelated replies are ignored.</summary>
     public RegisterStep Receive(NodeId from, RegisterReply reply) => reply switch
     {
         PromiseReply promise when promise.Ballot == _ballot && _phase == Phase.Own && from == self.Node => OnOwnPromise(promise),
@@ -66,15 +68,17 @@ public class RegisterProposer(RegisterPeer self)
         _ => WaitStep.Instance,
     };
 
-    /// <summary>How many acceptors make a quorum.</summary>
+    /// <summary>Returns whether enough acceptors have answered.</summary>
     protected virtual bool IsReached(Quorum quorum) => quorum.IsReached;
 
-    /// <summary>Whether a promise's value replaces the one held: the value of the highest ballot may be decided, no other can be.</summary>
+    /// <summary>
+    /// Returns whether a promise's value replaces the one held. Only the value of the highest ballot can be decided.
+    /// </summary>
     protected virtual bool IsBetter(Ballot held, Ballot offered) => offered > held;
 
     /// <summary>
-    /// Whether a value may be given another acceptor set: only once it is decided under the set that it names. This is the second
-    /// write of the change before. Without it two changes in a row make majorities that share no acceptor.
+    /// Returns whether a value may get another acceptor set. It must first be decided under the set that it names, which is the
+    /// second write of the previous change. Otherwise two consecutive changes could produce disjoint majorities.
     /// </summary>
     protected virtual bool MayChangeAcceptors(bool decidedUnderItsOwnSet) => decidedUnderItsOwnSet;
 
@@ -87,7 +91,7 @@ public class RegisterProposer(RegisterPeer self)
         _refusals.Clear();
         _proposed = null;
 
-        // The own acceptor promises first, durably: a ballot that is on record there is never drawn again by this node.
+        // The local acceptor promises first, durably, so that this node never reuses the ballot.
         _phase = Phase.Own;
         return new SendStep(new PrepareRequest(_ballot), [self]);
     }
@@ -122,11 +126,11 @@ public class RegisterProposer(RegisterPeer self)
     {
         if (_best is null)
         {
-            // Only the founder makes a first value. To invent an empty one here would show Orleans an empty table.
+            // Only the bootstrap node creates the first value. Creating an empty one here would show Orleans an empty table.
             return Stop(new StuckStep("a majority of the acceptors holds no value"));
         }
 
-        // Restart, and write nothing under this set: an outdated set's write could cover a decided value with an older one.
+        // Nothing is written under an outdated set, because that could overwrite a decided value with an older one.
         if (!_best.Voters().Equals(_quorum!.Configuration))
         {
             return Restart(_best.Acceptors);
@@ -147,7 +151,8 @@ public class RegisterProposer(RegisterPeer self)
 
         if (!next.Voters().Equals(_quorum.Configuration))
         {
-            Invariant.Require(MayFollow(_best, next), "the acceptor set changes by one acceptor at a time, or grows from one to three");
+            Invariant.Require(
+                MayFollow(_best, next), "the acceptor set changes by one acceptor at a time, or grows from one to three");
             if (!MayChangeAcceptors(decided))
             {
                 return Propose(_best);
@@ -184,8 +189,8 @@ public class RegisterProposer(RegisterPeer self)
             _decided = _ballot;
         }
 
-        // A new set must hold its own value before anything else changes: go on there until a majority of it does.
-        // A change that had to wait until the value was decided gets its turn now.
+        // A majority of a new acceptor set must accept the value before anything else changes, so the attempt restarts there. It
+        // also restarts to apply a change that had to wait until the value was decided.
         var finished = sameSet && (_changed || _change!(state) is null);
         return finished ? Stop(new DoneStep(state, _changed)) : Restart(state.Acceptors);
     }
@@ -222,18 +227,20 @@ public class RegisterProposer(RegisterPeer self)
         return voters.Voters.Count - _refusals.Count < voters.QuorumSize;
     }
 
-    // Either this attempt had a majority accept it under the set that it names, or a majority of that set says it accepted it.
+    // Either this attempt had a majority of the value's own set accept it, or such a majority reported it in its promises.
     private bool IsBestDecided() =>
         _bestBallot == _decided
         || _quorum!.Configuration.IsQuorum(node => _answers.TryGetValue(node, out var ballot) && ballot == _bestBallot);
 
-    // Whoever asks an old set finds its way to the newest one, because a majority of each set held the value that named the next. From one acceptor that
-    // is also so for two more at once: each majority that knows nothing of it holds nothing that could be written.
+    // A proposer that starts from an old set reaches the newest one, because a majority of each set accepted the value that named
+    // the next. Growing from one acceptor to three is also safe: a majority that has not seen the change holds no value that it
+    // could write.
     private static bool MayFollow(RegisterState from, RegisterState to)
     {
         var before = from.Voters();
         var after = to.Voters();
-        var (removed, added) = (before.Voters.Count(node => !after.Contains(node)), after.Voters.Count(node => !before.Contains(node)));
+        var removed = before.Voters.Count(node => !after.Contains(node));
+        var added = after.Voters.Count(node => !before.Contains(node));
         return removed + added == 1 || (before.Voters.Count == 1 && removed == 0 && added == 2);
     }
 

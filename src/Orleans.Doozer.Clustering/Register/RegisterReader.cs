@@ -4,14 +4,12 @@ using Orleans.Doozer.Consensus;
 namespace Orleans.Doozer.Clustering;
 
 /// <summary>
-/// Reads the register without writing: when a majority of the acceptors holds the value of one ballot, and that value names just
-/// these acceptors, it is decided, and nothing later was decided before the question left, because any later majority shares
-/// an acceptor with this one. When they disagree, only a write can settle it.
+/// Reads the register without writing. If a majority of the acceptors holds the value of one ballot, and that value names these
+/// acceptors, it is decided. No later value was decided before the query was sent, because any later majority intersects this
+/// one. If the acceptors disagree, only a write can settle the value.
 /// </summary>
-/// <param name="firstId">
-/// Where its questions start to count; no other reader of this node may come near. The network may deliver an answer long after
-/// the reader that asked has gone, and an answer to an older question is an answer from the past.
-/// </param>
+/// <param name="firstId">The base of the query ids. It must be far from that of every other reader on this node, because a
+/// delayed reply to an earlier reader's query would return a stale value.</param>
 public sealed class RegisterReader(long firstId)
 {
     private readonly SortedDictionary<NodeId, (Ballot Ballot, RegisterState? State)> _answers = [];
@@ -20,10 +18,10 @@ public sealed class RegisterReader(long firstId)
     private long _id = firstId;
     private bool _moved;
 
-    /// <summary>The acceptors that the reader counts.</summary>
+    /// <summary>Gets the acceptor set that the reader queries.</summary>
     public ImmutableArray<RegisterPeer> Acceptors => _acceptors;
 
-    /// <summary>Starts a read at the acceptors as known.</summary>
+    /// <summary>Starts a read at the known acceptors.</summary>
     public RegisterStep Begin(ImmutableArray<RegisterPeer> acceptors)
     {
         Invariant.Require(acceptors.Length > 0, "a reader needs to know an acceptor");
@@ -31,7 +29,7 @@ public sealed class RegisterReader(long firstId)
         return Ask(acceptors);
     }
 
-    /// <summary>Takes an answer.</summary>
+    /// <summary>Handles a reply.</summary>
     public RegisterStep Receive(NodeId from, RegisterReply reply)
     {
         if (reply is not HoldingReply holding || holding.Id != _id || !_configuration!.Contains(from))
@@ -53,7 +51,7 @@ public sealed class RegisterReader(long firstId)
 
         if (!best.State.Voters().Equals(_configuration))
         {
-            // A set change that stopped half-way can send a reader to and fro between two sets for ever; a write ends it.
+            // An interrupted reconfiguration can redirect a reader between two sets forever. A write completes it.
             if (_moved)
             {
                 return SettleStep.Instance;

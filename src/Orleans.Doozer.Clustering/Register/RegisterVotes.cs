@@ -4,30 +4,32 @@ using Orleans.Doozer.Consensus;
 namespace Orleans.Doozer.Clustering;
 
 /// <summary>
-/// What a register node must not forget: its cluster, its promise, what it accepted, and where it last knew the acceptors to be.
+/// The durable state of a register node: its cluster, its promise, its accepted value and the last known acceptors.
 /// </summary>
-/// <param name="Node">Whose votes these are: a copy of them under another identity would let one vote count twice.</param>
-/// <param name="ClusterId">The cluster; empty while the node has joined none.</param>
+/// <param name="Node">The owner of the votes. A copy under another node id would let one vote count twice.</param>
+/// <param name="ClusterId">The cluster id, or an empty string if the node has not joined a cluster.</param>
 /// <param name="ClusterName">The cluster's name.</param>
 /// <param name="Promised">No ballot below it may be accepted.</param>
 /// <param name="AcceptedBallot">The ballot of <paramref name="Accepted"/>; <see cref="Ballot.Zero"/> for none.</param>
 /// <param name="Accepted">The value accepted last, or null.</param>
-/// <param name="KnownAcceptors">A hint where to look first; never a reason to count a vote.</param>
-/// <param name="KnownVersion">The acceptor set's version that the hint is of.</param>
+/// <param name="KnownAcceptors">A routing hint, which never affects which votes count.</param>
+/// <param name="KnownVersion">The version of <paramref name="KnownAcceptors"/>.</param>
 public sealed record RegisterVotes(
     NodeId Node, string ClusterId, string ClusterName, Ballot Promised, Ballot AcceptedBallot, RegisterState? Accepted,
     ImmutableArray<RegisterPeer> KnownAcceptors, long KnownVersion)
 {
-    /// <summary>A node that has voted for nothing and joined nothing.</summary>
+    /// <summary>Creates the state of a node that has neither voted nor joined a cluster.</summary>
     public static RegisterVotes Empty(NodeId node) => new(node, "", "", Ballot.Zero, Ballot.Zero, null, [], 0);
 
     /// <summary>
-    /// The votes that found a cluster. The founder is the whole acceptor set, so what it accepts is decided: it needs no round.
+    /// Creates the votes that bootstrap a cluster. The bootstrap node is the only acceptor, so its value is decided without a
+    /// round.
     /// </summary>
     public static RegisterVotes Bootstrap(RegisterPeer first, string clusterId, string clusterName)
     {
         var ballot = Ballot.Zero.NextFor(first.Node);
         var state = RegisterState.Genesis(first);
-        return new RegisterVotes(first.Node, clusterId, clusterName, ballot, ballot, state, state.Acceptors, state.AcceptorsVersion);
+        return new RegisterVotes(
+            first.Node, clusterId, clusterName, ballot, ballot, state, state.Acceptors, state.AcceptorsVersion);
     }
 }

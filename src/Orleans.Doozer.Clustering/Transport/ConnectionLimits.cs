@@ -1,19 +1,19 @@
 namespace Orleans.Doozer.Clustering;
 
 /// <summary>
-/// Which connections a listener keeps when there are too many. Who has not yet spoken as one of the cluster shares few places with others like it, so a
-/// flood of strangers leaves the peers theirs. When all are taken, the one that was silent for the longest goes, never the one that comes: a node that
-/// speaks at once always gets an answer.
+/// Limits a listener's connections. Callers that have not yet proven to be cluster members have a separate, small limit, so a
+/// flood of them cannot displace members. At a limit, the connection that has been idle longest is closed, never the new one, so
+/// a node that sends its request immediately always gets a reply.
 /// </summary>
-/// <param name="unknown">How many connections of unknown peers are kept.</param>
-/// <param name="peers">How many of the cluster.</param>
+/// <param name="unknown">The maximum number of connections from unknown callers.</param>
+/// <param name="peers">The maximum number of connections from cluster members.</param>
 internal sealed class ConnectionLimits(int unknown, int peers)
 {
     private readonly Lock _gate = new();
     private readonly LinkedList<IDisposable> _unknown = [];
     private readonly LinkedList<IDisposable> _peers = [];
 
-    /// <summary>Takes a new connection; ends another if there are too many.</summary>
+    /// <summary>Adds a new connection, and closes another if the limit is exceeded.</summary>
     public LinkedListNode<IDisposable> Enter(IDisposable connection)
     {
         var place = new LinkedListNode<IDisposable>(connection);
@@ -21,9 +21,10 @@ internal sealed class ConnectionLimits(int unknown, int peers)
         return place;
     }
 
-    /// <summary>It has just spoken.</summary>
-    /// <param name="place">The connection.</param>
-    /// <param name="isPeer">Whether it did so as one of the cluster, now or before.</param>
+    /// <summary>
+    /// Records a request on a connection. <paramref name="isPeer"/> is true if this request or an earlier one identified the
+    /// caller as a cluster member.
+    /// </summary>
     public void MarkActive(LinkedListNode<IDisposable> place, bool isPeer)
     {
         if (isPeer)
@@ -36,7 +37,7 @@ internal sealed class ConnectionLimits(int unknown, int peers)
         }
     }
 
-    /// <summary>It has ended.</summary>
+    /// <summary>Removes a closed connection.</summary>
     public void Leave(LinkedListNode<IDisposable> place)
     {
         lock (_gate)

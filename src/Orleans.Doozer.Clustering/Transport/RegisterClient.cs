@@ -9,11 +9,12 @@ namespace Orleans.Doozer.Clustering;
 /// Calls register listeners, over one connection for each. A call that fails or times out leaves its outcome unknown;
 /// every request may be sent again.
 /// </summary>
-/// <param name="connectTimeout">How long opening a connection may take.</param>
-/// <param name="callTimeout">How long a whole call may take, waiting for calls before it included.</param>
+/// <param name="connectTimeout">The timeout for opening a connection.</param>
+/// <param name="callTimeout">The timeout of a whole call, including the wait for earlier calls.</param>
 /// <param name="time">The clock.</param>
-/// <param name="identity">Proves that this node belongs to the cluster; null where nobody asks for that.</param>
-public sealed class RegisterClient(TimeSpan connectTimeout, TimeSpan callTimeout, TimeProvider time, ClusterIdentity? identity = null) : IDisposable
+/// <param name="identity">The credentials of this node, or null without authentication.</param>
+public sealed class RegisterClient(
+    TimeSpan connectTimeout, TimeSpan callTimeout, TimeProvider time, ClusterIdentity? identity = null) : IDisposable
 {
     private readonly ConcurrentDictionary<string, Connection> _connections = new(StringComparer.Ordinal);
     private readonly ConcurrentDictionary<string, string> _clusters = new(StringComparer.Ordinal);
@@ -22,17 +23,24 @@ public sealed class RegisterClient(TimeSpan connectTimeout, TimeSpan callTimeout
     /// <summary>Occurs, with the address, when a node of another cluster than the caller's introduces itself.</summary>
     internal event Action<string, WelcomeReply>? ForeignAnswer;
 
-    /// <summary>By address, why the last call did not get in there: only one side has a secret, or both have different ones.</summary>
+    /// <summary>
+    /// Gets, by address, why the last call failed to authenticate: the secrets differ, or only one side has one.
+    /// </summary>
     internal ConcurrentDictionary<string, string> Refusals { get; } = new(StringComparer.Ordinal);
 
-    /// <summary>By address, the id of another cluster whose node answered there last.</summary>
+    /// <summary>Gets, by address, the id of the foreign cluster whose node answered there last.</summary>
     internal ConcurrentDictionary<string, string> ForeignClusters { get; } = new(StringComparer.Ordinal);
 
-    /// <summary>Whether the last call to an address was answered by a node of a cluster, and its connection is still open.</summary>
-    internal bool HasMemberAt(string address, string clusterId) => _clusters.GetValueOrDefault(address) == clusterId && _connections.GetValueOrDefault(address)?.IsOpen == true;
+    /// <summary>
+    /// Returns whether a member of the cluster answered the last call to an address, and the connection is still open.
+    /// </summary>
+    internal bool HasMemberAt(string address, string clusterId) =>
+        _clusters.GetValueOrDefault(address) == clusterId && _connections.GetValueOrDefault(address)?.IsOpen == true;
 
-    /// <summary>Calls the listener at <paramref name="address"/>, whoever that is, or only if it is <paramref name="to"/>.</summary>
-    /// <exception cref="IOException">There was no answer, or one that is none; the message says which.</exception>
+    /// <summary>
+    /// Calls the listener at <paramref name="address"/>. If <paramref name="to"/> is set, any other node rejects the call.
+    /// </summary>
+    /// <exception cref="IOException">There was no reply, or an invalid one.</exception>
     public async Task<RegisterReply> CallAsync(
         string address, string clusterId, RegisterRequest request, CancellationToken cancellationToken, NodeId to = default)
     {
@@ -42,7 +50,7 @@ public sealed class RegisterClient(TimeSpan connectTimeout, TimeSpan callTimeout
         RegisterReply reply;
         try
         {
-            // Nobody would close a connection that is opened now.
+            // A connection opened after disposal would never be closed.
             ObjectDisposedException.ThrowIf(_disposed, this);
             reply = await connection.CallAsync(new RequestFrame(clusterId, to, request), linked.Token);
             _clusters[address] = reply is RejectedReply ? "" : (reply as WelcomeReply)?.ClusterId ?? clusterId;
@@ -50,7 +58,8 @@ public sealed class RegisterClient(TimeSpan connectTimeout, TimeSpan callTimeout
         }
         catch (InvalidDataException exception)
         {
-            throw new IOException($"{address}: the endpoint is not a membership register of this version: {exception.Message}", exception);
+            throw new IOException(
+                $"{address}: the endpoint is not a membership register of this version: {exception.Message}", exception);
         }
         catch (Exception exception) when (exception is IOException or SocketException or ObjectDisposedException)
         {
@@ -106,7 +115,9 @@ public sealed class RegisterClient(TimeSpan connectTimeout, TimeSpan callTimeout
         private Socket? _socket;
         private volatile bool _closed;
 
-        /// <summary>Between two calls there is something to read only when the other side has closed it.</summary>
+        /// <summary>
+        /// Gets whether the connection is open. Between calls, the socket is readable only if the peer closed it.
+        /// </summary>
         public bool IsOpen
         {
             get
@@ -134,14 +145,14 @@ public sealed class RegisterClient(TimeSpan connectTimeout, TimeSpan callTimeout
                 }
                 catch (Exception exception) when (reused && exception is (IOException or SocketException))
                 {
-                    // The listener went away since the last call, perhaps to come back: one fresh connection tells.
+                    // The listener closed the connection after the last call and may have restarted, so the call is retried once.
                     Drop();
                     return await ExchangeAsync(request, cancellationToken);
                 }
             }
             catch
             {
-                // After a failure an answer may still be under way on this connection; it must not meet the next request.
+                // A late reply may still arrive on this connection, and must not be mistaken for the reply to the next request.
                 Drop();
                 throw;
             }
@@ -151,7 +162,7 @@ public sealed class RegisterClient(TimeSpan connectTimeout, TimeSpan callTimeout
             }
         }
 
-        // The semaphore has no handle to free, and calls under way still release it.
+        // The semaphore is not disposed: it has no handle to free, and calls in flight still release it.
         public void Dispose()
         {
             _closed = true;
@@ -181,7 +192,9 @@ public sealed class RegisterClient(TimeSpan connectTimeout, TimeSpan callTimeout
                 deadline.CancelAfter(connectTimeout);
                 await client.Client.ConnectToNodeAsync(host, port, deadline.Token);
                 FrameStream.Tune(_socket = client.Client);
-                return identity is null ? client.GetStream() : await Handshake.AsClientAsync(client.GetStream(), identity, host, deadline.Token);
+                return identity is null
+                    ? client.GetStream()
+                    : await Handshake.AsClientAsync(client.GetStream(), identity, host, deadline.Token);
             }
             catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
             {

@@ -5,17 +5,18 @@ using Orleans.Doozer.Consensus;
 
 namespace Orleans.Doozer.Clustering;
 
-/// <summary>A request as it travels.</summary>
-/// <param name="ClusterId">The sender's cluster; empty when it is of none.</param>
-/// <param name="To">The node that is asked; nobody in particular when it is none.</param>
-/// <param name="Request">What is asked.</param>
+/// <summary>The wire envelope of a request.</summary>
+/// <param name="ClusterId">The sender's cluster id, or an empty string.</param>
+/// <param name="To">The intended recipient, or none if any node may answer.</param>
+/// <param name="Request">The request.</param>
 internal sealed record RequestFrame(string ClusterId, NodeId To, RegisterRequest Request);
 
 /// <summary>
-/// The register's messages and votes as JSON. Whoever wrote it, reading makes nothing but the records named here, and refuses one in
-/// which a field is missing or unknown: an acceptor that dropped a field would hold another value than it accepted.
+/// Serializes the register's messages and votes. Deserialization creates only the records listed here, and rejects missing or
+/// unknown fields: an acceptor that dropped a field would hold a different value from the one it accepted.
 /// </summary>
-[JsonSourceGenerationOptions(JsonSerializerDefaults.Strict, Converters = new[] { typeof(NodeIdConverter), typeof(RowsConverter) })]
+[JsonSourceGenerationOptions(
+    JsonSerializerDefaults.Strict, Converters = new[] { typeof(NodeIdConverter), typeof(RowsConverter) })]
 [JsonSerializable(typeof(RequestFrame))]
 [JsonSerializable(typeof(RegisterReply))]
 [JsonSerializable(typeof(RegisterVotes))]
@@ -27,13 +28,19 @@ internal sealed class NodeIdConverter : JsonConverter<NodeId>
     public override NodeId Read(ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options)
     {
         var text = reader.GetString();
-        return text is "" ? NodeId.None : NodeId.TryParse(text, out var node) ? node : throw new JsonException("a node id is malformed");
+        return text is "" ? NodeId.None
+            : NodeId.TryParse(text, out var node) ? node
+            : throw new JsonException("a node id is malformed");
     }
 
-    public override void Write(Utf8JsonWriter writer, NodeId value, JsonSerializerOptions options) => writer.WriteStringValue(value.Value);
+    public override void Write(Utf8JsonWriter writer, NodeId value, JsonSerializerOptions options) =>
+        writer.WriteStringValue(value.Value);
 }
 
-/// <summary>A list: each row names its silo, and the order of the table must not depend on the machine's language.</summary>
+/// <summary>
+/// Serializes the rows as an array, because each row contains its key. Reading sorts them ordinally, so that the order does not
+/// depend on the machine's culture.
+/// </summary>
 internal sealed class RowsConverter : JsonConverter<ImmutableSortedDictionary<string, MembershipRow>>
 {
     public override ImmutableSortedDictionary<string, MembershipRow> Read(
@@ -47,7 +54,8 @@ internal sealed class RowsConverter : JsonConverter<ImmutableSortedDictionary<st
 
         while (reader.Read() && reader.TokenType != JsonTokenType.EndArray)
         {
-            var row = JsonSerializer.Deserialize(ref reader, RegisterJson.Default.MembershipRow) ?? throw new JsonException("a row is missing");
+            var row = JsonSerializer.Deserialize(ref reader, RegisterJson.Default.MembershipRow)
+                ?? throw new JsonException("a row is missing");
             rows[row.Silo] = row;
         }
 

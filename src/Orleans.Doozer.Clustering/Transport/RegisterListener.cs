@@ -8,18 +8,18 @@ using Orleans.Doozer.Security;
 namespace Orleans.Doozer.Clustering;
 
 /// <summary>
-/// The register's own TCP listener: up before the silo, since the silo cannot start without the table. Garbage closes the
-/// connection it came on and nothing else.
+/// The register's TCP listener. It starts before the silo, which cannot start without the table. Malformed input closes only the
+/// connection on which it arrived.
 /// </summary>
-/// <param name="endpoint">Where to listen; port 0 takes a free one.</param>
-/// <param name="handler">Answers one request of the cluster, and for the node (or nobody in particular), that its sender names.</param>
-/// <param name="logger">The log.</param>
-/// <param name="identity">Whom callers must belong to; null for everybody.</param>
+/// <param name="endpoint">The listen endpoint. Port 0 selects a free port.</param>
+/// <param name="handler">Answers one request, given the cluster id and the recipient, if any, that the sender named.</param>
+/// <param name="logger">The logger.</param>
+/// <param name="identity">The credentials that authenticate callers, or null to accept all.</param>
 public sealed class RegisterListener(
     IPEndPoint endpoint, Func<string, NodeId, RegisterRequest, CancellationToken, Task<RegisterReply>> handler, ILogger logger,
     ClusterIdentity? identity = null) : IAsyncDisposable
 {
-    /// <summary>How many connections of the cluster's nodes and clients are kept.</summary>
+    /// <summary>The maximum number of connections from the cluster's nodes and clients.</summary>
     public const int ConnectionLimit = 512;
 
     private const int UnknownPeerLimit = 128;
@@ -35,11 +35,12 @@ public sealed class RegisterListener(
     private Task _accepting = Task.CompletedTask;
     private string? _refused;
 
-    /// <summary>Where it listens, once started.</summary>
-    public IPEndPoint LocalEndpoint => (IPEndPoint)(_listener ?? throw new InvalidOperationException("not started")).LocalEndpoint;
+    /// <summary>Gets the bound endpoint of a started listener.</summary>
+    public IPEndPoint LocalEndpoint =>
+        (IPEndPoint)(_listener ?? throw new InvalidOperationException("not started")).LocalEndpoint;
 
     /// <summary>Starts listening.</summary>
-    /// <exception cref="SocketException">The address cannot be had.</exception>
+    /// <exception cref="SocketException">The address cannot be bound.</exception>
     public void Start()
     {
         _listener = new TcpListener(endpoint);
@@ -69,12 +70,13 @@ public sealed class RegisterListener(
             {
                 var client = await listener.AcceptTcpClientAsync(_stopping.Token);
 
-                // Registered before it runs, so that a connection that ends at once is taken out after it was put in.
+                // The connection is registered before it is served, so that its removal cannot precede its registration.
                 var started = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
                 _connections[client] = ServeAfterAsync(started.Task, client, _limits.Enter(client));
                 started.SetResult();
             }
-            catch (Exception exception) when (exception is SocketException or OperationCanceledException or ObjectDisposedException)
+            catch (Exception exception) when (
+                exception is SocketException or OperationCanceledException or ObjectDisposedException)
             {
                 if (!_stopping.IsCancellationRequested)
                 {
@@ -97,7 +99,7 @@ public sealed class RegisterListener(
         }
         catch (StrangerException exception) when (Interlocked.Exchange(ref _refused, exception.Message) != exception.Message)
         {
-            // Once for each reason: a node that is refused tries again each second.
+            // A repeated reason is logged only once, because a rejected node retries every second.
             logger.RefusedUnauthenticated(exception.Message);
         }
         catch (Exception exception) when (exception is IOException or SocketException or InvalidDataException
@@ -120,7 +122,7 @@ public sealed class RegisterListener(
     {
         if (client.Client is not { } socket)
         {
-            // Others came in a burst and took its place.
+            // A burst of newer connections has already evicted this one.
             return;
         }
 
@@ -129,22 +131,24 @@ public sealed class RegisterListener(
         await ServeAsync(stream, isPeer => _limits.MarkActive(place, isPeer));
     }
 
-    /// <summary>Answers what comes on a connection until its other side ends it.</summary>
+    /// <summary>Answers the requests on a connection until the peer closes it.</summary>
     /// <param name="stream">The connection.</param>
-    /// <param name="spoke">Told after each request whether the caller has proven to be one of the cluster.</param>
-    /// <exception cref="InvalidDataException">What came is no request; the caller was told so.</exception>
+    /// <param name="spoke">Called after each request with whether the caller has proven to be a cluster member.</param>
+    /// <exception cref="InvalidDataException">The input is not a request. The caller has been sent a rejection.</exception>
     internal async Task ServeAsync(Stream stream, Action<bool> spoke)
     {
         var isPeer = false;
         while (true)
         {
-            // A half-open peer says nothing for ever; its connection is let go. A living client connects again.
+            // A half-open connection would stay idle forever, so idle ones are closed. A live client reconnects.
             using var idle = CancellationTokenSource.CreateLinkedTokenSource(_stopping.Token);
             idle.CancelAfter(isPeer ? IdleTimeout : UnknownPeerTimeout);
             try
             {
                 var limit = isPeer ? FrameStream.Limit : FrameStream.UnknownPeerLimit;
-                if (await FrameStream.ReadAsync(stream, RegisterJson.Default.RequestFrame, FrameTimeout, idle.Token, limit, _large) is not { } frame)
+                var frame = await FrameStream.ReadAsync(
+                    stream, RegisterJson.Default.RequestFrame, FrameTimeout, idle.Token, limit, _large);
+                if (frame is null)
                 {
                     return;
                 }
@@ -156,14 +160,14 @@ public sealed class RegisterListener(
             }
             catch (InvalidDataException exception)
             {
-                // A node of another version learns that only from an answer.
+                // Only a reply can inform a node of another version about the mismatch.
                 await ReplyAsync(stream, new RejectedReply(exception.Message));
                 throw;
             }
         }
     }
 
-    /// <summary>Nothing that a caller sends is looked at before it has proven that it belongs to the cluster.</summary>
+    /// <summary>Authenticates the caller, if credentials are configured, before any of its input is parsed.</summary>
     private async Task<Stream> OpenAsync(TcpClient client)
     {
         if (identity is null)

@@ -3,17 +3,20 @@ using Orleans.Doozer.Consensus;
 
 namespace Orleans.Doozer.Clustering;
 
-/// <summary>Refuses requests that cannot be true, and tells of them once in a while. An honest node whose promise is far ahead is heard all the same: it is
-/// asked, and followed.</summary>
+/// <summary>
+/// Rejects invalid requests, with rate-limited logging. If a ballot is implausibly high, it asks the ballot's owner and adopts
+/// its promise, so that an honest node that is far ahead can still make progress.
+/// </summary>
 internal sealed class RequestValidator(
-    KnownPeers peers, DurableAcceptor acceptor, RegisterClient client, ILogger logger, TimeProvider time, CancellationToken stopping)
+    KnownPeers peers, DurableAcceptor acceptor, RegisterClient client, ILogger logger, TimeProvider time,
+    CancellationToken stopping)
 {
     private static readonly TimeSpan Quiet = TimeSpan.FromMinutes(1);
     private readonly Lock _gate = new();
     private long? _loggedAt;
     private int _asking;
 
-    /// <summary>Why this node does not look at a request; null when it does.</summary>
+    /// <summary>Returns why a request is rejected, or null if it may be handled.</summary>
     public string? Refuse(string clusterId, RegisterRequest request)
     {
         var votes = acceptor.Votes;
@@ -22,9 +25,10 @@ internal sealed class RequestValidator(
             return Reject("the cluster id is too long");
         }
 
-        // Of another cluster's requests nothing is kept; their senders are told which one this is.
+        // Requests from other clusters change no state, so they pass here and get a reply that names this cluster.
         var isOwn = clusterId == votes.ClusterId;
-        if ((!isOwn && clusterId.Length > 0 && request is not HelloRequest) || PeerRules.Refuse(request, votes.Promised) is not { } flaw)
+        if ((!isOwn && clusterId.Length > 0 && request is not HelloRequest)
+            || PeerRules.Refuse(request, votes.Promised) is not { } flaw)
         {
             return null;
         }
@@ -38,22 +42,24 @@ internal sealed class RequestValidator(
         return Reject(flaw);
     }
 
-    // The promise may be true, of a node that a forged message led there when it still took any: it cannot go back, so the others must follow it, or it
-    // could change nothing any more. The ballot's owner says so itself, where the cluster knows it to be.
+    // The ballot may be genuine, if a forged message raised its owner's promise before ballots were validated. A promise cannot
+    // be lowered, so the other nodes must catch up, or that node could never change the register again. The owner confirms its
+    // promise itself, at the address that the cluster knows.
     private async Task FollowAsync(NodeId owner, string clusterId)
     {
         try
         {
             var seat = peers.Acceptors.FirstOrDefault(peer => peer.Node == owner);
             if ((seat.Address ?? peers.ReportedAddressOf(owner)) is { } address && owner != peers.Self.Node
-                && await client.CallAsync(address, clusterId, new PrepareRequest(new Ballot(0, peers.Self.Node)), stopping, owner) is RefusedReply refused)
+                && await client.CallAsync(address, clusterId, new PrepareRequest(new Ballot(0, peers.Self.Node)), stopping, owner)
+                    is RefusedReply refused)
             {
                 await acceptor.CatchUpAsync(refused.Promised, stopping);
             }
         }
         catch (Exception exception)
         {
-            // It asks again, and so will this node.
+            // The owner retries its request, which triggers another attempt.
             logger.ConnectionClosed(exception.Message);
         }
         finally

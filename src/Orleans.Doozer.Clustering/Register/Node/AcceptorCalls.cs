@@ -3,19 +3,18 @@ using Orleans.Doozer.Consensus;
 
 namespace Orleans.Doozer.Clustering;
 
-/// <summary>Asks the register's acceptors, this node's own among them.</summary>
-/// <param name="peers">Where they are.</param>
-/// <param name="acceptor">The own one.</param>
-/// <param name="client">The way to the others.</param>
-/// <param name="timeout">How long a round may wait for its majority.</param>
-/// <param name="time">The clock.</param>
-/// <param name="stopping">Cancelled when the node ends.</param>
+/// <summary>
+/// Sends requests to the register's acceptors, including the local one. Each round waits for its majority for at most
+/// <paramref name="timeout"/>.
+/// </summary>
 internal sealed class AcceptorCalls(
-    KnownPeers peers, DurableAcceptor acceptor, RegisterClient client, TimeSpan timeout, TimeProvider time, CancellationToken stopping)
+    KnownPeers peers, DurableAcceptor acceptor, RegisterClient client, TimeSpan timeout, TimeProvider time,
+    CancellationToken stopping)
 {
-    /// <summary>Carries out the steps of a proposer or a reader until one ends its attempt.</summary>
+    /// <summary>Executes the steps of a proposer or a reader until its attempt completes.</summary>
     public async Task<RegisterStep> RunAsync(
-        RegisterStep step, Func<NodeId, RegisterReply, RegisterStep> receive, Problems problems, CancellationToken cancellationToken)
+        RegisterStep step, Func<NodeId, RegisterReply, RegisterStep> receive, Problems problems,
+        CancellationToken cancellationToken)
     {
         while (step is SendStep send)
         {
@@ -36,7 +35,7 @@ internal sealed class AcceptorCalls(
             }
             catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
             {
-                // Stuck, as said above.
+                // The round timed out, so the StuckStep assigned above is the result.
             }
         }
 
@@ -44,8 +43,8 @@ internal sealed class AcceptorCalls(
     }
 
     /// <summary>
-    /// One acceptor's answer, or null; the reason is then among the problems. Runs to its own end: a round that has its majority does not
-    /// wait for the slowest, and does not cut its connection either.
+    /// Calls one acceptor. On failure, the reply is null and the reason is added to <paramref name="problems"/>. The call
+    /// outlives its round: a round that has a majority neither waits for the slowest acceptor nor closes its connection.
     /// </summary>
     public async Task<(NodeId From, RegisterReply? Reply)> AskAsync(RegisterPeer peer, RegisterRequest request, Problems problems)
     {
@@ -81,7 +80,7 @@ internal sealed class AcceptorCalls(
         }
         catch (Exception exception)
         {
-            // The network, or the own disk, which the log tells of too: no answer leaves.
+            // The network or the local disk failed, so there is no reply. A disk failure has already been logged.
             problems[address] = exception.Message;
             peers.NotAt(peer, address);
         }
@@ -90,7 +89,7 @@ internal sealed class AcceptorCalls(
     }
 }
 
-/// <summary>Why nodes did not answer, by address.</summary>
+/// <summary>The reasons why nodes did not answer, by address.</summary>
 internal sealed class Problems() : ConcurrentDictionary<string, string>(StringComparer.Ordinal)
 {
     public override string ToString() =>

@@ -4,14 +4,14 @@ using Orleans.Doozer.Consensus;
 
 namespace Orleans.Doozer.Clustering;
 
-/// <summary>The node's acceptor with its disk: decides about one request at a time, saves the votes, then answers.</summary>
+/// <summary>The node's acceptor. It handles one request at a time, and persists its votes before it replies.</summary>
 [SuppressMessage("Design", "CA1001", Justification = "A vote may outlive the node; the semaphore holds nothing but memory.")]
 internal sealed class DurableAcceptor(NodeId self, IRegisterStorage storage, ILogger logger)
 {
     private readonly SemaphoreSlim _turn = new(1);
     private volatile RegisterVotes _votes = RegisterVotes.Empty(self);
 
-    /// <summary>The votes as they are on disk.</summary>
+    /// <summary>Gets the persisted votes.</summary>
     public RegisterVotes Votes => _votes;
 
     public void Load() => _votes = Repair(storage.Load() ?? _votes);
@@ -39,20 +39,23 @@ internal sealed class DurableAcceptor(NodeId self, IRegisterStorage storage, ILo
         return reply;
     }
 
-    /// <summary>Promises what another node has promised already: it may have come there by a ballot that nobody asked for here.</summary>
+    /// <summary>Raises the promise to that of another node, which may have promised a ballot that this node never saw.</summary>
     public Task CatchUpAsync(Ballot promised, CancellationToken cancellationToken) => ChangeAsync(
-        votes => promised > votes.Promised && promised.CanBeToldAfter(votes.Promised) ? votes with { Promised = promised } : votes, cancellationToken);
+        votes => promised > votes.Promised && promised.CanBeToldAfter(votes.Promised)
+            ? votes with { Promised = promised }
+            : votes,
+        cancellationToken);
 
-    /// <summary>Saves what <paramref name="change"/> makes of the votes; nothing when it returns them as they are.</summary>
+    /// <summary>Applies <paramref name="change"/> to the votes and saves the result, unless it is the same instance.</summary>
     public async Task ChangeAsync(Func<RegisterVotes, RegisterVotes> change, CancellationToken cancellationToken)
     {
         await _turn.WaitAsync(cancellationToken);
 
-        // On a full disk the save waits until there is room: whoever stops must not wait with it.
+        // On a full disk the save blocks until space is freed. A caller that is stopping must not wait for that.
         await SaveAsync(change).WaitAsync(cancellationToken);
     }
 
-    // Has the turn, and gives it back.
+    // The caller holds the semaphore, and this method releases it.
     private async Task SaveAsync(Func<RegisterVotes, RegisterVotes> change)
     {
         try
@@ -60,7 +63,7 @@ internal sealed class DurableAcceptor(NodeId self, IRegisterStorage storage, ILo
             var votes = change(_votes);
             if (!ReferenceEquals(votes, _votes))
             {
-                // Saved whole or not at all from here: a caller that goes away must not tear the write.
+                // The save is not cancelable, because a caller that cancels must not cause a partial write.
                 await storage.SaveAsync(votes, CancellationToken.None);
                 _votes = votes;
             }
@@ -71,12 +74,17 @@ internal sealed class DurableAcceptor(NodeId self, IRegisterStorage storage, ILo
         }
     }
 
-    // An earlier version took whatever it was sent. With a row that Orleans cannot read in the table no silo could start any more. All acceptors leave
-    // out the same rows, so they hold one value still.
+    // An earlier version stored rows without validating them, and one row that Orleans cannot read prevents every silo from
+    // starting. All acceptors drop the same rows, so they still hold the same value.
     [return: NotNullIfNotNull(nameof(votes))]
-    public static RegisterVotes? Repair(RegisterVotes? votes) =>
-        votes?.Accepted is { } state && state.Rows.Values.Where(row => !PeerRules.IsRow(row)).Select(row =>
-            row.Silo).ToList() is { Count: > 0 } unreadable
-            ? votes with { Accepted = state with { Rows = state.Rows.RemoveRange(unreadable) } }
-            : votes;
+    public static RegisterVotes? Repair(RegisterVotes? votes)
+    {
+        if (votes?.Accepted is not { } state)
+        {
+            return votes;
+        }
+
+        var unreadable = state.Rows.Values.Where(row => !PeerRules.IsRow(row)).Select(row => row.Silo).ToList();
+        return unreadable.Count > 0 ? votes with { Accepted = state with { Rows = state.Rows.RemoveRange(unreadable) } } : votes;
+    }
 }

@@ -4,24 +4,24 @@ using Orleans.Doozer.Consensus;
 namespace Orleans.Doozer.Clustering;
 
 /// <summary>
-/// Signs of life of silos, beside the register: in the memories of a majority of its acceptors, so that a reader meets the newest one
-/// and none costs a ballot or a sync. Losing them makes silos look silent until their next one, which only makes others probe them.
+/// Keeps silo heartbeats in the memory of a majority of the acceptors, outside the register. A reader therefore sees the newest
+/// one, and a heartbeat costs no ballot or fsync. If they are lost, a silo looks unresponsive until its next heartbeat, which
+/// only causes other silos to probe it.
 /// </summary>
-/// <param name="peers">Who keeps the register.</param>
-/// <param name="acceptor">Knows which silos there are.</param>
-/// <param name="calls">The way to the others.</param>
-/// <param name="time">The clock.</param>
 internal sealed class Heartbeats(KnownPeers peers, DurableAcceptor acceptor, AcceptorCalls calls, TimeProvider time)
 {
     private const int Limit = 4096;
 
-    // Clocks differ. But a sign of the far future would be the newest one for ever, and its silo never silent: it is kept as one of tomorrow.
+    // A heartbeat far in the future would stay the newest and keep its silo looking alive, so timestamps are capped.
     private static readonly TimeSpan MaxClockSkew = TimeSpan.FromDays(1);
     private readonly Dictionary<string, long> _newest = new(StringComparer.Ordinal);
 
-    /// <summary>Notes signs of life at a majority, and gathers the newest ones that it knows.</summary>
-    /// <returns>Whether there was a majority.</returns>
-    public async Task<bool> ExchangeAsync(ImmutableArray<SiloTime> heartbeats, Dictionary<string, long> newest, CancellationToken cancellationToken)
+    /// <summary>
+    /// Records heartbeats at a majority, and merges the newest ones that it knows into <paramref name="newest"/>.
+    /// </summary>
+    /// <returns>Whether a majority answered.</returns>
+    public async Task<bool> ExchangeAsync(
+        ImmutableArray<SiloTime> heartbeats, Dictionary<string, long> newest, CancellationToken cancellationToken)
     {
         if (peers.Acceptors is not { IsEmpty: false } acceptors)
         {
@@ -48,7 +48,7 @@ internal sealed class Heartbeats(KnownPeers peers, DurableAcceptor acceptor, Acc
         return false;
     }
 
-    /// <summary>What this node answers: it notes the signs, and returns all that it knows.</summary>
+    /// <summary>Records heartbeats on this node, and returns all that it knows.</summary>
     public AliveReply Answer(ImmutableArray<SiloTime> heartbeats)
     {
         lock (_newest)
@@ -64,10 +64,12 @@ internal sealed class Heartbeats(KnownPeers peers, DurableAcceptor acceptor, Acc
         }
     }
 
-    // A list that only grew would in the end not fit into a frame. What is in no row of the table goes first, whoever makes silos up; then old generations.
+    // An unbounded list would outgrow a frame. Silos without a row in the table are evicted first, then the oldest heartbeats.
     private void Shorten(ImmutableSortedDictionary<string, MembershipRow>? rows)
     {
-        foreach (var (silo, _) in _newest.OrderBy(heartbeat => rows?.ContainsKey(heartbeat.Key) == true).ThenBy(heartbeat => heartbeat.Value).Take(_newest.Count - Limit).ToList())
+        var evicted = _newest.OrderBy(heartbeat => rows?.ContainsKey(heartbeat.Key) == true)
+            .ThenBy(heartbeat => heartbeat.Value).Take(_newest.Count - Limit).ToList();
+        foreach (var (silo, _) in evicted)
         {
             _newest.Remove(silo);
         }

@@ -5,26 +5,26 @@ using Orleans.Doozer.Consensus;
 namespace Orleans.Doozer.Clustering;
 
 /// <summary>
-/// Who keeps the register, and where nodes are, as far as this node knows. Hints whom to ask, never a reason to count a vote: the
-/// register's value itself names its acceptors, and a vote names its node.
+/// This node's view of the acceptors and of node addresses. These are only routing hints and never affect which votes count: the
+/// register's value names its acceptors, and each vote names its node.
 /// </summary>
 internal sealed class KnownPeers(NodeId self, TimeProvider? time = null)
 {
     private const int AddressLimit = 256;
 
-    // Then an acceptor is looked for at its own address again, whoever answers elsewhere in its name.
+    // After this time an acceptor is tried at its registered address again, even if it answers at another one.
     private static readonly TimeSpan Absence = TimeSpan.FromSeconds(3);
     private readonly TimeProvider _time = time ?? TimeProvider.System;
     private readonly ConcurrentDictionary<NodeId, string> _moved = new();
     private readonly ConcurrentDictionary<NodeId, long> _absent = new();
     private volatile Tuple<long, ImmutableArray<RegisterPeer>> _acceptors = Tuple.Create(0L, ImmutableArray<RegisterPeer>.Empty);
 
-    /// <summary>This node; its address is empty until it listens.</summary>
+    /// <summary>Gets or sets this node. Its address is empty until it listens.</summary>
     public RegisterPeer Self { get; set; } = new(self, "");
 
     public ImmutableArray<RegisterPeer> Acceptors => _acceptors.Item2;
 
-    /// <summary>Counts changes of the acceptors.</summary>
+    /// <summary>Gets the number of changes of the acceptor set.</summary>
     public long Version => _acceptors.Item1;
 
     public void Learn(long version, ImmutableArray<RegisterPeer> acceptors)
@@ -36,8 +36,8 @@ internal sealed class KnownPeers(NodeId self, TimeProvider? time = null)
     }
 
     /// <summary>
-    /// Notes from where a node greeted. The addresses in the register can be corrected only by a majority, which nodes that all moved at
-    /// once could not form.
+    /// Records the address that a node reported in a hello. Correcting the addresses in the register takes a majority, which
+    /// could not form otherwise if all nodes moved at once.
     /// </summary>
     public void NoteAddress(NodeId node, string address)
     {
@@ -49,21 +49,22 @@ internal sealed class KnownPeers(NodeId self, TimeProvider? time = null)
     }
 
     /// <summary>
-    /// Where to ask an acceptor: at the address in the register, which a majority confirmed. Anybody can greet in the name of another node and so take its
-    /// vote; what was greeted counts only when so many acceptors are not where the register says that no majority is left to correct it.
+    /// Returns the address at which to call an acceptor, normally the one in the register, which a majority confirmed. A hello
+    /// can impersonate a node and capture its vote, so a reported address is used only when no majority is reachable at the
+    /// registered addresses.
     /// </summary>
     public string AddressOf(RegisterPeer peer) =>
         IsAbsent(peer.Node) && Acceptors.Count(acceptor => !IsAbsent(acceptor.Node)) <= Acceptors.Length / 2
             ? _moved.GetValueOrDefault(peer.Node, peer.Address)
             : peer.Address;
 
-    /// <summary>Where a node greeted from last; null when it never did.</summary>
+    /// <summary>Returns the address that a node reported last, or null if it has reported none.</summary>
     public string? ReportedAddressOf(NodeId node) => _moved.GetValueOrDefault(node);
 
-    /// <summary>From where others greeted.</summary>
+    /// <summary>Gets the addresses that other nodes reported.</summary>
     public IEnumerable<string> ReportedAddresses => _moved.Values;
 
-    /// <summary>The node is not at <paramref name="address"/>.</summary>
+    /// <summary>Records that the node could not be reached at <paramref name="address"/>.</summary>
     public void NotAt(RegisterPeer peer, string address)
     {
         if (address == peer.Address)

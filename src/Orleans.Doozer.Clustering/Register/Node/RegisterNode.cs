@@ -46,24 +46,24 @@ public sealed class RegisterNode : ISiloList, IAsyncDisposable
         _client.ForeignAnswer += _monitor.OnForeignAnswer;
     }
 
-    /// <summary>The node.</summary>
+    /// <summary>Gets the id of this node.</summary>
     public NodeId Self => _options.Self;
 
     /// <summary>Gets the credentials that authenticate members, or null without authentication.</summary>
     public ClusterIdentity? Identity => _options.Identity;
 
-    /// <summary>Where others reach this node's listener; empty before the start.</summary>
+    /// <summary>Gets the address at which peers reach this node. It is empty before the start.</summary>
     public string Address => _peers.Self.Address;
 
-    /// <summary>The cluster; empty before the node has joined one.</summary>
+    /// <summary>Gets the cluster id. It is empty until the node has joined a cluster.</summary>
     public string ClusterId => _acceptor.Votes.ClusterId;
 
-    /// <summary>The cluster's name.</summary>
+    /// <summary>Gets the cluster's name.</summary>
     public string ClusterName => _options.ClusterName;
 
     int ISiloList.Count => _options.Attach.Append(Address).Distinct(StringComparer.Ordinal).Count();
 
-    /// <summary>The register's acceptors as this node knows them.</summary>
+    /// <summary>Gets the register's acceptors as this node knows them.</summary>
     public IReadOnlyList<RegisterPeer> Acceptors => _peers.Acceptors;
 
     /// <summary>Gets a task that completes with the reason when an identity rule stops this node.</summary>
@@ -78,7 +78,8 @@ public sealed class RegisterNode : ISiloList, IAsyncDisposable
     /// Loads the votes, opens the listener and, on a node that joins, waits until the node it attaches to names the cluster.
     /// Does not wait for a majority.
     /// </summary>
-    /// <exception cref="RegisterConfigurationException">The votes, the options and the cluster do not fit together.</exception>
+    /// <exception cref="RegisterConfigurationException">The stored votes, the options and the cluster are
+    /// inconsistent.</exception>
     public async Task StartAsync(CancellationToken cancellationToken = default)
     {
         if (_options.Mistakes().FirstOrDefault() is { } mistake)
@@ -95,7 +96,8 @@ public sealed class RegisterNode : ISiloList, IAsyncDisposable
         if (bootstraps && string.IsNullOrEmpty(_options.ClusterId))
         {
             throw new RegisterConfigurationException(
-                "This node has no data and no Attach address, so it would bootstrap a cluster: give it a new ClusterId, or an address to attach to.");
+                "This node has no data and no Attach address, so it would bootstrap a cluster: give it a new ClusterId, "
+                + "or an address to attach to.");
         }
 
         try
@@ -105,22 +107,22 @@ public sealed class RegisterNode : ISiloList, IAsyncDisposable
         }
         catch
         {
-            // A start that failed must not keep the address from the next one.
+            // A failed start must release the listen address for the next attempt.
             await DisposeAsync();
             throw;
         }
     }
 
-    /// <summary>Reads the register; linearizable.</summary>
+    /// <summary>Performs a linearizable read of the register.</summary>
     /// <exception cref="RegisterUnavailableException">No majority answered in time.</exception>
     public async Task<RegisterState> ReadAsync(CancellationToken cancellationToken = default) =>
         (await _value.ReadAsync(cancellationToken)).State;
 
     /// <summary>
-    /// Changes the register: <paramref name="change"/> makes the next value from the decided one, or null to change nothing.
-    /// It must be pure, since it runs again when another change came first.
+    /// Changes the register. <paramref name="change"/> computes the next value from the decided one, or returns null to change
+    /// nothing. It must be pure, because it runs again after a concurrent change.
     /// </summary>
-    /// <returns>The decided value, and whether the change is in it.</returns>
+    /// <returns>The decided value, and whether it includes the change.</returns>
     /// <exception cref="RegisterUnavailableException">No majority answered in time; the change may have happened.</exception>
     public async Task<(RegisterState State, bool Changed)> UpdateAsync(
         Func<RegisterState, RegisterState?> change, CancellationToken cancellationToken = default)
@@ -129,28 +131,32 @@ public sealed class RegisterNode : ISiloList, IAsyncDisposable
         return (done.State, done.Changed);
     }
 
-    /// <summary>Adds an acceptor, or corrects its address. It must answer at <paramref name="address"/> as a node of this cluster.</summary>
-    /// <exception cref="RegisterUnavailableException">It does not answer, or no majority does.</exception>
+    /// <summary>
+    /// Adds an acceptor, or corrects its address. The node must answer at <paramref name="address"/> as a member of this cluster.
+    /// </summary>
+    /// <exception cref="RegisterUnavailableException">The node, or a majority, did not answer.</exception>
     public async Task AddAcceptorAsync(NodeId node, string address, CancellationToken cancellationToken = default)
     {
         var peer = new RegisterPeer(node, address);
         if (!Acceptors.Contains(peer) || !(await ReadAsync(cancellationToken)).Acceptors.Contains(peer))
         {
-            // An acceptor that cannot answer counts in the majority all the same, so a wrong address could stop the register.
+            // An unreachable acceptor still counts toward the quorum size, so a wrong address could make the register
+            // unavailable.
             await _finder.RequireAnswerAsync(peer, cancellationToken);
             await UpdateAsync(state => AcceptorChanges.Add(state, peer), cancellationToken);
         }
     }
 
-    /// <summary>Removes an acceptor; nothing happens when it is none.</summary>
-    /// <exception cref="InvalidOperationException">It is the last one.</exception>
+    /// <summary>Removes an acceptor. Does nothing if the node is not an acceptor.</summary>
+    /// <exception cref="InvalidOperationException">The node is the last acceptor.</exception>
     /// <exception cref="RegisterUnavailableException">No majority answered in time.</exception>
     public async Task RemoveAcceptorAsync(NodeId node, CancellationToken cancellationToken = default)
     {
         var (state, _) = await UpdateAsync(state => AcceptorChanges.Drop(state, node), cancellationToken);
         if (state.Acceptors.Any(peer => peer.Node == node))
         {
-            throw new InvalidOperationException($"{node} is the register's last acceptor; without it the membership table would be lost.");
+            throw new InvalidOperationException(
+                $"{node} is the register's last acceptor; without it the membership table would be lost.");
         }
     }
 
@@ -168,14 +174,18 @@ public sealed class RegisterNode : ISiloList, IAsyncDisposable
         }
 
         var state = await ReadAsync(cancellationToken);
-        if (state.Acceptors is [var only] && acceptors.Where(peer => peer.Node != only.Node).Take(2).ToList() is { Count: 2 } two && acceptors.Count > 2)
+        if (state.Acceptors is [var only]
+            && acceptors.Where(peer => peer.Node != only.Node).Take(2).ToList() is { Count: 2 } two
+            && acceptors.Count > 2)
         {
             var joining = two.ConvertAll(peer => new RegisterPeer(peer.Node, peer.Address));
             await Task.WhenAll(joining.Select(peer => _finder.RequireAnswerAsync(peer, cancellationToken)));
-            (state, _) = await UpdateAsync(now => now.Acceptors.Length == 1 ? AcceptorChanges.Join(now, joining, wanted: 3) : null, cancellationToken);
+            (state, _) = await UpdateAsync(
+                now => now.Acceptors.Length == 1 ? AcceptorChanges.Join(now, joining, wanted: 3) : null, cancellationToken);
         }
 
-        foreach (var (node, address) in acceptors.Where(peer => !state.Acceptors.Contains(new RegisterPeer(peer.Node, peer.Address))))
+        var missing = acceptors.Where(peer => !state.Acceptors.Contains(new RegisterPeer(peer.Node, peer.Address)));
+        foreach (var (node, address) in missing)
         {
             await AddAcceptorAsync(node, address, cancellationToken);
         }
@@ -205,8 +215,12 @@ public sealed class RegisterNode : ISiloList, IAsyncDisposable
         return alive;
     }
 
-    /// <summary>Which nodes of this cluster answer now, by address: those that this node was given, the acceptors, and whoever greeted it.</summary>
-    internal Task<IReadOnlyDictionary<string, NodeId>> ProbeMembersAsync(CancellationToken cancellationToken) => _finder.ProbeMembersAsync(cancellationToken);
+    /// <summary>
+    /// Probes the configured addresses, the acceptors and the senders of hellos. Returns the members of this cluster that answer,
+    /// by address.
+    /// </summary>
+    internal Task<IReadOnlyDictionary<string, NodeId>> ProbeMembersAsync(CancellationToken cancellationToken) =>
+        _finder.ProbeMembersAsync(cancellationToken);
 
     /// <summary>Applies the identity rules once, at the addresses where no member of this cluster is connected.</summary>
     internal Task CheckIdentityAsync(CancellationToken cancellationToken) =>
@@ -253,32 +267,42 @@ public sealed class RegisterNode : ISiloList, IAsyncDisposable
     /// <summary>Gets what this node waits for before it has a cluster or may start in it, or null.</summary>
     internal string? WaitsForCluster => ClusterId.Length == 0 ? _finder.Waits : _monitor.Waits;
 
-    /// <summary>Whether an acceptor did not answer when it was called last. That is known without a majority too.</summary>
-    internal bool IsSilent(NodeId node) => node != Self && Acceptors.Any(peer => peer.Node == node && !_client.HasMemberAt(_peers.AddressOf(peer), ClusterId));
+    /// <summary>Returns whether an acceptor failed to answer its last call. This needs no majority.</summary>
+    internal bool IsSilent(NodeId node) =>
+        node != Self && Acceptors.Any(peer => peer.Node == node && !_client.HasMemberAt(_peers.AddressOf(peer), ClusterId));
 
-    /// <summary>Why the node that others call by this name runs, and does not let this one in; null when that is not known.</summary>
-    internal string? WhyRefused(string name) => _client.Refusals.FirstOrDefault(refusal => _options.NameOf(refusal.Key) == name).Value;
+    /// <summary>
+    /// Returns why the node with this display name rejects this node's credentials, or null if it is not known to.
+    /// </summary>
+    internal string? WhyRefused(string name) =>
+        _client.Refusals.FirstOrDefault(refusal => _options.NameOf(refusal.Key) == name).Value;
 
-    /// <summary>The id of another cluster whose node runs where others look for this name; null when none is known.</summary>
-    internal string? OtherClusterAt(string name) => _client.ForeignClusters.FirstOrDefault(foreign => _options.NameOf(foreign.Key) == name).Value;
+    /// <summary>Returns the id of the foreign cluster whose node answers under this display name, or null.</summary>
+    internal string? OtherClusterAt(string name) =>
+        _client.ForeignClusters.FirstOrDefault(foreign => _options.NameOf(foreign.Key) == name).Value;
 
-    /// <summary>Looks where the acceptors are: a register that lacks a majority of them cannot tell it.</summary>
+    /// <summary>Probes the acceptors directly, because the register cannot be read without a majority of them.</summary>
     internal async Task<AcceptorSurvey> CountAcceptorsAsync(CancellationToken cancellationToken)
     {
-        var found = new Dictionary<string, NodeId>(await ProbeMembersAsync(cancellationToken), StringComparer.Ordinal) { [Address] = Self };
+        var found = new Dictionary<string, NodeId>(await ProbeMembersAsync(cancellationToken), StringComparer.Ordinal)
+        {
+            [Address] = Self,
+        };
         var all = Acceptors;
         var here = all.Where(peer => found.ContainsValue(peer.Node)).ToList();
-        var replaced = all.Except(here).Where(peer => found.TryGetValue(peer.Address, out var other) && all.All(known => known.Node != other)).ToList();
+        var replaced = all.Except(here)
+            .Where(peer => found.TryGetValue(peer.Address, out var other) && all.All(known => known.Node != other)).ToList();
 
-        // A node that has moved is named where it is: the register learns that only from a majority.
-        return new(Names(here.Select(peer => peer with { Address = found.First(place => place.Value == peer.Node).Key })), Names(replaced), Names(all.Except(here).Except(replaced)));
+        // A node that has moved is listed at its current address, which the register cannot record without a majority.
+        var located = here.Select(peer => peer with { Address = found.First(entry => entry.Value == peer.Node).Key });
+        return new(Names(located), Names(replaced), Names(all.Except(here).Except(replaced)));
 
         List<string> Names(IEnumerable<RegisterPeer> peers) => [.. peers.Select(peer => _options.NameOf(peer.Address))];
     }
 
     /// <summary>
-    /// Gives this node's place among the acceptors to another one, if there is any, and takes none again. Only for a node that keeps its votes in memory: one
-    /// that comes back with them is still an acceptor.
+    /// Leaves the acceptor set permanently, and adds another node instead if there is one. Use it only for a node that keeps its
+    /// votes in memory. A node that restarts with its votes remains an acceptor.
     /// </summary>
     /// <exception cref="RegisterUnavailableException">No majority answered in time.</exception>
     internal async Task LeaveAsync(CancellationToken cancellationToken)
@@ -289,10 +313,12 @@ public sealed class RegisterNode : ISiloList, IAsyncDisposable
             return;
         }
 
-        var others = (await ProbeMembersAsync(cancellationToken)).Where(other => Acceptors.All(peer => peer.Node != other.Value)).ToList();
+        var others = (await ProbeMembersAsync(cancellationToken))
+            .Where(other => Acceptors.All(peer => peer.Node != other.Value)).ToList();
         if (others.Count > 0)
         {
-            await UpdateAsync(state => AcceptorChanges.Add(state, new RegisterPeer(others[0].Value, others[0].Key)), cancellationToken);
+            var successor = new RegisterPeer(others[0].Value, others[0].Key);
+            await UpdateAsync(state => AcceptorChanges.Add(state, successor), cancellationToken);
         }
 
         await UpdateAsync(state => AcceptorChanges.Drop(state, Self), cancellationToken);
@@ -316,7 +342,8 @@ public sealed class RegisterNode : ISiloList, IAsyncDisposable
 
         _client.Dispose();
 
-        // Waits for a vote that is being saved: the next process on this storage must find it whole. A disk that is full would never be done.
+        // A save in progress must finish, so that the next process on this storage finds it complete. The wait is bounded,
+        // because a save on a full disk may never finish.
         using var timeout = new CancellationTokenSource(_options.CallTimeout);
         await _acceptor.ChangeAsync(votes => votes, timeout.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
@@ -351,7 +378,8 @@ public sealed class RegisterNode : ISiloList, IAsyncDisposable
         }
         catch (SocketException exception)
         {
-            throw new RegisterConfigurationException($"The membership register cannot listen at {_options.ListenEndpoint}: {exception.Message}.");
+            throw new RegisterConfigurationException(
+                $"The membership register cannot listen at {_options.ListenEndpoint}: {exception.Message}.");
         }
 
         _peers.Self = new RegisterPeer(Self, _options.AdvertisedAddress ?? _listener.LocalEndpoint.ToString());
@@ -387,11 +415,12 @@ public sealed class RegisterNode : ISiloList, IAsyncDisposable
         return new WelcomeReply(ClusterId, ClusterName, Self, _peers.Version, acceptors, _finder.Instance);
     }
 
-    private async Task<RegisterReply> HandleAsync(string clusterId, NodeId to, RegisterRequest request, CancellationToken cancellationToken)
+    private async Task<RegisterReply> HandleAsync(
+        string clusterId, NodeId to, RegisterRequest request, CancellationToken cancellationToken)
     {
         if (ClusterId.Length > 0 && clusterId.Length > 0 && clusterId != ClusterId)
         {
-            // Whatever a member of a predecessor asks, the answer tells it of the recovery.
+            // Every request from a predecessor cluster gets a welcome, which informs the sender of the recovery.
             if (ClusterIncarnation.Succeeds(ClusterId, clusterId))
             {
                 return CreateWelcome();
@@ -403,7 +432,7 @@ public sealed class RegisterNode : ISiloList, IAsyncDisposable
             }
         }
 
-        // Addresses change hands. A vote given for another node would be counted as that one's, beside one's own.
+        // Addresses get reused. If this node answered a request meant for another node, its vote would be counted twice.
         if (!to.IsNone && to != Self)
         {
             if (ClusterId.Length == 0 && clusterId.Length > 0)
@@ -421,7 +450,7 @@ public sealed class RegisterNode : ISiloList, IAsyncDisposable
 
         switch (request)
         {
-            // Another one that leaves would give its place to this one.
+            // Otherwise another leaving acceptor could choose this node as its replacement.
             case HelloRequest when _isLeaving:
                 return new RejectedReply($"node {Self} is stopping");
             case HelloRequest hello:
@@ -444,12 +473,12 @@ public sealed class RegisterNode : ISiloList, IAsyncDisposable
 
                 return CreateWelcome();
 
-            // A reader that counts no votes may leave the cluster open: it attaches to whatever answers at the address it was given.
+            // A client may omit the cluster id, and then reads from the cluster that answers at the address it was given.
             case HeartbeatRequest or ReadRequest when ClusterId.Length == 0 || (clusterId.Length > 0 && clusterId != ClusterId):
                 var own = ClusterId.Length == 0 ? "none yet" : ClusterId;
                 return new RejectedReply($"node {Self} belongs to cluster {own}, not to cluster {clusterId}");
             case HeartbeatRequest heartbeat:
-                // Who names no cluster only looks.
+                // A caller without a cluster id may read heartbeats but not record them.
                 return _heartbeats.Answer(clusterId.Length > 0 ? heartbeat.Alive : []);
 
             case ReadRequest when !_monitor.ReportsQuorum:
@@ -464,8 +493,8 @@ public sealed class RegisterNode : ISiloList, IAsyncDisposable
     }
 }
 
-/// <summary>Where the register's acceptors are.</summary>
-/// <param name="Here">Addresses of those that answer.</param>
-/// <param name="Replaced">Addresses at which another node of the cluster answers: the disk there is a new one.</param>
-/// <param name="Silent">Addresses of all others.</param>
+/// <summary>The reachability of the register's acceptors.</summary>
+/// <param name="Here">The addresses of the acceptors that answer.</param>
+/// <param name="Replaced">The addresses at which another member answers, because the disk was replaced.</param>
+/// <param name="Silent">The addresses of the remaining acceptors.</param>
 internal sealed record AcceptorSurvey(IReadOnlyList<string> Here, IReadOnlyList<string> Replaced, IReadOnlyList<string> Silent);

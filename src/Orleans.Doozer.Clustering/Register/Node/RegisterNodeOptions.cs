@@ -7,7 +7,7 @@ namespace Orleans.Doozer.Clustering;
 /// <summary>Configures a <see cref="RegisterNode"/>.</summary>
 public class RegisterNodeOptions
 {
-    /// <summary>The node's identity.</summary>
+    /// <summary>Gets or sets the id of this node.</summary>
     public NodeId Self { get; set; }
 
     /// <summary>
@@ -16,7 +16,7 @@ public class RegisterNodeOptions
     /// </summary>
     public string? ClusterId { get; set; }
 
-    /// <summary>The cluster's name, which must be the same on all its nodes.</summary>
+    /// <summary>Gets or sets the cluster's name, which must be the same on all its nodes.</summary>
     public string ClusterName { get; set; } = "local";
 
     /// <summary>Gets or sets the listen endpoint. Port 0 selects a free port.</summary>
@@ -93,9 +93,11 @@ public class RegisterNodeOptions
         {
             yield return "ListenEndpoint is not set: the membership register needs an address of its own to listen at.";
         }
-        else if (AdvertisedAddress is null && (ListenEndpoint.Address.Equals(IPAddress.Any) || ListenEndpoint.Address.Equals(IPAddress.IPv6Any)))
+        else if (AdvertisedAddress is null
+            && (ListenEndpoint.Address.Equals(IPAddress.Any) || ListenEndpoint.Address.Equals(IPAddress.IPv6Any)))
         {
-            yield return $"ListenEndpoint {ListenEndpoint} is a wildcard address: set AdvertisedAddress to the one that others can reach.";
+            yield return $"ListenEndpoint {ListenEndpoint} is a wildcard address: "
+                + "set AdvertisedAddress to the one that others can reach.";
         }
 
         if (AdvertisedAddress is not null && !RegisterAddress.TryParse(AdvertisedAddress, out _, out _))

@@ -3,7 +3,7 @@ using System.Security.Cryptography;
 
 namespace Orleans.Doozer.Clustering;
 
-/// <summary>The register's value as this node reads and changes it: tries again until it is decided or the time is up.</summary>
+/// <summary>Reads and changes the register's value, retrying until it is decided or the timeout expires.</summary>
 [SuppressMessage("Design", "CA1001", Justification = "A call may outlive the node; the semaphore holds nothing but memory.")]
 internal sealed class ReplicatedValue(
     KnownPeers peers, DurableAcceptor acceptor, AcceptorCalls calls, ClusterFinder finder, TimeSpan timeout, TimeProvider time,
@@ -37,7 +37,7 @@ internal sealed class ReplicatedValue(
 
     private static long NewMark() => BitConverter.ToInt64(RandomNumberGenerator.GetBytes(8));
 
-    // One proposal at a time from one node: two at once would only outbid each other.
+    // A node runs one proposal at a time, because two concurrent ones would only preempt each other.
     private async Task<RegisterStep> ProposeAsync(
         Func<RegisterState, RegisterState?> change, long mark, Problems problems, CancellationToken cancellationToken)
     {
@@ -53,7 +53,8 @@ internal sealed class ReplicatedValue(
         }
     }
 
-    private async Task<DoneStep> RetryAsync(Func<Problems, CancellationToken, Task<RegisterStep>> attempt, CancellationToken cancellationToken)
+    private async Task<DoneStep> RetryAsync(
+        Func<Problems, CancellationToken, Task<RegisterStep>> attempt, CancellationToken cancellationToken)
     {
         using var deadline = new CancellationTokenSource(timeout, time);
         using var linked = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, stopping, deadline.Token);
@@ -72,7 +73,7 @@ internal sealed class ReplicatedValue(
                         break;
                 }
 
-                // Two proposers that wait equally long meet again for ever.
+                // The backoff is randomized, because two proposers with equal delays would collide forever.
                 var most = BackoffStep * Math.Min(tries, 8);
                 await Task.Delay(most * RandomNumberGenerator.GetInt32(25, 100) / 100, time, linked.Token);
                 if (peers.Acceptors.IsEmpty || tries % 2 == 0)
@@ -85,13 +86,14 @@ internal sealed class ReplicatedValue(
         {
             var known = peers.Acceptors;
             var waits = known.IsEmpty ? "No acceptor is known."
-                : $"It needs {(known.Length / 2) + 1} of its {known.Length} acceptors ({string.Join(", ", known.Select(peer => peer.Address))}).";
+                : $"It needs {(known.Length / 2) + 1} of its {known.Length} acceptors "
+                    + $"({string.Join(", ", known.Select(peer => peer.Address))}).";
             throw new RegisterUnavailableException(
                 $"The membership register did not answer within {timeout.TotalSeconds:0.#} s. {waits} {problems}");
         }
     }
 
-    // Where the acceptors are outlives a restart also on a node that does not vote, which may know nobody else to ask.
+    // A non-voting node also persists the acceptor addresses, because after a restart it may know no other peers.
     private async Task RememberAsync(RegisterState state, CancellationToken cancellationToken)
     {
         _lastDecided = state;

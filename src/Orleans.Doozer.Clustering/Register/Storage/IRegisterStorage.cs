@@ -4,10 +4,10 @@ namespace Orleans.Doozer.Clustering;
 public interface IRegisterStorage
 {
     /// <summary>Loads the most recently saved votes, or null if there are none.</summary>
-    /// <exception cref="InvalidDataException">The bytes are damaged: the node must stop, never guess.</exception>
+    /// <exception cref="InvalidDataException">The stored votes are corrupt. The node must stop.</exception>
     RegisterVotes? Load();
 
-    /// <summary>Saves the votes; durable when it returns. One call at a time.</summary>
+    /// <summary>Saves the votes, which are durable when the task completes. Calls never overlap.</summary>
     Task SaveAsync(RegisterVotes votes, CancellationToken cancellationToken);
 }
 

@@ -3,20 +3,20 @@ using System.Text.Json;
 
 namespace Orleans.Doozer.Clustering;
 
-/// <summary>Votes as bytes, for whatever storage keeps them: a version, the votes as JSON, and a checksum over both.</summary>
+/// <summary>Encodes votes for storage: a version byte, the votes as JSON, and a checksum over both.</summary>
 public static class RegisterVotesCodec
 {
     private const byte Version = 2;
 
-    /// <summary>The bytes of <paramref name="votes"/>.</summary>
+    /// <summary>Encodes <paramref name="votes"/> in the current version.</summary>
     public static byte[] Encode(RegisterVotes votes)
     {
         byte[] body = [Version, .. JsonSerializer.SerializeToUtf8Bytes(votes, RegisterJson.Default.RegisterVotes)];
         return [.. body, .. SHA256.HashData(body)];
     }
 
-    /// <summary>The votes in <paramref name="bytes"/>.</summary>
-    /// <exception cref="InvalidDataException">They are damaged or of another version: the node must stop, never guess.</exception>
+    /// <summary>Decodes the votes in <paramref name="bytes"/>.</summary>
+    /// <exception cref="InvalidDataException">The data is corrupt or has an unsupported version. The node must stop.</exception>
     public static RegisterVotes Decode(ReadOnlySpan<byte> bytes)
     {
         if (bytes is [RegisterVotesVersion1.Version, ..])

@@ -26,7 +26,8 @@ public sealed class SqliteRegisterStorage : IRegisterStorage, IDisposable
     public NodeId Node { get; }
 
     /// <summary>Opens a directory, or creates it with a new node id.</summary>
-    /// <exception cref="RegisterConfigurationException">It cannot be used; the message says why, and the remedy.</exception>
+    /// <exception cref="RegisterConfigurationException">The directory is unusable. The message gives cause and
+    /// remedy.</exception>
     public static SqliteRegisterStorage Open(string directory)
     {
         ArgumentException.ThrowIfNullOrWhiteSpace(directory);
@@ -62,7 +63,7 @@ public sealed class SqliteRegisterStorage : IRegisterStorage, IDisposable
     /// <inheritdoc/>
     public Task SaveAsync(RegisterVotes votes, CancellationToken cancellationToken)
     {
-        // Off the caller's thread: a disk may take its time. The node saves one at a time.
+        // The write blocks on the disk, so it runs off the caller's thread. The node never overlaps saves.
         var bytes = RegisterVotesCodec.Encode(votes);
         return Task.Run(() => Put(_connection, VotesKey, bytes), CancellationToken.None);
     }
@@ -72,17 +73,19 @@ public sealed class SqliteRegisterStorage : IRegisterStorage, IDisposable
 
     private static SqliteConnection Connect(string file)
     {
-        // No pool: what is closed is closed, and the next process may open it.
+        // Pooling is off so that disposing the connection releases the file for the next process.
         var text = new SqliteConnectionStringBuilder { DataSource = file, Pooling = false, DefaultTimeout = 1 };
         var connection = new SqliteConnection(text.ToString());
         try
         {
             connection.Open();
 
-            // The lock is taken with the first write and kept until the connection ends, however the process ends. EXTRA also syncs
-            // the directory; what a vote rests on must not vanish with the power. fullfsync is for macOS.
+            // The lock is taken at the first write and held until the connection closes or the process exits. EXTRA also syncs
+            // the directory, so that a vote survives a power failure. fullfsync is for macOS.
             Execute(connection, "PRAGMA locking_mode=EXCLUSIVE; PRAGMA synchronous=EXTRA; PRAGMA fullfsync=1;");
-            Execute(connection, "BEGIN EXCLUSIVE; CREATE TABLE IF NOT EXISTS record(name TEXT PRIMARY KEY, value BLOB NOT NULL); COMMIT;");
+            Execute(
+                connection,
+                "BEGIN EXCLUSIVE; CREATE TABLE IF NOT EXISTS record(name TEXT PRIMARY KEY, value BLOB NOT NULL); COMMIT;");
             return connection;
         }
         catch
@@ -98,7 +101,8 @@ public sealed class SqliteRegisterStorage : IRegisterStorage, IDisposable
         {
             return NodeId.TryParse(Encoding.UTF8.GetString(bytes), out var stored)
                 ? stored
-                : throw new InvalidDataException($"The identity in '{directory}' is damaged. Give the node an empty directory: it joins as a new one.");
+                : throw new InvalidDataException(
+                    $"The identity in '{directory}' is damaged. Give the node an empty directory: it joins as a new one.");
         }
 
         var node = NodeId.FromRandom(RandomNumberGenerator.GetBytes(10));
@@ -134,7 +138,8 @@ public sealed class SqliteRegisterStorage : IRegisterStorage, IDisposable
     {
         SqliteException { SqliteErrorCode: 5 or 6 } =>
             $"The data directory '{directory}' is in use by another process. Stop it, or give this silo another directory.",
-        SqliteException { SqliteErrorCode: 26 } => $"'{Path.Combine(directory, FileName)}' is not the database of a node. Name another directory.",
+        SqliteException { SqliteErrorCode: 26 } =>
+            $"'{Path.Combine(directory, FileName)}' is not the database of a node. Name another directory.",
         _ => $"The data directory '{directory}' cannot be created or written: {exception.Message} "
             + "Give the silo's user write permission there, or name another directory.",
     };
