@@ -69,5 +69,9 @@ public sealed record AccessEntry(string Key, IReadOnlyList<string> Reads, IReadO
     public override string ToString() => string.Concat(RightLines().Prepend(KeyWord + Key).Select(static line => line + "\n"));
 
     private IEnumerable<string> RightLines() =>
-        [.. Reads.Select(static glob => ReadWord + glob), .. Writes.Select(static glob => WriteWord + glob), .. Operates ? [OperateWord] : Array.Empty<string>()];
+        [
+            .. Reads.Select(static glob => ReadWord + glob),
+            .. Writes.Select(static glob => WriteWord + glob),
+            .. Operates ? [OperateWord] : Array.Empty<string>(),
+        ];
 }

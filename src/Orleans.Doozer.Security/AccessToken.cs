@@ -46,14 +46,18 @@ public sealed record AccessToken(string Name, string Secret, IReadOnlyList<strin
     {
         ArgumentNullException.ThrowIfNull(text);
         var parts = text.Trim().Split(':');
-        return parts.Length >= 2 && IsName(parts[0]) && parts[1].Length == ClusterSecret.Length && parts[2..].All(static key => key.Length == KeyLength)
+        return parts.Length >= 2 && IsName(parts[0]) && parts[1].Length == ClusterSecret.Length
+            && parts[2..].All(static key => key.Length == KeyLength)
             ? new(parts[0], parts[1], parts[2..])
-            : throw new FormatException("invalid access token (DOOZER_TOKEN); copy the whole line that 'doozer access add' printed; a cluster secret goes in DOOZER_SECRET");
+            : throw new FormatException(
+                "invalid access token (DOOZER_TOKEN); copy the whole line that 'doozer access add' printed; "
+                + "a cluster secret goes in DOOZER_SECRET");
     }
 
-    /// <summary>Whether a text is a token with the keys of its cluster; no secret looks like that.</summary>
+    /// <summary>Determines whether a text is a token that includes its cluster's keys. No secret has that form.</summary>
     internal static bool IsToken(string text) =>
-        text.Split(':') is [var name, { Length: ClusterSecret.Length }, _, ..] parts && IsName(name) && parts[2..].All(static key => key.Length == KeyLength);
+        text.Split(':') is [var name, { Length: ClusterSecret.Length }, _, ..] parts
+        && IsName(name) && parts[2..].All(static key => key.Length == KeyLength);
 
     /// <summary>Computes the hash of a certificate's public key.</summary>
     public static string KeyOf(X509Certificate2 certificate)
@@ -68,16 +72,20 @@ public sealed record AccessToken(string Name, string Secret, IReadOnlyList<strin
     {
         ArgumentNullException.ThrowIfNull(certificate);
         var subject = certificate.Subject;
-        return subject.StartsWith(SubjectPrefix, StringComparison.Ordinal) && IsName(subject[SubjectPrefix.Length..]) ? subject[SubjectPrefix.Length..] : null;
+        return subject.StartsWith(SubjectPrefix, StringComparison.Ordinal) && IsName(subject[SubjectPrefix.Length..])
+            ? subject[SubjectPrefix.Length..]
+            : null;
     }
 
     /// <summary>Formats the complete token for a file or an environment variable. Treat the result as a secret.</summary>
     public override string ToString() => string.Join(':', [Name, Secret, .. Nodes]);
 
-    internal X509Certificate2 CreateCertificate() => ClusterSecret.CreateCertificate(Secret, "orleans.doozer access key 1"u8, SubjectPrefix + Name);
+    internal X509Certificate2 CreateCertificate() =>
+        ClusterSecret.CreateCertificate(Secret, "orleans.doozer access key 1"u8, SubjectPrefix + Name);
 
     private static bool IsName(string name) =>
-        name.Length is > 0 and <= LongestName && name.All(static character => char.IsAsciiLetterOrDigit(character) || character is '-' or '.');
+        name.Length is > 0 and <= LongestName
+        && name.All(static character => char.IsAsciiLetterOrDigit(character) || character is '-' or '.');
 
     private static void RequireName(string name)
     {

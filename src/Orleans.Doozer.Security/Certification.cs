@@ -3,18 +3,19 @@ using System.Security.Cryptography.X509Certificates;
 
 namespace Orleans.Doozer.Security;
 
-/// <summary>Judges certificates by the authority that has to have issued them. An operator mends only what he is told, so each refusal has its cause.</summary>
+/// <summary>Validates certificates against a CA. Each rejection states its cause, so that an operator can fix it.</summary>
 internal sealed class Certification
 {
     private const string CommonName = "2.5.4.3";
-    private const X509ChainStatusFlags Foreign = X509ChainStatusFlags.PartialChain | X509ChainStatusFlags.UntrustedRoot | X509ChainStatusFlags.NotSignatureValid;
+    private const X509ChainStatusFlags Foreign =
+        X509ChainStatusFlags.PartialChain | X509ChainStatusFlags.UntrustedRoot | X509ChainStatusFlags.NotSignatureValid;
     private readonly X509Certificate2Collection _roots = [];
     private readonly string? _name;
 
-    /// <summary>Reads the authority.</summary>
-    /// <param name="authority">Its certificate, in PEM.</param>
-    /// <param name="name">A name that certificates must carry; null for any.</param>
-    /// <exception cref="CryptographicException">There is none.</exception>
+    /// <summary>Loads the CA certificates.</summary>
+    /// <param name="authority">The CA certificates in PEM format.</param>
+    /// <param name="name">A name that certificates must contain, or null for any.</param>
+    /// <exception cref="CryptographicException">The text contains no certificate.</exception>
     public Certification(string authority, string? name)
     {
         _name = name;
@@ -25,9 +26,10 @@ internal sealed class Certification
         }
     }
 
-    /// <summary>Why a certificate is not accepted, in one clause; null when it is.</summary>
-    /// <param name="certificate">The certificate.</param>
-    /// <param name="others">What came along: those between it and the authority.</param>
+    /// <summary>
+    /// Returns why a certificate is rejected, as one clause, or null if it is accepted. <paramref name="others"/> holds the
+    /// intermediate certificates that the peer sent.
+    /// </summary>
     public string? Refuse(X509Certificate2 certificate, X509Certificate2Collection others)
     {
         using var chain = new X509Chain();
@@ -51,17 +53,32 @@ internal sealed class Certification
                 : $"'{NameOf(late)}' is not valid before {late.NotBefore:yyyy-MM-dd HH:mm}; check the clocks";
         }
 
-        // An authority says of itself only that it issued itself.
-        var top = chain.ChainElements.Select(static element => element.Certificate).LastOrDefault(static each => each.Subject != each.Issuer) ?? chain.ChainElements[^1].Certificate;
-        var issuing = _roots.FirstOrDefault(root => root.Subject != root.Issuer && (root.Subject == top.Issuer || root.Thumbprint == top.Thumbprint));
-        return issuing is not null
-            ? $"'{NameOf(issuing)}' in DOOZER_TLSCA is not a root CA: '{issuing.Issuer}' issued it; put the root certificate there"
-            : !chain.ChainStatus.Any(static status => (status.Status & Foreign) != 0) ? string.Join("; ", chain.ChainStatus.Select(static status => status.StatusInformation.Trim()))
-            : _roots.Any(root => root.Subject == top.Issuer) ? $"another CA named '{top.Issuer}' issued '{NameOf(top)}', not the one in DOOZER_TLSCA"
-            : $"'{top.Issuer}' issued '{NameOf(top)}', and DOOZER_TLSCA has only '{_roots[0].Subject}'; append any intermediate certificates to the certificate file";
+        // A self-signed root names only itself as its issuer, so the topmost certificate below it is described.
+        var top = chain.ChainElements.Select(static element => element.Certificate)
+            .LastOrDefault(static each => each.Subject != each.Issuer) ?? chain.ChainElements[^1].Certificate;
+        var issuing = _roots.FirstOrDefault(
+            root => root.Subject != root.Issuer && (root.Subject == top.Issuer || root.Thumbprint == top.Thumbprint));
+        if (issuing is not null)
+        {
+            return $"'{NameOf(issuing)}' in DOOZER_TLSCA is not a root CA: '{issuing.Issuer}' issued it; "
+                + "put the root certificate there";
+        }
+
+        if (!chain.ChainStatus.Any(static status => (status.Status & Foreign) != 0))
+        {
+            return string.Join("; ", chain.ChainStatus.Select(static status => status.StatusInformation.Trim()));
+        }
+
+        return _roots.Any(root => root.Subject == top.Issuer)
+            ? $"another CA named '{top.Issuer}' issued '{NameOf(top)}', not the one in DOOZER_TLSCA"
+            : $"'{top.Issuer}' issued '{NameOf(top)}', and DOOZER_TLSCA has only '{_roots[0].Subject}'; "
+                + "append any intermediate certificates to the certificate file";
     }
 
-    /// <summary>Names are compared as they are: an authority gives '*.example.com' to web servers, which are to be kept out.</summary>
+    /// <summary>
+    /// Compares names without expanding wildcards, because a CA issues '*.example.com' to web servers, which must not be
+    /// admitted.
+    /// </summary>
     private static bool HasName(X509Certificate2 certificate, string name)
     {
         var alternatives = certificate.Extensions.OfType<X509SubjectAlternativeNameExtension>().FirstOrDefault();
@@ -77,7 +94,9 @@ internal sealed class Certification
         return names.Contains(name, StringComparer.OrdinalIgnoreCase);
     }
 
-    private static bool Has(X509ChainElement element, X509ChainStatusFlags flags) => element.ChainElementStatus.Any(status => (status.Status & flags) != 0);
+    private static bool Has(X509ChainElement element, X509ChainStatusFlags flags) =>
+        element.ChainElementStatus.Any(status => (status.Status & flags) != 0);
 
-    private static string NameOf(X509Certificate2 certificate) => certificate.GetNameInfo(X509NameType.SimpleName, forIssuer: false);
+    private static string NameOf(X509Certificate2 certificate) =>
+        certificate.GetNameInfo(X509NameType.SimpleName, forIssuer: false);
 }

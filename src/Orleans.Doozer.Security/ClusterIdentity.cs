@@ -9,10 +9,10 @@ namespace Orleans.Doozer.Security;
 /// class is thread-safe.</summary>
 public sealed class ClusterIdentity
 {
-    // A changed file counts a second later.
+    // A changed file takes effect within this interval.
     private static readonly TimeSpan LookAgain = TimeSpan.FromSeconds(1);
 
-    // Certificates between an accepted one and its authority came along in the handshake, and are needed to judge it again.
+    // The intermediate certificates from each handshake are kept, because they are needed to validate the peer again.
     private readonly ConditionalWeakTable<X509Certificate, X509Certificate2Collection> _between = new();
 
     private readonly Func<IReadOnlyList<string>, Credentials> _parse;
@@ -25,7 +25,8 @@ public sealed class ClusterIdentity
     private Credentials _current;
 
     private ClusterIdentity(
-        Func<IReadOnlyList<string>, Credentials> parse, IReadOnlyList<string> files, IReadOnlyList<string> texts, TimeProvider? time = null)
+        Func<IReadOnlyList<string>, Credentials> parse, IReadOnlyList<string> files, IReadOnlyList<string> texts,
+        TimeProvider? time = null)
     {
         (_parse, _files, _texts, _time) = (parse, files, texts, time ?? TimeProvider.System);
         _current = parse(texts);
@@ -99,12 +100,14 @@ public sealed class ClusterIdentity
     /// <param name="time">The clock, or null for the system clock.</param>
     /// <exception cref="CryptographicException">A file does not hold a valid certificate or key.</exception>
     /// <exception cref="IOException">A file cannot be read.</exception>
-    public static ClusterIdentity FromCertificates(string? authority, string? certificate, string? key, string? name = null, TimeProvider? time = null)
+    public static ClusterIdentity FromCertificates(
+        string? authority, string? certificate, string? key, string? name = null, TimeProvider? time = null)
     {
         string[] files = [.. new[] { authority, certificate, key }.OfType<string>()];
         string? Text(IReadOnlyList<string> texts, string? file) => file is null ? null : texts[Array.IndexOf(files, file)];
         return new(
-            texts => Credentials.OfCertificates(Text(texts, authority), Text(texts, certificate), Text(texts, key), name), files, Read(files), time);
+            texts => Credentials.OfCertificates(Text(texts, authority), Text(texts, certificate), Text(texts, key), name),
+            files, Read(files), time);
     }
 
     /// <summary>Creates an identity from an access token. It is valid only on the client port, within the token's
@@ -129,16 +132,21 @@ public sealed class ClusterIdentity
     /// <param name="time">The clock, or null for the system clock.</param>
     /// <exception cref="FormatException">The file holds no token.</exception>
     /// <exception cref="IOException">A file cannot be read.</exception>
-    public static ClusterIdentity FromTokenFile(string file, string? authority = null, string? name = null, TimeProvider? time = null)
+    public static ClusterIdentity FromTokenFile(
+        string file, string? authority = null, string? name = null, TimeProvider? time = null)
     {
         ArgumentNullException.ThrowIfNull(file);
         string[] files = authority is null ? [file] : [file, authority];
-        return new(texts => OfToken(AccessToken.Parse(texts[0]), texts.ElementAtOrDefault(1), name), files, Read(files), time) { IsToken = true };
+        return new(texts => OfToken(AccessToken.Parse(texts[0]), texts.ElementAtOrDefault(1), name), files, Read(files), time)
+        {
+            IsToken = true,
+        };
     }
 
-    private static Credentials OfToken(AccessToken token, string? authority, string? name) => token.Nodes.Count > 0 || authority is not null
-        ? Credentials.OfToken(token, token.Nodes.Count > 0 ? null : authority, name)
-        : throw new FormatException("this cluster uses certificates; set DOOZER_TLSCA in addition to the access token");
+    private static Credentials OfToken(AccessToken token, string? authority, string? name) =>
+        token.Nodes.Count > 0 || authority is not null
+            ? Credentials.OfToken(token, token.Nodes.Count > 0 ? null : authority, name)
+            : throw new FormatException("this cluster uses certificates; set DOOZER_TLSCA in addition to the access token");
 
     /// <summary>Creates the TLS options for accepting a connection.</summary>
     /// <param name="admitsTokens">Whether to also accept the certificate of an access token. The caller must then authorize it
@@ -158,7 +166,8 @@ public sealed class ClusterIdentity
             ClientCertificateRequired = current.Refuse is not null,
             RemoteCertificateValidationCallback = (_, certificate, chain, _) =>
             {
-                if (current.Refuse is null || (admitsTokens && certificate is X509Certificate2 shown && AccessToken.NameOf(shown) is not null)
+                if (current.Refuse is null
+                    || (admitsTokens && certificate is X509Certificate2 shown && AccessToken.NameOf(shown) is not null)
                     || Refuse(certificate, chain) is not { } reason)
                 {
                     return true;
@@ -188,7 +197,7 @@ public sealed class ClusterIdentity
     /// <summary>Determines whether a certificate authenticates a member of the cluster.</summary>
     public bool Accepts(X509Certificate? certificate, X509Chain? chain) => Refuse(certificate, chain) is null;
 
-    /// <summary>Why a certificate does not show that the other side belongs here, in one clause; null when it does.</summary>
+    /// <summary>Returns why a certificate does not authenticate a member, as one clause, or null if it does.</summary>
     internal string? Refuse(X509Certificate? certificate, X509Chain? chain)
     {
         if (certificate is not X509Certificate2 shown || Current.Refuse is not { } refuse)
@@ -226,7 +235,7 @@ public sealed class ClusterIdentity
             return null;
         }
 
-        // A copy: the connection may dispose its own just when it is judged.
+        // The certificate is copied, because the connection may dispose its own while it is being validated.
         var kept = X509CertificateLoader.LoadCertificate(shown.RawDataMemory.Span);
         var between = _between.TryGetValue(shown, out var others) ? others : [];
         return While(current => current.Refuse?.Invoke(kept, between) is null, end);
@@ -237,7 +246,8 @@ public sealed class ClusterIdentity
     /// <param name="end">Called once, unless the result is disposed first.</param>
     public IDisposable? WhileSecret(string text, Action end) => While(current => current.IsSecret(text), end);
 
-    // .NET looks at a certificate before it asks us: it shall neither ask the machine's store nor download what a stranger's certificate names.
+    // .NET builds a chain before it calls the validation callback. It must neither use the machine's trust store nor download
+    // from URLs in an unauthenticated peer's certificate.
     private static X509ChainPolicy OwnJudgement() => new()
     {
         TrustMode = X509ChainTrustMode.CustomRootTrust,
@@ -250,14 +260,16 @@ public sealed class ClusterIdentity
 
     private static string[] Read(IReadOnlyList<string> files) => [.. files.Select(File.ReadAllText)];
 
-    private Guests.Guest? While(Func<Credentials, bool> belongs, Action end) => _files.Count == 0 ? null : _guests.Add(belongs, end);
+    private Guests.Guest? While(Func<Credentials, bool> belongs, Action end) =>
+        _files.Count == 0 ? null : _guests.Add(belongs, end);
 
-    // The content and not the time is compared: containers get changed secrets through a link that stays as it is.
+    // Contents are compared instead of timestamps, because containers receive new secrets through an unchanged symbolic link.
     private void LookAtFiles(TimeSpan pause)
     {
         var before = Volatile.Read(ref _current);
         Update(pause);
-        if (Volatile.Read(ref _current) is var current && current.Members != before.Members)
+        var current = Volatile.Read(ref _current);
+        if (current.Members != before.Members)
         {
             _guests.Judge(current);
         }
@@ -284,7 +296,8 @@ public sealed class ClusterIdentity
 
                 Problem = null;
             }
-            catch (Exception exception) when (exception is IOException or UnauthorizedAccessException or FormatException or CryptographicException or ArgumentException)
+            catch (Exception exception) when (exception is IOException or UnauthorizedAccessException or FormatException
+                or CryptographicException or ArgumentException)
             {
                 Problem = $"{string.Join(", ", _files)}: {exception.Message}";
             }

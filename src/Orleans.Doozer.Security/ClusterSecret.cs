@@ -11,17 +11,20 @@ namespace Orleans.Doozer.Security;
 /// trusting a CA, as in RFC 7858 and RFC 8310.</remarks>
 public static class ClusterSecret
 {
-    /// <summary>The characters of a secret that was made here, and the fewest of any.</summary>
+    /// <summary>The length of a generated secret, and the minimum length of any secret.</summary>
     internal const int Length = 32;
 
     private const int FewestCharacters = 10;
 
-    // 64 bits more than the key has, so that the remainder below is as good as evenly spread.
+    // The seed has 64 bits more than the key, so that the bias of the modulo operation is negligible.
     private const int SeedBytes = 40;
     private const string Alphabet = "0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz";
 
     private static readonly BigInteger Order =
-        BigInteger.Parse("0FFFFFFFF00000000FFFFFFFFFFFFFFFFBCE6FAADA7179E84F3B9CAC2FC632551", System.Globalization.NumberStyles.HexNumber, null);
+        BigInteger.Parse(
+            "0FFFFFFFF00000000FFFFFFFFFFFFFFFFBCE6FAADA7179E84F3B9CAC2FC632551",
+            System.Globalization.NumberStyles.HexNumber,
+            null);
 
     /// <summary>Generates a random secret of 32 letters and digits.</summary>
     public static string Create() => RandomNumberGenerator.GetString(Alphabet, Length);
@@ -34,14 +37,18 @@ public static class ClusterSecret
         if (secret.Length < Length || secret.Distinct().Count() < FewestCharacters)
         {
             throw new FormatException(
-                $"the secret is too weak: it must be random and have at least {Length} characters; generate one with 'doozer secret'");
+                $"the secret is too weak: it must be random and have at least {Length} characters; "
+                + "generate one with 'doozer secret'");
         }
     }
 
-    /// <summary>The certificate that shows who has the secret. It never expires and names nobody: only its key counts.</summary>
-    internal static X509Certificate2 CreateCertificate(string secret) => CreateCertificate(secret, "orleans.doozer cluster key 1"u8, "CN=doozer");
+    /// <summary>
+    /// Creates the certificate that proves possession of the secret. It effectively never expires, and only its key is verified.
+    /// </summary>
+    internal static X509Certificate2 CreateCertificate(string secret) =>
+        CreateCertificate(secret, "orleans.doozer cluster key 1"u8, "CN=doozer");
 
-    /// <summary>As above, for another purpose: the same secret gives another key there.</summary>
+    /// <summary>Creates a certificate from a secret. Each <paramref name="purpose"/> derives a different key.</summary>
     internal static X509Certificate2 CreateCertificate(string secret, ReadOnlySpan<byte> purpose, string subject)
     {
         Require(secret);

@@ -5,35 +5,39 @@ using System.Text;
 
 namespace Orleans.Doozer.Security;
 
-/// <summary>What a process shows, and whom it accepts.</summary>
-/// <param name="Own">What it shows; null for nothing, as a client may whose cluster asks for nothing.</param>
-/// <param name="Refuse">Why a certificate (the others came along with it) does not show that its owner belongs here; null when it does. That he has its
-/// key, the handshake has proven. None: nobody is asked for one.</param>
-internal sealed record Credentials(SslStreamCertificateContext? Own, Func<X509Certificate2, X509Certificate2Collection, string?>? Refuse)
+/// <summary>The certificate that a process presents, and the rule by which it accepts peers.</summary>
+/// <param name="Own">The local certificate, or null for a client that presents none.</param>
+/// <param name="Refuse">Returns why a certificate with its intermediates is rejected, or null if it is accepted. The handshake
+/// proves possession of the key. If the function itself is null, peers are not asked for a certificate.</param>
+internal sealed record Credentials(
+    SslStreamCertificateContext? Own, Func<X509Certificate2, X509Certificate2Collection, string?>? Refuse)
 {
-    /// <summary>Why the holder of another secret is refused.</summary>
+    /// <summary>The reason for rejecting a peer that has another secret.</summary>
     public const string OtherSecret = "it has another secret";
 
     private static readonly char[] Separators = ['\n', '\r', ',', ' ', '\t'];
 
-    /// <summary>When the own certificate ends; null for never.</summary>
+    /// <summary>Gets the expiration time of the local certificate, or null if it never expires.</summary>
     public DateTimeOffset? Expires { get; private init; }
 
-    /// <summary>Why others here refuse the own certificate; null when they do not.</summary>
+    /// <summary>Gets a function that returns why peers would reject the local certificate, or null.</summary>
     public Func<string?> OwnProblem { get; private init; } = static () => null;
 
-    /// <summary>Hashes of the keys that members show; none where an authority vouches for them.</summary>
+    /// <summary>Gets the hashes of the members' public keys. Empty if a CA issues the certificates.</summary>
     public IReadOnlyList<string> Keys { get; private init; } = [];
 
-    /// <summary>The secret that is shown; null for none.</summary>
+    /// <summary>Gets the secret whose key is presented, or null if there is none.</summary>
     public string? Secret => Secrets.Length > 0 ? Secrets[0] : null;
 
-    /// <summary>Who is accepted, to see whether that has changed.</summary>
+    /// <summary>Gets a text that identifies the trusted keys or CA, for detecting changes.</summary>
     public string Members { get; private init; } = "";
 
     private string[] Secrets { get; init; } = [];
 
-    /// <summary>Whether a text is one of the secrets. All are compared, as hashes of one length: the time tells nothing about them.</summary>
+    /// <summary>
+    /// Determines whether a text is one of the secrets. It compares fixed-length hashes of all of them, so the timing reveals
+    /// nothing.
+    /// </summary>
     public bool IsSecret(string text)
     {
         var hash = Hash(text);
@@ -42,14 +46,17 @@ internal sealed record Credentials(SslStreamCertificateContext? Own, Func<X509Ce
         static byte[] Hash(string secret) => SHA256.HashData(Encoding.UTF8.GetBytes(secret));
     }
 
-    /// <summary>From the text of secrets. The first is shown, all are accepted: so a cluster changes its secret while it works.</summary>
-    /// <exception cref="FormatException">There is none, or one is too weak.</exception>
+    /// <summary>
+    /// Parses a list of secrets. The first is presented and all are accepted, which allows rotation without downtime.
+    /// </summary>
+    /// <exception cref="FormatException">There is no secret, or one is too weak.</exception>
     public static Credentials OfSecrets(string text)
     {
         var secrets = text.Split(Separators, StringSplitOptions.RemoveEmptyEntries);
         if (secrets.Any(AccessToken.IsToken))
         {
-            throw new FormatException("an access token was given as the cluster secret; for 'doozer', set DOOZER_TOKEN to it instead");
+            throw new FormatException(
+                "an access token was given as the cluster secret; for 'doozer', set DOOZER_TOKEN to it instead");
         }
 
         var certificates = secrets.Select(ClusterSecret.CreateCertificate).ToList();
@@ -64,11 +71,11 @@ internal sealed record Credentials(SslStreamCertificateContext? Own, Func<X509Ce
         return new(own, HasKeyOf(keys)) { Keys = keys, Secrets = secrets, Members = string.Join(' ', keys) };
     }
 
-    /// <summary>From an access token.</summary>
-    /// <param name="token">The token.</param>
-    /// <param name="authority">Who vouches for the nodes, in PEM, when the token does not tell their keys.</param>
-    /// <param name="name">A name that their certificates must carry; null for any.</param>
-    /// <exception cref="CryptographicException">The authority's text holds no certificate.</exception>
+    /// <summary>Creates credentials from an access token.</summary>
+    /// <param name="token">The access token.</param>
+    /// <param name="authority">The CA certificate in PEM format, if the token does not include the nodes' keys.</param>
+    /// <param name="name">A name that the nodes' certificates must contain, or null for any.</param>
+    /// <exception cref="CryptographicException">The CA text contains no certificate.</exception>
     public static Credentials OfToken(AccessToken token, string? authority, string? name) => new(
         CreateContext(token.CreateCertificate()),
         authority is null ? HasKeyOf(token.Nodes) : new Certification(authority, name).Refuse)
@@ -76,12 +83,12 @@ internal sealed record Credentials(SslStreamCertificateContext? Own, Func<X509Ce
         Keys = token.Nodes,
     };
 
-    /// <summary>From certificates that somebody else issued, in PEM.</summary>
-    /// <param name="authority">Whoever it certified is accepted; null asks nobody for a certificate.</param>
-    /// <param name="own">The own certificate, followed by those between it and the authority; null for none.</param>
-    /// <param name="key">Its key.</param>
-    /// <param name="name">A name that accepted certificates must carry; null for any.</param>
-    /// <exception cref="CryptographicException">One of them is none.</exception>
+    /// <summary>Creates credentials from CA-issued certificates in PEM format.</summary>
+    /// <param name="authority">The CA whose certificates are accepted. Null does not authenticate peers.</param>
+    /// <param name="own">The local certificate, followed by its intermediates, or null for none.</param>
+    /// <param name="key">The private key of the local certificate.</param>
+    /// <param name="name">A name that accepted certificates must contain, or null for any.</param>
+    /// <exception cref="CryptographicException">A text is not a valid certificate or key.</exception>
     public static Credentials OfCertificates(string? authority, string? own, string? key, string? name)
     {
         var (context, between, expires) = own is null ? default : ReadOwn(own, key!);
@@ -95,7 +102,9 @@ internal sealed record Credentials(SslStreamCertificateContext? Own, Func<X509Ce
         {
             Expires = expires,
             Members = authority,
-            OwnProblem = () => context is null ? "no certificate is configured (DOOZER_TLSCERT)" : certification.Refuse(context.TargetCertificate, between!),
+            OwnProblem = () => context is null
+                ? "no certificate is configured (DOOZER_TLSCERT)"
+                : certification.Refuse(context.TargetCertificate, between!),
         };
     }
 
@@ -108,17 +117,19 @@ internal sealed record Credentials(SslStreamCertificateContext? Own, Func<X509Ce
         }
     }
 
-    // These are hashes of public keys: the time that a comparison takes tells nobody anything.
+    // These are hashes of public keys, so the comparison need not take constant time.
     private static Func<X509Certificate2, X509Certificate2Collection, string?> HasKeyOf(IReadOnlyList<string> keys) =>
         (certificate, _) => keys.Contains(AccessToken.KeyOf(certificate), StringComparer.Ordinal) ? null : OtherSecret;
 
-    private static (SslStreamCertificateContext Context, X509Certificate2Collection Between, DateTimeOffset? Expires) ReadOwn(string own, string key)
+    private static (SslStreamCertificateContext Context, X509Certificate2Collection Intermediates, DateTimeOffset? Expires)
+        ReadOwn(string own, string key)
     {
         using var read = Combine(own, key);
         var certificate = TlsKeys.Import(read);
         var between = new X509Certificate2Collection();
         between.ImportFromPem(own);
-        return (SslStreamCertificateContext.Create(certificate, between, offline: true), between, new DateTimeOffset(certificate.NotAfter));
+        var context = SslStreamCertificateContext.Create(certificate, between, offline: true);
+        return (context, between, new DateTimeOffset(certificate.NotAfter));
     }
 
     private static X509Certificate2 Combine(string own, string key)

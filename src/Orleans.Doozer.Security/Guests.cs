@@ -1,16 +1,18 @@
 namespace Orleans.Doozer.Security;
 
-/// <summary>Who was let in, and must go when the secret or authority that let them in counts no longer. While there is anybody, the files are looked at each second:
-/// else a change would wait for the next who comes.</summary>
+/// <summary>
+/// Tracks authenticated connections, and closes them when their secret or CA is no longer trusted. While there are any, the
+/// credential files are polled, because a change would otherwise go unnoticed until the next handshake.
+/// </summary>
 internal sealed class Guests(TimeProvider time, TimeSpan interval, Action look, Func<Credentials> current)
 {
     private readonly Lock _gate = new();
     private readonly HashSet<Guest> _present = [];
     private ITimer? _timer;
 
-    /// <summary>Somebody came in.</summary>
-    /// <param name="belongs">Judges him anew.</param>
-    /// <param name="end">Shows him out; called once, or never when he has left before.</param>
+    /// <summary>Registers an authenticated connection.</summary>
+    /// <param name="belongs">Returns whether the given credentials still accept the peer.</param>
+    /// <param name="end">Closes the connection. It is called at most once, and not after the registration is disposed.</param>
     public Guest Add(Func<Credentials, bool> belongs, Action end)
     {
         var guest = new Guest(this, belongs, end);
@@ -25,7 +27,7 @@ internal sealed class Guests(TimeProvider time, TimeSpan interval, Action look, 
             _present.Add(guest);
         }
 
-        // What let him in may have changed while he came.
+        // The credentials may have changed during the handshake.
         if (!belongs(current()) && Remove(guest))
         {
             end();
@@ -34,7 +36,7 @@ internal sealed class Guests(TimeProvider time, TimeSpan interval, Action look, 
         return guest;
     }
 
-    /// <summary>Shows those out who do not belong here any more.</summary>
+    /// <summary>Closes the connections that the changed credentials no longer accept.</summary>
     public void Judge(Credentials changed)
     {
         Guest[] present;

@@ -7,17 +7,21 @@ namespace Orleans.Doozer.Security;
 /// <summary>Performs the TLS handshake, and reports the cause when it fails.</summary>
 public static class Handshake
 {
-    // What every encrypted connection begins with: a record of the kind "handshake", in the version that all give there.
+    // Every TLS connection starts with these bytes: the record type "handshake" and the major version 3.
     private static readonly byte[] Beginning = [0x16, 0x03];
 
     /// <summary>The error text for a client that connects without a required secret. Clients compare it, so it never
     /// changes.</summary>
-    public const string Wanted = "this cluster lets nobody in who has not its secret; set DOOZER_SECRET, or DOOZER_TLSCA where it has certificates";
+    public const string Wanted =
+        "this cluster lets nobody in who has not its secret; set DOOZER_SECRET, or DOOZER_TLSCA where it has certificates";
 
     /// <summary>Determines whether a connection starts with a TLS handshake.</summary>
     /// <param name="first">The first bytes received. Two are enough.</param>
-    public static bool IsEncrypted(ReadOnlySpan<byte> first) =>
-        first.Length > 0 && first[..Math.Min(first.Length, Beginning.Length)].SequenceEqual(Beginning.AsSpan(0, Math.Min(first.Length, Beginning.Length)));
+    public static bool IsEncrypted(ReadOnlySpan<byte> first)
+    {
+        var length = Math.Min(first.Length, Beginning.Length);
+        return length > 0 && first[..length].SequenceEqual(Beginning.AsSpan(0, length));
+    }
 
     /// <summary>Performs mutual authentication as the server.</summary>
     /// <param name="socket">The accepted connection. Disposing the result closes it.</param>
@@ -41,14 +45,16 @@ public static class Handshake
         var encrypted = new GuestStream(new NetworkStream(socket, ownsSocket: true));
         try
         {
-            await encrypted.AuthenticateAsServerAsync(identity.ForServer(admitsTokens: false, refusal => reason = refusal), cancellationToken).ConfigureAwait(false);
+            var options = identity.ForServer(admitsTokens: false, refusal => reason = refusal);
+            await encrypted.AuthenticateAsServerAsync(options, cancellationToken).ConfigureAwait(false);
             encrypted.EndWith(identity);
             return encrypted;
         }
         catch (AuthenticationException exception)
         {
             await encrypted.DisposeAsync().ConfigureAwait(false);
-            throw new StrangerException($"a client that is not a member of the cluster: {reason ?? exception.Message}", exception);
+            throw new StrangerException(
+                $"a client that is not a member of the cluster: {reason ?? exception.Message}", exception);
         }
         catch
         {
@@ -64,12 +70,14 @@ public static class Handshake
     /// <param name="cancellationToken">Cancels the handshake.</param>
     /// <exception cref="StrangerException">The server is not a member of the cluster, or does not use TLS.</exception>
     /// <exception cref="IOException">The server closed the connection. A retry may succeed.</exception>
-    public static async Task<Stream> AsClientAsync(Stream stream, ClusterIdentity identity, string host, CancellationToken cancellationToken)
+    public static async Task<Stream> AsClientAsync(
+        Stream stream, ClusterIdentity identity, string host, CancellationToken cancellationToken)
     {
         ArgumentNullException.ThrowIfNull(identity);
         string? reason = null;
         var options = identity.ForClient(host);
-        options.RemoteCertificateValidationCallback = (_, certificate, chain, _) => (reason = identity.Refuse(certificate, chain)) is null;
+        options.RemoteCertificateValidationCallback =
+            (_, certificate, chain, _) => (reason = identity.Refuse(certificate, chain)) is null;
         var encrypted = new GuestStream(stream);
         try
         {
@@ -80,16 +88,20 @@ public static class Handshake
         catch (AuthenticationException exception)
         {
             await encrypted.DisposeAsync().ConfigureAwait(false);
-            throw new StrangerException(
-                reason == Credentials.OtherSecret && identity.IsToken ? "the access token is for another cluster, or the secret has changed; request a new token ('doozer access add')"
-                : reason == Credentials.OtherSecret ? "it has another secret or certificate than this program (DOOZER_SECRET, DOOZER_TLSCA)"
-                : reason is not null ? $"its certificate is not accepted here: {reason}"
-                : "it does not encrypt: it has no secret; unset DOOZER_SECRET here, or set it on the node",
-                exception);
+            var message = reason switch
+            {
+                Credentials.OtherSecret when identity.IsToken =>
+                    "the access token is for another cluster, or the secret has changed; "
+                    + "request a new token ('doozer access add')",
+                Credentials.OtherSecret => "it has another secret or certificate than this program (DOOZER_SECRET, DOOZER_TLSCA)",
+                not null => $"its certificate is not accepted here: {reason}",
+                null => "it does not encrypt: it has no secret; unset DOOZER_SECRET here, or set it on the node",
+            };
+            throw new StrangerException(message, exception);
         }
         catch (IOException exception)
         {
-            // So does a node that is just stopped or killed: nothing is known of its secret.
+            // A node that is stopping or was killed also closes the connection, so this does not indicate a wrong secret.
             await encrypted.DisposeAsync().ConfigureAwait(false);
             throw new IOException($"it closed the connection during the TLS handshake: {exception.Message}", exception);
         }
@@ -100,12 +112,12 @@ public static class Handshake
         }
     }
 
-    /// <summary>A connection that lasts no longer than the secret or authority by which the other side came in.</summary>
+    /// <summary>A TLS stream that closes when the secret or CA that authenticated the peer is no longer trusted.</summary>
     private sealed class GuestStream(Stream inner) : SslStream(inner)
     {
         private IDisposable? _guest;
 
-        // What is under way on the connection fails then, as if the other side had hung up.
+        // Pending operations then fail as if the peer had closed the connection.
         public void EndWith(ClusterIdentity identity) => _guest = identity.WhileAccepted(RemoteCertificate, InnerStream.Dispose);
 
         public override async ValueTask DisposeAsync()

@@ -70,12 +70,15 @@ public sealed record IdentitySettings
 
         if (IsToken && (Secret ?? SecretFile ?? Certificate) is not null)
         {
-            throw new FormatException("DOOZER_TOKEN is set together with a secret or certificate (DOOZER_SECRET, DOOZER_TLSCERT); unset one of them");
+            throw new FormatException(
+                "DOOZER_TOKEN is set together with a secret or certificate (DOOZER_SECRET, DOOZER_TLSCERT); unset one of them");
         }
 
         if (IsToken && !acceptsToken)
         {
-            throw new FormatException("an access token (DOOZER_TOKEN) works only with the Doozer protocol; this program needs the cluster secret, so set DOOZER_SECRET");
+            throw new FormatException(
+                "an access token (DOOZER_TOKEN) works only with the Doozer protocol; "
+                + "this program needs the cluster secret, so set DOOZER_SECRET");
         }
 
         if (Certificate is null != Key is null)
@@ -85,7 +88,8 @@ public sealed record IdentitySettings
 
         if (secrets == 1 && (Authority ?? Certificate) is not null)
         {
-            throw new FormatException("a secret (DOOZER_SECRET) and certificates (DOOZER_TLSCERT, DOOZER_TLSCA) cannot be combined; use only one kind");
+            throw new FormatException(
+                "a secret (DOOZER_SECRET) and certificates (DOOZER_TLSCERT, DOOZER_TLSCA) cannot be combined; use only one kind");
         }
 
         if (Name is not null && Authority is null)
@@ -105,15 +109,22 @@ public sealed record IdentitySettings
                 _ => ClusterIdentity.FromCertificates(Authority, Certificate, Key, Name),
             };
         }
-        catch (Exception exception) when (exception is IOException or UnauthorizedAccessException or CryptographicException or ArgumentException)
+        catch (Exception exception) when (
+            exception is IOException or UnauthorizedAccessException or CryptographicException or ArgumentException)
         {
-            throw new FormatException(
-                $"{(SecretFile is not null ? "DOOZER_SECRET_FILE" : TokenFile is not null ? "DOOZER_TOKEN_FILE" : "the certificates")} cannot be read: {exception.Message}", exception);
+            var source = SecretFile is not null ? "DOOZER_SECRET_FILE"
+                : TokenFile is not null ? "DOOZER_TOKEN_FILE"
+                : "the certificates";
+            throw new FormatException($"{source} cannot be read: {exception.Message}", exception);
         }
     }
 
     /// <summary>Reads the access token, or returns null if none is specified.</summary>
     /// <exception cref="FormatException">The token is invalid.</exception>
     /// <exception cref="IOException">The token file cannot be read.</exception>
-    public AccessToken? ReadToken() => (Token ?? (TokenFile is null ? null : File.ReadAllText(TokenFile))) is { } text ? AccessToken.Parse(text) : null;
+    public AccessToken? ReadToken()
+    {
+        var text = Token ?? (TokenFile is null ? null : File.ReadAllText(TokenFile));
+        return text is null ? null : AccessToken.Parse(text);
+    }
 }

@@ -31,17 +31,22 @@ public static class KnownKeys
         }
 
         var known = tokens.Select(token => (token.Name, Keys: token.Known?.Split(' '))).ToList();
-        var dead = known.Where(token => token.Keys?.Contains(cluster[0], StringComparer.Ordinal) == false).Select(static token => token.Name).ToList();
-        var ending = known.Where(token => cluster.Count > 1 && !dead.Contains(token.Name) && cluster.Except(token.Keys ?? [], StringComparer.Ordinal).Any())
+        var dead = known.Where(token => token.Keys?.Contains(cluster[0], StringComparer.Ordinal) == false)
+            .Select(static token => token.Name).ToList();
+        var ending = known
+            .Where(token => cluster.Count > 1 && !dead.Contains(token.Name)
+                && cluster.Except(token.Keys ?? [], StringComparer.Ordinal).Any())
             .Select(static token => token.Name).ToList();
         if (dead.Count > 0)
         {
-            yield return $"the secret was changed, so these access tokens no longer work: {string.Join(", ", dead)}; 'doozer access renew NAME' issues a new one";
+            yield return $"the secret was changed, so these access tokens no longer work: {string.Join(", ", dead)}; "
+                + "'doozer access renew NAME' issues a new one";
         }
 
         if (ending.Count > 0)
         {
-            yield return $"these access tokens expire with the old secret: {string.Join(", ", ending)}; 'doozer access renew NAME' issues one that trusts both secrets, if it runs with both (DOOZER_SECRET_FILE)";
+            yield return $"these access tokens expire with the old secret: {string.Join(", ", ending)}; "
+                + "'doozer access renew NAME' issues one that trusts both secrets, if it runs with both (DOOZER_SECRET_FILE)";
         }
     }
 }
