@@ -1,6 +1,6 @@
 namespace Orleans.Doozer.Operations.Console;
 
-/// <summary>The version of a program as <c>-v</c> prints it: scripts read the number, people tell two builds apart by what follows.</summary>
+/// <summary>The version that <c>-v</c> prints: a number for scripts, followed by the commit that identifies the build.</summary>
 internal static partial class BuildName
 {
     private const int RevisionLength = 12;
@@ -8,8 +8,7 @@ internal static partial class BuildName
     internal static string Text { get; } =
         Of(typeof(BuildName).Assembly.GetName().Version?.ToString(3) ?? "", SourceRevision);
 
-    /// <param name="version">The number.</param>
-    /// <param name="revision">The revision of the source; empty where it was not built from a repository.</param>
+    /// <summary>Formats a version. <paramref name="revision"/> is empty if the program was not built from a repository.</summary>
     internal static string Of(string version, string revision) =>
         revision.Length == 0 ? version : $"{version} ({revision[..Math.Min(revision.Length, RevisionLength)]})";
 }

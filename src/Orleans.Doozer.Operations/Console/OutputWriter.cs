@@ -4,10 +4,10 @@ using Orleans.Doozer.Protocol.Wire;
 
 namespace Orleans.Doozer.Operations.Console;
 
-/// <summary>Standard output has no reader any more: the command ends quietly, as a filter does.</summary>
+/// <summary>Reports that the reader closed standard output. The command then exits silently, like a Unix filter.</summary>
 internal sealed class OutputClosedException() : Exception("standard output is closed");
 
-/// <summary>Collects what a verb prints and hands it to standard output in large pieces.</summary>
+/// <summary>Buffers a command's output and writes it to standard output in large chunks.</summary>
 internal sealed class OutputWriter(Stream stream)
 {
     private const int FlushThresholdBytes = 32 * 1024;
@@ -21,7 +21,7 @@ internal sealed class OutputWriter(Stream stream)
 
     internal void Write(ReadOnlySpan<byte> bytes) => pending.Write(bytes);
 
-    /// <summary>Passes on what has been collected once it is worth a system call.</summary>
+    /// <summary>Flushes the buffer once it is large enough to justify a system call.</summary>
     internal Task FlushIfLargeAsync(CancellationToken cancellationToken) =>
         pending.WrittenCount < FlushThresholdBytes ? Task.CompletedTask : FlushAsync(cancellationToken);
 

@@ -1,24 +1,29 @@
 namespace Orleans.Doozer.Operations.Console;
 
-/// <summary>Finds what somebody meant who misspelt a word.</summary>
+/// <summary>Suggests corrections for misspelled words.</summary>
 internal static class Spelling
 {
-    /// <summary>The known word that was probably meant; null when none is near.</summary>
+    /// <summary>Returns the known word that was probably meant, or null if none is similar.</summary>
     internal static string? FindNearest(string word, IEnumerable<string> known)
     {
         string meant = Squeeze(word);
-        string? nearest = known.OrderBy(one => Measure(meant, Squeeze(one))).ThenBy(one => Math.Abs(meant.Length - Squeeze(one).Length)).FirstOrDefault();
+        string? nearest = known.OrderBy(candidate => Measure(meant, Squeeze(candidate)))
+            .ThenBy(candidate => Math.Abs(meant.Length - Squeeze(candidate).Length)).FirstOrDefault();
         return nearest is not null && Measure(meant, Squeeze(nearest)) <= 1 + (meant.Length / 4) ? nearest : null;
     }
 
-    /// <summary>A name without what people write in different ways.</summary>
+    /// <summary>Removes punctuation from a name and converts it to upper case.</summary>
     internal static string Squeeze(string name) => string.Concat(name.Where(char.IsLetterOrDigit)).ToUpperInvariant();
 
-    /// <summary>How many letters are wrong, missing, too many or in the wrong order. A word that only goes on, as DATA_DIR, is near too.</summary>
+    /// <summary>
+    /// Counts the substitutions, insertions, deletions and transpositions between two words. A word that merely extends the
+    /// other, as DATA_DIR extends DATA, has distance 1.
+    /// </summary>
     internal static int Measure(string left, string right)
     {
         const int FewestLetters = 3;
-        if (left != right && Math.Min(left.Length, right.Length) >= FewestLetters && (left.StartsWith(right, StringComparison.Ordinal) || right.StartsWith(left, StringComparison.Ordinal)))
+        if (left != right && Math.Min(left.Length, right.Length) >= FewestLetters
+            && (left.StartsWith(right, StringComparison.Ordinal) || right.StartsWith(left, StringComparison.Ordinal)))
         {
             return 1;
         }
@@ -29,7 +34,8 @@ internal static class Spelling
             for (int j = 0; j <= right.Length; j++)
             {
                 distances[i, j] = i == 0 || j == 0 ? i + j : Math.Min(
-                    Math.Min(distances[i - 1, j], distances[i, j - 1]) + 1, distances[i - 1, j - 1] + (left[i - 1] == right[j - 1] ? 0 : 1));
+                    Math.Min(distances[i - 1, j], distances[i, j - 1]) + 1,
+                    distances[i - 1, j - 1] + (left[i - 1] == right[j - 1] ? 0 : 1));
                 if (i > 1 && j > 1 && left[i - 1] == right[j - 2] && left[i - 2] == right[j - 1])
                 {
                     distances[i, j] = Math.Min(distances[i, j], distances[i - 2, j - 2] + 1);

@@ -2,16 +2,15 @@ using System.Runtime.InteropServices;
 
 namespace Orleans.Doozer.Operations.Console;
 
-/// <summary>SIGINT, SIGTERM and SIGQUIT end the process cleanly, at whatever point it is.</summary>
-/// <remarks>Nothing here is disposed: who sends one signal may send another, as <c>timeout</c> does, and that may come while the process
-/// ends.</remarks>
+/// <summary>Turns SIGINT, SIGTERM and SIGQUIT into a graceful shutdown, at any point in the life of the process.</summary>
+/// <remarks>Nothing is disposed, because a second signal may arrive during shutdown: <c>timeout</c> sends two.</remarks>
 internal static class StopSignals
 {
     private static readonly CancellationTokenSource Source = new();
     private static readonly List<PosixSignalRegistration> Registrations = [];
 
-    /// <summary>Takes the signals from now on. Once in a process.</summary>
-    /// <returns>Cancelled by the first of them, or by <see cref="Stop"/>.</returns>
+    /// <summary>Registers the signal handlers. Call it once per process.</summary>
+    /// <returns>A token that is canceled by the first signal, or by <see cref="Stop"/>.</returns>
     public static CancellationToken Listen()
     {
         foreach (var signal in new[] { PosixSignal.SIGINT, PosixSignal.SIGTERM, PosixSignal.SIGQUIT })

@@ -42,7 +42,9 @@ internal static class DumpFormat
                     (byte)'n' => (2, (byte)'\n'),
                     (byte)'r' => (2, (byte)'\r'),
                     (byte)'t' => (2, (byte)'\t'),
-                    (byte)'x' when text.Length >= 4 && byte.TryParse(text[2..4], NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out byte part) => (4, part),
+                    (byte)'x' when text.Length >= 4
+                        && byte.TryParse(text[2..4], NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out byte part)
+                        => (4, part),
                     _ => (0, first),
                 };
             }
@@ -75,13 +77,14 @@ internal static class DumpFormat
             output.Write(escape);
         }
         else if (isText && !(isAtEnd && rune.Value == ' ') && Rune.GetUnicodeCategory(rune)
-            is not (UnicodeCategory.Control or UnicodeCategory.Format or UnicodeCategory.LineSeparator or UnicodeCategory.ParagraphSeparator))
+            is not (UnicodeCategory.Control or UnicodeCategory.Format
+                or UnicodeCategory.LineSeparator or UnicodeCategory.ParagraphSeparator))
         {
             output.Write(bytes);
         }
         else
         {
-            // Also a space at the end: many editors remove it.
+            // A trailing space is also escaped, because many editors remove it.
             foreach (byte part in bytes)
             {
                 output.Write(string.Create(CultureInfo.InvariantCulture, $"\\x{part:x2}"));

@@ -1,6 +1,6 @@
 namespace Orleans.Doozer.Operations.Health;
 
-/// <summary>A reachable node that can test the quorum for an observer who cannot reach all voters.</summary>
+/// <summary>A reachable node that can test the quorum for an observer that cannot reach all voters.</summary>
 internal interface INodeProbe
 {
     /// <summary>Returns whether a linearizable read on the node succeeds in time.</summary>

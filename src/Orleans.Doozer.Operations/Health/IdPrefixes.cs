@@ -1,6 +1,6 @@
 namespace Orleans.Doozer.Operations.Health;
 
-/// <summary>The shortest beginnings that tell some ids apart.</summary>
+/// <summary>Shortens ids to the shortest prefix length that keeps them distinct.</summary>
 internal sealed class IdPrefixes
 {
     private const int LengthMin = 4;
@@ -12,7 +12,7 @@ internal sealed class IdPrefixes
         string[] sorted = [.. ids.Distinct(StringComparer.OrdinalIgnoreCase).Order(StringComparer.OrdinalIgnoreCase)];
         for (int index = 1; index < sorted.Length; index++)
         {
-            // In sorted order the id that shares most is a neighbour.
+            // In sorted order, the longest common prefix is between adjacent ids.
             length = Math.Max(length, Shared(sorted[index - 1], sorted[index]) + 1);
         }
     }

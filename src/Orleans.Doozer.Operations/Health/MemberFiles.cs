@@ -7,13 +7,13 @@ internal sealed record VoteSlot(string Name, string Holder, long Revision)
 
     internal string Path => PathOf(Name);
 
-    /// <summary>Its number; null for a slot that somebody gave another name.</summary>
+    /// <summary>Gets the slot number, or null if the slot's name is not a number.</summary>
     internal int? Number { get; } = int.TryParse(Name, out int number) && number >= 0 ? number : null;
 
     internal static string PathOf(string name) => $"{Directory}/{name}";
 }
 
-/// <summary>What a node wrote about itself below <c>/ctl/node</c>.</summary>
+/// <summary>The information that a node published below <c>/ctl/node</c>.</summary>
 internal sealed record NodeEntry(string Id)
 {
     internal string Address { get; init; } = "";
@@ -24,22 +24,22 @@ internal sealed record NodeEntry(string Id)
 
     internal string Zone { get; init; } = "";
 
-    /// <summary>An operator took its vote: nobody gives it a slot by himself.</summary>
+    /// <summary>Gets whether an operator demoted the node, so that it is never assigned a slot automatically.</summary>
     internal bool IsStandby { get; init; }
 
-    /// <summary>The revision of the file that says so; 0 when there is none.</summary>
+    /// <summary>Gets the revision of the standby file, or 0 if there is none.</summary>
     internal long StandbyRevision { get; init; }
 
     internal static string StandbyPath(string id) => ControlPaths.NodeFile(id, NodeFileNames.Standby);
 }
 
-/// <summary>A file about the members.</summary>
+/// <summary>A file that describes the cluster's members.</summary>
 internal readonly record struct ControlFile(string Path, string Text, long Revision)
 {
     internal string Name => Path[(Path.LastIndexOf('/') + 1)..];
 }
 
-/// <summary>What the store says about its own members, at one revision.</summary>
+/// <summary>The membership information in the store at one revision.</summary>
 internal sealed record MemberFiles(long Revision, IReadOnlyList<VoteSlot> Slots, IReadOnlyList<NodeEntry> Nodes)
 {
     internal const string SlotsGlob = $"{VoteSlot.Directory}/*";
@@ -47,14 +47,14 @@ internal sealed record MemberFiles(long Revision, IReadOnlyList<VoteSlot> Slots,
 
     internal static MemberFiles None { get; } = new(0, [], []);
 
-    /// <summary>From the files of <see cref="SlotsGlob"/>.</summary>
+    /// <summary>Parses the files that match <see cref="SlotsGlob"/>.</summary>
     internal static IReadOnlyList<VoteSlot> ReadSlots(IEnumerable<ControlFile> files) =>
     [
         .. files.Select(file => new VoteSlot(file.Name, file.Text, file.Revision))
             .OrderBy(slot => slot.Number ?? int.MaxValue).ThenBy(slot => slot.Name, StringComparer.Ordinal),
     ];
 
-    /// <summary>From the files of <see cref="NodesGlob"/>.</summary>
+    /// <summary>Parses the files that match <see cref="NodesGlob"/>.</summary>
     internal static IReadOnlyList<NodeEntry> ReadNodes(IEnumerable<ControlFile> files)
     {
         var nodes = new SortedDictionary<string, NodeEntry>(StringComparer.Ordinal);

@@ -3,19 +3,19 @@ using Orleans.Doozer.Protocol.Wire;
 
 namespace Orleans.Doozer.Operations.Health;
 
-/// <summary>What a node answered, or why it did not.</summary>
+/// <summary>A node's status report, or the reason why there is none.</summary>
 internal sealed record NodeAnswer(ServerAddress Address, StatusReport? Report, string Reason)
 {
-    /// <summary>Whether it runs, and wanted another secret, certificate or token.</summary>
+    /// <summary>Gets whether the node is running but rejected the secret, certificate or token.</summary>
     internal bool IsRefusal { get; init; }
 
-    /// <summary>Whether another node is known to run there now.</summary>
+    /// <summary>Gets whether another node is known to run at this address now.</summary>
     internal bool IsReplaced { get; init; }
 
-    /// <summary>The id of the cluster that the node there belongs to, if it is another one; otherwise empty.</summary>
+    /// <summary>Gets the node's cluster id if it belongs to another cluster; otherwise an empty string.</summary>
     internal string OtherCluster { get; private init; } = "";
 
-    /// <summary>What a node of another cluster says of itself tells nothing about this one.</summary>
+    /// <summary>Creates the answer for a node of another cluster, whose report is irrelevant to this one.</summary>
     internal static NodeAnswer OfOther(ServerAddress address, string clusterId) =>
         new(address, null, $"it belongs to cluster {clusterId}") { OtherCluster = clusterId };
 }

@@ -3,52 +3,52 @@ using Orleans.Doozer.Protocol.Wire;
 
 namespace Orleans.Doozer.Operations.Health;
 
-/// <summary>What a node is in its cluster.</summary>
+/// <summary>A node's role in its cluster.</summary>
 internal enum NodeRole
 {
     Leader,
     Voter,
     Follower,
 
-    /// <summary>A follower whose vote was taken by hand.</summary>
+    /// <summary>A non-voter that an operator demoted.</summary>
     Standby,
 
-    /// <summary>It does not vote, and whether it will ever come back nobody can tell.</summary>
+    /// <summary>An unreachable non-voter, which may never return.</summary>
     None,
 }
 
-/// <summary>How a node is.</summary>
+/// <summary>A node's health status.</summary>
 internal enum NodeHealth
 {
     Healthy,
 
-    /// <summary>It lacks revisions that another node had before it was asked.</summary>
+    /// <summary>The node lacks revisions that another node had before this one was queried.</summary>
     Behind,
 
-    /// <summary>It has not copied the store yet.</summary>
+    /// <summary>The node has not copied the store yet.</summary>
     Joining,
 
-    /// <summary>It gives no votes until there is room on its disk.</summary>
+    /// <summary>The node does not vote until disk space is freed.</summary>
     DiskFull,
 
-    /// <summary>It votes, but its disk is slow or reports errors: it may stop at any time.</summary>
+    /// <summary>The node votes, but its disk is slow or reports errors, so it may stop at any time.</summary>
     DiskFailing,
 
-    /// <summary>It found itself broken, and neither votes nor serves.</summary>
+    /// <summary>The node detected a fatal error, and neither votes nor serves.</summary>
     Broken,
 
-    /// <summary>It was told to stop.</summary>
+    /// <summary>The node is shutting down.</summary>
     Stopping,
 
     Unreachable,
 
-    /// <summary>Unreachable, and no voter: perhaps retired long ago.</summary>
+    /// <summary>The node is an unreachable non-voter, and may have been retired long ago.</summary>
     Gone,
 }
 
-/// <summary>One node, as the others and its own word show it.</summary>
-/// <param name="Id">Its id; empty for an address where no node is known.</param>
-/// <param name="Address">Where clients find it; empty when nobody knows.</param>
+/// <summary>The state of one node, combined from its own report and those of the others.</summary>
+/// <param name="Id">The node id, or an empty string for an address with no known node.</param>
+/// <param name="Address">The client address, or an empty string if it is unknown.</param>
 internal sealed record NodeState(string Id, string Address)
 {
     internal NodeRole Role { get; init; }
@@ -59,46 +59,46 @@ internal sealed record NodeState(string Id, string Address)
     internal NodeHealth Health =>
         !IsReachable && !Votes ? NodeHealth.Gone : Problem?.Health ?? (Lag > 0 ? NodeHealth.Behind : NodeHealth.Healthy);
 
-    /// <summary>Why it is unreachable, broken, or its disk failing; or what it waits for.</summary>
+    /// <summary>Gets why the node is unreachable or broken, why its disk is failing, or what it waits for.</summary>
     internal string Reason { get; init; } = "";
 
-    /// <summary>How many revisions it lacks.</summary>
+    /// <summary>Gets the number of revisions that the node lacks.</summary>
     internal long Lag { get; init; }
 
-    /// <summary>What it wrote about itself; null for a node that has not, yet.</summary>
+    /// <summary>Gets the information that the node published, or null if it has published none yet.</summary>
     internal NodeEntry? Entry { get; init; }
 
-    /// <summary>What it says now; null when it is unreachable.</summary>
+    /// <summary>Gets the node's current report, or null if it is unreachable.</summary>
     internal StatusReport? Report { get; init; }
 
-    /// <summary>Whether it votes on the next slot of the log.</summary>
+    /// <summary>Gets whether the node votes on the next log slot.</summary>
     internal bool Votes { get; init; }
 
     internal bool IsReachable => Report is not null;
 
-    /// <summary>Whether another node runs at its address: its disk was replaced.</summary>
+    /// <summary>Gets whether another node runs at this address, because the disk was replaced.</summary>
     internal bool IsReplaced { get; init; }
 
-    /// <summary>Whether it runs, and has another secret or certificate than whoever asks.</summary>
+    /// <summary>Gets whether the node is running but rejects the observer's secret or certificate.</summary>
     internal bool IsRefusal { get; init; }
 
-    /// <summary>The id of another cluster whose node runs at its address; empty when there is none.</summary>
+    /// <summary>Gets the id of the foreign cluster whose node runs at this address, or an empty string.</summary>
     internal string OtherCluster { get; init; } = "";
 
-    /// <summary>Whether it runs, and cannot serve before other nodes do.</summary>
+    /// <summary>Gets whether the node is running but cannot serve until other nodes do.</summary>
     internal bool Waits => Problem == NodeProblems.Waiting;
 
     /// <summary>Gets whether the store exceeds this node's size limit.</summary>
     internal bool LacksMemory => Report is { StoreFull: true };
 
-    /// <summary>Where it is, as its <c>--zone</c> says; empty when it says nothing.</summary>
+    /// <summary>Gets the node's <c>--zone</c>, or an empty string if it has none.</summary>
     internal string Zone => Entry?.Zone ?? "";
 
     internal string Version => Report?.Version ?? Entry?.Version ?? "";
 
     internal string HostName => Report?.Hostname ?? Entry?.HostName ?? "";
 
-    /// <summary>What programs read as its state.</summary>
+    /// <summary>Gets the machine-readable name of the health status.</summary>
     internal string HealthName => Health switch
     {
         NodeHealth.Healthy => "healthy",

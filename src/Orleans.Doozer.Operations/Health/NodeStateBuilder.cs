@@ -2,7 +2,7 @@ using Orleans.Doozer.Protocol.Wire;
 
 namespace Orleans.Doozer.Operations.Health;
 
-/// <summary>Judges each node by what the store knows of it and by what its address answered.</summary>
+/// <summary>Derives each node's state from its entry in the store and the answer from its address.</summary>
 internal sealed class NodeStateBuilder(
     IReadOnlyCollection<string> voters, string leader, long reference, IReadOnlyList<NodeAnswer> answers)
 {
@@ -35,7 +35,7 @@ internal sealed class NodeStateBuilder(
         };
     }
 
-    /// <summary>Addresses that the user named and where no known node is.</summary>
+    /// <summary>Builds the states for addresses that the user named and that belong to no known node.</summary>
     internal IEnumerable<NodeState> BuildUnknown(IReadOnlyList<NodeState> known) =>
         from answer in answers
         where answer.Report is null && !known.Any(node => node.IsAt(answer.Address))

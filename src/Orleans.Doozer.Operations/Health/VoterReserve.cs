@@ -8,7 +8,7 @@ internal sealed record VoterReserve(bool? MayFail, string Reason, IReadOnlyList<
 {
     private const string OnlyVoters = "no other voter may fail now";
 
-    /// <summary>What to add to "quorum ok". Every reason to wait begins with "but".</summary>
+    /// <summary>Gets the text that follows "quorum ok". Every reason to wait begins with "but".</summary>
     internal string Text => MayFail switch
     {
         true when Zones.Count > 0 => $"; without zone {string.Join(" or ", Zones)} writes would stop",
@@ -19,7 +19,7 @@ internal sealed record VoterReserve(bool? MayFail, string Reason, IReadOnlyList<
 
     private string Rule { get; init; } = OnlyVoters;
 
-    /// <summary>Judges a cluster that has a quorum.</summary>
+    /// <summary>Evaluates a cluster that has a quorum.</summary>
     internal static VoterReserve Of(ClusterState state)
     {
         if (state.IsQuorumConfirmed)
@@ -29,7 +29,7 @@ internal sealed record VoterReserve(bool? MayFail, string Reason, IReadOnlyList<
 
         if (state.RegisterKeepers.Count > 0 && !state.RegisterKeepers.ToHashSet().SetEquals(state.Voters))
         {
-            // A voter that fails before the register is kept by all of them could take it along.
+            // Until all voters store the membership register, the failure of one could make it unavailable.
             string hosts = string.Join(' ', state.RegisterKeepers.Select(state.Short));
             return new(false, $"the membership register is still stored on {hosts}", [])
             {
@@ -37,7 +37,7 @@ internal sealed record VoterReserve(bool? MayFail, string Reason, IReadOnlyList<
             };
         }
 
-        // Who stops now may be needed by the voters before the change, and by those after it.
+        // A node that stops now may be needed for the quorum of both the old and the new voter set.
         var coming = state.Slots.Select(slot => slot.Holder).Where(holder => state.Find(holder)?.Entry is not null).ToHashSet();
         if (coming.Count > 0 && !coming.SetEquals(state.Voters))
         {
@@ -52,7 +52,7 @@ internal sealed record VoterReserve(bool? MayFail, string Reason, IReadOnlyList<
             return new(false, problems.Length > 0 ? problems : tooFew, []);
         }
 
-        // The leader's memory says how large the store may be.
+        // The leader's memory determines the size limit of the store.
         if (state.LastWithRoom is { } roomy)
         {
             return new(false, $"only {state.Short(roomy.Id)} has memory enough for the store", []);
