@@ -5,52 +5,59 @@ using Orleans.Doozer.Protocol.Wire;
 
 namespace Doozer.Silo;
 
-/// <summary>The options that say where this node is, and where the others are.</summary>
+/// <summary>The options for the addresses of this node and its peers.</summary>
 internal static class AddressCommandLine
 {
     public static readonly Option<string> Listen = new("-l", "--listen")
     {
-        Description = "Listen address for Doozer clients. Peers identify this node by it. [DOOZER_LISTEN, default 127.0.0.1:8046]",
+        Description = "Listen address for Doozer clients. Peers identify this node by it. "
+            + "[DOOZER_LISTEN, default 127.0.0.1:8046]",
         HelpName = "host:port",
     };
 
     public static readonly Option<string> Advertise = new("--advertise")
     {
-        Description = "Address at which peers and clients reach this node, if it differs from -l (NAT, or -l 0.0.0.0). The port must match -l. "
-            + "[DOOZER_ADVERTISE]",
+        Description = "Address at which peers and clients reach this node, if it differs from -l (NAT, or -l 0.0.0.0). "
+            + "The port must match -l. [DOOZER_ADVERTISE]",
         HelpName = "host",
     };
 
     public static readonly Option<string[]> Attach = new("-a", "--attach")
     {
-        Description = "Addresses (-l) of the nodes of the cluster, separated by commas. Give all nodes the same list, their own address included: the first one "
-            + "bootstraps the cluster when none of them has one, and a node that lost its disk joins again. A node that is not on its list only joins. "
+        Description = "Addresses (-l) of the nodes of the cluster, separated by commas. Give all nodes the same list, their own "
+            + "address included: the first one bootstraps the cluster when none of them has one, and a node that lost its disk "
+            + "joins again. A node that is not on its list only joins. "
             + "Without -a, a node with an empty data directory bootstraps a new cluster. [DOOZER_ATTACH]",
         HelpName = "host:port",
     };
 
     public static readonly Option<string> Boot = new("-b", "--boot")
     {
-        Description = "Another Doozer cluster, in which the nodes of this one find each other by the cluster's name (-c). The first node "
-            + "with a new name bootstraps the cluster, the others join it. If -a is given too, the node joins at -a. [DOOZER_BOOT_URI]",
+        Description = "Another Doozer cluster, in which the nodes of this one find each other by the cluster's name (-c). "
+            + "The first node with a new name bootstraps the cluster, the others join it. "
+            + "If -a is given too, the node joins at -a. [DOOZER_BOOT_URI]",
         HelpName = "uri",
     };
 
-    /// <summary>How others know the node, as it was written and as it is now, and where it listens.</summary>
-    /// <exception cref="SettingsException">One is no address, or has none now.</exception>
+    /// <summary>Reads the advertised address, both as written and resolved, and the listen address.</summary>
+    /// <exception cref="SettingsException">An address is invalid or cannot be resolved.</exception>
     public static (ServerAddress Name, IPEndPoint Address, IPEndPoint Listen) ReadListen(GivenSettings given)
     {
         var own = ReadOwn(given);
-        var (option, name) = given.Text(Advertise, Setting.Advertise) is { Length: > 0 } text ? (Advertise.Name, HostAddress.Parse(Advertise.Name, text, own.Port)) : ("-l", own);
+        var (option, name) = given.Text(Advertise, Setting.Advertise) is { Length: > 0 } text
+            ? (Advertise.Name, HostAddress.Parse(Advertise.Name, text, own.Port))
+            : ("-l", own);
         if (name.Port != own.Port)
         {
-            throw new SettingsException($"--advertise: the port must be that of -l, which is {own.Port}: peers derive the node's other ports from it");
+            throw new SettingsException($"--advertise: the port must be that of -l, which is {own.Port}: "
+                + "peers derive the node's other ports from it");
         }
 
         var address = Resolve(option, name);
         if (IsEverywhere(address.Address))
         {
-            throw new SettingsException($"{option}: '{name}' means all addresses of this machine; give the one at which the other nodes reach this node, here or with --advertise");
+            throw new SettingsException($"{option}: '{name}' means all addresses of this machine; "
+                + "give the one at which the other nodes reach this node, here or with --advertise");
         }
 
         if (DescribeLoopback(name, address.Address) is { } notice)
@@ -61,14 +68,27 @@ internal static class AddressCommandLine
         return (name, address, name == own ? address : Resolve("-l", own));
     }
 
-    /// <summary>What -l says.</summary>
-    /// <exception cref="SettingsException">It is no address.</exception>
-    public static ServerAddress ReadOwn(GivenSettings given) => HostAddress.Parse("-l", given.Text(Listen, Setting.Listen) ?? "127.0.0.1:8046", 8046);
+    /// <summary>Reads the value of -l.</summary>
+    /// <exception cref="SettingsException">The value is not an address.</exception>
+    public static ServerAddress ReadOwn(GivenSettings given) =>
+        HostAddress.Parse("-l", given.Text(Listen, Setting.Listen) ?? "127.0.0.1:8046", 8046);
 
-    /// <summary>Debian and others give the machine's own name an address that no other machine reaches; null when it is not so.</summary>
-    internal static string? DescribeLoopback(ServerAddress name, IPAddress address) =>
-        !IPAddress.IsLoopback(address) || IPAddress.TryParse(name.Host, out _) || name.Host.Split('.')[^1].Equals("localhost", StringComparison.OrdinalIgnoreCase) ? null
-            : $"'{name.Host}' is {address} here (perhaps in /etc/hosts), so no other machine reaches this node; give an address that they reach";
+    /// <summary>
+    /// Returns a warning if a host name resolves to a loopback address, as the machine's own name does on Debian; otherwise
+    /// null.
+    /// </summary>
+    internal static string? DescribeLoopback(ServerAddress name, IPAddress address)
+    {
+        if (!IPAddress.IsLoopback(address)
+            || IPAddress.TryParse(name.Host, out _)
+            || name.Host.Split('.')[^1].Equals("localhost", StringComparison.OrdinalIgnoreCase))
+        {
+            return null;
+        }
+
+        return $"'{name.Host}' is {address} here (perhaps in /etc/hosts), so no other machine reaches this node; "
+            + "give an address that they reach";
+    }
 
     private static IPEndPoint Resolve(string option, ServerAddress name)
     {
@@ -78,21 +98,23 @@ internal static class AddressCommandLine
         }
         catch (SocketException exception)
         {
-            throw new SettingsException($"{option}: the host '{name.Host}' cannot be resolved: {exception.Message}") { MayPass = true };
+            var message = $"{option}: the host '{name.Host}' cannot be resolved: {exception.Message}";
+            throw new SettingsException(message) { MayPass = true };
         }
     }
 
     private static bool IsEverywhere(IPAddress address) => address.Equals(IPAddress.Any) || address.Equals(IPAddress.IPv6Any);
 
-    /// <summary>The registers of the nodes; none to found a cluster.</summary>
-    /// <exception cref="SettingsException">One is no address, or only this node is named.</exception>
+    /// <summary>Reads the node list as membership register addresses. An empty list bootstraps a cluster.</summary>
+    /// <exception cref="SettingsException">An address is invalid, or the list names only this node.</exception>
     public static List<ServerAddress> ReadAttach(GivenSettings given, ServerAddress name, IPEndPoint listen, bool hasBoot)
     {
         var texts = given.Words(Attach, Setting.Attach);
         if (texts is [] && !hasBoot)
         {
-            // So it comes out of a variable that is not set where it is used.
-            given.Doubt("the list of nodes (-a, DOOZER_ATTACH) is set but empty; write the addresses of all nodes, or leave it out to bootstrap a cluster");
+            // An empty value usually comes from expanding a variable that is not set.
+            given.Doubt("the list of nodes (-a, DOOZER_ATTACH) is set but empty; "
+                + "write the addresses of all nodes, or leave it out to bootstrap a cluster");
         }
 
         var attach = (texts ?? []).Select(text => HostAddress.Parse("-a", text, 8046)).Distinct().ToList();
@@ -100,7 +122,7 @@ internal static class AddressCommandLine
         var own = attach.FindIndex(IsOwn);
         if (own >= 0 && (hasBoot || (own == 0 && attach.TrueForAll(IsOwn))))
         {
-            // Alone on its list it would found another cluster each time that its disk is replaced.
+            // A node that is alone on its list would bootstrap another cluster whenever its disk is replaced.
             throw new SettingsException($"-a: '{attach[own]}' is this node's own address (-l); " + (hasBoot
                 ? "with -b give only other nodes, or leave out -a"
                 : "give the addresses of all nodes, the same on each, or leave out -a to bootstrap a cluster"));
@@ -109,8 +131,8 @@ internal static class AddressCommandLine
         return attach.ConvertAll(address => address.Plus("-a", SiloSettings.RegisterOffset));
     }
 
-    /// <summary>The boot cluster; null for none.</summary>
-    /// <exception cref="SettingsException">It is no URI.</exception>
+    /// <summary>Reads the URI of the boot cluster, or null if there is none.</summary>
+    /// <exception cref="SettingsException">The URI is invalid.</exception>
     public static DoozerUri? ReadBoot(GivenSettings given, string cluster)
     {
         var text = given.Text(Boot, Setting.BootUri);
@@ -118,7 +140,8 @@ internal static class AddressCommandLine
         {
             if (text is not null && given.Words(Attach, Setting.Attach) is null)
             {
-                given.Doubt("the boot cluster (-b, DOOZER_BOOT_URI) is set but empty; write its URI, or leave it out to bootstrap a cluster without one");
+                given.Doubt("the boot cluster (-b, DOOZER_BOOT_URI) is set but empty; "
+                    + "write its URI, or leave it out to bootstrap a cluster without one");
             }
 
             return null;
@@ -129,10 +152,13 @@ internal static class AddressCommandLine
             var uri = DoozerUri.Parse(text);
             if (uri.ClusterName is { } other && other != cluster)
             {
-                given.Doubt($"-b: cn={other} does not name this node's cluster, which is '{cluster}'; name it with -c, and leave out cn=");
+                given.Doubt($"-b: cn={other} does not name this node's cluster, which is '{cluster}'; "
+                    + "name it with -c, and leave out cn=");
             }
 
-            return uri.Addresses.Count > 0 ? uri : throw new SettingsException("-b: the URI has no address; write doozer:?ca=host:port");
+            return uri.Addresses.Count > 0
+                ? uri
+                : throw new SettingsException("-b: the URI has no address; write doozer:?ca=host:port");
         }
         catch (UsageException exception)
         {
@@ -148,7 +174,7 @@ internal static class AddressCommandLine
         }
         catch (SocketException)
         {
-            // The other node's name may be known only once it is up; while nothing answers there, the node says that it waits.
+            // A peer's name may resolve only once the peer is up. Until then, this node reports that it is waiting.
             return false;
         }
     }

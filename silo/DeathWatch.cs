@@ -3,10 +3,12 @@ using Microsoft.Extensions.Options;
 namespace Doozer.Silo;
 
 /// <summary>
-/// Orleans ends the process of a silo that the others declared dead. Here the silo stops and is started again inside the process, with
-/// the same node id: a node that was frozen for a while comes back by itself.
+/// Restarts the silo inside the process, with the same node id, when its peers declare it dead. By default Orleans would exit
+/// the process. This way a node that was paused for a while rejoins automatically.
 /// </summary>
-internal sealed partial class DeathWatch(IHostApplicationLifetime lifetime, IOptions<HostOptions> host, ILogger<DeathWatch> logger) : IFatalErrorHandler
+internal sealed partial class DeathWatch(
+    IHostApplicationLifetime lifetime, IOptions<HostOptions> host, ILogger<DeathWatch> logger)
+    : IFatalErrorHandler
 {
     private static readonly TimeSpan Farewell = TimeSpan.FromSeconds(1);
 
@@ -20,7 +22,7 @@ internal sealed partial class DeathWatch(IHostApplicationLifetime lifetime, IOpt
         LogDied(context ?? exception?.Message ?? "unknown reason");
         HasDied = true;
 
-        // What clients still wait for here cannot be decided by a silo that nobody talks to; its next life can.
+        // Peers ignore a dead silo, so it cannot complete pending requests. Only the restarted silo can.
         host.Value.ShutdownTimeout = Farewell;
         lifetime.StopApplication();
     }

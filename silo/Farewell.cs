@@ -3,17 +3,20 @@ using System.Diagnostics.CodeAnalysis;
 namespace Doozer.Silo;
 
 /// <summary>
-/// Orleans stops a silo only when all calls to it have ended. Where a majority has gone too, writes would wait for all their time, and watches always do. So what is
-/// still under way a moment after the stop began is given up as if the node had gone already: its caller asks another one, and a write is applied once all the same.
+/// Fails the grain calls that are still running shortly after shutdown begins. Orleans stops a silo only when all its calls
+/// have completed, but watches run until their timeout, and so do writes without a majority. The caller retries on another
+/// node, as if this one had already stopped, and a write is still applied only once.
 /// </summary>
-[SuppressMessage("Design", "CA1001", Justification = "Calls may still hold the token when the silo is gone; cancelled it holds nothing but memory.")]
+[SuppressMessage("Design", "CA1001",
+    Justification = "Calls may hold the token after the silo has stopped, and a canceled source holds only memory.")]
 internal sealed class Farewell : IIncomingGrainCallFilter
 {
-    // A new leader is found in a third of it: whoever stops one node of several loses no call.
+    // An election takes a third of this time, so stopping one node of several loses no call.
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(1);
     private readonly CancellationTokenSource _over = new();
 
-    public Farewell(IHostApplicationLifetime lifetime) => lifetime.ApplicationStopping.Register(() => _over.CancelAfter(Patience));
+    public Farewell(IHostApplicationLifetime lifetime) =>
+        lifetime.ApplicationStopping.Register(() => _over.CancelAfter(Patience));
 
     public async Task Invoke(IIncomingGrainCallContext context)
     {

@@ -4,14 +4,17 @@ using System.Net.Sockets;
 
 namespace Doozer.Silo;
 
-/// <summary>Looks whether a node's ports are free before anything starts.</summary>
+/// <summary>Checks that a node's ports are free before anything starts.</summary>
 internal static class FreePorts
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(250);
 
-    /// <summary>Waits some seconds for a port on which nobody listens: the system gives high ports to outgoing connections too, and they end soon.</summary>
-    /// <exception cref="SettingsException">It cannot be had.</exception>
+    /// <summary>
+    /// Checks that an endpoint can be bound. Waits a few seconds for a port that is in use but has no listener, because the
+    /// operating system also assigns high ports to short-lived outgoing connections.
+    /// </summary>
+    /// <exception cref="SettingsException">The endpoint cannot be bound.</exception>
     public static async Task RequireAsync(IPEndPoint endpoint, TimeProvider time, CancellationToken cancellationToken)
     {
         var begun = time.GetTimestamp();
@@ -19,12 +22,15 @@ internal static class FreePorts
         {
             if (problem != SocketError.AddressAlreadyInUse)
             {
-                throw new SettingsException($"the address {endpoint} cannot be bound: {new SocketException((int)problem).Message}; choose another -l");
+                var reason = new SocketException((int)problem).Message;
+                throw new SettingsException($"the address {endpoint} cannot be bound: {reason}; choose another -l");
             }
 
-            if (time.GetElapsedTime(begun) >= Patience || IPGlobalProperties.GetIPGlobalProperties().GetActiveTcpListeners().Any(other => other.Port == endpoint.Port))
+            if (time.GetElapsedTime(begun) >= Patience
+                || IPGlobalProperties.GetIPGlobalProperties().GetActiveTcpListeners().Any(other => other.Port == endpoint.Port))
             {
-                throw new SettingsException($"the address {endpoint} is in use; stop the process that uses it, or choose another -l");
+                throw new SettingsException(
+                    $"the address {endpoint} is in use; stop the process that uses it, or choose another -l");
             }
 
             await Task.Delay(Pause, time, cancellationToken);

@@ -9,10 +9,15 @@ namespace Doozer.Silo;
 /// <summary>Facts about a cluster that no other node has joined yet.</summary>
 internal static class NewCluster
 {
-    /// <summary>Says so while none of the other nodes on the list has joined: after a restore, or a recovery, they may still have their old data.</summary>
+    /// <summary>
+    /// Returns a warning while no other node on the list has joined. After a restore or a recovery, those nodes may still have
+    /// their old data.
+    /// </summary>
     public static IEnumerable<string> NoticesOf(SiloSettings settings, IStoreNode node) =>
         settings.Attach.Count >= 3 && settings.Voters > 1 && node.HasJoined && ControlFiles.Nodes(node.Current).Count == 1
-            ? [$"The disk of {settings.Name} has the only copy: no other node on its list has joined. Start them, with empty data directories."] : [];
+            ? [$"The disk of {settings.Name} has the only copy: no other node on its list has joined. "
+                + "Start them, with empty data directories."]
+            : [];
 
     /// <summary>Delays a new node without a node list until a running cluster would have claimed its address.</summary>
     public static Task AwaitClaimAsync(SiloSettings settings, bool isNew, TimeProvider time,
@@ -23,7 +28,6 @@ internal static class NewCluster
     /// <summary>Determines the age of the cluster, or null if it is unknown.</summary>
     /// <param name="store">The store, or null until it is open.</param>
     /// <param name="isNew">Whether this process created the cluster or found no data.</param>
-    /// <param name="time">The clock.</param>
     public static TimeSpan? AgeOf(StoreView? store, bool isNew, TimeProvider time) =>
         store is not null && BootstrappedAt(store) is { } start ? time.GetUtcNow() - start : isNew ? TimeSpan.Zero : null;
 

@@ -9,8 +9,8 @@ using Orleans.Doozer.Runtime;
 namespace Doozer.Silo;
 
 /// <summary>
-/// Keeps the acceptors of the membership register equal to the voters of the default store, from the store's leader, and ahead of them when there is only
-/// one: so the membership survives whatever the store survives.
+/// Keeps the acceptors of the membership register equal to the voters of the default store, so that membership survives every
+/// failure that the store survives. It acts on the store's leader. With a single voter, it adds the next voters in advance.
 /// </summary>
 internal sealed partial class RegisterKeeper(
     IStoreNodes stores, RegisterNode register, IOptions<DoozerOptions> options, TimeProvider time, ILogger<RegisterKeeper> logger)
@@ -19,7 +19,7 @@ internal sealed partial class RegisterKeeper(
     /// <summary>The file under a node's /ctl/node entry that holds its register's address.</summary>
     public const string AddressFile = NodeFileNames.Register;
 
-    // Until the register has followed, a founder that fails takes it along: so it follows at once.
+    // Until the register has moved, it is lost if the bootstrap node fails, so the first checks are frequent.
     private static readonly TimeSpan Busy = TimeSpan.FromMilliseconds(50);
     private static readonly TimeSpan Idle = TimeSpan.FromMilliseconds(250);
     private static readonly TimeSpan Following = TimeSpan.FromSeconds(1);
@@ -41,13 +41,13 @@ internal sealed partial class RegisterKeeper(
                     LogKept(voters.Count);
                 }
 
-                // Whoever leads and finds a voter without an address waits for it; and in its first seconds a founder for those who will vote beside it.
+                // The leader polls quickly while a voter has no address, and in its first seconds as the only voter.
                 timer.Period = voters is { Count: 0 } || (voters is { Count: 1 } && turn < FirstTurns) ? Busy
                     : node.Leader.IsNone || node.Leader == node.Self ? Idle : Following;
             }
             catch (RegisterUnavailableException exception)
             {
-                // A refusal comes at once, and asked again at once it would fill the log.
+                // A rejection is immediate, so retrying without a delay would flood the log.
                 LogFailed(exception.Message);
                 await Task.Delay(Pause, time, stoppingToken);
             }
@@ -59,7 +59,7 @@ internal sealed partial class RegisterKeeper(
         var voters = new List<(NodeId, string)>();
         foreach (var voter in WithNextVoters(view))
         {
-            // A voter that has not told its address yet will be added when it has; until then nothing is changed.
+            // The acceptors stay unchanged until every voter has published its address.
             var file = view.Get(ControlFiles.NodeFile(voter, AddressFile));
             if (!file.Revision.IsFile)
             {
@@ -72,13 +72,22 @@ internal sealed partial class RegisterKeeper(
         return voters;
     }
 
-    // The votes go from one node to three in one step. The register is there first: otherwise it could be lost with the founder while a majority of the
-    // voters has all data.
+    // The store grows from one voter to three in one step. The register must grow first; otherwise it could be lost with the
+    // bootstrap node while a majority of the voters still has all data.
     private IEnumerable<NodeId> WithNextVoters(StoreView view)
     {
         var voters = ControlFiles.Voters(view);
-        var next = voters.Count != 1 || options.Value.Voters < 3 ? [] : ControlFiles.Nodes(view).Where(node => node != voters[0]
-            && !ControlFiles.IsStandby(view, node) && view.Get(ControlFiles.NodeFile(node, AddressFile)).Revision.IsFile).Take(2).ToList();
+        if (voters.Count != 1 || options.Value.Voters < 3)
+        {
+            return voters;
+        }
+
+        var next = ControlFiles.Nodes(view)
+            .Where(node => node != voters[0]
+                && !ControlFiles.IsStandby(view, node)
+                && view.Get(ControlFiles.NodeFile(node, AddressFile)).Revision.IsFile)
+            .Take(2)
+            .ToList();
         return next.Count == 2 ? voters.Concat(next) : voters;
     }
 

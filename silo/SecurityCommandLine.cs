@@ -5,12 +5,13 @@ using Orleans.Doozer.Security;
 
 namespace Doozer.Silo;
 
-/// <summary>The options that say who may connect.</summary>
+/// <summary>The options for authentication and TLS.</summary>
 internal static class SecurityCommandLine
 {
     private static readonly Option<string> TlsCertificate = new("--tlscert", "-tlscert")
     {
-        Description = "This node's certificate, a PEM file; needs --tlskey. Without --tlsca only Doozer clients and the web UI use it. [DOOZER_TLSCERT]",
+        Description = "This node's certificate, a PEM file; needs --tlskey. "
+            + "Without --tlsca only Doozer clients and the web UI use it. [DOOZER_TLSCERT]",
         HelpName = "file",
     };
 
@@ -22,32 +23,35 @@ internal static class SecurityCommandLine
 
     private static readonly Option<string> TlsAuthority = new("--tlsca")
     {
-        Description = "PEM certificate of a CA, for mTLS. Only nodes and clients with a certificate from it may connect, to any port. An alternative to "
-            + "DOOZER_SECRET. [DOOZER_TLSCA]",
+        Description = "PEM certificate of a CA, for mTLS. Only nodes and clients with a certificate from it may connect, "
+            + "to any port. An alternative to DOOZER_SECRET. [DOOZER_TLSCA]",
         HelpName = "file",
     };
 
     private static readonly Option<string> TlsName = new("--tlsname")
     {
-        Description = "A name that peer and client certificates must carry, if the CA also issues other certificates. [DOOZER_TLSNAME]",
+        Description = "A name that peer and client certificates must carry, if the CA also issues other certificates. "
+            + "[DOOZER_TLSNAME]",
         HelpName = "name",
     };
 
     private static readonly Option<string> SecretFile = new("--secret-file")
     {
-        Description = "A file with the cluster's secret, instead of DOOZER_SECRET. It is reloaded when it changes. [DOOZER_SECRET_FILE]",
+        Description = "A file with the cluster's secret, instead of DOOZER_SECRET. "
+            + "It is reloaded when it changes. [DOOZER_SECRET_FILE]",
         HelpName = "file",
     };
 
     private static readonly Option<bool> Insecure = new("--insecure")
     {
-        Description = "Accept remote connections without authentication. Anyone who can reach the ports has full access. [DOOZER_INSECURE]",
+        Description = "Accept remote connections without authentication. "
+            + "Anyone who can reach the ports has full access. [DOOZER_INSECURE]",
     };
 
     public static IReadOnlyList<Option> All { get; } = [SecretFile, Insecure, TlsCertificate, TlsKey, TlsAuthority, TlsName];
 
-    /// <summary>What the settings describe; null for nothing.</summary>
-    /// <exception cref="SettingsException">They contradict each other, or cannot be read.</exception>
+    /// <summary>Reads the node's identity, or null if neither a secret nor a certificate is configured.</summary>
+    /// <exception cref="SettingsException">The settings conflict, or a file cannot be read.</exception>
     public static ClusterIdentity? ReadIdentity(GivenSettings given)
     {
         var settings = new IdentitySettings
@@ -68,9 +72,10 @@ internal static class SecurityCommandLine
         {
             var identity = settings.Open();
 
-            // One that ended is told each day, and may be replaced while the node runs.
+            // An expired certificate only causes a daily warning, because it can be replaced while the node runs.
             return identity?.OwnProblem is { } problem && identity.Expires > TimeProvider.System.GetUtcNow()
-                ? throw new FormatException($"the other nodes and clients would refuse this node's certificate (DOOZER_TLSCERT): {problem}")
+                ? throw new FormatException(
+                    $"the other nodes and clients would refuse this node's certificate (DOOZER_TLSCERT): {problem}")
                 : identity;
         }
         catch (FormatException exception)
@@ -79,16 +84,20 @@ internal static class SecurityCommandLine
         }
     }
 
-    /// <summary>The message names variables; what was given in another way is named as it was written.</summary>
+    /// <summary>Replaces the variable names in a message with the option or setting names that the operator used.</summary>
     private static string InTheWordsOf(GivenSettings given, string message)
     {
         (Option<string> Option, Setting Setting)[] names =
-            [(SecretFile, Setting.SecretFile), (TlsAuthority, Setting.Tlsca), (TlsCertificate, Setting.Tlscert), (TlsKey, Setting.Tlskey), (TlsName, Setting.Tlsname)];
-        return names.Aggregate(message, (text, name) => text.Replace(name.Setting.Variable(), given.NameOf(name.Option, name.Setting), StringComparison.Ordinal));
+        [
+            (SecretFile, Setting.SecretFile), (TlsAuthority, Setting.Tlsca), (TlsCertificate, Setting.Tlscert),
+            (TlsKey, Setting.Tlskey), (TlsName, Setting.Tlsname),
+        ];
+        return names.Aggregate(message, (text, name) =>
+            text.Replace(name.Setting.Variable(), given.NameOf(name.Option, name.Setting), StringComparison.Ordinal));
     }
 
-    /// <summary>Whether other machines get in without proving anything. That must be asked for in so many words.</summary>
-    /// <exception cref="SettingsException">It was not.</exception>
+    /// <summary>Determines whether other machines can connect without authentication, which requires --insecure.</summary>
+    /// <exception cref="SettingsException">They can, and --insecure is not set.</exception>
     public static bool IsInsecure(GivenSettings given, ClusterIdentity? identity, ServerAddress name, IPEndPoint listen)
     {
         if (identity is { AsksOthers: true } || IPAddress.IsLoopback(listen.Address))
@@ -97,7 +106,7 @@ internal static class SecurityCommandLine
         }
 
         return given.Flag(Insecure, Setting.Insecure) ? true : throw new SettingsException(
-            $"-l {name} lets other machines connect, without authentication: set DOOZER_SECRET on all nodes and clients ('doozer secret' generates one), "
-            + "or pass --insecure on a trusted network");
+            $"-l {name} lets other machines connect, without authentication: set DOOZER_SECRET on all nodes and clients "
+            + "('doozer secret' generates one), or pass --insecure on a trusted network");
     }
 }

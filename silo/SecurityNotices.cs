@@ -1,6 +1,9 @@
 namespace Doozer.Silo;
 
-/// <summary>What is wrong with who may connect, in sentences for whoever starts the node or asks for the cluster's status. They name the node, because there they stand among those of others.</summary>
+/// <summary>
+/// Security warnings for the startup log and the cluster status. They name the node, because the status lists the warnings of
+/// all nodes together.
+/// </summary>
 internal static class SecurityNotices
 {
     private const int DaysBefore = 14;
@@ -9,7 +12,8 @@ internal static class SecurityNotices
     {
         if (settings.IsInsecure)
         {
-            yield return "INSECURE: anyone who can reach the nodes' ports can read and change everything; set DOOZER_SECRET on all nodes and clients";
+            yield return "INSECURE: anyone who can reach the nodes' ports can read and change everything; "
+                + "set DOOZER_SECRET on all nodes and clients";
         }
 
         if (settings.Identity is not { } identity)
@@ -27,11 +31,21 @@ internal static class SecurityNotices
             yield return $"peers reject the certificate of {settings.Name}: {refusal}";
         }
 
-        if (identity.Expires is { } end && end - time.GetUtcNow() is var left && left < TimeSpan.FromDays(DaysBefore))
+        if (identity.Expires is not { } end)
         {
-            yield return left > TimeSpan.Zero
-                ? $"the certificate of {settings.Name} expires {(left.Days > 1 ? $"in {left.Days} days, on {end:yyyy-MM-dd}" : $"on {end:yyyy-MM-dd} at {end:HH:mm} UTC")}; replace the file, which reloads automatically"
-                : $"the certificate of {settings.Name} expired on {end:yyyy-MM-dd}; connections fail. Replace the file; it reloads automatically";
+            yield break;
+        }
+
+        var left = end - time.GetUtcNow();
+        if (left <= TimeSpan.Zero)
+        {
+            yield return $"the certificate of {settings.Name} expired on {end:yyyy-MM-dd}; connections fail. "
+                + "Replace the file; it reloads automatically";
+        }
+        else if (left < TimeSpan.FromDays(DaysBefore))
+        {
+            var date = left.Days > 1 ? $"in {left.Days} days, on {end:yyyy-MM-dd}" : $"on {end:yyyy-MM-dd} at {end:HH:mm} UTC";
+            yield return $"the certificate of {settings.Name} expires {date}; replace the file, which reloads automatically";
         }
     }
 }

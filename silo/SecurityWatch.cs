@@ -3,9 +3,12 @@ using Orleans.Doozer.Runtime.Diagnostics;
 
 namespace Doozer.Silo;
 
-/// <summary>Says what <see cref="SecurityNotices"/> has to say when it is new, and each day again: a node runs for months, and its certificate ends meanwhile.
+/// <summary>
+/// Logs each of the <see cref="SecurityNotices"/> when it appears and daily after that, because a certificate can expire while
+/// a node runs.
 /// </summary>
-internal sealed partial class SecurityWatch(SiloSettings settings, TimeProvider time, ILogger<SecurityWatch> logger) : BackgroundService
+internal sealed partial class SecurityWatch(SiloSettings settings, TimeProvider time, ILogger<SecurityWatch> logger)
+    : BackgroundService
 {
     private static readonly TimeSpan Interval = TimeSpan.FromMinutes(1);
     private static readonly TimeSpan Again = TimeSpan.FromDays(1);
@@ -25,10 +28,13 @@ internal sealed partial class SecurityWatch(SiloSettings settings, TimeProvider 
         if (settings.Identity?.Expires is not null)
         {
             _meter.CreateObservableGauge(
-                "doozer.certificate.remaining", () => (settings.Identity.Expires - time.GetUtcNow())?.TotalSeconds ?? 0, "s", "Time until this node's certificate expires.");
+                "doozer.certificate.remaining",
+                () => (settings.Identity.Expires - time.GetUtcNow())?.TotalSeconds ?? 0,
+                "s",
+                "Time until this node's certificate expires.");
         }
 
-        // Those of the start were printed.
+        // The current warnings were already printed at startup.
         var (said, saidAt) = (SecurityNotices.Of(settings, time).ToList(), time.GetTimestamp());
         using var timer = new PeriodicTimer(Interval, time);
         while (await timer.WaitForNextTickAsync(stoppingToken))

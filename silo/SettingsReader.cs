@@ -1,14 +1,15 @@
 namespace Doozer.Silo;
 
-/// <summary>Reads the settings as soon as they can be had.</summary>
+/// <summary>Reads the settings, waiting for transient errors to clear.</summary>
 internal static class SettingsReader
 {
     private static readonly TimeSpan Pause = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan NoticePause = TimeSpan.FromSeconds(30);
 
-    /// <summary>Reads them, again and again while what is wrong may pass; it is said now and then.</summary>
-    /// <exception cref="SettingsException">It will not pass.</exception>
-    public static async Task<SiloSettings> ReadAsync(Func<SiloSettings> read, Action<string> say, TimeProvider time, CancellationToken cancellationToken)
+    /// <summary>Reads the settings. Retries after a transient error, and logs it periodically.</summary>
+    /// <exception cref="SettingsException">The error is permanent.</exception>
+    public static async Task<SiloSettings> ReadAsync(
+        Func<SiloSettings> read, Action<string> say, TimeProvider time, CancellationToken cancellationToken)
     {
         long? said = null;
         while (true)

@@ -7,15 +7,15 @@ using Orleans.Doozer.Runtime.Journal;
 
 namespace Doozer.Silo;
 
-/// <summary>The command <c>doozerd</c>: what it was told, and how it ends.</summary>
+/// <summary>The <c>doozerd</c> command: parses the arguments and maps failures to exit codes.</summary>
 internal static class SiloCommand
 {
-    /// <summary>The exit code for what a user has to change before the next start.</summary>
+    /// <summary>The exit code for an error that the user must fix before the next start.</summary>
     public const int WrongUse = 1;
 
     private const int Stopped = 2;
 
-    /// <summary>Runs it.</summary>
+    /// <summary>Runs the command.</summary>
     /// <returns>The exit code.</returns>
     public static async Task<int> RunAsync(string[] args)
     {
@@ -24,12 +24,16 @@ internal static class SiloCommand
         var result = command.Parse(args);
         if (result.Errors.Count > 0)
         {
-            // What the parser complains of may be the word after it: it reads -attach as -a with the value "ttach".
+            // The parser's error may name the wrong argument: it reads -attach as -a with the value "ttach".
             var known = command.Options.SelectMany(option => option.Aliases.Append(option.Name)).ToList();
-            var unknown = args.Select(argument => argument.Split('=')[0]).Where(name => name.Length > 2 && name[0] == '-' && !known.Contains(name))
-                .OrderByDescending(name => result.Errors[0].Message.Contains($"'{name}'", StringComparison.Ordinal)).FirstOrDefault();
+            var unknown = args.Select(argument => argument.Split('=')[0])
+                .Where(name => name.Length > 2 && name[0] == '-' && !known.Contains(name))
+                .OrderByDescending(name => result.Errors[0].Message.Contains($"'{name}'", StringComparison.Ordinal))
+                .FirstOrDefault();
             var meant = unknown is null ? null : Spelling.FindNearest(unknown, known);
-            return Complain($"{DescribeSwitch(command, result, args) ?? result.Errors[0].Message}{(meant is null ? "" : $" Did you mean {meant}?")} Run 'doozerd -h' for the options.", WrongUse);
+            var error = DescribeSwitch(command, result, args) ?? result.Errors[0].Message;
+            var hint = meant is null ? "" : $" Did you mean {meant}?";
+            return Complain($"{error}{hint} Run 'doozerd -h' for the options.", WrongUse);
         }
 
         if (result.Action is { } builtIn and not null && result.CommandResult.Command == command && builtIn.Terminating)
@@ -59,7 +63,7 @@ internal static class SiloCommand
         }
         catch (Exception exception) when (exception is OperationCanceledException or OutputClosedException)
         {
-            // Asked to stop before it served, for example while it waited for somebody to join; or nobody reads on what it prints.
+            // The node was stopped before it served, for example while it waited for peers, or its output pipe was closed.
             return 0;
         }
         catch (Exception exception) when (exception.GetBaseException() is OutOfMemoryException)
@@ -68,17 +72,20 @@ internal static class SiloCommand
         }
         catch (Microsoft.AspNetCore.Connections.AddressInUseException)
         {
-            // Free when this program looked, and taken before it came to listen.
-            return Complain("another process took one of this node's ports during the start; stop that process, or choose another -l", WrongUse);
+            // The port was free when it was checked, but another process bound it first.
+            return Complain(
+                "another process took one of this node's ports during the start; stop that process, or choose another -l",
+                WrongUse);
         }
-        catch (Exception exception) when (exception is SettingsException or CommandException or JournalException or OrleansConfigurationException
-            or RegisterConfigurationException or NewerStoreException or InvalidDataException or IOException or UnauthorizedAccessException)
+        catch (Exception exception) when (exception is SettingsException or CommandException or JournalException
+            or OrleansConfigurationException or RegisterConfigurationException or NewerStoreException or InvalidDataException
+            or IOException or UnauthorizedAccessException)
         {
             return Complain(exception.Message, WrongUse);
         }
     }
 
-    /// <summary>What to write behind an option that is true or false; null when something else is wrong.</summary>
+    /// <summary>Describes an invalid value of a Boolean option, or returns null if there is none.</summary>
     internal static string? DescribeSwitch(RootCommand command, ParseResult result, string[] args) =>
         (from word in result.UnmatchedTokens
          from name in command.Options.OfType<Option<bool>>().SelectMany(option => option.Aliases.Append(option.Name))

@@ -4,8 +4,10 @@ using Doozer.Silo.Web;
 
 namespace Doozer.Silo;
 
-/// <summary>The options of doozerd. Each can also come from DOOZER_* variables or the section "Doozer" of appsettings.json; the command
-/// line wins. Doozer's own spellings with one dash work unchanged.</summary>
+/// <summary>
+/// The options of doozerd. Each can also come from a DOOZER_* variable or the "Doozer" section of appsettings.json; the command
+/// line takes precedence. The original Doozer's single-dash spellings also work.
+/// </summary>
 internal static class SiloCommandLine
 {
     private static readonly Option<string> Cluster = new("-c", "--cluster")
@@ -28,27 +30,29 @@ internal static class SiloCommandLine
 
     private static readonly Option<string> History = new("--history", "--hist", "-hist")
     {
-        Description = "How many past revisions clients can read and watch; they take at most 256 MiB. [DOOZER_HISTORY, default 100000]",
+        Description = "How many past revisions clients can read and watch; they take at most 256 MiB. "
+            + "[DOOZER_HISTORY, default 100000]",
         HelpName = "revisions",
     };
 
     private static readonly Option<string> Pulse = new("--pulse", "-pulse")
     {
-        Description = "Writes the node's progress to /ctl/node/ID/applied every so many seconds, which takes a revision each time. [DOOZER_PULSE, default 0: never]",
+        Description = "Writes the node's progress to /ctl/node/ID/applied every so many seconds, which takes a revision each "
+            + "time. [DOOZER_PULSE, default 0: never]",
         HelpName = "seconds",
     };
 
     private static readonly Option<string> Timeout = new("--timeout", "-timeout")
     {
-        Description = "How long a voter may be unresponsive before another node replaces it; 0 means never. Use the same value on all nodes. "
-            + "[DOOZER_TIMEOUT, default 60]",
+        Description = "How long a voter may be unresponsive before another node replaces it; 0 means never. "
+            + "Use the same value on all nodes. [DOOZER_TIMEOUT, default 60]",
         HelpName = "seconds",
     };
 
     private static readonly Option<string> Voters = new("--voters")
     {
-        Description = "Maximum number of voters, an odd number. Other nodes are non-voting replicas. With 0, only 'doozer members' changes the "
-            + "voters. Use the same value on all nodes. [DOOZER_VOTERS, default 3]",
+        Description = "Maximum number of voters, an odd number. Other nodes are non-voting replicas. With 0, only "
+            + "'doozer members' changes the voters. Use the same value on all nodes. [DOOZER_VOTERS, default 3]",
         HelpName = "count",
     };
 
@@ -85,9 +89,11 @@ internal static class SiloCommandLine
     {
         var command = new RootCommand(
             "Runs a node of a Doozer cluster: a replicated key-value store for locks, configuration and leader election.\n\n"
-            + "DOOZER_SECRET enables authentication and TLS: nodes and clients need the same secret. Generate one with 'doozer secret'.\n"
+            + "DOOZER_SECRET enables authentication and TLS: nodes and clients need the same secret. "
+            + "Generate one with 'doozer secret'.\n"
             + "DOOZER_RWSECRET and DOOZER_ROSECRET add a read-write and a read-only password for Doozer clients and the web UI.\n"
-            + "Exit codes: 0 after a clean stop; 1 for wrong options or settings; 2 when the disk failed or an internal safety check failed.");
+            + "Exit codes: 0 after a clean stop; 1 for wrong options or settings; "
+            + "2 when the disk failed or an internal safety check failed.");
         foreach (var builtIn in command.Options.Where(option => option is VersionOption).ToList())
         {
             command.Options.Remove(builtIn);
@@ -95,7 +101,9 @@ internal static class SiloCommandLine
 
         Option[] all =
         [
-            AddressCommandLine.Listen, AddressCommandLine.Advertise, WebCommandLine.Web, AddressCommandLine.Attach, AddressCommandLine.Boot, Cluster, Data, .. RecoveryCommandLine.All, Memory, History, Pulse, Voters, Timeout, Zone, Fill, .. SecurityCommandLine.All, SiloPort, GatewayPort,
+            AddressCommandLine.Listen, AddressCommandLine.Advertise, WebCommandLine.Web, AddressCommandLine.Attach,
+            AddressCommandLine.Boot, Cluster, Data, .. RecoveryCommandLine.All, Memory, History, Pulse, Voters, Timeout, Zone,
+            Fill, .. SecurityCommandLine.All, SiloPort, GatewayPort,
             WebCommandLine.Remote, WebCommandLine.Host, Version,
         ];
         foreach (var option in all)
@@ -108,8 +116,8 @@ internal static class SiloCommandLine
 
     public static bool WantsVersion(ParseResult result) => result.GetValue(Version);
 
-    /// <summary>Checks everything that can be checked before anything starts.</summary>
-    /// <exception cref="SettingsException">Something is wrong; the message says what and how to mend it.</exception>
+    /// <summary>Reads the settings and validates everything that can be checked before the node starts.</summary>
+    /// <exception cref="SettingsException">A setting is invalid. The message states the remedy.</exception>
     public static SiloSettings Read(ParseResult result, OutsideSettings outside)
     {
         var given = new GivenSettings(result, outside);
@@ -119,8 +127,9 @@ internal static class SiloCommandLine
         }
         catch (SettingsException exception) when (given.Doubts.Count > 0)
         {
-            // What is missing may be what was misspelt.
-            throw new SettingsException($"{exception.Message}; {string.Join("; ", given.Doubts)}") { MayPass = exception.MayPass };
+            // A missing setting may have been misspelled, so the warnings are included.
+            var message = $"{exception.Message}; {string.Join("; ", given.Doubts)}";
+            throw new SettingsException(message) { MayPass = exception.MayPass };
         }
     }
 
@@ -172,7 +181,7 @@ internal static class SiloCommandLine
         return RecoveryCommandLine.Read(result, settings).Require();
     }
 
-    /// <summary>The data directory alone: of a cluster that is over, the other hosts may have no address any more.</summary>
+    /// <summary>Reads only the data directory, because the host names of a superseded cluster may no longer resolve.</summary>
     public static string? ReadData(ParseResult result, OutsideSettings outside) => ReadData(new GivenSettings(result, outside));
 
     private static string? ReadData(GivenSettings given)
@@ -180,10 +189,14 @@ internal static class SiloCommandLine
         var data = given.Text(Data, Setting.Data);
         if (given.Flag(Memory, Setting.Memory))
         {
-            return data is null ? null : throw new SettingsException("-d and --memory cannot be used together; leave out one of them");
+            return data is null
+                ? null
+                : throw new SettingsException("-d and --memory cannot be used together; leave out one of them");
         }
 
-        return data is "" ? throw new SettingsException("-d: the name of the directory is empty") : data ?? $"doozerd-{AddressCommandLine.ReadOwn(given).Port}";
+        return data is ""
+            ? throw new SettingsException("-d: the name of the directory is empty")
+            : data ?? $"doozerd-{AddressCommandLine.ReadOwn(given).Port}";
     }
 
     private static int ReadHistory(string? text)
@@ -193,7 +206,8 @@ internal static class SiloCommandLine
             return 100_000;
         }
 
-        return int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var history) && history is >= 1 and <= 100_000_000
+        var isNumber = int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var history);
+        return isNumber && history is >= 1 and <= 100_000_000
             ? history
             : throw new SettingsException($"--history: '{text}' is not a number from 1 to 100000000");
     }
@@ -204,21 +218,27 @@ internal static class SiloCommandLine
             : throw new SettingsException($"{option}: '{text}' is not a number of seconds from 0 to 86400");
 
     private static int ReadVoters(string text) =>
-        int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var voters) && voters <= 31 && (voters == 0 || voters % 2 == 1)
+        int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var voters)
+        && voters <= 31 && (voters == 0 || voters % 2 == 1)
             ? voters
-            : throw new SettingsException($"--voters: '{text}' is not valid; give an odd number up to 31, or 0 to manage the voters yourself");
+            : throw new SettingsException($"--voters: '{text}' is not valid; "
+                + "give an odd number up to 31, or 0 to manage the voters yourself");
 
-    private static TimeSpan ReadTimeout(string text) =>
-        ReadSeconds("--timeout", text) is var timeout && (timeout == TimeSpan.Zero || timeout >= TimeSpan.FromSeconds(1))
+    private static TimeSpan ReadTimeout(string text)
+    {
+        var timeout = ReadSeconds("--timeout", text);
+        return timeout == TimeSpan.Zero || timeout >= TimeSpan.FromSeconds(1)
             ? timeout
             : throw new SettingsException($"--timeout: '{text}' is too short; give at least 1 second, or 0 to disable it");
+    }
 
     private static int ReadPort(GivenSettings given, Option<string> option, Setting setting, int derived)
     {
         var text = given.Text(option, setting);
         if (text is not null && SettingNames.IsPortOfAService(text))
         {
-            given.Notice($"{setting.Variable()}={text} is ignored: Kubernetes sets it for a service with this name; use {option.Name} to choose the port");
+            given.Notice($"{setting.Variable()}={text} is ignored: Kubernetes sets it for a service with this name; "
+                + $"use {option.Name} to choose the port");
             text = null;
         }
 
@@ -227,7 +247,8 @@ internal static class SiloCommandLine
             return derived <= 65535
                 ? derived
                 : throw new SettingsException(
-                    $"{option.Name}: the default port {derived} is beyond 65535; choose a lower port for -l, or set {option.Name}");
+                    $"{option.Name}: the default port {derived} is beyond 65535; "
+                    + $"choose a lower port for -l, or set {option.Name}");
         }
 
         return int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var port) && port is >= 1 and <= 65535

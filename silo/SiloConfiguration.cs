@@ -2,15 +2,17 @@ using System.Text.Json;
 
 namespace Doozer.Silo;
 
-/// <summary>The file appsettings.json, of which the sections "Doozer" and "Logging" are doozerd's. The rest is another program's: doozerd may be started where an
-/// application lies.</summary>
+/// <summary>
+/// Reads the "Doozer" and "Logging" sections of appsettings.json. Other sections are ignored, because doozerd may be started in
+/// an application's directory.
+/// </summary>
 internal static class SiloConfiguration
 {
     public const string FileName = "appsettings.json";
     public const string Section = "Doozer";
     private const string Logging = "Logging";
 
-    /// <summary>Adds what it says about logging, and variables such as DOOZER_Logging__LogLevel__Default.</summary>
+    /// <summary>Adds the file's "Logging" section and variables such as DOOZER_Logging__LogLevel__Default.</summary>
     public static T AddLogging<T>(T configuration, string directory)
         where T : IConfigurationBuilder
     {
@@ -21,16 +23,16 @@ internal static class SiloConfiguration
         return configuration;
     }
 
-    /// <summary>A sentence for each level of the log that is none. .NET would end the process at it.</summary>
-    /// <param name="entries">Keys and their values.</param>
+    /// <summary>Describes each invalid log level. Passing one to .NET would terminate the process.</summary>
     public static IEnumerable<string> DescribeLevels(IEnumerable<KeyValuePair<string, string?>> entries) =>
-        entries.Where(IsWrongLevel).Select(entry => $"{entry.Key}: '{entry.Value}' is not a log level; use one of {string.Join(", ", Enum.GetNames<LogLevel>())}");
+        entries.Where(IsWrongLevel).Select(entry =>
+            $"{entry.Key}: '{entry.Value}' is not a log level; use one of {string.Join(", ", Enum.GetNames<LogLevel>())}");
 
-    /// <summary>Whether a variable, without its prefix, is about logging.</summary>
+    /// <summary>Determines whether a variable, named without its prefix, configures logging.</summary>
     public static bool IsForLogging(string variable) => variable.StartsWith(Logging + "__", StringComparison.OrdinalIgnoreCase);
 
-    /// <summary>The file of a directory, or another one there; empty when there is none.</summary>
-    /// <exception cref="SettingsException">It is no JSON.</exception>
+    /// <summary>Reads a settings file in a directory. A missing file is empty.</summary>
+    /// <exception cref="SettingsException">The file is not valid JSON.</exception>
     public static IConfigurationRoot ReadFile(string directory, string name = FileName)
     {
         try
@@ -39,17 +41,17 @@ internal static class SiloConfiguration
         }
         catch (InvalidDataException exception)
         {
-            // JSON counts its lines from 0, and people from 1.
+            // JsonException counts lines from 0, and editors count from 1.
             var cause = exception.GetBaseException();
             var line = cause is JsonException { LineNumber: { } number } ? $", line {number + 1}" : "";
             throw new SettingsException($"{Path.Combine(directory, name)}{line}: {cause.Message.Split(" LineNumber:")[0]}");
         }
     }
 
-    /// <summary>Says of a file that somebody put into another directory than the working directory, which would have no effect.</summary>
-    /// <param name="elsewhere">That directory.</param>
+    /// <summary>Describes an appsettings.json that has no effect because it is outside the working directory.</summary>
+    /// <param name="elsewhere">The directory to check.</param>
     /// <param name="directory">The working directory.</param>
-    /// <returns>Null when there is none with settings for doozerd.</returns>
+    /// <returns>The warning, or null if there is no such file with a "Doozer" section.</returns>
     public static string? FindOverlooked(string elsewhere, string directory)
     {
         var file = Path.GetFullPath(Path.Combine(elsewhere, FileName));
@@ -60,11 +62,14 @@ internal static class SiloConfiguration
         }
         catch (SettingsException)
         {
-            // Whoever wrote that file, doozerd is not its reader.
+            // doozerd does not use this file, so its syntax errors do not matter.
             return null;
         }
     }
 
-    private static bool IsWrongLevel(KeyValuePair<string, string?> entry) => entry.Key.StartsWith(Logging + ":", StringComparison.OrdinalIgnoreCase)
-        && entry.Key.Contains(":LogLevel:", StringComparison.OrdinalIgnoreCase) && !string.IsNullOrEmpty(entry.Value) && !Enum.TryParse<LogLevel>(entry.Value, ignoreCase: true, out _);
+    private static bool IsWrongLevel(KeyValuePair<string, string?> entry) =>
+        entry.Key.StartsWith(Logging + ":", StringComparison.OrdinalIgnoreCase)
+        && entry.Key.Contains(":LogLevel:", StringComparison.OrdinalIgnoreCase)
+        && !string.IsNullOrEmpty(entry.Value)
+        && !Enum.TryParse<LogLevel>(entry.Value, ignoreCase: true, out _);
 }

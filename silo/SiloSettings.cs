@@ -8,27 +8,26 @@ using Orleans.Doozer.Security;
 
 namespace Doozer.Silo;
 
-/// <summary>What the command line, the environment and appsettings say, checked and complete.</summary>
-/// <param name="Listen">Where Doozer's clients connect.</param>
-/// <param name="Name">How the node is known to the others, as it was written.</param>
-/// <param name="Attach">Membership registers of nodes of the cluster, this one perhaps among them; empty to found one.</param>
-/// <param name="Boot">The Doozer in which the cluster is found or made by its name; null for none.</param>
-/// <param name="ClusterName">The cluster's name.</param>
-/// <param name="DataDirectory">Where the node keeps its state; null to keep nothing.</param>
-/// <param name="History">Revisions that stay readable.</param>
-/// <param name="Pulse">How often the node tells how far it is.</param>
-/// <param name="Voters">Up to how many nodes vote.</param>
-/// <param name="VoterTimeout">After how long a silence a node loses its vote.</param>
-/// <param name="Zone">The zone the node is in; null when it tells none.</param>
-/// <param name="SiloPort">Where the other silos connect.</param>
-/// <param name="GatewayPort">Where Orleans clients connect.</param>
-/// <param name="RegisterPort">Where the membership register listens.</param>
-/// <param name="Identity">Its own certificate, and whom it lets in; null when nothing is encrypted.</param>
-/// <param name="IsInsecure">Whether other machines may connect though nobody has to prove anything.</param>
-/// <param name="Web">The web view; null for none.</param>
-/// <param name="ReadWriteSecret">Allows everything; null or empty when there is none.</param>
-/// <param name="ReadOnlySecret">Allows reading; null or empty when there is none.</param>
-/// <param name="Notices">What the operator should know about options that have no effect.</param>
+/// <summary>The validated settings from the command line, the environment and appsettings.json.</summary>
+/// <param name="Listen">The listen address for Doozer clients.</param>
+/// <param name="Name">The advertised address, as written.</param>
+/// <param name="Attach">The register addresses of the cluster's nodes, possibly including this one; empty to bootstrap.</param>
+/// <param name="Boot">The boot cluster in which the cluster's name is registered, or null.</param>
+/// <param name="DataDirectory">The data directory, or null for an in-memory node.</param>
+/// <param name="History">The number of past revisions that stay readable.</param>
+/// <param name="Pulse">The interval at which the node writes its progress.</param>
+/// <param name="Voters">The maximum number of voters.</param>
+/// <param name="VoterTimeout">How long a voter may be unresponsive before it is replaced.</param>
+/// <param name="Zone">The node's rack or data center, or null.</param>
+/// <param name="SiloPort">The port for other silos.</param>
+/// <param name="GatewayPort">The port for Orleans clients.</param>
+/// <param name="RegisterPort">The port of the membership register.</param>
+/// <param name="Identity">The node's certificate and its rules for accepting peers, or null without TLS.</param>
+/// <param name="IsInsecure">Whether other machines may connect without authentication.</param>
+/// <param name="Web">The web UI's settings, or null if it is disabled.</param>
+/// <param name="ReadWriteSecret">The password for full access; null or empty if there is none.</param>
+/// <param name="ReadOnlySecret">The password for read access; null or empty if there is none.</param>
+/// <param name="Notices">Messages for the operator about options that have no effect.</param>
 internal sealed record SiloSettings(
     IPEndPoint Listen,
     ServerAddress Name,
@@ -54,31 +53,31 @@ internal sealed record SiloSettings(
     public const int SiloOffset = 10_000;
     public const int GatewayOffset = 20_000;
 
-    // Below Linux's ephemeral ports for the usual -l, so that no outgoing connection sits on it.
+    // With the default -l, the port is below Linux's ephemeral range, so no outgoing connection occupies it.
     public const int RegisterOffset = Orleans.Doozer.Clustering.RegisterAddress.Offset;
 
-    /// <summary>Where other silos reach this one.</summary>
+    /// <summary>Gets the IP address advertised to other silos.</summary>
     public required IPAddress Address { get; init; }
 
-    /// <summary>The backup to found a cluster from; null for none.</summary>
+    /// <summary>Gets the path of the backup to bootstrap a cluster from, or null.</summary>
     public string? Restore { get; init; }
 
-    /// <summary>Whether to make a new cluster of what this node has.</summary>
+    /// <summary>Gets whether to create a new cluster from this node's data.</summary>
     public bool Recover { get; init; }
 
-    /// <summary>The node for which that was decided before; null to ask.</summary>
+    /// <summary>Gets the node id that confirms the recovery (--yes), or null to prompt.</summary>
     public string? Yes { get; init; }
 
-    /// <summary>Settings that are not understood, or that probably do not do what was meant.</summary>
+    /// <summary>Gets the warnings about settings that are unknown or probably do not have the intended effect.</summary>
     public IReadOnlyList<string> Doubts { get; init; } = [];
 
-    /// <summary>What the members of the cluster prove to each other; null where there is nothing to prove.</summary>
+    /// <summary>Gets the identity with which the nodes authenticate each other, or null if they do not.</summary>
     public ClusterIdentity? ClusterIdentity => Identity is { AsksOthers: true } ? Identity : null;
 
-    /// <summary>Where the others find this node's membership register.</summary>
+    /// <summary>Gets the advertised address of this node's membership register.</summary>
     public string RegisterAddress => new ServerAddress(Name.Host, RegisterPort).ToString();
 
-    /// <summary>Passes them on to the node.</summary>
+    /// <summary>Copies the settings to the node's options.</summary>
     public void Apply(DoozerOptions options)
     {
         options.DataDirectory = DataDirectory;
@@ -94,8 +93,11 @@ internal sealed record SiloSettings(
         options.NodeFiles[RegisterKeeper.AddressFile] = RegisterAddress;
     }
 
-    /// <summary>Has the node judge them, before it writes any of them to disk: with a name that it refuses later nobody could start it again.</summary>
-    /// <exception cref="SettingsException">It refuses one.</exception>
+    /// <summary>
+    /// Validates the node's options before any is written to disk. A stored name that is rejected later would keep the node
+    /// from ever starting again.
+    /// </summary>
+    /// <exception cref="SettingsException">An option is invalid.</exception>
     public SiloSettings Require()
     {
         var options = new DoozerOptions();
@@ -103,14 +105,19 @@ internal sealed record SiloSettings(
         return DoozerOptionsValidator.Describe(options) is { } problem ? throw new SettingsException(problem) : this;
     }
 
-    /// <summary>A node without a cluster is about to found or join one: with a misspelt list of nodes it would found a second, which takes writes and loses them.</summary>
-    /// <exception cref="SettingsException">It was told something that is not understood.</exception>
+    /// <summary>
+    /// Rejects configuration warnings on a node that has no cluster yet. With a misspelled node list, it would bootstrap a
+    /// second cluster that accepts writes and later loses them.
+    /// </summary>
+    /// <exception cref="SettingsException">The node has warnings and no cluster.</exception>
     public void RequireUnderstood()
     {
         // Only a node with warnings needs to open its data this early.
         if (Doubts.Count > 0 && !IdentityRules.MayStartWithWarnings(HasCluster(DataDirectory)))
         {
-            throw new SettingsException($"not started, because this node has no cluster yet and could bootstrap or join the wrong one: {string.Join("; ", Doubts)}");
+            throw new SettingsException(
+                "not started, because this node has no cluster yet and could bootstrap or join the wrong one: "
+                + string.Join("; ", Doubts));
         }
     }
 
@@ -126,9 +133,9 @@ internal sealed record SiloSettings(
     }
 }
 
-/// <summary>A mistake of the operator, said in one line.</summary>
+/// <summary>A configuration error, with a one-line message for the operator.</summary>
 internal sealed class SettingsException(string message) : Exception(message)
 {
-    /// <summary>Whether it may be right in a moment: DNS learns the name of a container only after the container has started.</summary>
+    /// <summary>Gets whether the error may be transient. For example, a container's name resolves only after it starts.</summary>
     public bool MayPass { get; init; }
 }

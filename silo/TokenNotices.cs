@@ -4,7 +4,7 @@ using Orleans.Doozer.Security;
 
 namespace Doozer.Silo;
 
-/// <summary>Which access tokens end when the secret changes, or did: their holders would be the first to notice.</summary>
+/// <summary>Warns about access tokens that a change of the secret invalidates, before their holders notice.</summary>
 internal static class TokenNotices
 {
     private static readonly Glob Tokens = Glob.Parse($"{AccessEntry.Directory}/*");
@@ -16,7 +16,7 @@ internal static class TokenNotices
             return [];
         }
 
-        // Of two tokens of one name the older one may end.
+        // A renewed token has two entries, and only the newer one must stay valid.
         var view = node.Current;
         var newest = view.Walk(Tokens).Select(file => (File: file, Name: file.Path[(AccessEntry.Directory.Length + 1)..]))
             .Where(token => view.GetEntry(AccessEntry.RenewedPathOf(token.Name)) is null);

@@ -7,19 +7,19 @@ using Orleans.Doozer.Protocol.Wire;
 namespace Doozer.Silo.Boot;
 
 /// <summary>A file of the boot cluster.</summary>
-/// <param name="Text">Its content.</param>
-/// <param name="Revision">Its revision, for a compare-and-set; 0 when it is missing.</param>
+/// <param name="Text">The content.</param>
+/// <param name="Revision">The revision, for a compare-and-set; 0 if the file is missing.</param>
 internal readonly record struct BootFile(string Text, long Revision)
 {
     public bool Exists => Revision > 0;
 }
 
-/// <summary>The boot cluster did not answer, or not with what can be used; asking again later may help.</summary>
+/// <summary>The boot cluster gave no usable response. A retry may succeed.</summary>
 internal sealed class BootUnavailableException(string message) : IOException(message);
 
 /// <summary>
-/// The few requests that doozerd has for its boot cluster, over Doozer's own protocol: any Doozer can be one. A change whose answer was
-/// lost may have happened: whoever asks for it reads again before it goes on. One caller at a time.
+/// A minimal client for the boot cluster. It uses the original Doozer protocol, so any Doozer server can be a boot cluster. A
+/// write whose response was lost may have been applied, so the caller must read again before it continues. Not thread-safe.
 /// </summary>
 internal sealed class BootStore(DoozerUri uri) : IDisposable
 {
@@ -33,7 +33,7 @@ internal sealed class BootStore(DoozerUri uri) : IDisposable
         return new BootFile(response.Value.ToStringUtf8(), response.Rev);
     }
 
-    /// <summary>The files of a directory by name; none when there is no such directory.</summary>
+    /// <summary>Reads the files of a directory, keyed by name. A missing directory is empty.</summary>
     public async Task<IReadOnlyDictionary<string, BootFile>> ListAsync(string directory, CancellationToken cancellationToken)
     {
         var revision = Require(await CallAsync(new Request { Verb = DoozerVerb.Revision }, cancellationToken)).Rev;
@@ -54,11 +54,12 @@ internal sealed class BootStore(DoozerUri uri) : IDisposable
         }
     }
 
-    /// <summary>Sets a file that still has this revision; false when another change came first.</summary>
+    /// <summary>Sets a file if it still has the expected revision, and returns whether it did.</summary>
     public Task<bool> TrySetAsync(string path, string text, long expected, CancellationToken cancellationToken) => TryChangeAsync(
-        new Request { Verb = DoozerVerb.Set, Path = path, Rev = expected, Value = ByteString.CopyFrom(text, Encoding.UTF8) }, cancellationToken);
+        new Request { Verb = DoozerVerb.Set, Path = path, Rev = expected, Value = ByteString.CopyFrom(text, Encoding.UTF8) },
+        cancellationToken);
 
-    /// <summary>Deletes a file that still has this revision; false when another change came first.</summary>
+    /// <summary>Deletes a file if it still has the expected revision, and returns whether it did.</summary>
     public Task<bool> TryDeleteAsync(string path, long expected, CancellationToken cancellationToken) =>
         TryChangeAsync(new Request { Verb = DoozerVerb.Delete, Path = path, Rev = expected }, cancellationToken);
 
@@ -83,10 +84,11 @@ internal sealed class BootStore(DoozerUri uri) : IDisposable
             return response;
         }
 
-        // Another server may do better: this one may be unable to write, or have lost its majority.
+        // The next call tries another server, because this one may be unable to write or have lost its majority.
         var asked = _connection?.Address;
         Drop();
-        throw new BootUnavailableException($"{asked} answers {ServerError.Name(response.ErrCode)} {response.ErrDetail}".TrimEnd());
+        throw new BootUnavailableException(
+            $"{asked} answers {ServerError.Name(response.ErrCode)} {response.ErrDetail}".TrimEnd());
     }
 
     private async Task<Response> CallAsync(Request request, CancellationToken cancellationToken)

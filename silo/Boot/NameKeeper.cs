@@ -4,12 +4,13 @@ using Orleans.Doozer.Runtime;
 
 namespace Doozer.Silo.Boot;
 
-/// <summary>Keeps the cluster's entries in the boot cluster equal to the voters, from the store's leader.</summary>
-internal sealed partial class NameKeeper(IStoreNodes stores, NameService names, TimeProvider time, ILogger<NameKeeper> logger) : BackgroundService
+/// <summary>Publishes the voters' addresses in the boot cluster while this node is the store's leader.</summary>
+internal sealed partial class NameKeeper(IStoreNodes stores, NameService names, TimeProvider time, ILogger<NameKeeper> logger)
+    : BackgroundService
 {
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
 
-    // Others may change the boot cluster too; a look now and then is enough when nothing changed here.
+    // Other clients may change the boot cluster, so the entries are checked occasionally even if the voters are unchanged.
     private static readonly TimeSpan LookAgain = TimeSpan.FromSeconds(30);
 
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
@@ -64,7 +65,8 @@ internal sealed partial class NameKeeper(IStoreNodes stores, NameService names, 
         return voters;
     }
 
-    private static bool IsOurs(StoreView view, string id) => NodeId.TryParse(id, out var node) && ControlFiles.Address(view, node) is not null;
+    private static bool IsOurs(StoreView view, string id) =>
+        NodeId.TryParse(id, out var node) && ControlFiles.Address(view, node) is not null;
 
     private static bool IsSame(Dictionary<string, string> one, Dictionary<string, string> other) =>
         one.Count == other.Count && one.All(pair => other.TryGetValue(pair.Key, out var address) && address == pair.Value);

@@ -6,11 +6,13 @@ using Orleans.Doozer.Protocol.Wire;
 namespace Doozer.Silo.Boot;
 
 /// <summary>
-/// A cluster's name in another Doozer (Doozer, boot.go): <c>/ctl/boot/NAME</c> holds the node that was first to take the name, and alone
-/// may bootstrap the cluster (<see cref="IdentityRules.ClaimName"/>); <c>/ctl/ns/NAME/ID</c> holds the Doozer addresses of its voters. The first node's id is in its data directory
-/// before it takes the name, so one that crashes before it has bootstrapped the cluster goes on when it starts again.
+/// Registers a cluster's name in the boot cluster, as the original Doozer does in boot.go. <c>/ctl/boot/NAME</c> holds the
+/// first node to claim the name, and only that node may bootstrap the cluster (<see cref="IdentityRules.ClaimName"/>).
+/// <c>/ctl/ns/NAME/ID</c> holds each voter's client address. A node stores its id before it claims the name, so it resumes the
+/// bootstrap after a crash.
 /// </summary>
-internal sealed partial class NameService(DoozerUri uri, string name, TimeProvider time, ILogger<NameService> logger) : IDisposable
+internal sealed partial class NameService(DoozerUri uri, string name, TimeProvider time, ILogger<NameService> logger)
+    : IDisposable
 {
     private static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(500);
     private static readonly TimeSpan NoticeDelay = TimeSpan.FromSeconds(10);
@@ -22,11 +24,8 @@ internal sealed partial class NameService(DoozerUri uri, string name, TimeProvid
     private string Directory => ControlPaths.AddressesOf(name);
 
     /// <summary>
-    /// Takes the name for a node that belongs to no cluster, unless it is taken; waits for the boot cluster.
+    /// Claims the name, if it is free, for a node that has no cluster. Retries until the boot cluster responds.
     /// </summary>
-    /// <param name="self">The node.</param>
-    /// <param name="address">Its Doozer address.</param>
-    /// <param name="cancellationToken">Gives up.</param>
     /// <returns>Whether this node is the first and bootstraps the cluster.</returns>
     public async Task<bool> TakeAsync(NodeId self, string address, CancellationToken cancellationToken)
     {
@@ -35,9 +34,10 @@ internal sealed partial class NameService(DoozerUri uri, string name, TimeProvid
         {
             try
             {
-                if (await StepAsync(self.Value, address, cancellationToken) is (NamingStep.Bootstrap or NamingStep.Join) and var end)
+                var step = await StepAsync(self.Value, address, cancellationToken);
+                if (step is NamingStep.Bootstrap or NamingStep.Join)
                 {
-                    return end == NamingStep.Bootstrap;
+                    return step == NamingStep.Bootstrap;
                 }
             }
             catch (BootUnavailableException exception)
@@ -53,11 +53,10 @@ internal sealed partial class NameService(DoozerUri uri, string name, TimeProvid
         }
     }
 
-    /// <summary>The membership registers of the cluster's voters.</summary>
-    /// <param name="candidate">A node that waits for the cluster, and would bootstrap it if nobody else did; none for any other.</param>
-    /// <param name="cancellationToken">Gives up.</param>
-    /// <exception cref="IOException">There is none, or the boot cluster does not answer.</exception>
-    /// <exception cref="NameIsFreeException">Nobody else bootstraps the cluster any more.</exception>
+    /// <summary>Finds the membership register addresses of the cluster's voters.</summary>
+    /// <param name="candidate">This node, if it may bootstrap the cluster once the name is free; otherwise none.</param>
+    /// <exception cref="IOException">No address is published, or the boot cluster does not respond.</exception>
+    /// <exception cref="NameIsFreeException">No other node holds the claim to bootstrap the cluster.</exception>
     public async Task<IReadOnlyList<string>> FindRegistersAsync(NodeId candidate, CancellationToken cancellationToken)
     {
         await _turn.WaitAsync(cancellationToken);
@@ -84,11 +83,10 @@ internal sealed partial class NameService(DoozerUri uri, string name, TimeProvid
         }
     }
 
-    /// <summary>Makes the cluster's entries what they should be: an address for each voter, and nobody else's.</summary>
-    /// <param name="voters">Ids and Doozer addresses.</param>
-    /// <param name="isOurs">Whether a node is, or was, of this cluster.</param>
-    /// <param name="cancellationToken">Gives up.</param>
-    /// <exception cref="BootUnavailableException">Not done, or not all of it.</exception>
+    /// <summary>Publishes the address of each voter and deletes all other entries.</summary>
+    /// <param name="voters">The client addresses by node id.</param>
+    /// <param name="isOurs">Determines whether a node is or was a member of this cluster.</param>
+    /// <exception cref="BootUnavailableException">The update failed, possibly after some of its writes.</exception>
     public async Task PublishAsync(
         IReadOnlyDictionary<string, string> voters, Func<string, bool> isOurs, CancellationToken cancellationToken)
     {
@@ -99,10 +97,12 @@ internal sealed partial class NameService(DoozerUri uri, string name, TimeProvid
             if (entries.Count > 0 && !entries.Keys.Any(isOurs))
             {
                 throw new BootUnavailableException(
-                    $"{Directory} contains the addresses of another cluster of this name; rename one of the two clusters with -c");
+                    $"{Directory} contains the addresses of another cluster of this name; "
+                    + "rename one of the two clusters with -c");
             }
 
-            foreach (var (id, address) in voters.Where(voter => !entries.TryGetValue(voter.Key, out var entry) || entry.Text != voter.Value))
+            var changed = voters.Where(voter => !entries.TryGetValue(voter.Key, out var entry) || entry.Text != voter.Value);
+            foreach (var (id, address) in changed)
             {
                 await _store.TrySetAsync($"{Directory}/{id}", address, entries.GetValueOrDefault(id).Revision, cancellationToken);
             }
@@ -124,7 +124,10 @@ internal sealed partial class NameService(DoozerUri uri, string name, TimeProvid
         _turn.Dispose();
     }
 
-    /// <summary>One look at the boot cluster, and what follows from it. Whether a change was made or not, also when the answer is lost, the next look tells.</summary>
+    /// <summary>
+    /// Reads the boot cluster and performs the next step of the claim. The following read shows whether a write was applied,
+    /// even if its response was lost.
+    /// </summary>
     private async Task<NamingStep> StepAsync(string self, string address, CancellationToken cancellationToken)
     {
         var entries = await _store.ListAsync(Directory, cancellationToken);
@@ -155,7 +158,7 @@ internal sealed partial class NameService(DoozerUri uri, string name, TimeProvid
         }
         catch (SettingsException)
         {
-            // Another's entry, and no address: the others may do.
+            // Another client wrote an entry that is not an address. The remaining entries may suffice.
             return null;
         }
     }
@@ -164,5 +167,5 @@ internal sealed partial class NameService(DoozerUri uri, string name, TimeProvid
     private partial void LogWaiting(string reason);
 }
 
-/// <summary>The node that a cluster's name was left to has given it up, or was given up: whoever waits for it may bootstrap the cluster.</summary>
+/// <summary>The claim on the cluster's name was withdrawn or deleted, so a waiting node may bootstrap the cluster.</summary>
 internal sealed class NameIsFreeException : Exception;

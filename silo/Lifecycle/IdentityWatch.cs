@@ -3,7 +3,7 @@ using Orleans.Doozer.Runtime.Stores;
 
 namespace Doozer.Silo;
 
-/// <summary>Runs the identity monitor while the node waits or serves, and stops the node when the monitor says so.</summary>
+/// <summary>Runs the identity monitor while the node waits or serves, and stops the node at the monitor's request.</summary>
 internal sealed class IdentityWatch : IAsyncDisposable
 {
     private readonly CancellationTokenSource _ending = new();

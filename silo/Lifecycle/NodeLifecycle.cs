@@ -86,7 +86,8 @@ internal sealed class NodeLifecycle(SiloSettings settings, DoozerMetrics metrics
     {
         State = NodeState.Serving;
         Console.Error.WriteLine(
-            $"doozerd: node {register.Self} of cluster '{register.ClusterName}' ({register.ClusterId}) serves on {settings.Name}; "
+            $"doozerd: node {register.Self} of cluster '{register.ClusterName}' ({register.ClusterId}) "
+            + $"serves on {settings.Name}; "
             + (settings.DataDirectory is { } directory ? $"data in {Path.GetFullPath(directory)}" : "no data is kept on disk"));
         if (_webNotice is { } notice)
         {

@@ -179,12 +179,19 @@ internal sealed class SiloRun(
         return builder.Build();
     }
 
-    private string DescribeSearch() => settings.Attach.Count > 0
-        ? $"looking for its cluster at {string.Join(", ", settings.Attach.Select(address => address.Minus(SiloSettings.RegisterOffset)))}"
-        : settings.Boot is not null ? "looking for its cluster in the boot cluster" : "the node is starting";
+    private string DescribeSearch()
+    {
+        if (settings.Attach.Count > 0)
+        {
+            var addresses = settings.Attach.Select(address => address.Minus(SiloSettings.RegisterOffset));
+            return $"looking for its cluster at {string.Join(", ", addresses)}";
+        }
+
+        return settings.Boot is not null ? "looking for its cluster in the boot cluster" : "the node is starting";
+    }
 
     /// <summary>
-    /// Whether the node first looks for a cluster: it was told where, or another node was first to take the cluster's name.
+    /// Determines whether the node must first look for a cluster: it has a node list, or another node claimed the name first.
     /// </summary>
     private async Task<bool> MustJoinAsync(NodeIdentity identity, NameService? names, CancellationToken cancellationToken) =>
         IdentityRules.ChooseSource(identity.ClusterId is not null, settings.Attach.Count > 0, names is not null) switch
@@ -196,10 +203,10 @@ internal sealed class SiloRun(
 
     private void AddNodeWords(HostApplicationBuilder builder, RegisterNode register)
     {
-        // The other nodes' web views ask for them as well as 'doozer status'.
+        // Both 'doozer status' and the web UIs of other nodes query these hooks.
         builder.Services.AddSingleton(services =>
         {
-            // The stores need these words, and may be asked for them while the silo stops.
+            // The stores depend on the hooks, so they are resolved lazily. The hooks may also be called while the silo stops.
             var stores = new Lazy<IStoreNodes>(services.GetRequiredService<IStoreNodes>);
             return new NodeWords(
                 () => SecurityNotices.Of(settings, TimeProvider.System)

@@ -90,7 +90,7 @@ internal sealed class StartupReporter : IAsyncDisposable
             }
             catch (ObjectDisposedException)
             {
-                // The register could not start, and its own exception says why.
+                // The register could not start, and its own exception reports the cause.
             }
             catch (Exception exception)
             {

@@ -3,7 +3,9 @@ using System.Runtime.CompilerServices;
 
 namespace Doozer.Silo.Native;
 
-/// <summary>Applies a heap limit written as <c>0x...</c>, which the JIT's runtime accepts and the native runtime ignores.</summary>
+/// <summary>
+/// Applies a heap limit written as <c>0x...</c>, which the JIT's runtime accepts and the native runtime ignores.
+/// </summary>
 internal static class HeapLimit
 {
     /// <summary>Applies the limit in <c>DOTNET_GCHeapHardLimit</c> or <c>DOTNET_GCHeapHardLimitPercent</c>.</summary>

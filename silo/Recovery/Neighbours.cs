@@ -4,7 +4,7 @@ using Orleans.Doozer.Security;
 
 namespace Doozer.Silo;
 
-/// <summary>Asks other nodes who they are, before this one runs.</summary>
+/// <summary>Queries the identity of other nodes before this node starts.</summary>
 internal sealed class Neighbours(SiloSettings settings) : IDisposable
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(2);
@@ -45,5 +45,5 @@ internal sealed class Neighbours(SiloSettings settings) : IDisposable
 
     private static SettingsException Refused(string register, string reason) => new(
         $"nothing has changed: a node is running at {register}, but the connection to it failed: {reason}. "
-                    + "Give all nodes the same secret or certificates, and start this one as usual");
+        + "Give all nodes the same secret or certificates, and start this one as usual");
 }

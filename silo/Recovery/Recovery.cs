@@ -11,40 +11,41 @@ using Orleans.Doozer.Security;
 
 namespace Doozer.Silo;
 
-/// <summary>The last resort: no majority of the nodes will ever come back, and one that is left makes a new cluster of what it has.</summary>
+/// <summary>Disaster recovery: creates a new cluster from one surviving node after the permanent loss of a majority.</summary>
 internal static class Recovery
 {
-    private const string NothingHere = "--recover: this node had joined a cluster, but has none of its data; recover another node. If none has any, the disk of the first "
-        + "node was lost before the others had a copy: delete the data directories of all nodes, and start them again without --recover";
+    private const string NothingHere = "--recover: this node had joined a cluster, but has none of its data; "
+        + "recover another node. If none has any, the disk of the first node was lost before the others had a copy: "
+        + "delete the data directories of all nodes, and start them again without --recover";
 
     private const string Store = "default";
 
-    /// <summary>Shows what that means, asks, and does it.</summary>
-    /// <param name="settings">The node's settings.</param>
-    /// <param name="answers">Whom to ask; null when there is nobody.</param>
-    /// <param name="loggers">For what the journal has to tell.</param>
-    /// <param name="cancellationToken">Gives up.</param>
-    /// <returns>What the operator should know.</returns>
-    /// <exception cref="SettingsException">It is not the way, or nobody said yes; nothing has changed.</exception>
-    public static async Task<string> RunAsync(SiloSettings settings, TextReader? answers, ILoggerFactory loggers, CancellationToken cancellationToken)
+    /// <summary>Prints the consequences, asks for confirmation, and recovers the cluster.</summary>
+    /// <param name="answers">The operator's input, or null without a terminal.</param>
+    /// <returns>The message for the operator.</returns>
+    /// <exception cref="SettingsException">Recovery does not apply or was not confirmed. Nothing has changed.</exception>
+    public static async Task<string> RunAsync(
+        SiloSettings settings, TextReader? answers, ILoggerFactory loggers, CancellationToken cancellationToken)
     {
         var directory = Path.GetFullPath(settings.DataDirectory!);
         if (!JournalFile.Exists(directory))
         {
-            throw new SettingsException($"--recover: no node has stored anything in '{directory}'; give the data directory of the node with -d. "
+            throw new SettingsException($"--recover: no node has stored anything in '{directory}'; "
+                + "give the data directory of the node with -d. "
                 + "To start it as a new node, which joins the cluster, leave out --recover");
         }
 
         using var identity = NodeIdentity.Open(new DoozerOptions { DataDirectory = directory });
 
-        // A service has its options at every start. Whoever wants to recover once more says so at a terminal, or names this node.
+        // A service passes the same options at every start. A second recovery therefore needs a terminal or this node's id.
         var cluster = ClusterIncarnation.Parse(identity.ClusterId ?? "");
         if (IdentityRules.IsLeftoverRecover(cluster, identity.Self, settings.Yes, canAsk: answers is not null))
         {
             return DescribeDone(identity.Self);
         }
 
-        var (store, decided) = (identity.ClusterId is null ? null : await ReadAsync(identity, loggers)) ?? throw new SettingsException(NothingHere);
+        var (store, decided) = (identity.ClusterId is null ? null : await ReadAsync(identity, loggers))
+            ?? throw new SettingsException(NothingHere);
         var (decision, others) = await DecideAsync(store, cluster, identity.Self, settings, cancellationToken);
         if (decision.Outcome != IdentityOutcome.Continue)
         {
@@ -55,18 +56,21 @@ internal static class Recovery
         var file = string.Create(CultureInfo.InvariantCulture, $"before-recovery-{DateTime.UtcNow:yyyyMMdd-HHmmss}.db");
         await Console.Error.WriteAsync(Describe(store, decided, others, Path.Combine(directory, file)));
         await RequireYesAsync(identity.Self, settings.Yes, answers, cancellationToken);
-        var (files, revision) = await SuccessorCluster.RunAsync(store, (identity.ClusterId!, file), AccessEntry.Directory, settings, loggers, cancellationToken);
+        var (files, revision) = await SuccessorCluster.RunAsync(
+            store, (identity.ClusterId!, file), AccessEntry.Directory, settings, loggers, cancellationToken);
         var names = string.Join(", ", others.Select(other => other.Address));
-        return string.Create(CultureInfo.InvariantCulture, $"a new cluster has the {files} files and continues at revision {revision}. ")
+        return string.Create(
+                CultureInfo.InvariantCulture, $"a new cluster has the {files} files and continues at revision {revision}. ")
             + $"Now start every other node with an empty data directory and its usual options: {names}, and any non-voters. "
             + "A node with its old data is fenced and exits at startup. Remove --recover from this node's command";
     }
 
     private static string DescribeDone(NodeId self) =>
-        "--recover has no effect, because this node's cluster has been recovered already; take --recover and --yes out of its start command. "
+        "--recover has no effect, because this node's cluster has been recovered already; "
+        + "take --recover and --yes out of its start command. "
         + $"If a majority of the disks is lost again, use --recover at a terminal, or --recover --yes {self} in a script";
 
-    /// <summary>What a node has that does not run, and up to which revision it knows that to be confirmed; null when it has nothing.</summary>
+    /// <summary>Reads a stopped node's store and the last revision known to be decided; null if the node has no data.</summary>
     public static async Task<(StoreView Store, Revision Decided)?> ReadAsync(NodeIdentity identity, ILoggerFactory loggers)
     {
         using var metrics = DoozerMetrics.Unheard();
@@ -103,14 +107,15 @@ internal static class Recovery
         {
             IdentityReason.OtherCluster =>
                 $"--recover: the node at {peer} belongs to another cluster. If that cluster is new and "
-                + "empty, stop its nodes, move their data away, and repeat --recover. If it replaced this node's cluster, start this "
-                + "node with a new, empty data directory and without --recover. Keep this directory: its files may exist nowhere "
-                + "else, and 'doozerd --dump' exports them",
+                + "empty, stop its nodes, move their data away, and repeat --recover. If it replaced this node's cluster, "
+                + "start this node with a new, empty data directory and without --recover. Keep this directory: its files may "
+                + "exist nowhere else, and 'doozerd --dump' exports them",
             IdentityReason.OtherSurvivors =>
                 $"--recover: the node at {peer} also has data of this cluster. 'doozer status' shows "
                 + "which node has the highest revision: stop the others, and recover that one",
             _ => "--recover: nothing is lost, a majority is here" + (peer is null ? "" : $" (the node at {peer} has a quorum)")
-                + "; start this node without --recover. If its disk was replaced since this data was written, use an empty directory",
+                + "; start this node without --recover. "
+                + "If its disk was replaced since this data was written, use an empty directory",
         };
     }
 
@@ -118,14 +123,18 @@ internal static class Recovery
     {
         var text = new StringBuilder();
         text.AppendLine(CultureInfo.InvariantCulture, $"Recovery creates a new cluster from this node's data.");
-        var files = store.Walk(Glob.Everything).Count(file => !ControlFiles.Contains(file.Path) && store.LeaseOf(file.Path).IsNone);
-        text.AppendLine(CultureInfo.InvariantCulture, $"Kept:     {files} files as of revision {store.Revision}, and the access tokens ('doozer access').");
+        var files = store.Walk(Glob.Everything)
+            .Count(file => !ControlFiles.Contains(file.Path) && store.LeaseOf(file.Path).IsNone);
+        text.AppendLine(CultureInfo.InvariantCulture,
+            $"Kept:     {files} files as of revision {store.Revision}, and the access tokens ('doozer access').");
         if (store.Revision > decided)
         {
-            text.AppendLine(CultureInfo.InvariantCulture, $"          The changes after revision {decided} may not have been acknowledged. They are kept.");
+            text.AppendLine(CultureInfo.InvariantCulture,
+                $"          The changes after revision {decided} may not have been acknowledged. They are kept.");
         }
 
-        text.AppendLine("Missing:  writes that only the lost nodes acknowledged. All locks and leases; their holders must acquire them again.");
+        text.AppendLine("Missing:  writes that only the lost nodes acknowledged. All locks and leases; "
+            + "their holders must acquire them again.");
         text.AppendLine("Fenced permanently:");
         foreach (var other in others)
         {
@@ -133,7 +142,8 @@ internal static class Recovery
                 $"          {other.Node}  {other.Address}  {(other.IsReplaced ? "its disk was replaced" : "does not answer")}");
         }
 
-        text.AppendLine("          If they are only down or unreachable, answer no, and nothing is lost. After a yes, never start them on");
+        text.AppendLine(
+            "          If they are only down or unreachable, answer no, and nothing is lost. After a yes, never start them on");
         text.AppendLine("          their old data: they learn that they are fenced only from a running node of the new cluster.");
         text.AppendLine(CultureInfo.InvariantCulture, $"Old data: stays in {file}, until you delete it.");
         return text.ToString();
@@ -148,8 +158,9 @@ internal static class Recovery
 
         if (yes is not null)
         {
-            // A node that was recovered has a new id. Left in a script, the options must not shut out the others when all are started together.
-            throw new SettingsException($"--recover: nothing has changed; --yes names node {yes}, but this is node {self}. If it was recovered before, leave out both options");
+            // A recovered node has a new id, so options left in a script cannot fence the other nodes when all start together.
+            throw new SettingsException($"--recover: nothing has changed; --yes names node {yes}, but this is node {self}. "
+                + "If it was recovered before, leave out both options");
         }
 
         if (answers is null)

@@ -7,8 +7,9 @@ internal static class RecoveryCommandLine
 {
     private static readonly Option<bool> Recover = new("--recover")
     {
-        Description = "Disaster recovery after the permanent loss of a majority: create a new cluster from this node's data. Add it once to the node's usual "
-            + "options. It first shows what is kept, what may be missing and which nodes are fenced, and asks for confirmation. 'doozer status' reports when it is needed.",
+        Description = "Disaster recovery after the permanent loss of a majority: create a new cluster from this node's data. "
+            + "Add it once to the node's usual options. It first shows what is kept, what may be missing and which nodes are "
+            + "fenced, and asks for confirmation. 'doozer status' reports when it is needed.",
     };
 
     private static readonly Option<string> Yes = new("--yes")
@@ -19,8 +20,8 @@ internal static class RecoveryCommandLine
 
     private static readonly Option<string> Restore = new("--restore")
     {
-        Description = "Create a new cluster from a backup ('doozer backup'). Use it on one node, with -a and an empty data directory. Remove it "
-            + "before the next start.",
+        Description = "Create a new cluster from a backup ('doozer backup'). "
+            + "Use it on one node, with -a and an empty data directory. Remove it before the next start.",
         HelpName = "file",
     };
 
@@ -33,15 +34,33 @@ internal static class RecoveryCommandLine
 
     public static bool WantsDump(ParseResult result) => result.GetValue(Dump);
 
-    /// <summary>Adds to the settings what is said.</summary>
-    /// <exception cref="SettingsException">It does not fit to the other options.</exception>
+    /// <summary>Adds the recovery options to the settings.</summary>
+    /// <exception cref="SettingsException">The options conflict.</exception>
     public static SiloSettings Read(ParseResult result, SiloSettings settings)
     {
         var (restore, recover, yes) = (result.GetValue(Restore), result.GetValue(Recover), result.GetValue(Yes));
-        return yes is not null && !recover ? throw new SettingsException("--yes works only with --recover")
-            : restore is null && !recover ? settings
-            : restore is not null && recover ? throw new SettingsException("--restore creates a cluster from a backup, and --recover from this node's data: choose one")
-            : settings.DataDirectory is null ? throw new SettingsException($"{(recover ? "--recover" : "--restore")} and --memory cannot be used together; leave out --memory")
-            : settings with { Restore = restore, Recover = recover, Yes = yes };
+        if (yes is not null && !recover)
+        {
+            throw new SettingsException("--yes works only with --recover");
+        }
+
+        if (restore is null && !recover)
+        {
+            return settings;
+        }
+
+        if (restore is not null && recover)
+        {
+            throw new SettingsException(
+                "--restore creates a cluster from a backup, and --recover from this node's data: choose one");
+        }
+
+        if (settings.DataDirectory is null)
+        {
+            throw new SettingsException(
+                $"{(recover ? "--recover" : "--restore")} and --memory cannot be used together; leave out --memory");
+        }
+
+        return settings with { Restore = restore, Recover = recover, Yes = yes };
     }
 }

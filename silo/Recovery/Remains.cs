@@ -8,16 +8,17 @@ using Orleans.Doozer.Runtime.Stores;
 
 namespace Doozer.Silo;
 
-/// <summary>What a node has that does not run. Its cluster may be over, and yet have something that is nowhere else.</summary>
+/// <summary>The data of a stopped node. Even after its cluster was superseded, it may hold the only copy of a file.</summary>
 internal static class Remains
 {
-    /// <summary>Prints it for 'doozer load'.</summary>
-    /// <exception cref="SettingsException">There is nothing.</exception>
+    /// <summary>Prints the files in the format that 'doozer load' reads.</summary>
+    /// <exception cref="SettingsException">The directory has no data, or a running node uses it.</exception>
     public static async Task PrintAsync(string? directory, Stream output, CancellationToken cancellationToken)
     {
         if (directory is null || !JournalFile.Exists(directory))
         {
-            throw new SettingsException($"--dump: no node has stored anything in '{Path.GetFullPath(directory ?? ".")}'; give the data directory of the node with -d");
+            throw new SettingsException($"--dump: no node has stored anything in '{Path.GetFullPath(directory ?? ".")}'; "
+                + "give the data directory of the node with -d");
         }
 
         try
@@ -31,9 +32,12 @@ internal static class Remains
 
         using var identity = NodeIdentity.Open(new DoozerOptions { DataDirectory = directory });
         var (store, _) = await Recovery.ReadAsync(identity, NullLoggerFactory.Instance)
-            ?? throw new SettingsException($"--dump: the node in '{Path.GetFullPath(directory)}' has not received any data from its cluster yet");
+            ?? throw new SettingsException(
+                $"--dump: the node in '{Path.GetFullPath(directory)}' has not received any data from its cluster yet");
         var text = new OutputWriter(output);
-        foreach (var file in store.Walk(Glob.Everything).Where(file => !ControlFiles.Contains(file.Path) && store.LeaseOf(file.Path).IsNone))
+        var files = store.Walk(Glob.Everything)
+            .Where(file => !ControlFiles.Contains(file.Path) && store.LeaseOf(file.Path).IsNone);
+        foreach (var file in files)
         {
             DumpFormat.Write(text, file.Path, file.Value.Span);
             await text.FlushIfLargeAsync(cancellationToken);

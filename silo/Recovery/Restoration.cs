@@ -14,20 +14,25 @@ internal static class Restoration
 {
     private const string MountedDirectory = "lost+found";
 
-    /// <summary>Restores it.</summary>
-    /// <returns>What the operator should know.</returns>
-    /// <exception cref="SettingsException">The directory has something else or the backup is not whole; nothing was written.</exception>
-    public static async Task<string> RunAsync(string file, SiloSettings settings, ILoggerFactory loggers, CancellationToken cancellationToken)
+    /// <summary>Restores a backup into an empty data directory.</summary>
+    /// <returns>The message for the operator.</returns>
+    /// <exception cref="SettingsException">
+    /// The directory is not empty or the backup is incomplete. Nothing was written.
+    /// </exception>
+    public static async Task<string> RunAsync(
+        string file, SiloSettings settings, ILoggerFactory loggers, CancellationToken cancellationToken)
     {
         var directory = Path.GetFullPath(settings.DataDirectory!);
-        if (Directory.Exists(directory) && Directory.EnumerateFileSystemEntries(directory, "*", new EnumerationOptions { AttributesToSkip = 0 })
-            .Any(entry => Path.GetFileName(entry) is not (MountedDirectory or SuccessorCluster.Workplace)))
+        if (Directory.Exists(directory)
+            && Directory.EnumerateFileSystemEntries(directory, "*", new EnumerationOptions { AttributesToSkip = 0 })
+                .Any(entry => Path.GetFileName(entry) is not (MountedDirectory or SuccessorCluster.Workplace)))
         {
-            // A service has its options at every start.
+            // A service passes the same options at every start.
             if (JournalFile.Exists(directory)
                 && IdentityRules.IsLeftoverRestore(await FindBackupAsync(directory, loggers), Path.GetFullPath(file)))
             {
-                return "--restore has no effect, because this node has restored that backup already and continues with its data; remove the option from its start command";
+                return "--restore has no effect, because this node has restored that backup already and continues with its "
+                    + "data; remove the option from its start command";
             }
 
             throw new SettingsException($"--restore needs an empty data directory, and there is something in '{directory}'; "
@@ -38,10 +43,11 @@ internal static class Restoration
         await RequireOldClusterStoppedAsync(settings, cancellationToken);
         var (files, revision) = await SuccessorCluster.RunAsync(backup.View, null, null, settings, loggers, cancellationToken);
         return string.Create(CultureInfo.InvariantCulture,
-            $"restored {files} files as they were at revision {backup.Revision} (/ctl is not restored: create the access tokens again); the new cluster continues at revision {revision}");
+            $"restored {files} files as they were at revision {backup.Revision} "
+            + $"(/ctl is not restored: create the access tokens again); the new cluster continues at revision {revision}");
     }
 
-    /// <summary>The backup from which the cluster of a data directory was restored; null for none.</summary>
+    /// <summary>Finds the path of the backup from which a data directory was restored, or null.</summary>
     private static async Task<string?> FindBackupAsync(string directory, ILoggerFactory loggers)
     {
         using var metrics = DoozerMetrics.Unheard();
@@ -50,7 +56,7 @@ internal static class Restoration
         return journal.Journal.GetRecord(SuccessorCluster.BackupRecord) is { } name ? Encoding.UTF8.GetString(name) : null;
     }
 
-    /// <summary>Else this node would find itself among nodes that have another cluster.</summary>
+    /// <summary>Checks that the old cluster has stopped. Otherwise this node's peers would belong to another cluster.</summary>
     private static async Task RequireOldClusterStoppedAsync(SiloSettings settings, CancellationToken cancellationToken)
     {
         using var neighbours = new Neighbours(settings);
@@ -74,8 +80,10 @@ internal static class Restoration
         }
         catch (InvariantViolationException exception)
         {
-            throw new SettingsException($"--restore: '{file}' is not a complete backup, and nothing was restored; use another one: {exception.Message}. "
-                + "A backup is what 'doozer backup' writes; to load the output of 'doozer dump' into a running cluster, use 'doozer load'");
+            throw new SettingsException(
+                $"--restore: '{file}' is not a complete backup, and nothing was restored; use another one: {exception.Message}. "
+                + "A backup is what 'doozer backup' writes; "
+                + "to load the output of 'doozer dump' into a running cluster, use 'doozer load'");
         }
         catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
         {

@@ -14,22 +14,20 @@ namespace Doozer.Silo;
 /// </summary>
 internal static class SuccessorCluster
 {
-    /// <summary>Where it is written. What a process that was stopped left there is nothing.</summary>
+    /// <summary>The subdirectory for the new journal. Leftovers of an interrupted attempt are discarded.</summary>
     public const string Workplace = "new-cluster";
 
     /// <summary>The record that names the backup from which a cluster was restored.</summary>
     public const string BackupRecord = "backup";
 
     /// <summary>Creates the cluster.</summary>
-    /// <param name="files">What it begins with.</param>
-    /// <param name="replaced">The cluster whose place it takes, and the name under which that one's journal stays; null for none.</param>
-    /// <param name="kept">What is kept of <c>/ctl</c>; null for nothing.</param>
-    /// <param name="settings">The node's settings.</param>
-    /// <param name="loggers">Told when the disk is full.</param>
-    /// <param name="cancellationToken">Gives up.</param>
-    /// <returns>How many files were taken over, and the revision at which the cluster goes on.</returns>
+    /// <param name="files">The initial files.</param>
+    /// <param name="replaced">The replaced cluster and the file name under which its journal is kept, or null.</param>
+    /// <param name="kept">The directory under <c>/ctl</c> to keep, or null.</param>
+    /// <returns>The number of files copied, and the revision at which the cluster continues.</returns>
     public static async Task<(long Files, Revision Revision)> RunAsync(
-        StoreView files, (string ClusterId, string File)? replaced, string? kept, SiloSettings settings, ILoggerFactory loggers, CancellationToken cancellationToken)
+        StoreView files, (string ClusterId, string File)? replaced, string? kept, SiloSettings settings,
+        ILoggerFactory loggers, CancellationToken cancellationToken)
     {
         var workplace = Path.Combine(settings.DataDirectory!, Workplace);
         if (Directory.Exists(workplace))
@@ -44,7 +42,8 @@ internal static class SuccessorCluster
     }
 
     private static async Task<(long Files, Revision Revision)> WriteAsync(
-        string workplace, StoreView files, string? replaced, string? kept, SiloSettings settings, ILoggerFactory loggers, CancellationToken cancellationToken)
+        string workplace, StoreView files, string? replaced, string? kept, SiloSettings settings,
+        ILoggerFactory loggers, CancellationToken cancellationToken)
     {
         using var metrics = DoozerMetrics.Unheard();
         using var identity = NodeIdentity.Open(new DoozerOptions { DataDirectory = workplace });
@@ -62,18 +61,19 @@ internal static class SuccessorCluster
                 address.ToString()))
             : ClusterIncarnation.Parse(replaced).Recover(epoch)).Text;
 
-        // A node that has these asks nobody whether there is a cluster.
+        // A node with stored votes does not ask its peers whether a cluster exists.
         var votes = RegisterVotes.Bootstrap(new(identity.Self, settings.RegisterAddress), clusterId, settings.ClusterName);
         await new RecordedVotes(journal).SaveAsync(votes, cancellationToken);
         if (settings.Restore is { } backup)
         {
-            await journal.Journal.PutRecordAsync(BackupRecord, Encoding.UTF8.GetBytes(Path.GetFullPath(backup)), cancellationToken);
+            var path = Encoding.UTF8.GetBytes(Path.GetFullPath(backup));
+            await journal.Journal.PutRecordAsync(BackupRecord, path, cancellationToken);
         }
 
         await journal.BootstrapAsync(clusterId, "default", state, cancellationToken);
         if (replaced is not null)
         {
-            // A restored cluster first takes its name where others look for it (-b); this one has it.
+            // A restored cluster must still claim its name in the boot cluster (-b). A recovered cluster already has it.
             await journal.BootstrapAsync(join: true, cancellationToken);
         }
 

@@ -4,12 +4,12 @@ using Orleans.Doozer.Operations.Console;
 
 namespace Doozer.Silo;
 
-/// <summary>What is said about a setting outside of the command line.</summary>
-/// <param name="Name">How it is written there, for messages.</param>
-/// <param name="Texts">Several where there is a list.</param>
+/// <summary>The value of a setting from the environment or appsettings.json.</summary>
+/// <param name="Name">The name as written in its source, for messages.</param>
+/// <param name="Texts">The value, or the items of a list.</param>
 internal sealed record OutsideValue(string Name, IReadOnlyList<string> Texts);
 
-/// <summary>What the variables DOOZER_* and the section "Doozer" of appsettings.json say; variables come first.</summary>
+/// <summary>The settings in DOOZER_* variables and the "Doozer" section of appsettings.json. Variables take precedence.</summary>
 internal sealed class OutsideSettings
 {
     private readonly Dictionary<Setting, OutsideValue> _values = [];
@@ -20,33 +20,36 @@ internal sealed class OutsideSettings
     {
     }
 
-    /// <summary>What the operator should know.</summary>
+    /// <summary>Gets the informational messages for the operator.</summary>
     public IReadOnlyList<string> Notices => _notices;
 
-    /// <summary>What was probably meant to have an effect, and has none or another one.</summary>
+    /// <summary>Gets the warnings about settings that probably do not have the intended effect.</summary>
     public IReadOnlyList<string> Doubts => _doubts;
 
     public OutsideValue? this[Setting setting] => _values.GetValueOrDefault(setting);
 
-    /// <summary>Reads them.</summary>
-    /// <param name="directory">Where appsettings.json may be.</param>
-    /// <param name="variables">All variables of the process.</param>
-    /// <exception cref="SettingsException">The file is no JSON.</exception>
+    /// <summary>Reads the settings from both sources.</summary>
+    /// <param name="directory">The directory that may contain appsettings.json.</param>
+    /// <param name="variables">All environment variables of the process.</param>
+    /// <exception cref="SettingsException">The file is not valid JSON.</exception>
     public static OutsideSettings Read(string directory, IDictionary variables)
     {
         var settings = new OutsideSettings();
-        var all = variables.Cast<DictionaryEntry>().Select(variable => (Name: (string)variable.Key, Value: variable.Value as string ?? "")).ToList();
-        settings.Add(Source.Variables, all
+        var all = variables.Cast<DictionaryEntry>()
+            .Select(variable => (Name: (string)variable.Key, Value: variable.Value as string ?? ""))
+            .ToList();
+        var prefixed = all
             .Where(variable => variable.Name.StartsWith(SettingNames.Prefix, StringComparison.OrdinalIgnoreCase))
-            .Select(variable => (Name: variable.Name[SettingNames.Prefix.Length..], variable.Value))
+            .Select(variable => (Name: variable.Name[SettingNames.Prefix.Length..], variable.Value));
+        settings.Add(Source.Variables, prefixed
             .Where(variable => !SiloConfiguration.IsForLogging(variable.Name)
                 && (SettingNames.Find(variable.Name) is not null || !SettingNames.IsForOthers(variable.Name, variable.Value)))
-            .Select(variable => KeyValuePair.Create(variable.Name.Replace("__", ":", StringComparison.Ordinal), (string?)variable.Value)));
+            .Select(ToEntry));
         var section = SiloConfiguration.ReadFile(directory).GetSection(SiloConfiguration.Section);
-        settings.Add(Source.File, section.AsEnumerable(makePathsRelative: true).Select(entry => IsNull(section, entry) ? KeyValuePair.Create(entry.Key, (string?)"") : entry));
-        settings._notices.AddRange(SiloConfiguration.DescribeLevels(SiloConfiguration.ReadFile(directory).AsEnumerable().Concat(all
-            .Where(variable => variable.Name.StartsWith(SettingNames.Prefix, StringComparison.OrdinalIgnoreCase))
-            .Select(variable => KeyValuePair.Create(variable.Name[SettingNames.Prefix.Length..].Replace("__", ":", StringComparison.Ordinal), (string?)variable.Value)))));
+        settings.Add(Source.File, section.AsEnumerable(makePathsRelative: true)
+            .Select(entry => IsNull(section, entry) ? KeyValuePair.Create(entry.Key, (string?)"") : entry));
+        var entries = SiloConfiguration.ReadFile(directory).AsEnumerable().Concat(prefixed.Select(ToEntry));
+        settings._notices.AddRange(SiloConfiguration.DescribeLevels(entries));
         settings._doubts.AddRange(MisplacedSettings.OfVariables(all));
         settings._doubts.AddRange(MisplacedSettings.OfSections(directory));
         foreach (var (text, isMistake) in MisplacedSettings.OfFiles(directory))
@@ -56,25 +59,33 @@ internal sealed class OutsideSettings
 
         return settings;
 
-        // Whoever writes null where others name the nodes has left it out by mistake; elsewhere it says that nothing is set.
+        static KeyValuePair<string, string?> ToEntry((string Name, string Value) variable) =>
+            new(variable.Name.Replace("__", ":", StringComparison.Ordinal), variable.Value);
+
+        // A null node list or boot URI is a mistake. For any other setting, null means that it is not set.
         static bool IsNull(IConfigurationSection section, KeyValuePair<string, string?> entry) => entry.Value is null
-            && SettingNames.Find(entry.Key) is Setting.Attach or Setting.BootUri && !section.GetSection(entry.Key).GetChildren().Any();
+            && SettingNames.Find(entry.Key) is Setting.Attach or Setting.BootUri
+            && !section.GetSection(entry.Key).GetChildren().Any();
     }
 
     private void Add(Source source, IEnumerable<KeyValuePair<string, string?>> entries)
     {
         var found = new Dictionary<Setting, OutsideValue>();
-        var spellings = entries.Where(entry => entry.Value is not null).GroupBy(entry => entry.Key.Split(':')[0], StringComparer.Ordinal);
 
-        // Of two spellings the usual one counts.
-        foreach (var spelling in spellings.OrderBy(spelling => SettingNames.Find(spelling.Key) is { } known && spelling.Key == source.Write(known) ? 0 : 1)
-            .ThenBy(spelling => spelling.Key, StringComparer.Ordinal))
+        // If a setting is spelled in two ways, the canonical spelling wins.
+        var spellings = entries
+            .Where(entry => entry.Value is not null)
+            .GroupBy(entry => entry.Key.Split(':')[0], StringComparer.Ordinal)
+            .OrderBy(spelling => SettingNames.Find(spelling.Key) is { } known && spelling.Key == source.Write(known) ? 0 : 1)
+            .ThenBy(spelling => spelling.Key, StringComparer.Ordinal);
+        foreach (var spelling in spellings)
         {
             var name = $"{source.Prefix}{spelling.Key}{source.Suffix}";
             if (SettingNames.Find(spelling.Key) is not { } setting)
             {
                 var meant = Spelling.FindNearest(spelling.Key, Enum.GetValues<Setting>().Select(source.Write));
-                _doubts.Add($"{name} is not known; {(meant is null ? "'doozerd -h' lists all settings" : $"did you mean {source.Prefix}{meant}?")}");
+                var hint = meant is null ? "'doozerd -h' lists all settings" : $"did you mean {source.Prefix}{meant}?";
+                _doubts.Add($"{name} is not known; {hint}");
             }
             else if (setting.IsSecret() && source == Source.File)
             {
@@ -86,10 +97,11 @@ internal sealed class OutsideSettings
             }
             else if (setting.IsSwitch() && texts[0].Length > 0 && !bool.TryParse(texts[0], out _))
             {
-                // An earlier version took any other word for no, so a node may have its data by it.
+                // An earlier version treated any other word as false, and an existing node may depend on that.
                 _doubts.Add($"{name}: write true or false, not '{texts[0]}'");
             }
-            else if (!found.TryAdd(setting, new(name, texts)) && !found[setting].Texts.SequenceEqual(texts, StringComparer.Ordinal))
+            else if (!found.TryAdd(setting, new(name, texts))
+                && !found[setting].Texts.SequenceEqual(texts, StringComparer.Ordinal))
             {
                 _doubts.Add($"{found[setting].Name} and {name} are the same setting with different values; remove one of them");
             }
@@ -101,19 +113,25 @@ internal sealed class OutsideSettings
         }
     }
 
-    /// <summary>One text, or a list where the setting has several values; null for anything else.</summary>
+    /// <summary>Reads a single value, or a list if the setting accepts one. Returns null for any other shape.</summary>
     private string[]? ReadTexts(Setting setting, List<KeyValuePair<string, string?>> entries)
     {
         var items = entries.ConvertAll(entry => (Place: PlaceOf(entry.Key), Text: Clean(setting, entry.Value!)));
-        return items.Count == 1 && !entries[0].Key.Contains(':', StringComparison.Ordinal) ? [items[0].Text]
-            : setting is Setting.Attach or Setting.WebHost && items.TrueForAll(item => item.Place >= 0) ? [.. items.OrderBy(item => item.Place).Select(item => item.Text)]
+        if (items.Count == 1 && !entries[0].Key.Contains(':', StringComparison.Ordinal))
+        {
+            return [items[0].Text];
+        }
+
+        return setting is Setting.Attach or Setting.WebHost && items.TrueForAll(item => item.Place >= 0)
+            ? [.. items.OrderBy(item => item.Place).Select(item => item.Text)]
             : null;
 
         static int PlaceOf(string key) =>
-            key.Split(':') is [_, var place] && int.TryParse(place, NumberStyles.None, CultureInfo.InvariantCulture, out var index) ? index : -1;
+            key.Split(':') is [_, var place]
+            && int.TryParse(place, NumberStyles.None, CultureInfo.InvariantCulture, out var index) ? index : -1;
     }
 
-    /// <summary>Without the quotes that 'docker run --env-file' leaves where they were.</summary>
+    /// <summary>Removes the surrounding quotes that 'docker run --env-file' keeps.</summary>
     private string Clean(Setting setting, string text)
     {
         var trimmed = text.Trim();
@@ -122,8 +140,9 @@ internal sealed class OutsideSettings
         {
             if (isQuoted)
             {
-                // The whole cluster may have got it so, from one file.
-                _notices.Add($"the quotes around {setting.Variable()} are part of the secret; other nodes and clients must include them too");
+                // The quotes stay, because the whole cluster may have read the quoted secret from the same file.
+                _notices.Add($"the quotes around {setting.Variable()} are part of the secret; "
+                    + "other nodes and clients must include them too");
             }
 
             return text;
@@ -131,15 +150,17 @@ internal sealed class OutsideSettings
 
         var clean = isQuoted ? trimmed[1..^1].Trim() : trimmed;
 
-        // An earlier version made a directory of that name, and a node that does not find its data is a new one.
+        // An earlier version created the directory with the quotes in its name. Without that data the node would start as new.
         return setting == Setting.Data && clean != text && Directory.Exists(text) ? text : clean;
     }
 
-    /// <summary>Where settings are, and how they are written there.</summary>
+    /// <summary>A source of settings and its naming convention.</summary>
     private sealed record Source(string Prefix, string Suffix, Func<Setting, string> Write)
     {
-        public static Source Variables { get; } = new(SettingNames.Prefix, "", setting => setting.Variable()[SettingNames.Prefix.Length..]);
+        public static Source Variables { get; } =
+            new(SettingNames.Prefix, "", setting => setting.Variable()[SettingNames.Prefix.Length..]);
 
-        public static Source File { get; } = new($"{SiloConfiguration.Section}:", $" in {SiloConfiguration.FileName}", setting => $"{setting}");
+        public static Source File { get; } =
+            new($"{SiloConfiguration.Section}:", $" in {SiloConfiguration.FileName}", setting => $"{setting}");
     }
 }

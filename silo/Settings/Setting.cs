@@ -1,7 +1,10 @@
 namespace Doozer.Silo;
 
-/// <summary>All that doozerd can be told outside of its command line. Settings are read by these alone, so none can be read that is not known. Each is a variable
-/// (<see cref="Setting.BootUri"/> is DOOZER_BOOT_URI) and a name in the section "Doozer" of appsettings.json.</summary>
+/// <summary>
+/// Every setting that doozerd accepts outside its command line. Each is an environment variable (<see cref="Setting.BootUri"/>
+/// is DOOZER_BOOT_URI) and a key in the "Doozer" section of appsettings.json. Settings are read only through this type, so the
+/// list is complete.
+/// </summary>
 internal enum Setting
 {
     Listen,
@@ -28,7 +31,7 @@ internal enum Setting
     Tlskey,
     Tlsname,
 
-    /// <summary>Secrets come from variables only: appsettings.json is made to be read by many.</summary>
+    /// <summary>Secrets come only from variables, because appsettings.json is often readable by other users.</summary>
     Secret,
     Rwsecret,
     Rosecret,

@@ -3,43 +3,45 @@ using Orleans.Doozer.Operations.Console;
 
 namespace Doozer.Silo;
 
-/// <summary>How settings are written: SecretFile, secret_file and SECRET-FILE are one name.</summary>
+/// <summary>The spelling of settings. SecretFile, secret_file and SECRET-FILE are the same name.</summary>
 internal static partial class SettingNames
 {
     public const string Prefix = "DOOZER_";
 
-    // 'doozer' reads the first four, and gives the others to the commands that it runs: doozerd may be one of them.
+    // 'doozer' reads the first four, and passes the others to the commands that it runs, which may include doozerd.
     private static readonly string[] OfTheCommandLine =
         ["URI", "TOKEN", "TOKEN_FILE", "COMPLETE_LINE", "LOCK_FILE", "LOCK_TOKEN", "JOB_DUE", "JOB_COUNT", "JOB_ATTEMPT"];
-    private static readonly Dictionary<string, Setting> Known = Enum.GetValues<Setting>().ToDictionary(setting => Spelling.Squeeze($"{setting}"), StringComparer.Ordinal);
+    private static readonly Dictionary<string, Setting> Known =
+        Enum.GetValues<Setting>().ToDictionary(setting => Spelling.Squeeze($"{setting}"), StringComparer.Ordinal);
 
-    /// <summary>The setting of a name; null when there is none.</summary>
+    /// <summary>Finds the setting with a name, or null.</summary>
     public static Setting? Find(string name) => Known.TryGetValue(Spelling.Squeeze(name), out var setting) ? setting : null;
 
-    /// <summary>The variable of a setting.</summary>
-    public static string Variable(this Setting setting) => Prefix + WordBegins().Replace($"{setting}", "_").ToUpperInvariant();
+    /// <summary>Gets the name of a setting's environment variable.</summary>
+    public static string Variable(this Setting setting) => Prefix + WordBoundary().Replace($"{setting}", "_").ToUpperInvariant();
 
     public static bool IsSecret(this Setting setting) => setting is Setting.Secret or Setting.Rwsecret or Setting.Rosecret;
 
-    /// <summary>Whether it is true or false.</summary>
+    /// <summary>Determines whether a setting is Boolean.</summary>
     public static bool IsSwitch(this Setting setting) => setting is Setting.Memory or Setting.WebRemote or Setting.Insecure;
 
-    /// <summary>Whether a variable is there for another program, or because Kubernetes tells every container where the services are: a service called "doozer",
-    /// or "doozer-web", gives a dozen.</summary>
-    /// <param name="name">The variable, without its prefix.</param>
-    /// <param name="value">Its value.</param>
+    /// <summary>
+    /// Determines whether a variable is meant for another program or is a Kubernetes service variable. A service named "doozer"
+    /// or "doozer-web" adds about a dozen of those to every container.
+    /// </summary>
+    /// <param name="name">The variable's name, without its prefix.</param>
     public static bool IsForOthers(string name, string value) =>
         OfTheCommandLine.Contains(name, StringComparer.Ordinal) || name.StartsWith("TEST_", StringComparison.Ordinal)
-        || OfAService().IsMatch(name) || (name.EndsWith("PORT", StringComparison.Ordinal) && IsPortOfAService(value));
+        || ServiceVariable().IsMatch(name) || (name.EndsWith("PORT", StringComparison.Ordinal) && IsPortOfAService(value));
 
-    public static bool IsPortOfAService(string value) => AddressOfAService().IsMatch(value);
+    public static bool IsPortOfAService(string value) => ServiceAddress().IsMatch(value);
 
     [GeneratedRegex("(?<=[a-z])(?=[A-Z])")]
-    private static partial Regex WordBegins();
+    private static partial Regex WordBoundary();
 
     [GeneratedRegex("(^|_)(SERVICE_HOST|SERVICE_PORT(_.+)?|PORT_[0-9]+_(TCP|UDP|SCTP)(_(PROTO|PORT|ADDR))?)$")]
-    private static partial Regex OfAService();
+    private static partial Regex ServiceVariable();
 
     [GeneratedRegex("^(tcp|udp|sctp)://")]
-    private static partial Regex AddressOfAService();
+    private static partial Regex ServiceAddress();
 }

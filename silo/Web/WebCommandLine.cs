@@ -4,7 +4,7 @@ using Orleans.Doozer.Operations.Console;
 
 namespace Doozer.Silo.Web;
 
-/// <summary>The options of the web view.</summary>
+/// <summary>The options of the web UI.</summary>
 internal static class WebCommandLine
 {
     private const string Off = "false";
@@ -20,21 +20,20 @@ internal static class WebCommandLine
 
     public static readonly Option<bool> Remote = new("--web-remote")
     {
-        Description = "Let other machines read the web UI without signing in. By default only this machine may. When DOOZER_ROSECRET is "
-            + "set, all users must sign in. [DOOZER_WEB_REMOTE]",
+        Description = "Let other machines read the web UI without signing in. By default only this machine may. "
+            + "When DOOZER_ROSECRET is set, all users must sign in. [DOOZER_WEB_REMOTE]",
     };
 
     public static readonly Option<string[]> Host = new("--web-host")
     {
-        Description = "Another host name under which browsers may open the web UI; may be repeated. IP addresses, localhost and the "
-            + "machine's name always work. [DOOZER_WEB_HOST, separated by commas]",
+        Description = "Another host name under which browsers may open the web UI; may be repeated. "
+            + "IP addresses, localhost and the machine's name always work. [DOOZER_WEB_HOST, separated by commas]",
         HelpName = "name",
     };
 
-    /// <summary>What is said; null for no web view.</summary>
-    /// <param name="settings">What was set.</param>
-    /// <param name="nodeName">The host of <c>-l</c>, another name for the page.</param>
-    /// <exception cref="SettingsException">Something is wrong.</exception>
+    /// <summary>Reads the web UI's settings, or null if it is disabled.</summary>
+    /// <param name="nodeName">The host of <c>-l</c>, which the web UI also accepts as a host name.</param>
+    /// <exception cref="SettingsException">A setting is invalid.</exception>
     public static WebSettings? Read(GivenSettings settings, string nodeName)
     {
         var given = settings.Text(Web, Setting.Web);
@@ -47,7 +46,8 @@ internal static class WebCommandLine
         try
         {
             return new WebSettings(
-                name, name.Resolve(), given is null, settings.Flag(Remote, Setting.WebRemote), [nodeName, name.Host, .. ReadHosts(settings)]);
+                name, name.Resolve(), given is null, settings.Flag(Remote, Setting.WebRemote),
+                [nodeName, name.Host, .. ReadHosts(settings)]);
         }
         catch (SocketException) when (given is not null && Spelling.FindNearest(given, Words) is not null)
         {
@@ -55,7 +55,8 @@ internal static class WebCommandLine
         }
         catch (SocketException exception)
         {
-            throw new SettingsException($"-w: the host '{name.Host}' cannot be resolved: {exception.Message}") { MayPass = true };
+            var message = $"-w: the host '{name.Host}' cannot be resolved: {exception.Message}";
+            throw new SettingsException(message) { MayPass = true };
         }
     }
 

@@ -3,11 +3,11 @@ using Orleans.Doozer.Protocol.Wire;
 
 namespace Doozer.Silo.Web;
 
-/// <summary>What is said about the web view.</summary>
+/// <summary>The settings of the web UI.</summary>
 /// <param name="Name">The address as it was written.</param>
-/// <param name="Address">Where it listens.</param>
-/// <param name="IsDefault">Whether nobody asked for this address: then the node goes on without it where it is taken.</param>
+/// <param name="Address">The resolved listen address.</param>
+/// <param name="IsDefault">Whether the address is the default. If that is in use, the node runs without a web UI.</param>
 /// <param name="AllowRemote">Whether other machines may read without signing in.</param>
-/// <param name="HostNames">More names for the page.</param>
+/// <param name="HostNames">Additional host names that the web UI accepts.</param>
 internal sealed record WebSettings(
     ServerAddress Name, IPEndPoint Address, bool IsDefault, bool AllowRemote, IReadOnlyList<string> HostNames);

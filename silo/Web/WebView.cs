@@ -3,7 +3,7 @@ using Orleans.Doozer.Viewer;
 
 namespace Doozer.Silo.Web;
 
-/// <summary>The web view of this process. It outlives the silo, which may restart inside the process.</summary>
+/// <summary>The web UI of this process. It outlives the silo, which may restart inside the process.</summary>
 internal sealed class WebView : IAsyncDisposable
 {
     private readonly ViewerHost? _host;
@@ -14,11 +14,11 @@ internal sealed class WebView : IAsyncDisposable
         Notice = notice;
     }
 
-    /// <summary>What the operator should know; null without a web view that was not wanted.</summary>
+    /// <summary>Gets the startup message for the operator, or null if the web UI is disabled.</summary>
     public string? Notice { get; }
 
-    /// <summary>Starts it, if it is wanted.</summary>
-    /// <exception cref="SettingsException">It cannot be had as it was asked for.</exception>
+    /// <summary>Starts the web UI, unless it is disabled.</summary>
+    /// <exception cref="SettingsException">The address given with -w cannot be bound.</exception>
     public static async Task<WebView> StartAsync(SiloSettings settings, ViewerNode node, Action<ILoggingBuilder> logging)
     {
         if (settings.Web is not { } web)
@@ -32,18 +32,20 @@ internal sealed class WebView : IAsyncDisposable
             ReadWriteSecret = settings.ReadWriteSecret,
             ReadOnlySecret = settings.ReadOnlySecret,
 
-            // Who has a user on this machine has not the cluster's secret yet.
+            // An account on this machine does not imply knowledge of the cluster's secret.
             Cluster = settings.Identity,
             AllowRemote = web.AllowRemote,
-            // A browser knows no certificate that came from a secret; on this machine there is nobody to hide from.
-            Identity = settings.Identity is { } identity && (identity.Expires is not null || !IPAddress.IsLoopback(web.Address.Address)) ? identity : null,
+
+            // Browsers do not trust a certificate derived from a secret, and loopback traffic needs no encryption.
+            Identity = settings.Identity is { } identity
+                && (identity.Expires is not null || !IPAddress.IsLoopback(web.Address.Address)) ? identity : null,
         };
         foreach (var name in web.HostNames)
         {
             options.HostNames.Add(name);
         }
 
-        // That it cannot start is told in one line below; what its host logs of that would be the same in many.
+        // A failure to start is reported in one line below, so the host's longer report of it is suppressed.
         var starting = true;
         try
         {
@@ -59,12 +61,13 @@ internal sealed class WebView : IAsyncDisposable
         }
         catch (IOException exception) when (web.IsDefault)
         {
-            // A page is not worth a node: several that were started on one machine without -w all serve.
+            // The web UI is optional, so several nodes on one machine can all serve without -w.
             return new(null, $"no web UI: {Reason(exception, web)}; choose another address with -w, or disable it with -w false");
         }
         catch (IOException exception)
         {
-            throw new SettingsException($"-w: {Reason(exception, web)}; choose another address, or disable the web UI with -w false");
+            throw new SettingsException(
+                $"-w: {Reason(exception, web)}; choose another address, or disable the web UI with -w false");
         }
     }
 
