@@ -13,7 +13,7 @@ builder.Services.AddDoozerClient();                                             
 
 if (builder.Configuration.GetValue<bool>("memory"))
 {
-    // A drill runs it without disks, too.
+    // A system test also runs this sample in memory.
     builder.Services.PostConfigure<DoozerOptions>(store => (store.DataDirectory, store.InMemory) = (null, true));
 }
 

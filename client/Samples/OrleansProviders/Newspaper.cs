@@ -32,14 +32,15 @@ public sealed class Shelf
     public int Issues { get; set; }
 }
 
-/// <summary>Gets each issue of a newspaper, and counts them.</summary>
-public sealed partial class Reader([PersistentState("shelf", "readers")] IPersistentState<Shelf> shelf, ILogger<Reader> log) : Grain, IReader, IAsyncObserver<DateTime>
+/// <summary>Receives and counts the issues of a newspaper.</summary>
+public sealed partial class Reader([PersistentState("shelf", "readers")] IPersistentState<Shelf> shelf, ILogger<Reader> log)
+    : Grain, IReader, IAsyncObserver<DateTime>
 {
     private IAsyncStream<DateTime> Paper => this.GetStreamProvider("news").GetStream<DateTime>(shelf.State.Paper, "");
 
     public override async Task OnActivateAsync(CancellationToken cancellationToken)
     {
-        // The subscription is older than this activation, and perhaps than all silos.
+        // A subscription outlives activations and silos, so each activation must resume it.
         foreach (var subscription in shelf.RecordExists ? await Paper.GetAllSubscriptionHandles() : [])
         {
             await subscription.ResumeAsync(this);

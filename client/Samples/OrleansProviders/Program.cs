@@ -4,7 +4,8 @@ using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using Newspaper;
 
-// Three silos. The first time, name a reader: dotnet run -- ann. Stop them with Ctrl-C and start them without a name: ann still gets each issue, and the count goes on.
+// Runs three silos. The first time, name a reader: dotnet run -- ann. Stop with Ctrl-C and restart without a name: ann still
+// receives each issue, and the count continues.
 var cluster = Environment.GetEnvironmentVariable("ConnectionStrings__coordination") ?? "doozer:?ca=127.0.0.1:8046";
 var silos = Enumerable.Range(1, 3).Select(Build).ToList();
 await Task.WhenAll(silos.Select(silo => silo.StartAsync()));
@@ -22,7 +23,10 @@ await Task.WhenAll(silos.Skip(1).Select(silo => silo.StopAsync()));
 IHost Build(int number)
 {
     var builder = Host.CreateApplicationBuilder();
-    builder.Logging.AddFilter("", LogLevel.Error).AddFilter("Orleans.Doozer", LogLevel.Warning).AddFilter("Newspaper", LogLevel.Information);
+    builder.Logging
+        .AddFilter("", LogLevel.Error)
+        .AddFilter("Orleans.Doozer", LogLevel.Warning)
+        .AddFilter("Newspaper", LogLevel.Information);
     builder.UseOrleans(silo => silo
         .UseDoozer(cluster)                             // membership, reminders and stream subscriptions
         .AddDoozerGrainStorage("readers", cluster));    // small grain state

@@ -2,7 +2,7 @@ using Orleans.Doozer;
 
 namespace Shop;
 
-/// <summary>Something that must not run twice at the same time, in whichever processes.</summary>
+/// <summary>An import that only one process at a time may run.</summary>
 internal static class Import
 {
     public static async Task<IResult> RunAsync(IDoozer doozer, CancellationToken stopping)

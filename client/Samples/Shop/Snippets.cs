@@ -18,7 +18,7 @@ internal static class Snippets
         await Task.Delay(1000, held.Lost);                                    // canceled if the lock is lost
     }
 
-    /// <summary>One process at a time runs the code in the braces.</summary>
+    /// <summary>Runs the code in the braces in one process at a time.</summary>
     public static async Task ReportAsync(IDoozer doozer, CancellationToken stopping)
     {
         await using (var held = await doozer.AcquireLockAsync("nightly-report", stopping))
@@ -27,7 +27,7 @@ internal static class Snippets
         }
     }
 
-    /// <summary>All kinds of locks.</summary>
+    /// <summary>Shows every kind of lock.</summary>
     public static async Task LockAsync(IDoozer doozer, string address)
     {
         // Null if the lock is held. TimeSpan.Zero does not wait.
@@ -55,7 +55,7 @@ internal static class Snippets
         }
     }
 
-    /// <summary>A job that is a method, with all settings.</summary>
+    /// <summary>Schedules a method as a job, with every option set.</summary>
     public static void AddJob(WebApplicationBuilder builder)
     {
         builder.Services.AddScheduledJob("prices", "*/5 8-18 * * MON-FRI", ReadPricesAsync, job =>
@@ -66,7 +66,7 @@ internal static class Snippets
         });
     }
 
-    /// <summary>An application that tests start without its cluster.</summary>
+    /// <summary>Connects only if a cluster is configured, so that tests can start the application without one.</summary>
     public static void ConnectWhereThereIsACluster(WebApplicationBuilder builder)
     {
         if (builder.Configuration.GetConnectionString("coordination") is { Length: > 0 } address)
@@ -76,13 +76,14 @@ internal static class Snippets
         }
     }
 
-    /// <summary>Options that survive an invalid change.</summary>
+    /// <summary>Keeps the last valid options after an invalid change.</summary>
     public static void KeepValidOptions(WebApplicationBuilder builder)
     {
         builder.Services.AddOptions<ShopOptions>().BindConfiguration("Shop").ValidateDataAnnotations().KeepLastValid();
     }
 
-    private static Task ReadPricesAsync(ScheduledRun run, CancellationToken stopping) => Task.Delay(TimeSpan.FromSeconds(1), stopping);
+    private static Task ReadPricesAsync(ScheduledRun run, CancellationToken stopping) =>
+        Task.Delay(TimeSpan.FromSeconds(1), stopping);
 
     private static Task CreateReportAsync(CancellationToken lost) => Task.Delay(TimeSpan.FromSeconds(1), lost);
 

@@ -2,7 +2,7 @@ using Orleans.Doozer;
 
 namespace Shop;
 
-/// <summary>How many pieces are left, in files that all shops change.</summary>
+/// <summary>The stock count of each item, in files that all shop instances update.</summary>
 internal static class Stock
 {
     private const string Directory = "/shop/stock";
@@ -27,7 +27,7 @@ internal static class Stock
         return Results.Conflict("sold out");
     }
 
-    /// <summary>Gives an item another name: both files change, or none does.</summary>
+    /// <summary>Renames an item atomically: both files change, or neither does.</summary>
     public static async Task<IResult> RenameAsync(IDoozer doozer, string item, string name)
     {
         var (from, to) = ($"{Directory}/{item}", $"{Directory}/{name}");
@@ -42,7 +42,7 @@ internal static class Stock
     }
 }
 
-/// <summary>Says what is sold out, now and after each change.</summary>
+/// <summary>Logs the sold-out items at startup and after each change.</summary>
 internal sealed class StockWatch(IDoozer doozer, ILogger<StockWatch> log) : BackgroundService
 {
     protected override async Task ExecuteAsync(CancellationToken stopping)
