@@ -10,8 +10,8 @@
 #   DOOZER_URI='doozer:?ca=127.0.0.1:8046&ca=127.0.0.1:8047&ca=127.0.0.1:8048' doozer find /
 #   https://127.0.0.1:8000                          # the web UI; accept the self-signed certificate and sign in with the secret
 #
-# .NET applications must join this Compose network. They discover the nodes through any membership register (port 23046) and connect
-# to every node's Orleans gateway (port 28046).
+# .NET applications must join this Compose network. They discover the nodes through any membership register (port 23046) and
+# connect to every node's Orleans gateway (port 28046).
 #
 # DOOZER_RWSECRET and DOOZER_ROSECRET are also passed on from the shell if they are set.
 #

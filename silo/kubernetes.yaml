@@ -1,6 +1,7 @@
 # Three nodes in Kubernetes, each with its own volume:
 #
-#   docker build -f silo/Dockerfile -t REGISTRY/orleans-doozer:0.1.0 . && docker push REGISTRY/orleans-doozer:0.1.0     # then set `image` below
+#   docker build -f silo/Dockerfile -t REGISTRY/orleans-doozer:0.1.0 .
+#   docker push REGISTRY/orleans-doozer:0.1.0       # then set `image` below
 #   kubectl create secret generic doozer --from-literal=secret=$(doozer secret)
 #   kubectl apply -f silo/kubernetes.yaml
 #   kubectl exec doozer-0 -- doozer status
