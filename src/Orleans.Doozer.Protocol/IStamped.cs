@@ -1,6 +1,6 @@
 namespace Orleans.Doozer.Protocol;
 
-/// <summary>A message that tells when a file was changed, and by whom.</summary>
+/// <summary>A message that carries the time and author of a file's change.</summary>
 internal interface IStamped
 {
     long TimeMs { set; }

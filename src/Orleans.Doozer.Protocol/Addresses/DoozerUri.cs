@@ -2,17 +2,19 @@ using Orleans.Doozer.Security;
 
 namespace Orleans.Doozer.Protocol.Wire;
 
-/// <summary>A <c>doozer:?</c> URI: where a cluster is, what it is called, and the key to it.</summary>
+/// <summary>A parsed <c>doozer:?</c> URI: a cluster's addresses, name and secret key.</summary>
 internal sealed record DoozerUri(IReadOnlyList<ServerAddress> Addresses, string? ClusterName, string? SecretKey)
 {
     internal const string Default = "doozer:?ca=127.0.0.1:8046";
 
-    /// <summary>Proves that this program may use the cluster; null where nobody asks for that. It never stands in a URI, which is shown and logged.</summary>
+    /// <summary>
+    /// Gets the credentials, or null if the cluster needs none. They are never part of a URI, because URIs are logged.
+    /// </summary>
     internal ClusterIdentity? Identity { get; init; }
 
     internal const string Prefix = "doozer:?";
 
-    /// <summary>Parses the URI or says in one line what is wrong with it. Parameters it does not know are ignored.</summary>
+    /// <summary>Parses a URI and ignores unknown parameters. Throws with a one-line message if it is invalid.</summary>
     internal static DoozerUri Parse(string text)
     {
         if (!text.StartsWith(Prefix, StringComparison.Ordinal))
@@ -46,7 +48,7 @@ internal sealed record DoozerUri(IReadOnlyList<ServerAddress> Addresses, string?
             : throw new UsageException("bad URI: it has no address (ca=) and no cluster name (cn=)");
     }
 
-    /// <summary>Lists the <c>ca</c> values without validating anything. A text that is no such URI has none.</summary>
+    /// <summary>Lists the <c>ca</c> values without validating them. The list is empty if the text is not a Doozer URI.</summary>
     internal static IReadOnlyList<string> ListAddresses(string text) => !text.StartsWith(Prefix, StringComparison.Ordinal) ? []
         : [.. Parameters(text).Where(parameter => parameter is ("ca", not null))
             .Select(parameter => Uri.UnescapeDataString(parameter.Value!))];
@@ -65,7 +67,7 @@ internal sealed record DoozerUri(IReadOnlyList<ServerAddress> Addresses, string?
             ? address
             : throw new UsageException($"bad URI: ca=\"{value}\" is not an address; write ca=host or ca=host:port");
 
-    // The message leaves the text out: it may hold part of the secret key.
+    // The message omits the text because it may contain part of the secret key.
     private static string Decode(string text)
     {
         for (int index = text.IndexOf('%', StringComparison.Ordinal); index >= 0; index = text.IndexOf('%', index + 1))

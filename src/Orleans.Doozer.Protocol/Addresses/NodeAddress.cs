@@ -1,10 +1,11 @@
 namespace Orleans.Doozer.Clustering;
 
-/// <summary>A node and its register.</summary>
-/// <param name="Name">The node as its user calls it.</param>
-/// <param name="Register">The <c>host:port</c> of its register's listener.</param>
+/// <summary>A node and the address of its membership register.</summary>
+/// <param name="Name">The node's address as the user specified it.</param>
+/// <param name="Register">The <c>host:port</c> of the register's listener.</param>
 internal readonly record struct NodeAddress(string Name, string Register)
 {
-    /// <summary>Both, where they differ: a port that nobody wrote needs an explanation.</summary>
-    public override string ToString() => Name == Register ? Name : $"{Name} (asked at port {Register[(Register.LastIndexOf(':') + 1)..]})";
+    /// <summary>Formats the name, and adds the register's port if the user did not specify that port.</summary>
+    public override string ToString() =>
+        Name == Register ? Name : $"{Name} (asked at port {Register[(Register.LastIndexOf(':') + 1)..]})";
 }

@@ -3,7 +3,7 @@ using System.Net;
 
 namespace Orleans.Doozer.Protocol.Wire;
 
-/// <summary>Why a text is not an address.</summary>
+/// <summary>The reason why a string is not a valid address.</summary>
 internal enum AddressError
 {
     None,
@@ -21,7 +21,7 @@ internal readonly record struct ServerAddress(string Host, int Port)
 
     /// <summary>
     /// Parses an address that a client connects to: <c>host</c>, <c>host:port</c>, <c>[::1]:port</c>, <c>[::1]</c> or <c>::1</c>.
-    /// The resolver judges the host's name.
+    /// The host name is left to the resolver to validate.
     /// </summary>
     internal static bool TryParse(string text, out ServerAddress address) =>
         Parse(text, DefaultPort, isNodeSetting: false, out address) == AddressError.None;

@@ -6,13 +6,18 @@ using System.Text.Json.Serialization.Metadata;
 
 namespace Orleans.Doozer.Clustering;
 
-/// <summary>Frames over one connection: length (32 bits, little-endian), a byte that marks the register, version, message as JSON.</summary>
+/// <summary>
+/// Reads and writes membership register frames: a 32-bit little-endian length, a marker byte, a version byte and a JSON message.
+/// </summary>
 internal static class FrameStream
 {
-    /// <summary>A table of some thousand rows; nothing larger is read, or allocated for.</summary>
+    /// <summary>The maximum frame size in bytes, enough for a table of several thousand rows.</summary>
     public const int Limit = 4 * 1024 * 1024;
 
-    /// <summary>From a connection that has not yet spoken as one of the cluster. Who proposes a table has asked for promises before.</summary>
+    /// <summary>
+    /// The maximum frame size for a peer that has not yet identified itself as a member. A proposer always requests promises
+    /// before it sends a table.
+    /// </summary>
     public const int UnknownPeerLimit = 256 * 1024;
 
     private const byte Mark = 0xD2;
@@ -26,20 +31,25 @@ internal static class FrameStream
         await stream.WriteAsync(bytes, cancellationToken).ConfigureAwait(false);
     }
 
-    /// <summary>The next message; null when the peer closed between frames.</summary>
+    /// <summary>Reads the next message, or returns null if the peer closed the connection.</summary>
     /// <param name="stream">The connection.</param>
-    /// <param name="type">What is expected.</param>
-    /// <param name="timeout">How long a message may take from its first bytes on.</param>
-    /// <param name="cancellationToken">Ends the wait.</param>
-    /// <param name="limit">No message is longer.</param>
-    /// <param name="large">How many above <see cref="UnknownPeerLimit"/> are read at once; null for any number. Each takes several times its length.</param>
-    /// <exception cref="InvalidDataException">It is none of a register, or of one that speaks another version.</exception>
+    /// <param name="type">The expected message type.</param>
+    /// <param name="timeout">The time allowed for the rest of a frame once its header has arrived.</param>
+    /// <param name="cancellationToken">Cancels the read.</param>
+    /// <param name="limit">The maximum frame size in bytes.</param>
+    /// <param name="large">
+    /// Limits concurrent reads of frames above <see cref="UnknownPeerLimit"/>, each of which needs several times
+    /// its length in memory. Null means no limit.
+    /// </param>
+    /// <exception cref="InvalidDataException">The data is not a register frame, or has another version.</exception>
     public static async Task<T?> ReadAsync<T>(
-        Stream stream, JsonTypeInfo<T> type, TimeSpan timeout, CancellationToken cancellationToken, int limit = Limit, SemaphoreSlim? large = null)
+        Stream stream, JsonTypeInfo<T> type, TimeSpan timeout, CancellationToken cancellationToken, int limit = Limit,
+        SemaphoreSlim? large = null)
         where T : class
     {
         var header = new byte[4];
-        var read = await stream.ReadAtLeastAsync(header, header.Length, throwOnEndOfStream: false, cancellationToken).ConfigureAwait(false);
+        var read = await stream.ReadAtLeastAsync(header, header.Length, throwOnEndOfStream: false, cancellationToken)
+            .ConfigureAwait(false);
         if (read < header.Length)
         {
             return null;
@@ -73,14 +83,16 @@ internal static class FrameStream
 
     public static void Tune(Socket socket) => socket.NoDelay = true;
 
-    private static async Task<T?> ReadAsync<T>(Stream stream, JsonTypeInfo<T> type, int length, CancellationToken cancellationToken)
+    private static async Task<T?> ReadAsync<T>(
+        Stream stream, JsonTypeInfo<T> type, int length, CancellationToken cancellationToken)
         where T : class
     {
         var buffer = new ArrayBufferWriter<byte>(Math.Min(length, Chunk));
         while (buffer.WrittenCount < length)
         {
-            var room = buffer.GetMemory(1);
-            var count = await stream.ReadAsync(room[..Math.Min(room.Length, length - buffer.WrittenCount)], cancellationToken).ConfigureAwait(false);
+            var free = buffer.GetMemory(1);
+            var wanted = Math.Min(free.Length, length - buffer.WrittenCount);
+            var count = await stream.ReadAsync(free[..wanted], cancellationToken).ConfigureAwait(false);
             if (count == 0)
             {
                 return null;

@@ -3,12 +3,12 @@ using System.Text.Json.Serialization.Metadata;
 
 namespace Orleans.Doozer.Clustering;
 
-/// <summary>Reads JSON of which nobody knows who wrote it.</summary>
+/// <summary>Reads JSON from an untrusted source.</summary>
 internal static class JsonText
 {
     private const int Shown = 300;
 
-    /// <exception cref="InvalidDataException">It is no <typeparamref name="T"/>.</exception>
+    /// <exception cref="InvalidDataException">The JSON is not a valid <typeparamref name="T"/>.</exception>
     public static T Read<T>(ReadOnlySpan<byte> json, JsonTypeInfo<T> type)
         where T : class
     {
@@ -18,9 +18,11 @@ internal static class JsonText
         }
         catch (Exception exception) when (exception is JsonException or NotSupportedException)
         {
-            // The reason repeats what was sent, and travels back to the sender.
-            var reason = exception.Message;
-            throw new InvalidDataException($"it cannot be read: {(reason.Length > Shown ? reason[..Shown] + "..." : reason)}", exception);
+            // The message quotes the input and is returned to the sender, so its length is limited.
+            var reason = exception.Message.Length > Shown
+                ? exception.Message[..Shown] + "..."
+                : exception.Message;
+            throw new InvalidDataException($"it cannot be read: {reason}", exception);
         }
     }
 }

@@ -1,15 +1,15 @@
 namespace Orleans.Doozer.Protocol.Wire;
 
-/// <summary>How long to wait before the next attempt: twice as long each time, and never the same for all clients, or they would come back as one.</summary>
+/// <summary>Exponential backoff with jitter, which keeps clients from retrying all at once.</summary>
 internal static class Backoff
 {
     private const int DoublingsMax = 10;
 
-    /// <summary>The pause after an attempt.</summary>
-    /// <param name="attempt">How many there were before it.</param>
-    /// <param name="first">The longest pause after the first one.</param>
-    /// <param name="most">No pause is longer.</param>
-    /// <param name="random">Shortens it, to half at most.</param>
+    /// <summary>Computes the delay after a failed attempt.</summary>
+    /// <param name="attempt">The zero-based number of the attempt.</param>
+    /// <param name="first">The delay after the first attempt, before jitter.</param>
+    /// <param name="most">The maximum delay.</param>
+    /// <param name="random">The source of jitter, which shortens the delay by up to 50%.</param>
     internal static TimeSpan After(int attempt, TimeSpan first, TimeSpan most, Random random)
     {
         TimeSpan pause = first * (1 << Math.Min(attempt, DoublingsMax));

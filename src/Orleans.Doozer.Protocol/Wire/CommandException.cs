@@ -1,9 +1,9 @@
 namespace Orleans.Doozer.Protocol.Wire;
 
-/// <summary>A failure the user can understand: its message is the one line that is printed.</summary>
+/// <summary>An expected failure. Its message is the single line that is printed for the user.</summary>
 internal class CommandException(string message, int exitCode = CommandException.Failure) : Exception(message)
 {
-    /// <summary>The exit code of a write that came too late: somebody else changed the file.</summary>
+    /// <summary>The exit code of a write that failed because the file's revision has changed.</summary>
     internal const int Changed = 1;
 
     /// <summary>The exit code of every other failure.</summary>
@@ -11,17 +11,19 @@ internal class CommandException(string message, int exitCode = CommandException.
 
     internal int ExitCode { get; } = exitCode;
 
-    /// <summary>The cluster refuses this program, or is another one: what it held there is lost.</summary>
+    /// <summary>
+    /// Gets whether the cluster rejects this client or is another cluster, so that the client's locks are lost.
+    /// </summary>
     internal bool IsFinal { get; init; }
 }
 
-/// <summary>The command line itself is wrong; a hint where to read on ends its line.</summary>
+/// <summary>The command line is invalid. The printed message ends with a pointer to the help.</summary>
 internal sealed class UsageException(string message, string? verb = null) : CommandException(message)
 {
     internal string Hint { get; } = verb is null ? "run 'doozer -h'" : $"run 'doozer help {verb}'";
 }
 
-/// <summary>A write was sent and its answer never came: it may have happened, or may still happen.</summary>
+/// <summary>A write was sent but no response arrived. It may have been applied, or may be applied later.</summary>
 internal sealed class OutcomeUnknownException(string reason)
     : CommandException($"outcome unknown: {reason}; the change may or may not have happened, read the file before you try again")
 {

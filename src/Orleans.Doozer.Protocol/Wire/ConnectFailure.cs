@@ -2,16 +2,16 @@ using System.Net.Sockets;
 
 namespace Orleans.Doozer.Protocol.Wire;
 
-/// <summary>Why one address could not be used.</summary>
+/// <summary>The reason why connecting to one address failed.</summary>
 internal sealed record ConnectFailure(ServerAddress Address, string Reason)
 {
-    /// <summary>So long a node may take to let a client in.</summary>
+    /// <summary>The timeout for connecting to a node, including the handshake.</summary>
     internal static readonly TimeSpan Patience = TimeSpan.FromSeconds(2);
 
     /// <inheritdoc/>
     public override string ToString() => $"{Address} ({Reason})";
 
-    /// <summary>Why an attempt has failed.</summary>
+    /// <summary>Describes why a connection attempt failed.</summary>
     internal static string Describe(Exception exception) => exception switch
     {
         SocketException problem => Describe(problem),

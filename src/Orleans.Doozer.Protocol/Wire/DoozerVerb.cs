@@ -15,7 +15,7 @@ internal static class DoozerVerb
     internal const int Self = 20;
     internal const int Access = 99;
 
-    /// <summary>Not Doozer's: how the node asked stands.</summary>
+    /// <summary>Reports the node's status. This verb and the following ones extend the original Doozer protocol.</summary>
     internal const int Status = 1000;
     internal const int Transaction = 1001;
     internal const int Lease = 1002;
@@ -27,20 +27,20 @@ internal static class DoozerVerb
     internal const int History = 1008;
 }
 
-/// <summary>Revisions with a meaning of their own.</summary>
+/// <summary>Revision numbers that have a special meaning.</summary>
 internal static class DoozerRevision
 {
     internal const long Missing = 0;
     internal const long Directory = -2;
 
-    /// <summary>On the command line: the current revision, whichever that is.</summary>
+    /// <summary>Stands for the current revision on the command line.</summary>
     internal const long Current = -1;
 
-    /// <summary>Where a write asks for the revision of a file: whatever it is.</summary>
+    /// <summary>Matches any revision when passed as the expected revision of a write.</summary>
     internal const long Any = -1;
 }
 
-/// <summary>What a READ asks for.</summary>
+/// <summary>The kinds of READ request.</summary>
 internal static class ReadKind
 {
     internal const int File = 1;
@@ -50,7 +50,7 @@ internal static class ReadKind
     internal const int Position = 5;
 }
 
-/// <summary>What a change did, as the flags of a WAIT answer tell it.</summary>
+/// <summary>The flags of a WAIT response, which specify the kind of change.</summary>
 internal static class DoozerFlag
 {
     internal const int Set = 4;

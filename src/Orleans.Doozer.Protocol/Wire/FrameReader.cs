@@ -4,10 +4,10 @@ using Google.Protobuf;
 
 namespace Orleans.Doozer.Protocol.Wire;
 
-/// <summary>Cuts a byte stream into answers: four bytes of length, big-endian, then that many bytes of protobuf.</summary>
+/// <summary>Splits a byte stream into responses. Each is a 4-byte big-endian length followed by a protobuf message.</summary>
 internal sealed class FrameReader(Stream stream, ServerAddress address)
 {
-    /// <summary>No honest answer is larger: values end at 1 MiB. A larger claim comes from something else.</summary>
+    /// <summary>The maximum response size. Values are limited to 1 MiB, so a peer that announces more is not a node.</summary>
     internal const int FrameBytesMax = 64 * 1024 * 1024;
 
     private const int HeaderBytes = 4;
@@ -18,16 +18,16 @@ internal sealed class FrameReader(Stream stream, ServerAddress address)
     private long received;
     private long receivedAt;
 
-    /// <summary>How many bytes have come, of whole answers or not.</summary>
+    /// <summary>Gets the total number of bytes received, including those of incomplete responses.</summary>
     internal long Received => Volatile.Read(ref received);
 
-    /// <summary>How many bytes the answer has that is coming; 0 between two.</summary>
+    /// <summary>Gets the size of the response that is being received, or 0 between responses.</summary>
     internal int Coming { get; private set; }
 
-    /// <summary>When the last ones came, by <see cref="Stopwatch.GetTimestamp"/>.</summary>
+    /// <summary>Gets when bytes were last received, as a <see cref="Stopwatch.GetTimestamp"/> value.</summary>
     internal long ReceivedAt => Volatile.Read(ref receivedAt);
 
-    /// <summary>The next answer, or null when the stream ended.</summary>
+    /// <summary>Reads the next response, or returns null at the end of the stream.</summary>
     internal async ValueTask<Response?> ReadAsync(CancellationToken cancellationToken)
     {
         if (!await FillAsync(HeaderBytes, cancellationToken).ConfigureAwait(false))
@@ -65,7 +65,7 @@ internal sealed class FrameReader(Stream stream, ServerAddress address)
         }
     }
 
-    // The buffer doubles as bytes arrive and never takes the announced size on trust.
+    // The announced size is not trusted, so the buffer doubles only as bytes arrive.
     private async ValueTask<bool> FillAsync(int needed, CancellationToken cancellationToken)
     {
         while (end - start < needed)

@@ -1,20 +1,20 @@
 namespace Orleans.Doozer.Protocol.Wire;
 
 /// <summary>
-/// Tells a node that stands still from one that takes its time. The system of a stopped process goes on to accept connections and to
-/// confirm what it gets, so nothing else tells. While somebody waits for an answer and nothing comes, the node is asked for its id, which
-/// it says without its log; when that is not answered either, the connection is given up.
+/// Distinguishes an unresponsive node from a slow one. TCP cannot, because the kernel of a paused process still accepts
+/// connections and acknowledges data. While requests are pending and nothing arrives, the node is pinged with a request for its
+/// id, which it answers without its log. If the ping is not answered either, the connection is closed.
 /// </summary>
-/// <remarks>It counts looks and not time: where this program itself stood still, it has not listened, and the node is not to blame.</remarks>
+/// <remarks>It counts checks instead of elapsed time, so that a pause of this process is not attributed to the node.</remarks>
 internal sealed class Pulse : IDisposable
 {
-    /// <summary>Between two looks.</summary>
+    /// <summary>The interval between liveness checks.</summary>
     internal static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(250);
 
-    /// <summary>After so many looks without a byte the node stands still: a second.</summary>
+    /// <summary>The number of consecutive silent checks (one second) after which the node is considered unresponsive.</summary>
     internal const int StillLooks = 4;
 
-    /// <summary>So many times longer it takes when a large request is on its way, perhaps over a slow line.</summary>
+    /// <summary>Multiplies the limits while a large request is in flight, because the link may be slow.</summary>
     private const int SlowFactor = 3;
 
     private readonly Func<(bool IsWaiting, bool IsSlow, long Signs)> look;
@@ -24,28 +24,30 @@ internal sealed class Pulse : IDisposable
     private long signs;
     private volatile int still;
 
-    /// <summary>Whether the node was asked for a sign of life and has not given one yet.</summary>
+    /// <summary>Gets whether the node has been silent for more than one check and is suspected to have failed.</summary>
     internal bool IsInDoubt => still > 1;
 
-    /// <summary>Begins to look with <see cref="Start"/>.</summary>
-    /// <param name="time">The clock.</param>
-    /// <param name="look">Tells whether somebody waits for an answer, whether something large was sent, and a number that grows with each
-    /// sign of life.</param>
-    /// <param name="ask">Asks the node for a sign of life.</param>
-    /// <param name="giveUp">It stands still.</param>
-    internal Pulse(TimeProvider time, Func<(bool IsWaiting, bool IsSlow, long Signs)> look, Action ask, Action giveUp)
+    /// <summary>Creates a keepalive that is idle until <see cref="Start"/> is called.</summary>
+    /// <param name="time">Creates the timer.</param>
+    /// <param name="look">
+    /// Returns whether a request is pending, whether a large one is in flight, and a counter that grows with the node's activity.
+    /// </param>
+    /// <param name="ask">Pings the node.</param>
+    /// <param name="giveUp">Called when the node is considered unresponsive.</param>
+    internal Pulse(
+        TimeProvider time, Func<(bool IsWaiting, bool IsSlow, long Signs)> look, Action ask, Action giveUp)
     {
         (this.look, this.ask, this.giveUp) = (look, ask, giveUp);
         timer = time.CreateTimer(_ => Look(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
     }
 
-    /// <summary>Somebody waits for an answer, and nobody did before.</summary>
+    /// <summary>Schedules a check. Call it when the connection goes from idle to having a pending request.</summary>
     internal void Start() => timer.Change(Interval, Timeout.InfiniteTimeSpan);
 
     /// <inheritdoc/>
     public void Dispose() => timer.Dispose();
 
-    // One look follows the other: none is made up for.
+    // Each check schedules the next one, so missed checks do not run in a burst.
     private void Look()
     {
         (bool isWaiting, bool isSlow, long now) = look();

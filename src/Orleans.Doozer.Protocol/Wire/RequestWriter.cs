@@ -4,12 +4,12 @@ using Google.Protobuf;
 
 namespace Orleans.Doozer.Protocol.Wire;
 
-/// <summary>The only writer of a connection: requests that come while others are written leave together.</summary>
-/// <param name="stream">Where to write.</param>
-/// <param name="onFailed">Told once when it breaks; what was not written then never is.</param>
+/// <summary>The single writer of a connection. Requests that are queued during a write are sent together.</summary>
+/// <param name="stream">The connection's stream.</param>
+/// <param name="onFailed">Called once if a write fails. Nothing is written after that.</param>
 internal sealed class RequestWriter(Stream stream, Action<Exception> onFailed) : IThreadPoolWorkItem
 {
-    // A buffer that was once longer is not kept.
+    // A buffer that has grown beyond this size is not reused.
     private const int KeptBytes = 64 * 1024;
     private readonly Lock gate = new();
     private ArrayBufferWriter<byte> coming = new();
@@ -18,8 +18,11 @@ internal sealed class RequestWriter(Stream stream, Action<Exception> onFailed) :
 
     /// <summary>Queues a request.</summary>
     /// <param name="request">The request, with its tag.</param>
-    /// <param name="isAlone">Nobody else waits for an answer: it is written at once. Otherwise behind what the pool has to do first,
-    /// for that is mostly others who were answered just now and ask again: a system call each is most of what a small request costs.</param>
+    /// <param name="isAlone">
+    /// True if no other request is pending, in which case the write starts immediately. Otherwise, it is queued behind the thread
+    /// pool's other work, which is mostly callers that are about to send their next request. Batching them saves system calls,
+    /// which are most of the cost of a small request.
+    /// </param>
     public void Send(IMessage request, bool isAlone)
     {
         lock (gate)

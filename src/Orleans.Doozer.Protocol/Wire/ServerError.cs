@@ -6,11 +6,11 @@ internal sealed class ServerErrorException(int code, string message)
 {
     internal int Code { get; } = code;
 
-    /// <summary>The exact reason, also where the protocol has no code for it.</summary>
+    /// <summary>Gets the precise error code, which may be one that the original protocol lacks.</summary>
     internal int Reason { get; init; } = code;
 }
 
-/// <summary>Error codes of the protocol, and what to tell a person about each.</summary>
+/// <summary>The error codes of the protocol and their messages.</summary>
 internal static class ServerError
 {
     internal const int TagInUse = 1;
@@ -39,7 +39,7 @@ internal static class ServerError
         string detail = Printable(response.ErrDetail);
         bool isExplained = request.Verb > DoozerVerb.Status && detail.Length > 0;
 
-        // The node does not say which path of a transaction it was, but when there is only one it is known here.
+        // The node does not report which path of a transaction failed, but a request with a single path identifies it.
         bool isDenied = IsAccessDenied(response);
         string name = isDenied ? "" : $"{Name(response.ErrCode)}: ";
         string text = $"{name}{(isExplained && !request.HasPath ? detail : Describe(request, response.ErrCode, detail))}";
@@ -52,8 +52,9 @@ internal static class ServerError
         };
     }
 
-    /// <summary>To add where nothing was found: a path without its first slash is one that no file has. Empty when that is not so.</summary>
-    internal static string DescribeBeginning(string path) => path.StartsWith('/') ? "" : $"; a path begins with a slash: /{path}";
+    /// <summary>Returns a hint for an error message if the path lacks its leading slash; otherwise, an empty string.</summary>
+    internal static string DescribeBeginning(string path) =>
+        path.StartsWith('/') ? "" : $"; a path begins with a slash: /{path}";
 
     internal static string Name(int code) => code switch
     {
@@ -86,12 +87,13 @@ internal static class ServerError
         IsDirectory => $"{request.Path} is a directory; 'doozer find {request.Path}' lists its files",
         NoEntry => $"{request.Path} does not exist",
         Other when detail.EndsWith(Denied, StringComparison.OrdinalIgnoreCase) =>
-            $"{detail}: the URI lacks the nodes' DOOZER_RWSECRET or DOOZER_ROSECRET (sk=), or your access token lacks the permission",
+            $"{detail}: the URI lacks the nodes' DOOZER_RWSECRET or DOOZER_ROSECRET (sk=), "
+            + "or your access token lacks the permission",
         Other => detail.Length == 0 ? "the node gives no reason" : detail,
         _ => "this client does not know the error code",
     };
 
-    // The text comes from the network: it stays on one line and sends no escape sequences to the terminal.
+    // The text comes from the network, so it must not contain line breaks or terminal escape sequences.
     internal static string Printable(string text)
     {
         string start = text.Length <= DetailCharactersMax ? text : text[..DetailCharactersMax];

@@ -4,13 +4,13 @@ using Orleans.Doozer.Security;
 
 namespace Orleans.Doozer.Protocol.Wire;
 
-/// <summary>One TCP connection; any number of requests may be under way on it, told apart by their tags.</summary>
+/// <summary>A TCP connection that multiplexes any number of concurrent requests by their tags.</summary>
 internal sealed class WireConnection : IDisposable
 {
     private const int LargeBytes = 16 * 1024;
     private const int RequestsMax = 1000;
 
-    /// <summary>So many times longer an answer may take then: two minutes for what takes 15 s at most otherwise.</summary>
+    /// <summary>Multiplies a request's timeout during a large transfer, so that 15 s becomes two minutes.</summary>
     private const int LoadedPatience = 8;
     private static readonly TimeSpan AskLimit = TimeSpan.FromSeconds(3);
 
@@ -32,25 +32,28 @@ internal sealed class WireConnection : IDisposable
         this.stream = stream;
         Address = address;
         reader = new FrameReader(stream, address);
-        pulse = time is null ? null : new Pulse(time, Look, () => _ = AskAsync(identity), GiveUp);
+        pulse = time is null
+            ? null
+            : new Pulse(time, Look, () => _ = AskAsync(identity), GiveUp);
 
-        // Part of a frame may have left, so all that waits counts as sent.
-        writer = new RequestWriter(stream, exception => Fail(new ConnectionLostException(Address, exception.Message, isSent: true)));
+        // Part of a frame may have been written, so every pending request counts as sent.
+        writer = new RequestWriter(
+            stream, exception => Fail(new ConnectionLostException(Address, exception.Message, isSent: true)));
         _ = ReadAnswersAsync();
     }
 
     internal ServerAddress Address { get; }
 
-    /// <summary>Completes when the connection has ended; what was under way on it has ended before.</summary>
+    /// <summary>Gets a task that completes when the connection has closed and all its pending requests have failed.</summary>
     internal Task Closed => closed.Task;
 
-    /// <summary>When the node last sent anything, by <see cref="System.Diagnostics.Stopwatch.GetTimestamp"/>.</summary>
+    /// <summary>Gets when the node last sent data, as a <see cref="System.Diagnostics.Stopwatch.GetTimestamp"/> value.</summary>
     internal long HeardAt => reader.ReceivedAt;
 
-    /// <summary>Whether the node is perhaps standing still: whoever has another one asks that.</summary>
+    /// <summary>Gets whether the node may be unresponsive, in which case callers should prefer another node.</summary>
     internal bool IsInDoubt => pulse?.IsInDoubt == true;
 
-    /// <summary>Whether something large is on its way to the node, or from there.</summary>
+    /// <summary>Gets whether a large request or response is in flight.</summary>
     internal bool IsLoaded
     {
         get
@@ -62,10 +65,13 @@ internal sealed class WireConnection : IDisposable
         }
     }
 
-    /// <summary>Whether the node ever answered here.</summary>
+    /// <summary>Gets whether the node has sent a response on this connection.</summary>
     internal bool HasAnswered { get; private set; }
 
-    /// <summary>Whether it was given up because the node did not move: it has not hung up, so that says nothing of secrets.</summary>
+    /// <summary>
+    /// Gets whether the connection was closed because the node was unresponsive. Unlike a disconnect by the node, that does not
+    /// suggest wrong credentials.
+    /// </summary>
     internal bool StoodStill { get; private set; }
 
     internal bool IsOpen
@@ -80,12 +86,12 @@ internal sealed class WireConnection : IDisposable
     }
 
     /// <summary>Connects to a node.</summary>
-    /// <param name="address">Where it is.</param>
-    /// <param name="cancellationToken">Gives up.</param>
-    /// <param name="identity">Proves that this program may use its cluster; null where nobody asks for that.</param>
-    /// <param name="time">Notices that the node stands still (<see cref="Pulse"/>); null where each request has a deadline.</param>
-    /// <exception cref="SocketException">There is nobody.</exception>
-    /// <exception cref="NotAdmittedException">The node has another secret, or only one of the two has one.</exception>
+    /// <param name="address">The node's address.</param>
+    /// <param name="cancellationToken">Cancels the attempt.</param>
+    /// <param name="identity">The credentials, or null if the cluster needs none.</param>
+    /// <param name="time">The clock for <see cref="Pulse"/>, or null to disable it if each request has a deadline.</param>
+    /// <exception cref="SocketException">The node is unreachable.</exception>
+    /// <exception cref="NotAdmittedException">The secrets differ, or only one side has a secret.</exception>
     internal static async Task<WireConnection> OpenAsync(
         ServerAddress address, CancellationToken cancellationToken, ClusterIdentity? identity = null, TimeProvider? time = null)
     {
@@ -95,8 +101,10 @@ internal sealed class WireConnection : IDisposable
             await socket.ConnectToNodeAsync(address.Host, address.Port, cancellationToken).ConfigureAwait(false);
             socket.TryEnableKeepAlive();
             var stream = new NetworkStream(socket, ownsSocket: true);
-            return new WireConnection(
-                identity is null ? stream : await Handshake.AsClientAsync(stream, identity, address.Host, cancellationToken).ConfigureAwait(false), address, identity, time);
+            var transport = identity is null
+                ? stream
+                : await Handshake.AsClientAsync(stream, identity, address.Host, cancellationToken).ConfigureAwait(false);
+            return new WireConnection(transport, address, identity, time);
         }
         catch (StrangerException exception)
         {
@@ -113,11 +121,9 @@ internal sealed class WireConnection : IDisposable
         }
     }
 
-    /// <summary>Connects to one server and shows it the URI's secret key.</summary>
-    /// <param name="uri">The cluster.</param>
-    /// <param name="address">The server.</param>
-    /// <param name="cancellationToken">Gives up.</param>
-    /// <param name="time">Notices that the node stands still; null where each request has a deadline.</param>
+    /// <summary>
+    /// Connects to a node and authenticates with the URI's secret key. A null <paramref name="time"/> disables the keepalive.
+    /// </summary>
     internal static async Task<WireConnection> OpenAsync(
         DoozerUri uri, ServerAddress address, CancellationToken cancellationToken, TimeProvider? time = null)
     {
@@ -146,7 +152,7 @@ internal sealed class WireConnection : IDisposable
         }
     }
 
-    /// <summary>Sends one request (its tag is chosen here) and waits for its answer, whatever the answer says.</summary>
+    /// <summary>Assigns a tag to a request, sends it, and returns the response whether or not it is an error.</summary>
     internal async Task<Response> CallAsync(Request request, CancellationToken cancellationToken)
     {
         var answer = new TaskCompletionSource<Response>(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -156,9 +162,10 @@ internal sealed class WireConnection : IDisposable
         return await answer.Task.WaitAsync(cancellationToken).ConfigureAwait(false);
     }
 
-    /// <summary>The same, if the answer comes in time. Behind something large, or as a part of it, it may take longer.</summary>
-    /// <exception cref="TimeoutException">It did not come.</exception>
-    internal async Task<Response> CallAsync(Request request, TimeSpan patience, TimeProvider time, CancellationToken cancellationToken)
+    /// <summary>Sends a request with a timeout, which is extended while a large request or response is in flight.</summary>
+    /// <exception cref="TimeoutException">The response did not arrive in time.</exception>
+    internal async Task<Response> CallAsync(
+        Request request, TimeSpan patience, TimeProvider time, CancellationToken cancellationToken)
     {
         Task<Response> call = CallAsync(request, cancellationToken);
         for (int times = 1; ; times++)
@@ -169,7 +176,7 @@ internal sealed class WireConnection : IDisposable
             }
             catch (TimeoutException) when (!call.IsCompleted && IsLoaded && times < LoadedPatience)
             {
-                // To ask again would only add to it. If the node stands still, the connection ends.
+                // A retry would only add load. If the node is unresponsive, the keepalive closes the connection.
             }
         }
     }
@@ -238,15 +245,17 @@ internal sealed class WireConnection : IDisposable
     {
         lock (gate)
         {
-            // With too many requests to answer a node reads no more of them, and so no question either.
+            // A node with too many pending requests stops reading, so it cannot answer a ping. That counts as activity.
             signs += pending.Count < RequestsMax ? 0 : 1;
             isLooking = pending.Count > 0;
             return (isLooking, unanswered > LargeBytes, reader.Received + signs);
         }
     }
 
-    /// <summary>Asks for a sign of life: beside what is large, on a connection of its own, or the answer would come after all that is still
-    /// on its way.</summary>
+    /// <summary>
+    /// Pings the node. While a large request is in flight, the ping uses a separate connection so that it is not queued
+    /// behind it.
+    /// </summary>
     private async Task AskAsync(ClusterIdentity? identity)
     {
         var question = new Request { Verb = DoozerVerb.Self };
@@ -267,9 +276,10 @@ internal sealed class WireConnection : IDisposable
                 await CallAsync(question, CancellationToken.None).ConfigureAwait(false);
             }
         }
-        catch (Exception exception) when (exception is SocketException or ConnectionLostException or CommandException or OperationCanceledException)
+        catch (Exception exception) when (
+            exception is SocketException or ConnectionLostException or CommandException or OperationCanceledException)
         {
-            // No sign.
+            // A failed ping records no activity, which the next checks detect.
         }
     }
 
@@ -284,19 +294,19 @@ internal sealed class WireConnection : IDisposable
         (TaskCompletionSource<Response> Answer, int Size) request;
         lock (gate)
         {
-            // A node with a secret says so before it has read the request.
+            // A node that requires credentials reports that before it reads the request, so the response has no tag.
             if (response is { HasTag: false, ErrDetail: Handshake.Wanted or AccessToken.Unknown })
             {
                 throw new NotAdmittedException(Address, response.ErrDetail);
             }
 
-            // What it does not read it cannot answer by its tag.
+            // A node that rejects a request without reading it does not know its tag either.
             if (response is { HasTag: false, HasErrCode: true, HasErrDetail: true } && pending.Count == 1)
             {
                 throw new NotAdmittedException(Address, ServerError.Printable(response.ErrDetail));
             }
 
-            // An answer nobody waits for would leave its real owner waiting for ever.
+            // Ignoring an unmatched response would leave the request that it belongs to pending forever.
             if (!response.HasTag || !pending.Remove(response.Tag, out request))
             {
                 throw new WireProtocolException(
