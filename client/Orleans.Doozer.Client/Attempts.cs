@@ -1,9 +1,9 @@
 namespace Orleans.Doozer;
 
-/// <summary>How long a single attempt to call the cluster may take, and how long the pause after it is.</summary>
+/// <summary>Applies the timeout of a single attempt to call the cluster, and the backoff between attempts.</summary>
 internal sealed class Attempts(DoozerClientOptions options, ClusterConnection connection, TimeProvider time)
 {
-    /// <summary>Whether a call failed on its way, so that another way may succeed.</summary>
+    /// <summary>Determines whether a failure is transient, so that a retry on another route may succeed.</summary>
     public static bool IsLost(Exception exception, CancellationToken cancellationToken) => exception switch
     {
         OperationCanceledException => !cancellationToken.IsCancellationRequested,
@@ -12,18 +12,20 @@ internal sealed class Attempts(DoozerClientOptions options, ClusterConnection co
         _ => true,
     };
 
-    /// <summary>Nobody waits for a call any more; what becomes of it must not surface as an unobserved exception.</summary>
+    /// <summary>Observes the exception of a call that is no longer awaited, so that it is not reported as unobserved.</summary>
     public static void Abandon(Task call) => _ = call.ContinueWith(
         static late => late.Exception, CancellationToken.None, TaskContinuationOptions.OnlyOnFaulted, TaskScheduler.Default);
 
-    /// <summary>How long nobody may answer. Twice as long with each attempt: a store that is slow for all is not asked ever more.</summary>
+    /// <summary>
+    /// Returns the silence timeout. It doubles with each attempt, so that retries do not overload a slow store.
+    /// </summary>
     public TimeSpan SilenceAllowed(int attempt) => options.SilenceTimeout * (1 << Math.Min(attempt, 10));
 
-    /// <summary>The same for a probe that has no deadline of its own. One lost probe must not stall a watch for minutes.</summary>
+    /// <summary>Returns a capped silence timeout, because one lost probe must not stall a watch for minutes.</summary>
     public TimeSpan ProbeTimeout(int attempt) =>
         new(Math.Min(SilenceAllowed(attempt).Ticks, Math.Max(options.SilenceTimeout.Ticks, options.AttemptTimeout.Ticks)));
 
-    /// <summary>The answer to a call, if it comes in time.</summary>
+    /// <summary>Waits for a call until it completes, the timeout expires or a gateway is lost.</summary>
     public async Task<T> WaitAsync<T>(Task<T> call, TimeSpan patience, CancellationToken cancellationToken)
     {
         if (connection.IsEnded)
@@ -44,16 +46,19 @@ internal sealed class Attempts(DoozerClientOptions options, ClusterConnection co
         }
     }
 
-    /// <summary>The answer to a call that is silent for as long as there is nothing to tell. So is a node that is frozen or cut off: after a while of silence
-    /// it is asked for a sign of life.</summary>
-    /// <param name="call">The call.</param>
-    /// <param name="isAlive">Asks whoever has to answer, by the same way.</param>
-    /// <param name="silence">How long it may be silent before it is asked.</param>
-    /// <param name="patience">How long the answer may take.</param>
-    /// <param name="cancellationToken">Ends the wait.</param>
-    /// <exception cref="TimeoutException">There was no sign of life, or the answer did not come in time.</exception>
+    /// <summary>
+    /// Waits for a long poll. A long poll without results looks the same as a paused or partitioned node, so the node is probed
+    /// after each period of silence.
+    /// </summary>
+    /// <param name="call">The long poll.</param>
+    /// <param name="isAlive">Probes the node over the same route as the call.</param>
+    /// <param name="silence">The period of silence before each probe.</param>
+    /// <param name="patience">The timeout of the call.</param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
+    /// <exception cref="TimeoutException">A probe failed, or the response did not arrive in time.</exception>
     public async Task<T> WaitAsync<T>(
-        Task<T> call, Func<CancellationToken, Task<bool>> isAlive, TimeSpan silence, TimeSpan patience, CancellationToken cancellationToken)
+        Task<T> call, Func<CancellationToken, Task<bool>> isAlive, TimeSpan silence, TimeSpan patience,
+        CancellationToken cancellationToken)
     {
         for (var left = patience; ; left -= silence)
         {
@@ -73,10 +78,7 @@ internal sealed class Attempts(DoozerClientOptions options, ClusterConnection co
         }
     }
 
-    /// <summary>A pause before the next attempt.</summary>
-    /// <param name="attempt">How many there were since the first.</param>
-    /// <param name="cancellationToken">Ends it.</param>
-    /// <param name="most">It is not longer.</param>
+    /// <summary>Backs off after the zero-based <paramref name="attempt"/>, for at most <paramref name="most"/>.</summary>
     public Task PauseAsync(int attempt, CancellationToken cancellationToken, TimeSpan? most = null) =>
         connection.Retry.PauseAsync(attempt, most, time, cancellationToken);
 }

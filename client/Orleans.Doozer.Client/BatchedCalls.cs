@@ -2,17 +2,17 @@ using Orleans.Doozer.Grains;
 
 namespace Orleans.Doozer;
 
-/// <summary>A request on its way through a front door.</summary>
-/// <param name="reply">Completes with the answer, or as the call failed.</param>
+/// <summary>One attempt to send a request through a channel.</summary>
+/// <param name="reply">Completes with the reply or the call's exception.</param>
 internal class Attempt<TReply>(Task<TReply> reply)
 {
-    /// <summary>The number of the door; <see cref="FrontDoors.None"/> until the request leaves.</summary>
+    /// <summary>Gets or sets the channel's index, which is <see cref="FrontDoors.None"/> until the request is sent.</summary>
     public int Door { get; set; } = FrontDoors.None;
 
     public Task<TReply> Reply => reply;
 }
 
-/// <summary>Requests of one kind, several in a call (<see cref="Gathering{T}"/>).</summary>
+/// <summary>Combines concurrent requests of one kind into a single call, using <see cref="Gathering{T}"/>.</summary>
 internal sealed class BatchedCalls<TRequest, TReply>
     where TReply : class
 {
@@ -23,13 +23,13 @@ internal sealed class BatchedCalls<TRequest, TReply>
     private readonly Func<IStoreDoor, TRequest[], Task<TReply?[]>> _many;
     private readonly Gathering<Call> _gathering;
 
-    /// <param name="doors">The front doors.</param>
-    /// <param name="connection">Ends the calls when a gateway is lost.</param>
-    /// <param name="time">Measures how long requests gather.</param>
-    /// <param name="choose">Which of them a call goes through.</param>
-    /// <param name="one">Carries one request.</param>
-    /// <param name="many">Carries several; a null reply is to be asked for alone.</param>
-    /// <param name="sizeOf">About how many bytes a request adds to its call.</param>
+    /// <param name="doors">The channels.</param>
+    /// <param name="connection">Fails pending calls when a gateway is lost.</param>
+    /// <param name="time">Measures how long requests wait for a batch.</param>
+    /// <param name="choose">Selects the channel for a call.</param>
+    /// <param name="one">Sends one request.</param>
+    /// <param name="many">Sends a batch. A null reply means that its request must be resent alone.</param>
+    /// <param name="sizeOf">Estimates the size of a request in bytes.</param>
     public BatchedCalls(
         FrontDoors doors,
         ClusterConnection connection,
@@ -39,8 +39,10 @@ internal sealed class BatchedCalls<TRequest, TReply>
         Func<IStoreDoor, TRequest[], Task<TReply?[]>> many,
         Func<TRequest, int> sizeOf)
     {
-        (_doors, _connection, _choose, _one, _many) = (doors, connection, choose, one, many);
-        _gathering = new(StoreBatches.MaxRequests, StoreBatches.FullBytes, call => sizeOf(call.Request), calls => _ = SendAsync(calls), time);
+        (_doors, _connection) = (doors, connection);
+        (_choose, _one, _many) = (choose, one, many);
+        _gathering = new(
+            StoreBatches.MaxRequests, StoreBatches.FullBytes, call => sizeOf(call.Request), calls => _ = SendAsync(calls), time);
     }
 
     /// <summary>Sends a request, alone or with others.</summary>
@@ -60,7 +62,8 @@ internal sealed class BatchedCalls<TRequest, TReply>
         {
             replies = calls.Count == 1
                 ? [await _connection.WaitAsync(_one(_doors[door], calls[0].Request)).ConfigureAwait(false)]
-                : await _connection.WaitAsync(_many(_doors[door], [.. calls.Select(call => call.Request)])).ConfigureAwait(false);
+                : await _connection.WaitAsync(_many(_doors[door], [.. calls.Select(call => call.Request)]))
+                    .ConfigureAwait(false);
             if (replies.Length != calls.Count)
             {
                 throw new InvalidOperationException($"a call with {calls.Count} requests brought {replies.Length} replies");
@@ -68,7 +71,7 @@ internal sealed class BatchedCalls<TRequest, TReply>
         }
         catch (Exception exception)
         {
-            // Each of those who wait decides whether to try again.
+            // Each caller decides separately whether to retry.
             _gathering.Answered(calls.Count);
             calls.ForEach(call => call.Completion.SetException(exception));
             return;

@@ -6,31 +6,34 @@ using Microsoft.Extensions.Options;
 namespace Orleans.Doozer;
 
 /// <summary>
-/// How an application's client is made. The last call of <c>AddDoozerClient</c> counts, as with other services of .NET. An <see cref="IDoozer"/> that the application
-/// registers itself, as for its tests, always comes first.
+/// Describes how an application's client is created. As with other .NET services, the last call of <c>AddDoozerClient</c> wins.
+/// An <see cref="IDoozer"/> that the application registers directly, such as a test double, always takes precedence.
 /// </summary>
-/// <param name="Uri">The address that it was given; null for the application's own Orleans client.</param>
-/// <param name="Create">Makes the client.</param>
+/// <param name="Uri">The cluster's address, or null to use the application's own Orleans client.</param>
+/// <param name="Create">Creates the client.</param>
 internal sealed record ClientRegistration(string? Uri, Func<IServiceProvider, DoozerClient> Create)
 {
-    /// <summary>Registers the client of a cluster that keeps something for Orleans. All parts with one address share it, with the application itself if that uses the same
-    /// cluster. If the application has no client yet, this is its client too.</summary>
-    /// <param name="services">The application's services.</param>
-    /// <param name="uri">Some of the cluster's nodes.</param>
-    /// <returns>Finds the client.</returns>
+    /// <summary>
+    /// Registers the client for an Orleans provider. All providers with the same address share one client, as does the
+    /// application if it uses that address. If the application has no client yet, this one becomes its default client.
+    /// </summary>
+    /// <returns>A function that resolves the client.</returns>
     public static Func<IServiceProvider, IDoozer> Share(IServiceCollection services, string uri)
     {
         ClusterAddress.Require(uri);
         var key = $"Orleans.Doozer {uri}";
-        var registration = new ClientRegistration(uri, provider => DoozerServiceCollectionExtensions.Connect(provider, uri, Options.DefaultName));
+        var registration = new ClientRegistration(
+            uri, provider => DoozerServiceCollectionExtensions.Connect(provider, uri, Options.DefaultName));
         if (services.All(service => service.ServiceType != typeof(ClientRegistration)))
         {
             registration.AddTo(services);
         }
 
-        // The application's own client may be that of another cluster.
+        // The application's default client may connect to another cluster.
         registration.AddTo(services, key);
-        return provider => provider.GetService<ClientRegistration>()?.Uri == uri ? provider.GetRequiredService<IDoozer>() : provider.GetRequiredKeyedService<IDoozer>(key);
+        return provider => provider.GetService<ClientRegistration>()?.Uri == uri
+            ? provider.GetRequiredService<IDoozer>()
+            : provider.GetRequiredKeyedService<IDoozer>(key);
     }
 
     public void AddTo(IServiceCollection services)
@@ -44,8 +47,10 @@ internal sealed record ClientRegistration(string? Uri, Func<IServiceProvider, Do
     {
         AddLog(services);
         services.AddKeyedSingleton(key, this);
-        services.TryAddKeyedSingleton<IDoozer>(key, (provider, _) => provider.GetRequiredKeyedService<ClientRegistration>(key).Create(provider));
+        services.TryAddKeyedSingleton<IDoozer>(
+            key, (provider, _) => provider.GetRequiredKeyedService<ClientRegistration>(key).Create(provider));
     }
 
-    private static void AddLog(IServiceCollection services) => services.TryAddEnumerable(ServiceDescriptor.Singleton<IHostedService, ApplicationLog>());
+    private static void AddLog(IServiceCollection services) =>
+        services.TryAddEnumerable(ServiceDescriptor.Singleton<IHostedService, ApplicationLog>());
 }

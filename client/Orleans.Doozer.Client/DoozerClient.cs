@@ -41,32 +41,36 @@ public sealed class DoozerClient : IDoozer, ILockStore, IAsyncDisposable, IDispo
         : this(
             () => grains,
             options,
-            new ClusterConnection { DescribeEnd = OwnHost.Watch((grains as IClusterClient)?.ServiceProvider) },
+            new ClusterConnection
+            {
+                DescribeEnd = OwnHost.Watch((grains as IClusterClient)?.ServiceProvider),
+            },
             time,
             loggers: (grains as IClusterClient)?.ServiceProvider.GetService<ILoggerFactory>()) =>
         ArgumentNullException.ThrowIfNull(grains);
 
     internal DoozerClient(
-        Func<IGrainFactory> grains, DoozerClientOptions? options, ClusterConnection connection, TimeProvider? time, IAsyncDisposable? own = null,
-        ILoggerFactory? loggers = null)
+        Func<IGrainFactory> grains, DoozerClientOptions? options, ClusterConnection connection, TimeProvider? time,
+        IAsyncDisposable? own = null, ILoggerFactory? loggers = null)
         : this(checkedOptions => new OrleansDoors(grains, checkedOptions), options, connection, time, own, loggers)
     {
     }
 
-    /// <param name="open">Gives the ways to the cluster, which are used once <paramref name="connection"/> is open.</param>
-    /// <param name="options">Settings; null for the defaults.</param>
-    /// <param name="connection">The connection that they belong to.</param>
-    /// <param name="time">The clock; null for the system's.</param>
-    /// <param name="own">What ends with this client.</param>
-    /// <param name="loggers">Where it warns of locks; null for nowhere.</param>
+    /// <param name="open">Creates the transport, which is used once <paramref name="connection"/> is open.</param>
+    /// <param name="options">The options, or null for the defaults.</param>
+    /// <param name="connection">The transport's connection state.</param>
+    /// <param name="time">The clock, or null for the system clock.</param>
+    /// <param name="own">A resource that is disposed with this client.</param>
+    /// <param name="loggers">Receives warnings about locks. Null discards them.</param>
     internal DoozerClient(
-        Func<DoozerClientOptions, IStoreDoors> open, DoozerClientOptions? options, ClusterConnection connection, TimeProvider? time, IAsyncDisposable? own,
-        ILoggerFactory? loggers)
+        Func<DoozerClientOptions, IStoreDoors> open, DoozerClientOptions? options, ClusterConnection connection,
+        TimeProvider? time, IAsyncDisposable? own, ILoggerFactory? loggers)
     {
         (_own, _connection) = (own, connection);
         _options = Checked(options);
         var ways = open(_options);
-        _starts = new WatchStarts(connection.Opened, () => AskStatusAsync(DoozerRead.Linearizable, connection.Opened, CancellationToken.None));
+        _starts = new WatchStarts(
+            connection.Opened, () => AskStatusAsync(DoozerRead.Linearizable, connection.Opened, CancellationToken.None));
         _time = time ?? TimeProvider.System;
         _known = new KnownStore(_time);
         connection.Reached = () => _known.Revision;
@@ -105,12 +109,13 @@ public sealed class DoozerClient : IDoozer, ILockStore, IAsyncDisposable, IDispo
     /// </param>
     /// <param name="time">The clock, or null for the system clock.</param>
     /// <exception cref="ArgumentException">The URI or an option is invalid.</exception>
-    public static DoozerClient Connect(string uri, DoozerClientOptions? options = null, ILoggerFactory? loggers = null, TimeProvider? time = null)
+    public static DoozerClient Connect(
+        string uri, DoozerClientOptions? options = null, ILoggerFactory? loggers = null, TimeProvider? time = null)
     {
         options = Checked(options);
         loggers ??= ErrorStreamLoggers.Instance;
 
-        // The first condition is known when a program is compiled ahead of time, and Orleans then left out.
+        // The first condition is a constant under NativeAOT, which lets the compiler trim Orleans.
         if (!RuntimeFeature.IsDynamicCodeSupported || options.SinglePort || options.Identity.IsToken)
         {
             var doors = new TcpDoors(uri, options, loggers, time);
@@ -166,7 +171,7 @@ public sealed class DoozerClient : IDoozer, ILockStore, IAsyncDisposable, IDispo
                 return names;
             }
 
-            // All pages tell of the revision that the first was read at, whichever node brings them.
+            // All pages are read at the revision of the first page, whichever node serves them.
             var at = names.Count == reply.Names.Length ? DoozerRead.At(reply.Status.Revision) : request.Read;
             request = request with { Read = at, After = names[^1] };
         }
@@ -226,14 +231,16 @@ public sealed class DoozerClient : IDoozer, ILockStore, IAsyncDisposable, IDispo
         WriteAsync(WriteKind.Nop, DoozerPath.Root, default, Revision.Clobber, cancellationToken);
 
     /// <inheritdoc/>
-    public Task<DateTimeOffset> GetTimeAsync(CancellationToken cancellationToken = default) => StoreTime.AskAsync(this, cancellationToken);
+    public Task<DateTimeOffset> GetTimeAsync(CancellationToken cancellationToken = default) =>
+        StoreTime.AskAsync(this, cancellationToken);
 
     /// <inheritdoc/>
     public async Task<TransactionResult> CommitAsync(
         DoozerTransaction transaction, IReadOnlyList<string>? read = null, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(transaction);
-        var reply = await WriteAsync(transaction, read is { Count: > 0 } ? [.. read] : null, cancellationToken).ConfigureAwait(false);
+        var reply = await WriteAsync(transaction, read is { Count: > 0 } ? [.. read] : null, cancellationToken)
+            .ConfigureAwait(false);
         if (reply.Error is not (DoozerErrorCode.None or DoozerErrorCode.RevisionMismatch))
         {
             throw Refusals.Of(reply.Error, reply.Detail, transaction.Then is [var only] ? only.Path : null);
@@ -251,7 +258,8 @@ public sealed class DoozerClient : IDoozer, ILockStore, IAsyncDisposable, IDispo
         (await AcquireAsync(target, Timeout.InfiniteTimeSpan, cancellationToken).ConfigureAwait(false))!;
 
     /// <inheritdoc/>
-    public Task<IDoozerLock?> TryAcquireLockAsync(LockTarget target, TimeSpan timeout, CancellationToken cancellationToken = default)
+    public Task<IDoozerLock?> TryAcquireLockAsync(
+        LockTarget target, TimeSpan timeout, CancellationToken cancellationToken = default)
     {
         TimeLimit.Require(timeout);
         return AcquireAsync(target, timeout, cancellationToken);
@@ -266,7 +274,10 @@ public sealed class DoozerClient : IDoozer, ILockStore, IAsyncDisposable, IDispo
         }
 
         return await AnswerAsync(
-            end => Lease.TakeAsync(this, time, _options.Owner, _time, end), isLimited: true, () => new($"the cluster did not grant a lease: {Trouble}"), cancellationToken).ConfigureAwait(false);
+            token => Lease.TakeAsync(this, time, _options.Owner, _time, token),
+            isLimited: true,
+            () => new($"the cluster did not grant a lease: {Trouble}"),
+            cancellationToken).ConfigureAwait(false);
     }
 
     /// <summary>
@@ -280,7 +291,7 @@ public sealed class DoozerClient : IDoozer, ILockStore, IAsyncDisposable, IDispo
             return;
         }
 
-        // It still makes calls, to let the locks go.
+        // Releasing the locks needs the connection, so the connection is closed afterwards.
         await _lease.DisposeAsync().ConfigureAwait(false);
         _connection.End();
         if (_own is not null)
@@ -289,18 +300,20 @@ public sealed class DoozerClient : IDoozer, ILockStore, IAsyncDisposable, IDispo
         }
     }
 
-    /// <summary>How it stands with the cluster.</summary>
+    /// <summary>Gets the state of the connection to the cluster.</summary>
     internal ClusterConnection Connection => _connection;
 
     /// <summary>Gets when the latest successful grant or renewal of a lease was sent, or null before the first lock.</summary>
     internal long? RenewedAt => Volatile.Read(ref _renewedAt) is not long.MinValue and var sent ? sent : null;
 
-    /// <summary>Why a cluster that does not answer may not do so, in one clause.</summary>
-    internal string Trouble => _connection.Unstarted ?? _connection.Away ?? (_connection.Opened.IsCompleted
-        ? $"no majority of its nodes answers ({TimeLimit.ThreadPoolState})"
-        : _connection.Problem);
+    /// <summary>Gets the likely reason why the cluster does not answer, as a clause for error messages.</summary>
+    internal string Trouble => _connection.Unstarted
+        ?? _connection.Away
+        ?? (_connection.Opened.IsCompleted
+            ? $"no majority of its nodes answers ({TimeLimit.ThreadPoolState})"
+            : _connection.Problem);
 
-    /// <summary>Renews no lease any more until there is a lock that needs one.</summary>
+    /// <summary>Stops renewing the shared lease until a lock needs one again.</summary>
     internal Task EndIdleLeaseAsync() => _lease.EndIdleAsync();
 
     /// <summary>
@@ -316,7 +329,10 @@ public sealed class DoozerClient : IDoozer, ILockStore, IAsyncDisposable, IDispo
         ArgumentNullException.ThrowIfNull(leases);
         var sent = _time.GetTimestamp();
         var reply = await _caller.ReadAsync(
-            new LeaseRequest([.. leases], prolong), DoozerRead.Local, static (door, request, _) => door.Leases(request), static reply => reply.Status,
+            new LeaseRequest([.. leases], prolong),
+            DoozerRead.Local,
+            static (door, request, _) => door.Leases(request),
+            static reply => reply.Status,
             cancellationToken).ConfigureAwait(false);
         if (prolong)
         {
@@ -341,7 +357,7 @@ public sealed class DoozerClient : IDoozer, ILockStore, IAsyncDisposable, IDispo
     public IAsyncEnumerable<DoozerEvent> WatchAsync(
         string glob, Revision? from = null, CancellationToken cancellationToken = default)
     {
-        // Not in the enumerator: a bad pattern is told to the caller at once, and the watch begins here.
+        // This is not an iterator, so that an invalid pattern throws immediately and the watch starts with this call.
         if (_connection.IsEnded)
         {
             throw new ObjectDisposedException(nameof(DoozerClient), _connection.Problem);
@@ -362,7 +378,7 @@ public sealed class DoozerClient : IDoozer, ILockStore, IAsyncDisposable, IDispo
     /// <inheritdoc/>
     Farewell ILockStore.Farewell => _farewell;
 
-    /// <summary>A cluster that was never there is perhaps a wrong address.</summary>
+    /// <summary>Gets whether locks wait out an outage. A cluster that was never reached may have a wrong address.</summary>
     /// <remarks>A command must not hang in a script, so it waits out an outage only after it was granted a lease.</remarks>
     bool ILockStore.OutlastsOutages =>
         _connection.IsOnDemand ? RenewedAt is not null : _connection.Opened.IsCompletedSuccessfully;
@@ -371,8 +387,8 @@ public sealed class DoozerClient : IDoozer, ILockStore, IAsyncDisposable, IDispo
     TimeSpan ILockStore.AnswerPatience => TimeSpan.FromSeconds(_connection.IsOnDemand ? 1 : 3);
 
     /// <inheritdoc/>
-    DoozerUnavailableException ILockStore.Unanswered(LockTarget target) => new($"the cluster did not report whether the lock "
-        + $"'{target.Name}' is free: {Trouble}");
+    DoozerUnavailableException ILockStore.Unanswered(LockTarget target) =>
+        new($"the cluster did not report whether the lock '{target.Name}' is free: {Trouble}");
 
     /// <inheritdoc/>
     async Task<(IReadOnlyList<string> Names, Revision Revision)> ILockStore.ListBeforeAsync(
@@ -380,21 +396,30 @@ public sealed class DoozerClient : IDoozer, ILockStore, IAsyncDisposable, IDispo
     {
         var request = new PathRequest(path, DoozerRead.AtLeast(from), null, limit, name);
         var reply = await _caller.ReadAsync(
-            request, request.Read, static (door, page, token) => door.List(page, token), static page => page.Status, cancellationToken)
-            .ConfigureAwait(false);
+            request, request.Read, static (door, page, token) => door.List(page, token), static page => page.Status,
+            cancellationToken).ConfigureAwait(false);
         return (reply.Names, reply.Status.Revision);
     }
 
-    /// <summary>Who waits for another holder says how long. Who does not gets an answer as soon as from any call.</summary>
-    private Task<IDoozerLock?> AcquireAsync(LockTarget target, TimeSpan timeout, CancellationToken cancellationToken) => AnswerAsync(
-        end => _locks.AcquireAsync(target, timeout, end), isLimited: timeout == TimeSpan.Zero, () => ((ILockStore)this).Unanswered(target), cancellationToken);
+    /// <summary>Acquires a lock. Non-blocking attempts are limited by the request timeout; others only by their own.</summary>
+    private Task<IDoozerLock?> AcquireAsync(LockTarget target, TimeSpan timeout, CancellationToken cancellationToken) =>
+        AnswerAsync(
+            token => _locks.AcquireAsync(target, timeout, token),
+            isLimited: timeout == TimeSpan.Zero,
+            () => ((ILockStore)this).Unanswered(target),
+            cancellationToken);
 
-    /// <summary>Makes a call of several requests. What has become of one of them says nothing to the caller, who knows of no file that could be read.</summary>
-    /// <param name="call">The call, which leaves nothing behind when it is cancelled.</param>
-    /// <param name="isLimited">Whether all requests together may take only as long as one.</param>
-    /// <param name="unanswered">Says what the cluster did not tell.</param>
-    /// <param name="cancellationToken">Ends the call.</param>
-    private async Task<T> AnswerAsync<T>(Func<CancellationToken, Task<T>> call, bool isLimited, Func<DoozerUnavailableException> unanswered, CancellationToken cancellationToken)
+    /// <summary>
+    /// Runs an operation that consists of several requests. An outage is reported for the operation as a whole, because the
+    /// unknown outcome of a single request concerns a file that the caller does not know and cannot check.
+    /// </summary>
+    /// <param name="call">The operation, which cleans up after itself when it is canceled.</param>
+    /// <param name="isLimited">Whether the request timeout applies to all its requests together.</param>
+    /// <param name="unanswered">Creates the exception for an outage.</param>
+    /// <param name="cancellationToken">Cancels the operation.</param>
+    private async Task<T> AnswerAsync<T>(
+        Func<CancellationToken, Task<T>> call, bool isLimited, Func<DoozerUnavailableException> unanswered,
+        CancellationToken cancellationToken)
     {
         using var end = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         try
@@ -412,7 +437,8 @@ public sealed class DoozerClient : IDoozer, ILockStore, IAsyncDisposable, IDispo
             return await answer.ConfigureAwait(false);
         }
         catch (Exception exception) when (exception is DoozerUnavailableException or DoozerOutcomeUnknownException
-            || (exception is OperationCanceledException && end.IsCancellationRequested && !cancellationToken.IsCancellationRequested))
+            || (exception is OperationCanceledException
+                && end.IsCancellationRequested && !cancellationToken.IsCancellationRequested))
         {
             throw unanswered();
         }
@@ -422,13 +448,17 @@ public sealed class DoozerClient : IDoozer, ILockStore, IAsyncDisposable, IDispo
         Glob glob, Task<ReadStatus> start, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
         var last = await _caller.ShareAsync(start, _caller.Begin(), cancellationToken).ConfigureAwait(false);
-        await foreach (var change in _watches.ReadAsync(glob, last.Revision.Next, last.Cluster, cancellationToken).ConfigureAwait(false))
+        var changes = _watches.ReadAsync(glob, last.Revision.Next, last.Cluster, cancellationToken);
+        await foreach (var change in changes.ConfigureAwait(false))
         {
             yield return change;
         }
     }
 
-    /// <summary>Watches from a revision that somebody has told. If it was not this client's store, its changes may have come already, or never will.</summary>
+    /// <summary>
+    /// Watches from a revision that the caller specifies. The revision is verified first, because one from another store may
+    /// refer to changes that have already occurred or never will.
+    /// </summary>
     private async IAsyncEnumerable<DoozerEvent> WatchFromAsync(
         Glob glob, Revision from, string? cluster, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
@@ -436,13 +466,14 @@ public sealed class DoozerClient : IDoozer, ILockStore, IAsyncDisposable, IDispo
         {
             try
             {
-                var reached = await AskStatusAsync(DoozerRead.AtLeast(new(from.Value - 1)), null, cancellationToken).ConfigureAwait(false);
+                var reached = await AskStatusAsync(DoozerRead.AtLeast(new(from.Value - 1)), null, cancellationToken)
+                    .ConfigureAwait(false);
                 cluster ??= reached.Cluster;
                 break;
             }
             catch (DoozerUnavailableException)
             {
-                // A watch outlives a store that is away for a while.
+                // A watch survives temporary outages.
             }
         }
 
@@ -470,7 +501,7 @@ public sealed class DoozerClient : IDoozer, ILockStore, IAsyncDisposable, IDispo
         }
         catch (DoozerException exception)
         {
-            // A refusal is an answer too.
+            // An error response also shows that the cluster is reachable.
             return exception is not DoozerUnavailableException;
         }
         catch (ObjectDisposedException)
@@ -479,15 +510,19 @@ public sealed class DoozerClient : IDoozer, ILockStore, IAsyncDisposable, IDispo
         }
     }
 
-    private Task<ReadStatus> AskStatusAsync(DoozerRead read, Task? before, CancellationToken cancellationToken) => _caller.ReadAsync(
-        read, read, static (door, how, token) => door.Position(how, token), static status => status, cancellationToken, before, operation: nameof(RevisionAsync));
+    private Task<ReadStatus> AskStatusAsync(DoozerRead read, Task? before, CancellationToken cancellationToken) =>
+        _caller.ReadAsync(
+            read, read, static (door, request, token) => door.Position(request, token), static status => status,
+            cancellationToken, before, operation: nameof(RevisionAsync));
 
     private async Task<Revision> WriteAsync(
         WriteKind kind, string path, ReadOnlyMemory<byte> value, Revision expected, CancellationToken cancellationToken)
     {
         var transaction = DoozerTransaction.OfOne(new(kind, path, value), expected, CompareKind.At);
         var reply = await WriteAsync(transaction, null, cancellationToken).ConfigureAwait(false);
-        return reply.Error == DoozerErrorCode.None ? reply.Revision : throw Refusals.Of(reply.Error, reply.Detail, kind == WriteKind.Nop ? null : path, expected);
+        return reply.Error == DoozerErrorCode.None
+            ? reply.Revision
+            : throw Refusals.Of(reply.Error, reply.Detail, kind == WriteKind.Nop ? null : path, expected);
     }
 
     private async Task<WriteReply> WriteAsync(DoozerTransaction transaction, string[]? read, CancellationToken cancellationToken)
@@ -496,6 +531,7 @@ public sealed class DoozerClient : IDoozer, ILockStore, IAsyncDisposable, IDispo
         var since = await _caller.GetPositionAsync(limit, cancellationToken).ConfigureAwait(false);
         var id = new RequestId(_client, Interlocked.Increment(ref _sequence), since);
         var by = transaction.TouchesControl ? $"Orleans client {_options.Owner}" : null;
-        return await _caller.WriteAsync(new WriteRequest(id, transaction, read, by) { Author = _options.Author }, limit, cancellationToken).ConfigureAwait(false);
+        var request = new WriteRequest(id, transaction, read, by) { Author = _options.Author };
+        return await _caller.WriteAsync(request, limit, cancellationToken).ConfigureAwait(false);
     }
 }

@@ -6,7 +6,7 @@ using Orleans.Doozer.Clustering;
 using Orleans.Doozer.Security;
 using Orleans.Messaging;
 
-#pragma warning disable IDE0130 // A hosting verb lives where .NET users look for it.
+#pragma warning disable IDE0130 // Hosting extensions belong in the namespace where .NET users expect them.
 
 namespace Orleans.Hosting;
 
@@ -26,7 +26,7 @@ public static class DoozerClientBuilderExtensions
 
     /// <summary>Finds the gateways of a cluster of doozerd nodes.</summary>
     /// <param name="builder">The client.</param>
-    /// <param name="uri">Some of the nodes, by the addresses that they were given with <c>-l</c>: <c>doozer:?ca=host:8046&amp;ca=host:8046</c>.</param>
+    /// <param name="uri">Some of the nodes, by their <c>-l</c> addresses: <c>doozer:?ca=host:8046&amp;ca=host:8046</c>.</param>
     /// <param name="clusterName">The cluster's name, as on its nodes (<c>-c</c>).</param>
     /// <param name="identity">
     /// The credentials, or null to read <c>DOOZER_SECRET</c> and the related environment variables.
@@ -34,7 +34,10 @@ public static class DoozerClientBuilderExtensions
     /// <exception cref="OrleansConfigurationException">The URI is invalid.</exception>
     public static IClientBuilder UseDoozerClustering(
         this IClientBuilder builder, string uri, string clusterName = "local", ClusterIdentity? identity = null) =>
-        builder.FindGateways(Checked(() => ClusterAddress.RegistersOf(ClusterAddress.Parse(uri))), clusterName, identity ?? Checked(() => IdentitySettings.FromEnvironment().Open()));
+        builder.FindGateways(
+            Checked(() => ClusterAddress.RegistersOf(ClusterAddress.Parse(uri))),
+            clusterName,
+            identity ?? Checked(() => IdentitySettings.FromEnvironment().Open()));
 
     /// <summary>Finds the gateways of an application's own cluster whose silos use <c>UseDoozerClustering</c>.</summary>
     /// <param name="builder">The client.</param>
@@ -43,7 +46,8 @@ public static class DoozerClientBuilderExtensions
     /// <param name="identity">The credentials, like <c>DoozerClusteringOptions.Identity</c> on the silos; null for none.</param>
     /// <exception cref="OrleansConfigurationException">An address is invalid.</exception>
     public static IClientBuilder UseDoozerClustering(
-        this IClientBuilder builder, IReadOnlyList<string> registers, string clusterName = "local", ClusterIdentity? identity = null)
+        this IClientBuilder builder, IReadOnlyList<string> registers, string clusterName = "local",
+        ClusterIdentity? identity = null)
     {
         var nodes = registers.Select(address => RegisterAddress.TryParse(address, out _, out _)
             ? new NodeAddress(address, address)
@@ -51,12 +55,16 @@ public static class DoozerClientBuilderExtensions
                 + "host:port.")).ToList();
         return nodes.Count > 0
             ? builder.FindGateways(nodes, clusterName, identity)
-            : throw new OrleansConfigurationException("UseDoozerClustering: no address is given: name at least one register, as host:port.");
+            : throw new OrleansConfigurationException(
+                "UseDoozerClustering: no address is given: name at least one register, as host:port.");
     }
 
-    private static IClientBuilder FindGateways(this IClientBuilder builder, IReadOnlyList<NodeAddress> nodes, string clusterName, ClusterIdentity? identity) =>
+    private static IClientBuilder FindGateways(
+        this IClientBuilder builder, IReadOnlyList<NodeAddress> nodes, string clusterName, ClusterIdentity? identity) =>
         builder.UseGateways(
-            services => GatewayFinder.Create(nodes, identity, clusterName, services.GetRequiredService<ILogger<GatewayFinder>>()), clusterName, identity);
+            services => GatewayFinder.Create(nodes, identity, clusterName, services.GetRequiredService<ILogger<GatewayFinder>>()),
+            clusterName,
+            identity);
 
     internal static IClientBuilder UseGateways(
         this IClientBuilder builder, Func<IServiceProvider, GatewayFinder> finder, string clusterName, ClusterIdentity? identity)
@@ -64,7 +72,7 @@ public static class DoozerClientBuilderExtensions
         ArgumentNullException.ThrowIfNull(builder);
         builder.Services.Configure<ClusterOptions>(cluster =>
         {
-            // Orleans refuses connections between different ids; a cluster's name is the same everywhere before it is joined, its id is not.
+            // Orleans rejects connections between different ids. Unlike Doozer's cluster id, the name is known before joining.
             cluster.ClusterId = clusterName;
         });
         builder.Services.Configure<GatewayOptions>(gateway => gateway.GatewayListRefreshPeriod = GatewayFinder.RefreshPeriod);
@@ -78,7 +86,8 @@ public static class DoozerClientBuilderExtensions
 
             if (connection.ApplicationServices.GetRequiredService<IGatewayListProvider>() is GatewayFinder gateways)
             {
-                connection.Require(context => gateways.RequireOwnAsync(context.RemoteEndPoint, context.ConnectionClosed));
+                connection.Require(
+                    context => gateways.RequireOwnAsync(context.RemoteEndPoint, context.ConnectionClosed));
             }
         }));
     }

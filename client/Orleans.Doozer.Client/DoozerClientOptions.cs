@@ -49,7 +49,8 @@ public sealed class DoozerClientOptions
     /// <summary>
     /// Gets or sets the human-readable owner of this client's locks. The default names the machine and the process.
     /// </summary>
-    public string Owner { get; set; } = $"{Environment.MachineName} {AppDomain.CurrentDomain.FriendlyName} (process {Environment.ProcessId})";
+    public string Owner { get; set; } =
+        $"{Environment.MachineName} {AppDomain.CurrentDomain.FriendlyName} (process {Environment.ProcessId})";
 
     /// <summary>
     /// Gets or sets whether the client uses only the TCP port in the address (8046 by default) instead of Orleans. Clients with
@@ -74,15 +75,20 @@ public sealed class DoozerClientOptions
     {
         _ when string.IsNullOrEmpty(Store) || Store.AsSpan().ContainsAny('#', '/') =>
             $"the store's name '{Store}' is not valid: it must not be empty or contain '/' or '#'",
-        _ when !IsTime(RequestTimeout) => $"RequestTimeout must be more than zero and at most {TimeLimit.Longest.Days} days",
-        _ when !IsTime(AttemptTimeout) => $"AttemptTimeout must be more than zero and at most {TimeLimit.Longest.Days} days",
-        _ when !IsTime(SilenceTimeout) => $"SilenceTimeout must be more than zero and at most {TimeLimit.Longest.Days} days",
+        _ when !IsTime(RequestTimeout) =>
+            $"RequestTimeout must be more than zero and at most {TimeLimit.Longest.Days} days",
+        _ when !IsTime(AttemptTimeout) =>
+            $"AttemptTimeout must be more than zero and at most {TimeLimit.Longest.Days} days",
+        _ when !IsTime(SilenceTimeout) =>
+            $"SilenceTimeout must be more than zero and at most {TimeLimit.Longest.Days} days",
         { FrontDoors: < 1 or > 1024 } => "FrontDoors must be between 1 and 1024",
         { WatchWait.Ticks: <= 0 or > 5 * TimeSpan.TicksPerSecond } => "WatchWait must be more than zero and at most 5 s",
-        _ when LeaseTime.TotalMilliseconds is < LeaseFile.ShortestMs or > LeaseFile.LongestMs => "LeaseTime must be between 1 s and 24 h",
+        _ when LeaseTime.TotalMilliseconds is < LeaseFile.ShortestMs or > LeaseFile.LongestMs =>
+            "LeaseTime must be between 1 s and 24 h",
         { Owner: null } => "Owner must not be null",
         { Author: { } author } when AuthorName.Describe(author) is { } problem => $"Author is not valid: {problem}",
-        { Identity: null } => "Identity must not be null: leave it out, or set new IdentitySettings() for a cluster without a secret",
+        { Identity: null } =>
+            "Identity must not be null: leave it out, or set new IdentitySettings() for a cluster without a secret",
         { PageSize: < 1 } => "PageSize must be at least 1",
         _ => null,
     };

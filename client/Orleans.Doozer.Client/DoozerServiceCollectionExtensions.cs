@@ -3,7 +3,7 @@ using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 using Orleans.Doozer;
 
-#pragma warning disable IDE0130 // A hosting verb lives where .NET users look for it.
+#pragma warning disable IDE0130 // Hosting extensions belong in the namespace where .NET users expect them.
 
 namespace Microsoft.Extensions.DependencyInjection;
 
@@ -18,7 +18,8 @@ public static class DoozerServiceCollectionExtensions
     /// <param name="services">The application's services.</param>
     /// <param name="uri">Some of the cluster's nodes: <c>doozer:?ca=host:8046&amp;ca=host:8046</c>.</param>
     /// <param name="configure">Configures the client.</param>
-    public static IServiceCollection AddDoozerClient(this IServiceCollection services, string uri, Action<DoozerClientOptions>? configure = null)
+    public static IServiceCollection AddDoozerClient(
+        this IServiceCollection services, string uri, Action<DoozerClientOptions>? configure = null)
     {
         ArgumentNullException.ThrowIfNull(services);
         ClusterAddress.Require(uri);
@@ -27,7 +28,9 @@ public static class DoozerServiceCollectionExtensions
         return services;
     }
 
-    /// <summary>Registers <see cref="IDoozer"/> for one of several clusters or stores, as <c>[FromKeyedServices(key)] IDoozer</c>.</summary>
+    /// <summary>
+    /// Registers <see cref="IDoozer"/> for one of several clusters or stores, as <c>[FromKeyedServices(key)] IDoozer</c>.
+    /// </summary>
     /// <param name="services">The application's services.</param>
     /// <param name="key">The service key.</param>
     /// <param name="uri">Some of the cluster's nodes.</param>
@@ -47,7 +50,8 @@ public static class DoozerServiceCollectionExtensions
     /// Registers <see cref="IDoozer"/> using the application's <see cref="IGrainFactory"/>: that of its Orleans client, or of a
     /// silo that hosts Doozer.
     /// </summary>
-    public static IServiceCollection AddDoozerClient(this IServiceCollection services, Action<DoozerClientOptions>? configure = null)
+    public static IServiceCollection AddDoozerClient(
+        this IServiceCollection services, Action<DoozerClientOptions>? configure = null)
     {
         ArgumentNullException.ThrowIfNull(services);
         services.Configure(configure ?? (_ => { }));
@@ -57,17 +61,22 @@ public static class DoozerServiceCollectionExtensions
             return services;
         }
 
-        services.AddSingleton<OwnHostService>().AddSingleton<IHostedService>(provider => provider.GetRequiredService<OwnHostService>());
+        services.AddSingleton<OwnHostService>()
+            .AddSingleton<IHostedService>(provider => provider.GetRequiredService<OwnHostService>());
 
-        // A silo has these services too. There is nothing to wait for: it is a part of the cluster itself.
+        // A silo has these services too, but it is part of the cluster and has no connection to wait for.
         services.AddSingleton(provider => new ClusterConnection(
-            provider.GetService<ILocalSiloDetails>() is null ? provider.GetService<IServiceLifecycle>()?.Started.WaitAsync() : null)
+            provider.GetService<ILocalSiloDetails>() is null
+                ? provider.GetService<IServiceLifecycle>()?.Started.WaitAsync()
+                : null)
         {
             DescribeEnd = OwnHost.Watch(provider),
             IsUnstarted = OwnHost.WatchStart(provider),
         });
-        // By a factory, for it needs what only a client has, and the validation of services would miss it in a silo.
-        services.AddSingleton<IClientConnectionRetryFilter>(provider => ActivatorUtilities.CreateInstance<ConnectionRetry>(provider));
+
+        // The filter depends on client-only services. A factory keeps service validation from failing in a silo.
+        services.AddSingleton<IClientConnectionRetryFilter>(
+            provider => ActivatorUtilities.CreateInstance<ConnectionRetry>(provider));
         return services.AddSingleton<GatewayCountChangedHandler>(
             provider => (_, gateways) => provider.GetRequiredService<ClusterConnection>().Changed(gateways));
     }

@@ -3,19 +3,20 @@ using Orleans.Doozer.Grains;
 namespace Orleans.Doozer;
 
 /// <summary>
-/// The doors of one store. An Orleans client pins each to a gateway, so calls go round them all, and one that has failed is
-/// left out until it answers a question that nobody waits for: its gateway may be dead or frozen, and whoever found that out by a request
-/// of his own would lose the time it takes. Writes go round those that stand at the leader, as far as any are known.
+/// Selects the channel for each call to a store. An Orleans client pins each channel to one gateway, so calls use them round
+/// robin. A failed channel is excluded until it answers a background probe, because its gateway may be dead or paused and a real
+/// request would have to wait for a timeout. Writes prefer the channels that are known to lead to the leader.
 /// </summary>
 internal sealed class FrontDoors
 {
-    /// <summary>Stands for a door that is still to be chosen.</summary>
+    /// <summary>The index that indicates that no channel has been selected yet.</summary>
     public const int None = -1;
 
-    // One write in so many goes another way, so that doors whose gateway has changed become known. No multiple of a likely number of doors.
+    // One write in this many ignores the leader preference, to discover channels whose gateway has changed. The number is
+    // prime so that it is not a multiple of a likely channel count.
     private const uint Exploring = 61;
 
-    // How long a door that is left out is not asked, and then has to answer.
+    // The delay before an excluded channel is probed, and the probe's timeout.
     private static readonly TimeSpan ProbePeriod = TimeSpan.FromSeconds(2);
     private readonly IStoreDoors _ways;
     private readonly TimeProvider _time;
@@ -37,14 +38,16 @@ internal sealed class FrontDoors
         _isProbed = new bool[options.FrontDoors];
     }
 
-    /// <summary>The door of a number that <see cref="Next"/> has given. It is looked up when it is used: it may stand elsewhere by then.</summary>
+    /// <summary>Gets a channel by an index from <see cref="Next"/>. It is resolved on each use, as its node may change.</summary>
     public IStoreDoor this[int index] => _ways[index];
 
-    /// <summary>The next door that is not left out; the next one where all are.</summary>
+    /// <summary>Selects the next channel that is not excluded, or simply the next one if all are.</summary>
     public int Next() => NextAfter((int)(Interlocked.Increment(ref _turn) % (uint)_count));
 
-    /// <summary>The next door through which a write was last proposed where it came in, once each has been tried; <see cref="Next"/> while
-    /// none is known.</summary>
+    /// <summary>
+    /// Selects a channel for a write. After trying each channel once, it prefers those whose last write arrived directly at the
+    /// leader. It behaves like <see cref="Next"/> while no such channel is known.
+    /// </summary>
     public int NextToLeader()
     {
         var turn = Interlocked.Increment(ref _turn);
@@ -70,10 +73,10 @@ internal sealed class FrontDoors
         return NextAfter(first);
     }
 
-    /// <summary>A write through a door came back from the leader there, or from elsewhere.</summary>
+    /// <summary>Records whether a write through a channel arrived directly at the leader.</summary>
     public void Wrote(int door, bool atLeader)
     {
-        // Read first: all writers share the line.
+        // Reading first avoids needless writes to a cache line that all writers share.
         if (Volatile.Read(ref _leads[door]) == atLeader)
         {
             return;
@@ -82,12 +85,12 @@ internal sealed class FrontDoors
         Volatile.Write(ref _leads[door], atLeader);
         if (!atLeader)
         {
-            // Another node leads now, and stands behind other doors.
+            // The leader has changed, so every channel must be tried again.
             Array.Clear(_isTried);
         }
     }
 
-    /// <summary>A call through a door came back.</summary>
+    /// <summary>Records that a call through a channel received a reply.</summary>
     public void Answered(int door)
     {
         Volatile.Write(ref _answeredAt[door], _time.GetTimestamp());
@@ -97,13 +100,14 @@ internal sealed class FrontDoors
         }
     }
 
-    /// <summary>Whether any call through a door has come back since then, or a part of an answer.</summary>
-    public bool HasAnsweredSince(int door, long timestamp) => door != None && (Volatile.Read(ref _answeredAt[door]) > timestamp || _ways.HasMovedSince(door, timestamp));
+    /// <summary>Determines whether a channel has received a reply, or part of one, since a timestamp.</summary>
+    public bool HasAnsweredSince(int door, long timestamp) => door != None
+        && (Volatile.Read(ref _answeredAt[door]) > timestamp || _ways.HasMovedSince(door, timestamp));
 
-    /// <summary>Whether a call through a door may still be on its way, behind something large or as a part of it.</summary>
+    /// <summary>Determines whether a large transfer may be delaying the calls of a channel.</summary>
     public bool IsLoaded(int door) => door != None && _ways.IsLoaded(door);
 
-    /// <summary>A call through a door was lost.</summary>
+    /// <summary>Excludes a channel because a call through it was lost.</summary>
     public void Failed(int door)
     {
         if (door == None)
@@ -118,7 +122,7 @@ internal sealed class FrontDoors
         {
             if (Volatile.Read(ref _leads[i]))
             {
-                // Those at the leader stand at the same gateway, which may be dead or frozen: a retry must not go to it.
+                // All channels to the leader share one gateway, which may be dead or paused. A retry must avoid it.
                 Volatile.Write(ref _failedAt[i], now);
                 Wrote(i, atLeader: false);
             }
@@ -155,7 +159,7 @@ internal sealed class FrontDoors
         return true;
     }
 
-    /// <summary>Asks a door for what it knows by itself: whether it has joined, and says so in time.</summary>
+    /// <summary>Checks whether a channel's node has joined and responds in time. The check needs no majority.</summary>
     public async Task<bool> IsAliveAsync(int door, TimeSpan patience)
     {
         Task<RouteReply>? call = null;
@@ -166,7 +170,7 @@ internal sealed class FrontDoors
         }
         catch (Exception exception) when (exception is not OutOfMemoryException)
         {
-            // Whatever went wrong, it is of no use.
+            // Any failure makes the channel unusable.
             if (call is { IsCompleted: false })
             {
                 Attempts.Abandon(call);
@@ -176,13 +180,14 @@ internal sealed class FrontDoors
         }
     }
 
-    /// <summary>Asks a door that is left out; it is back when it answers.</summary>
+    /// <summary>Probes an excluded channel, and restores it if it answers.</summary>
     private async Task ProbeAsync(int door, long failedAt)
     {
         var hasJoined = await IsAliveAsync(door, ProbePeriod).ConfigureAwait(false);
 
-        // What callers found out meanwhile is newer: an answer, or that it failed again.
-        var isLatest = Interlocked.CompareExchange(ref _failedAt[door], hasJoined ? 0 : _time.GetTimestamp(), failedAt) == failedAt;
+        // A reply or failure that a caller recorded during the probe is more recent and takes precedence.
+        var newFailedAt = hasJoined ? 0 : _time.GetTimestamp();
+        var isLatest = Interlocked.CompareExchange(ref _failedAt[door], newFailedAt, failedAt) == failedAt;
         if (hasJoined && isLatest)
         {
             Volatile.Write(ref _isTried[door], false);

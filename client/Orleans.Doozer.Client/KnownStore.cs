@@ -3,13 +3,14 @@ using Orleans.Doozer.Grains;
 namespace Orleans.Doozer;
 
 /// <summary>
-/// What replies have told of the store: which cluster has it, its newest revision, and its newest log position, which a new write says it came after. The
-/// store remembers a stretch of requests only, so a position from long ago would leave it in doubt whether a new write is a forgotten retry.
+/// Tracks the store's cluster id, latest revision and latest log position, as reported in replies. Each new write carries that
+/// position. The store deduplicates only a window of recent requests, so with a stale position it could not distinguish a new
+/// write from the retry of a request that it has forgotten.
 /// </summary>
 internal sealed class KnownStore(TimeProvider time)
 {
-    // The store remembers 100,000 requests: at full speed those of a second and a half, and an outage does not count. To ask nothing at all would save
-    // a rare write 1.5 ms, and leave its fate unknown when its first answer is lost.
+    // The store remembers 100,000 requests, which is 1.5 s at full speed; an outage does not advance the window. Never refreshing
+    // the position would save an infrequent write 1.5 ms, but leave its outcome unknown if its first reply is lost.
     public static readonly TimeSpan Fresh = TimeSpan.FromSeconds(1);
     private readonly Lock _lock = new();
     private Task<long>? _learning;
@@ -18,18 +19,18 @@ internal sealed class KnownStore(TimeProvider time)
     private long _position;
     private long _learnedAt;
 
-    /// <summary>The cluster's id; null while it was not told.</summary>
+    /// <summary>Gets the cluster's id, or null until a reply has reported it.</summary>
     public string? Cluster => Volatile.Read(ref _cluster);
 
-    /// <summary>The newest revision that was told.</summary>
+    /// <summary>Gets the latest revision that a reply has reported.</summary>
     public Revision Revision => new(Volatile.Read(ref _revision));
 
-    /// <summary>Takes note of a reply.</summary>
+    /// <summary>Records the cluster, revision and position of a reply.</summary>
     public void Learn(ReadStatus status)
     {
         if (status.Cluster is { } cluster && cluster != Cluster)
         {
-            // Another cluster is there, and counts anew.
+            // A different cluster has its own revisions and positions.
             Volatile.Write(ref _revision, 0);
             Volatile.Write(ref _position, 0);
             Volatile.Write(ref _cluster, cluster);
@@ -38,10 +39,10 @@ internal sealed class KnownStore(TimeProvider time)
         Learn(status.Revision, status.Position);
     }
 
-    /// <summary>Takes note of a reply.</summary>
+    /// <summary>Records the revision and position of a reply.</summary>
     public void Learn(Revision revision, long position)
     {
-        // Only a node that is not behind keeps it fresh. Two threads may cross here; the worst is a position a moment older.
+        // A lagging node must not refresh the position. Threads may race here, which at worst leaves a slightly older position.
         if (position >= Volatile.Read(ref _position) && position > 0)
         {
             Volatile.Write(ref _revision, revision.Value);
@@ -50,11 +51,17 @@ internal sealed class KnownStore(TimeProvider time)
         }
     }
 
-    /// <summary>The newest log position; null when all replies were long ago.</summary>
-    public long? FreshPosition =>
-        Volatile.Read(ref _position) is > 0 and var newest && time.GetElapsedTime(Volatile.Read(ref _learnedAt)) < Fresh ? newest : null;
+    /// <summary>Gets the latest log position, or null if no reply is recent enough.</summary>
+    public long? FreshPosition
+    {
+        get
+        {
+            var position = Volatile.Read(ref _position);
+            return position > 0 && time.GetElapsedTime(Volatile.Read(ref _learnedAt)) < Fresh ? position : null;
+        }
+    }
 
-    /// <summary>Asks for a fresh position. Writers that come meanwhile share the question.</summary>
+    /// <summary>Requests a fresh position. Concurrent writers share one request.</summary>
     public Task<long> AskPositionAsync(Func<Task<long>> ask)
     {
         lock (_lock)

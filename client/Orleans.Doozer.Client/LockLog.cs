@@ -2,7 +2,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Orleans.Doozer;
 
-/// <summary>What an application's log says of its own locks.</summary>
+/// <summary>Log messages about the application's own locks.</summary>
 internal static partial class LockLog
 {
     [LoggerMessage(2, LogLevel.Warning,

@@ -2,17 +2,19 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace Orleans.Doozer;
 
-/// <summary>What a client cannot do without. If it is missing, no waiting helps: so it is told at once, with what to change.</summary>
+/// <summary>
+/// Checks for required services. Waiting cannot fix a missing one, so the checks fail fast and name the remedy.
+/// </summary>
 internal static class Prerequisites
 {
-    /// <summary>The application's client, for a part of the application that works with it.</summary>
-    /// <param name="services">The application's services.</param>
-    /// <param name="verb">What the application has called to have that part.</param>
+    /// <summary>Resolves the application's client for the feature that <paramref name="verb"/> registered.</summary>
     /// <exception cref="InvalidOperationException">The application has no client.</exception>
-    public static IDoozer RequireClient(IServiceProvider services, string verb) => services.GetService<IDoozer>() ?? throw new InvalidOperationException(
-        $"{verb} needs a client of the cluster, and this application has none. Add services.AddDoozerClient(\"doozer:?ca=host:8046\"), with the address of the cluster.");
+    public static IDoozer RequireClient(IServiceProvider services, string verb) =>
+        services.GetService<IDoozer>() ?? throw new InvalidOperationException(
+            $"{verb} needs a client of the cluster, and this application has none. "
+            + "Add services.AddDoozerClient(\"doozer:?ca=host:8046\"), with the address of the cluster.");
 
-    /// <exception cref="InvalidOperationException">The application has no Orleans client, and is no silo.</exception>
+    /// <exception cref="InvalidOperationException">The application has no Orleans client and is not a silo.</exception>
     public static void RequireGrains(IServiceProvider services)
     {
         if (services.GetService<IServiceProviderIsService>()?.IsService(typeof(IGrainFactory)) == false)

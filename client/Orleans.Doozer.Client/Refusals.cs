@@ -1,13 +1,14 @@
 namespace Orleans.Doozer;
 
-/// <summary>Says what was refused, and where: the store gives a code, and a sentence only if that is not enough.</summary>
+/// <summary>Builds the exceptions for store errors. The store returns a code, and a message only if that is not enough.</summary>
 internal static class Refusals
 {
-    /// <param name="code">The reason.</param>
-    /// <param name="detail">The store's sentence, if it gave one.</param>
-    /// <param name="path">What the request was about; null for nothing in particular.</param>
+    /// <param name="code">The error code.</param>
+    /// <param name="detail">The store's message, if any.</param>
+    /// <param name="path">The request's path, or null if it has no single path.</param>
     /// <param name="expected">The revision that a write expected.</param>
-    public static DoozerException Of(DoozerErrorCode code, string? detail, string? path, Revision? expected = null) =>
+    public static DoozerException Of(
+        DoozerErrorCode code, string? detail, string? path, Revision? expected = null) =>
         DoozerException.From(code, code == DoozerErrorCode.BadPath && path is not null
             ? DoozerPath.Describe(path) ?? detail
             : detail ?? (path is null ? null : Describe(code, path, expected)));
@@ -16,7 +17,8 @@ internal static class Refusals
     {
         DoozerErrorCode.RevisionMismatch when expected == Revision.Missing => $"'{path}' exists already; nothing was changed",
         DoozerErrorCode.RevisionMismatch =>
-            $"'{path}' is no longer at revision {expected}, which you gave; nothing was changed; read it again, then retry with its new revision",
+            $"'{path}' is no longer at revision {expected}, which you gave; nothing was changed; "
+            + "read it again, then retry with its new revision",
         DoozerErrorCode.IsDirectory => $"'{path}' is a directory, not a file",
         DoozerErrorCode.NotDirectory => $"'{path}', or a part of it, is a file, not a directory",
         DoozerErrorCode.NoEntry => $"there is nothing at '{path}'",

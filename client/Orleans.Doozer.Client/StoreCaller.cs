@@ -3,12 +3,14 @@ using Orleans.Doozer.Grains;
 
 namespace Orleans.Doozer;
 
-/// <summary>Calls the store's front doors until one answers: the client's whole policy of time limits and retries.</summary>
-/// <remarks>Only calls that may wait for long carry the caller's token to the node: it costs each a registration there, and a write that
-/// was sent is not taken back. The caller's own waiting ends at once in any case.</remarks>
+/// <summary>Calls the store through its channels until one answers, applying the client's timeouts and retries.</summary>
+/// <remarks>
+/// Only calls that may wait for a long time pass the caller's cancellation token to the node, because each token costs a
+/// registration there and a write that was sent cannot be withdrawn. Cancellation always stops the caller's wait immediately.
+/// </remarks>
 internal sealed class StoreCaller
 {
-    // A front door waits 5 s for a revision that it does not have yet.
+    // A node waits 5 s for a revision that it does not have yet.
     private static readonly TimeSpan RevisionWait = TimeSpan.FromSeconds(6);
     private readonly DoozerClientOptions _options;
     private readonly TimeProvider _time;
@@ -19,13 +21,14 @@ internal sealed class StoreCaller
     private readonly FrontDoors _doors;
     private readonly BatchedCalls<WriteRequest, WriteReply> _writes;
     private readonly BatchedCalls<PathRequest, GetReply> _gets;
-    private string? _failure;       // of the last attempt that failed, for those that waited for it
+    private string? _failure;       // The latest attempt's error, reported to callers that shared its request.
 
     public StoreCaller(
-        IStoreDoors ways, DoozerClientOptions options, ClusterConnection connection, Attempts attempts, WatchStarts starts, KnownStore known,
-        TimeProvider time)
+        IStoreDoors ways, DoozerClientOptions options, ClusterConnection connection, Attempts attempts,
+        WatchStarts starts, KnownStore known, TimeProvider time)
     {
-        (_options, _connection, _attempts, _starts, _known, _time) = (options, connection, attempts, starts, known, time);
+        (_options, _connection, _attempts) = (options, connection, attempts);
+        (_starts, _known, _time) = (starts, known, time);
         _doors = new FrontDoors(ways, options, time);
         _writes = new(
             _doors,
@@ -45,45 +48,55 @@ internal sealed class StoreCaller
             static request => request.Path.Length);
     }
 
-    /// <summary>The time of a call that begins now.</summary>
+    /// <summary>Creates the deadline of a call that starts now.</summary>
     public TimeLimit Begin() => new(_time, _options.RequestTimeout, _connection);
 
-    /// <summary>Waits for what other calls wait for as well; each for as long as it may take itself.</summary>
-    /// <exception cref="DoozerUnavailableException">It did not come in time.</exception>
+    /// <summary>Waits for a request that several calls share, until this call's own deadline.</summary>
+    /// <exception cref="DoozerUnavailableException">The reply did not arrive in time.</exception>
     public async Task<T> ShareAsync<T>(Task<T> answer, TimeLimit limit, CancellationToken cancellationToken)
     {
         await WaitAsync(Task.WhenAny(answer, _connection.Refused), limit, cancellationToken).ConfigureAwait(false);
-        return answer.IsCompleted ? await answer.ConfigureAwait(false) : throw Unanswered(limit, _connection.Opened.IsCompleted ? _failure : _connection.Problem);
+        return answer.IsCompleted
+            ? await answer.ConfigureAwait(false)
+            : throw Unanswered(limit, _connection.Opened.IsCompleted ? _failure : _connection.Problem);
     }
 
-    /// <summary>A log position for a new write. Asks for one when all replies were long ago.</summary>
+    /// <summary>Returns a log position for a new write, and requests one if no reply is recent enough.</summary>
     public async ValueTask<long> GetPositionAsync(TimeLimit limit, CancellationToken cancellationToken)
     {
         while (true)
         {
             try
             {
-                return _known.FreshPosition ?? await ShareAsync(_known.AskPositionAsync(AskAsync), limit, cancellationToken).ConfigureAwait(false);
+                return _known.FreshPosition
+                    ?? await ShareAsync(_known.AskPositionAsync(AskAsync), limit, cancellationToken)
+                        .ConfigureAwait(false);
             }
             catch (DoozerUnavailableException) when (!limit.IsOver)
             {
-                // An earlier write has asked, and its time is over. This one's is not.
+                // The shared request ran under an earlier write's deadline. This write still has time.
             }
         }
 
-        async Task<long> AskAsync() => (await RouteAsync(CancellationToken.None, limit).ConfigureAwait(false)).Status.Position;
+        async Task<long> AskAsync() =>
+            (await RouteAsync(CancellationToken.None, limit).ConfigureAwait(false)).Status.Position;
     }
 
-    /// <summary>Reads a file through any front door.</summary>
-    /// <exception cref="DoozerException">The store refused, or could not answer in time.</exception>
+    /// <summary>Reads a file through any channel.</summary>
+    /// <exception cref="DoozerException">The store returned an error or did not answer in time.</exception>
     public Task<GetReply> GetAsync(PathRequest request, CancellationToken cancellationToken) => MayWait(request.Read)
-        ? ReadAsync(request, request.Read, static (door, asked, token) => door.Get(asked, token), static reply => reply.Status, cancellationToken)
+        ? ReadAsync(
+            request, request.Read, static (door, each, token) => door.Get(each, token), static reply => reply.Status,
+            cancellationToken)
         : MeasureAsync(nameof(GetAsync), () => ReadAsync(
-            request.Path, request.Read, () => _gets.Send(request), static reply => reply.Status, null, Begin(), cancellationToken));
+            request.Path, request.Read, () => _gets.Send(request), static reply => reply.Status, null, Begin(),
+            cancellationToken));
 
-    /// <summary>Reads through any front door, once <paramref name="before"/> has completed; null for the watches that were called so far. The time is that of
-    /// <paramref name="limit"/> if this is a part of a call.</summary>
-    /// <exception cref="DoozerException">The store refused, or could not answer in time.</exception>
+    /// <summary>
+    /// Reads through any channel once <paramref name="before"/> has completed. If that is null, a read that is not local
+    /// waits until earlier watches have started. Pass <paramref name="limit"/> if the read is part of a larger call.
+    /// </summary>
+    /// <exception cref="DoozerException">The store returned an error or did not answer in time.</exception>
     public Task<TReply> ReadAsync<TRequest, TReply>(
         TRequest request,
         DoozerRead read,
@@ -94,7 +107,8 @@ internal sealed class StoreCaller
         TimeLimit? limit = null,
         [CallerMemberName] string operation = "")
     {
-        return MeasureAsync(operation, () => ReadAsync((request as PathRequest)?.Path, read, Send, statusOf, before, limit ?? Begin(), cancellationToken));
+        return MeasureAsync(operation, () => ReadAsync(
+            (request as PathRequest)?.Path, read, Send, statusOf, before, limit ?? Begin(), cancellationToken));
 
         Attempt<TReply> Send()
         {
@@ -102,8 +116,11 @@ internal sealed class StoreCaller
             return new Attempt<TReply>(CallAsync(door)) { Door = door };
         }
 
-        async Task<TReply> CallAsync(int door) =>
-            await _connection.WaitAsync(call(_doors[door], request, MayWait(read) ? cancellationToken : CancellationToken.None)).ConfigureAwait(false);
+        async Task<TReply> CallAsync(int door)
+        {
+            var token = MayWait(read) ? cancellationToken : CancellationToken.None;
+            return await _connection.WaitAsync(call(_doors[door], request, token)).ConfigureAwait(false);
+        }
     }
 
     private Task<T> MeasureAsync<T>(string operation, Func<Task<T>> request) =>
@@ -140,7 +157,8 @@ internal sealed class StoreCaller
             string? failure;
             try
             {
-                var reply = await AttemptAsync(sent, attempt, waits, patience, limit, cancellationToken).ConfigureAwait(false);
+                var reply = await AttemptAsync(sent, attempt, waits, patience, limit, cancellationToken)
+                    .ConfigureAwait(false);
                 var status = statusOf(reply);
                 if (status.Error == DoozerErrorCode.None)
                 {
@@ -177,31 +195,39 @@ internal sealed class StoreCaller
         }
     }
 
-    /// <summary>Waits as long as a call may take, which may become longer meanwhile.</summary>
+    /// <summary>Waits for a task until the call's deadline, which may be extended during the wait.</summary>
     public async Task WaitAsync(Task first, TimeLimit limit, CancellationToken cancellationToken)
     {
         while (!first.IsCompleted && !limit.IsOver && !cancellationToken.IsCancellationRequested)
         {
-            await first.WaitAsync(limit.Left, _time, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await first.WaitAsync(limit.Left, _time, cancellationToken)
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
 
         cancellationToken.ThrowIfCancellationRequested();
     }
 
-    /// <summary>Waits for what has to come first, in the time of the call.</summary>
+    /// <summary>Waits for a prerequisite of a call, and throws if the deadline passes or the client is rejected first.</summary>
     private async Task FollowAsync(Task before, TimeLimit limit, CancellationToken cancellationToken)
     {
         var first = before.IsCompleted ? before : Task.WhenAny(before, _connection.Refused);
         await WaitAsync(first, limit, cancellationToken).ConfigureAwait(false);
         if (!before.IsCompleted)
         {
-            throw first.IsCompleted ? Refusal()
-                : Unanswered(limit, _connection.Opened.IsCompleted ? "a watch that was called before has not begun yet" : _connection.Problem);
+            if (first.IsCompleted)
+            {
+                throw Refusal();
+            }
+
+            throw Unanswered(
+                limit,
+                _connection.Opened.IsCompleted ? "a watch that was called before has not begun yet" : _connection.Problem);
         }
     }
 
-    /// <summary>Pauses after an attempt; false when there is no other.</summary>
-    private async Task<bool> MayTryAgainAsync(int attempt, string? failure, TimeLimit limit, CancellationToken cancellationToken)
+    /// <summary>Backs off after a failed attempt. Returns false if the call must not be retried.</summary>
+    private async Task<bool> MayTryAgainAsync(
+        int attempt, string? failure, TimeLimit limit, CancellationToken cancellationToken)
     {
         _failure = failure;
         if (_connection.DescribeEnd() is { } end)
@@ -221,20 +247,24 @@ internal sealed class StoreCaller
         return !limit.IsOver && !_connection.Refused.IsCompleted;
     }
 
-    // To try again changes nothing before somebody mends the secret, the name or the address: so it is no outage.
-    private Exception Refusal() =>
-        _connection.IsEnded ? new ObjectDisposedException(nameof(DoozerClient), _connection.Problem) : new DoozerException(DoozerErrorCode.AccessDenied, _connection.Problem);
+    // A rejection is not reported as an outage, because retries cannot succeed until the secret, name or address is corrected.
+    private Exception Refusal() => _connection.IsEnded
+        ? new ObjectDisposedException(nameof(DoozerClient), _connection.Problem)
+        : new DoozerException(DoozerErrorCode.AccessDenied, _connection.Problem);
 
     private Exception Unanswered(TimeLimit limit, string? failure) =>
-        _connection.Refused.IsCompleted ? Refusal() : new DoozerUnavailableException(Silence(limit, failure));
+        _connection.Refused.IsCompleted
+            ? Refusal()
+            : new DoozerUnavailableException(Silence(limit, failure));
 
     private string Silence(TimeLimit limit, string? failure) =>
         $"store '{_options.Store}' did not answer within {limit}; "
-        + $"{_connection.Unstarted ?? _connection.Away ?? $"last error: {failure}"} ({TimeLimit.ThreadPoolState})";
+        + $"{_connection.Unstarted ?? _connection.Away ?? $"last error: {failure}"} "
+        + $"({TimeLimit.ThreadPoolState})";
 
-    /// <summary>An attempt was lost.</summary>
-    /// <returns>Why, for people.</returns>
-    /// <exception cref="DoozerException">The silos have no store, so no other attempt helps.</exception>
+    /// <summary>Records a lost attempt.</summary>
+    /// <returns>The reason, for error messages.</returns>
+    /// <exception cref="DoozerException">No silo hosts the store, so a retry cannot succeed.</exception>
     private string Lose(int door, int attempt, Exception exception)
     {
         _doors.Failed(door);
@@ -243,26 +273,27 @@ internal sealed class StoreCaller
             _connection.TimedOut();
         }
 
-        // One silo may lack what another has: so each door is asked, and for as long as a call may take where a store was seen before.
+        // Silos may differ, so every channel is tried. If the store has been seen before, retries continue until the deadline.
         return exception is StoreMissingException && attempt + 1 >= _options.FrontDoors && _known.Revision == default
             ? throw new DoozerException(DoozerErrorCode.Other, exception.Message) : DescribeLoss(exception);
     }
 
-    /// <summary>A node that lacks a majority takes requests, and can answer only some of them.</summary>
+    /// <summary>Describes a lost attempt. A node without a majority accepts requests but can answer only some of them.</summary>
     private static string DescribeLoss(Exception exception) =>
         exception is TimeoutException ? "a node did not answer in time, possibly because it cannot reach a "
             + "majority" : exception.Message;
 
     private static TimeSpan Shorter(TimeSpan one, TimeSpan other) => one < other ? one : other;
 
-    /// <summary>Where a front door stands that has joined the store, and which nodes there are.</summary>
+    /// <summary>Returns the node behind a channel that has joined the store, and the list of all nodes.</summary>
     public Task<RouteReply> RouteAsync(CancellationToken cancellationToken, TimeLimit? limit = null) => ReadAsync(
-        0, DoozerRead.Local, static (door, _, _) => door.Route(), static reply => reply.Status, cancellationToken, limit: limit);
+        0, DoozerRead.Local, static (door, _, _) => door.Route(), static reply => reply.Status,
+        cancellationToken, limit: limit);
 
-    /// <summary>Writes through any front door; a retry is the same request, so the store applies it once.</summary>
-    /// <returns>The answer of the store's log.</returns>
+    /// <summary>Writes through any channel. A retry has the same request id, so the store applies the write once.</summary>
+    /// <returns>The result that the store's log determined.</returns>
     /// <exception cref="DoozerUnavailableException">Nothing was changed.</exception>
-    /// <exception cref="DoozerOutcomeUnknownException">It may have been carried out.</exception>
+    /// <exception cref="DoozerOutcomeUnknownException">The write may have been applied.</exception>
     public Task<WriteReply> WriteAsync(WriteRequest request, TimeLimit limit, CancellationToken cancellationToken) =>
         MeasureAsync("CommitAsync", () => CommitAsync(request, limit, cancellationToken));
 
@@ -286,7 +317,8 @@ internal sealed class StoreCaller
             string? failure;
             try
             {
-                var reply = await AttemptAsync(sent, attempt, waits: false, _options.AttemptTimeout, limit, cancellationToken).ConfigureAwait(false);
+                var reply = await AttemptAsync(sent, attempt, waits: false, _options.AttemptTimeout, limit, cancellationToken)
+                    .ConfigureAwait(false);
                 if (IsFinal(reply.Error, mayHaveHappened))
                 {
                     _known.Learn(reply.Revision, reply.Position);
@@ -317,34 +349,44 @@ internal sealed class StoreCaller
                 }
 
                 var detail = _connection.Refused.IsCompleted ? _connection.Problem : Silence(limit, failure);
-                throw DoozerException.From(
-                    mayHaveHappened ? DoozerErrorCode.OutcomeUnknown : _connection.Refused.IsCompleted ? DoozerErrorCode.AccessDenied : DoozerErrorCode.Unavailable,
-                    mayHaveHappened ? $"the write may or may not have happened; read the file: {detail}" : $"nothing was changed: {detail}");
+                if (mayHaveHappened)
+                {
+                    throw DoozerException.From(
+                        DoozerErrorCode.OutcomeUnknown, $"the write may or may not have happened; read the file: {detail}");
+                }
+
+                var code = _connection.Refused.IsCompleted ? DoozerErrorCode.AccessDenied : DoozerErrorCode.Unavailable;
+                throw DoozerException.From(code, $"nothing was changed: {detail}");
             }
         }
     }
 
-    /// <summary>One attempt through a front door. It goes on for as long as something large is under way there.</summary>
-    private async Task<T> AttemptAsync<T>(Attempt<T> attempt, int number, bool waits, TimeSpan patience, TimeLimit limit, CancellationToken cancellationToken)
+    /// <summary>Waits for one attempt, and extends its timeout while its channel has a large transfer in flight.</summary>
+    private async Task<T> AttemptAsync<T>(
+        Attempt<T> attempt, int number, bool waits, TimeSpan patience, TimeLimit limit, CancellationToken cancellationToken)
     {
         while (true)
         {
             try
             {
-                return await AttemptAsync(attempt, number, waits, Shorter(patience, limit.Left), cancellationToken).ConfigureAwait(false);
+                return await AttemptAsync(attempt, number, waits, Shorter(patience, limit.Left), cancellationToken)
+                    .ConfigureAwait(false);
             }
-            catch (TimeoutException) when (!attempt.Reply.IsCompleted && !limit.IsOver && _doors.IsLoaded(attempt.Door))
+            catch (TimeoutException) when (
+                !attempt.Reply.IsCompleted && !limit.IsOver && _doors.IsLoaded(attempt.Door))
             {
-                // What it waits for is lost only with its connection.
+                // The reply is only delayed. It cannot be lost unless the connection closes.
             }
         }
     }
 
     /// <summary>
-    /// One attempt through a front door. A door that answers nobody stands at a gateway that is frozen or cut off, and the attempt is over
-    /// early; where others are answered, the request takes its time. One that may wait for a revision is silent by design, so its door is asked.
+    /// Waits for one attempt. If the channel answers no request at all, its gateway is paused or partitioned and the attempt
+    /// times out early; otherwise, the full timeout applies. A read that waits for a revision is silent by design, so its
+    /// channel is probed instead.
     /// </summary>
-    private async Task<T> AttemptAsync<T>(Attempt<T> attempt, int number, bool waits, TimeSpan patience, CancellationToken cancellationToken)
+    private async Task<T> AttemptAsync<T>(
+        Attempt<T> attempt, int number, bool waits, TimeSpan patience, CancellationToken cancellationToken)
     {
         var (call, silence) = (attempt.Reply, _attempts.SilenceAllowed(number));
         var started = _time.GetTimestamp();
@@ -352,10 +394,13 @@ internal sealed class StoreCaller
         try
         {
             reply = waits
-                ? await _attempts.WaitAsync(call, _ => _doors.IsAliveAsync(attempt.Door, silence), silence, patience, cancellationToken).ConfigureAwait(false)
+                ? await _attempts.WaitAsync(
+                    call, _ => _doors.IsAliveAsync(attempt.Door, silence), silence, patience, cancellationToken)
+                    .ConfigureAwait(false)
                 : await call.WaitAsync(Shorter(silence, patience), _time, cancellationToken).ConfigureAwait(false);
         }
-        catch (TimeoutException) when (!waits && (call.IsCompletedSuccessfully || (silence < patience && _doors.HasAnsweredSince(attempt.Door, started))))
+        catch (TimeoutException) when (!waits
+            && (call.IsCompletedSuccessfully || (silence < patience && _doors.HasAnsweredSince(attempt.Door, started))))
         {
             reply = await _attempts.WaitAsync(call, patience - silence, cancellationToken).ConfigureAwait(false);
         }
@@ -369,8 +414,10 @@ internal sealed class StoreCaller
         return reply;
     }
 
-    /// <summary>After an attempt whose outcome is not known, only the log's own answer counts: a front door that is full, or too old for the
-    /// request, says nothing about it.</summary>
+    /// <summary>
+    /// Determines whether a reply settles a write. After an attempt with an unknown outcome, only a result from the log does: a
+    /// node that is overloaded or too old for the request cannot know whether the earlier attempt was applied.
+    /// </summary>
     public static bool IsFinal(DoozerErrorCode error, bool mayHaveHappened) => error switch
     {
         DoozerErrorCode.Unavailable or DoozerErrorCode.OutcomeUnknown or DoozerErrorCode.ReadOnly => false,

@@ -3,10 +3,10 @@ using System.Diagnostics.Metrics;
 
 namespace Orleans.Doozer;
 
-/// <summary>Tells OpenTelemetry how long requests take, by the names that its conventions give to databases.</summary>
+/// <summary>Emits request traces and durations, following OpenTelemetry's semantic conventions for databases.</summary>
 internal static class Telemetry
 {
-    /// <summary>Of the meter and of the activity source.</summary>
+    /// <summary>The name of the meter and of the activity source.</summary>
     public const string Name = "Orleans.Doozer.Client";
 
     private const string System = "doozer";
@@ -18,13 +18,10 @@ internal static class Telemetry
         "Duration of requests to the store, including retries.",
         advice: new InstrumentAdvice<double> { HistogramBucketBoundaries = [0.001, 0.005, 0.01, 0.05, 0.1, 0.5, 1, 5, 10] });
 
-    /// <summary>Whether anybody listens.</summary>
+    /// <summary>Gets whether the metric or the activity source has a listener.</summary>
     public static bool IsOn => Duration.Enabled || Source.HasListeners();
 
-    /// <summary>Makes a request, and tells of it when it has ended.</summary>
-    /// <param name="operation">The method that was called, for example <c>GetAsync</c>.</param>
-    /// <param name="store">The store.</param>
-    /// <param name="request">The request.</param>
+    /// <summary>Runs and records a request. <paramref name="operation"/> is the method's name, such as <c>GetAsync</c>.</summary>
     public static async Task<T> MeasureAsync<T>(string operation, string store, Func<Task<T>> request)
     {
         var name = operation.EndsWith("Async", StringComparison.Ordinal) ? operation[..^5] : operation;

@@ -2,19 +2,18 @@ using System.Runtime.CompilerServices;
 
 namespace Orleans.Doozer;
 
-/// <summary>The time that one call of the application may take, whatever it waits for and how often it is tried. While there is no connection yet, it begins anew with each step towards one,
-/// and does not pass while this process stands still.</summary>
-/// <param name="time">The clock.</param>
-/// <param name="limit">How long that is.</param>
-/// <param name="connection">The connection that the call needs.</param>
+/// <summary>
+/// The deadline of one application call, including all its waits and retries. Before the first connection, it restarts with each
+/// step of connecting and excludes the time in which this process was starved of CPU.
+/// </summary>
 internal readonly struct TimeLimit(TimeProvider time, TimeSpan limit, ClusterConnection connection)
 {
-    // Timers count in milliseconds, and no answer comes in less.
+    // Timers have millisecond resolution, so a shorter remainder counts as expired.
     private static readonly TimeSpan Least = TimeSpan.FromMilliseconds(1);
     private readonly long _started = time.GetTimestamp();
     private readonly TimeSpan _heldUp = connection.HeldUp;
 
-    /// <summary>The longest that a timer can wait for, in whole days.</summary>
+    /// <summary>The maximum timeout that a timer supports, in whole days.</summary>
     public static readonly TimeSpan Longest = TimeSpan.FromDays(49);
 
     /// <summary>
@@ -23,8 +22,8 @@ internal readonly struct TimeLimit(TimeProvider time, TimeSpan limit, ClusterCon
     public static string ThreadPoolState =>
         $"thread pool: {ThreadPool.ThreadCount} threads, {ThreadPool.PendingWorkItemCount} queued work items";
 
-    /// <summary>Refuses what is no time limit, by the name that the caller knows.</summary>
-    /// <exception cref="ArgumentOutOfRangeException">It is none.</exception>
+    /// <summary>Validates a timeout argument, and reports it under the caller's parameter name.</summary>
+    /// <exception cref="ArgumentOutOfRangeException">The timeout is negative or too long.</exception>
     public static void Require(TimeSpan timeout, [CallerArgumentExpression(nameof(timeout))] string? name = null)
     {
         if (timeout != Timeout.InfiniteTimeSpan && (timeout < TimeSpan.Zero || timeout > Longest))
@@ -34,12 +33,26 @@ internal readonly struct TimeLimit(TimeProvider time, TimeSpan limit, ClusterCon
         }
     }
 
-    /// <summary>What is left of it; zero when it is over.</summary>
-    public TimeSpan Left => limit + (connection.HeldUp - _heldUp) - time.GetElapsedTime(Math.Max(_started, connection.AdvancedAt)) is var left && left >= Least ? left : TimeSpan.Zero;
+    /// <summary>Gets the remaining time, or zero if the deadline has passed.</summary>
+    public TimeSpan Left
+    {
+        get
+        {
+            var allowed = limit + (connection.HeldUp - _heldUp);
+            var remaining = allowed - time.GetElapsedTime(Math.Max(_started, connection.AdvancedAt));
+            return remaining >= Least ? remaining : TimeSpan.Zero;
+        }
+    }
 
-    /// <summary>Whether nothing is left.</summary>
+    /// <summary>Gets whether the deadline has passed.</summary>
     public bool IsOver => Left == TimeSpan.Zero;
 
-    /// <summary>How long the call has taken so far, for people. That is not always the limit: it may begin anew, or the call may end early.</summary>
-    public override string ToString() => time.GetElapsedTime(_started).TotalSeconds is var seconds && seconds < 10 ? $"{seconds:0.#} s" : $"{seconds:0} s";
+    /// <summary>
+    /// Formats the elapsed time. It differs from the timeout if the deadline restarted or the call failed early.
+    /// </summary>
+    public override string ToString()
+    {
+        var seconds = time.GetElapsedTime(_started).TotalSeconds;
+        return seconds < 10 ? $"{seconds:0.#} s" : $"{seconds:0} s";
+    }
 }

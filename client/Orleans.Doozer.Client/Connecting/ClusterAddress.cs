@@ -5,11 +5,11 @@ using Orleans.Doozer.Protocol.Wire;
 
 namespace Orleans.Doozer;
 
-/// <summary>The address of a cluster, as applications pass it.</summary>
+/// <summary>Validates and parses the cluster URI that an application specifies.</summary>
 internal static class ClusterAddress
 {
-    /// <summary>Most read it from their configuration, and a connection string that is not there is null.</summary>
-    /// <exception cref="ArgumentException">There is none.</exception>
+    /// <summary>Checks that a URI is present. It usually comes from a connection string, which is null if missing.</summary>
+    /// <exception cref="ArgumentException">The URI is null or empty.</exception>
     public static void Require([NotNull] string? uri)
     {
         if (string.IsNullOrEmpty(uri))
@@ -21,13 +21,15 @@ internal static class ClusterAddress
         }
     }
 
-    /// <summary>Reads it as <c>doozer</c> does, for either door.</summary>
-    /// <exception cref="FormatException">It is none; the message says why.</exception>
+    /// <summary>Parses a URI for either transport, with the same rules as the <c>doozer</c> CLI.</summary>
+    /// <exception cref="FormatException">The URI is invalid.</exception>
     public static DoozerUri Parse(string uri)
     {
         try
         {
-            return DoozerUri.Parse(uri) is { Addresses.Count: > 0 } parsed ? parsed : throw new FormatException("bad URI: it names a cluster and none of its nodes; add ca=host:port");
+            return DoozerUri.Parse(uri) is { Addresses.Count: > 0 } parsed
+                ? parsed
+                : throw new FormatException("bad URI: it names a cluster and none of its nodes; add ca=host:port");
         }
         catch (UsageException exception)
         {
@@ -35,10 +37,16 @@ internal static class ClusterAddress
         }
     }
 
-    /// <summary>The nodes' membership registers, which tell where Orleans clients are taken.</summary>
-    /// <exception cref="FormatException">A port leaves no room for one.</exception>
-    public static IReadOnlyList<NodeAddress> RegistersOf(DoozerUri uri) => [.. uri.Addresses.Select(address => address.Port + RegisterAddress.Offset is var port and <= IPEndPoint.MaxPort
-        ? new NodeAddress($"{address}", $"{address with { Port = port }}")
-        : throw new FormatException($"{address} has no register: port {address.Port} + {RegisterAddress.Offset} is not a "
-            + "valid port"))];
+    /// <summary>Returns the addresses of the nodes' membership registers, which list the Orleans gateways.</summary>
+    /// <exception cref="FormatException">A register's port would be out of range.</exception>
+    public static IReadOnlyList<NodeAddress> RegistersOf(DoozerUri uri) => [.. uri.Addresses.Select(RegisterOf)];
+
+    private static NodeAddress RegisterOf(ServerAddress address)
+    {
+        var port = address.Port + RegisterAddress.Offset;
+        return port <= IPEndPoint.MaxPort
+            ? new NodeAddress($"{address}", $"{address with { Port = port }}")
+            : throw new FormatException(
+                $"{address} has no register: port {address.Port} + {RegisterAddress.Offset} is not a valid port");
+    }
 }

@@ -3,12 +3,15 @@ using System.Diagnostics;
 namespace Orleans.Doozer;
 
 /// <summary>
-/// What an Orleans client knows about its connection to the cluster. Until there is one, calls wait for it: an application's services may
-/// start before its client. And they end when it loses a gateway. Orleans knows at once when that is closed, as it is when the node dies,
-/// and yet lets the calls that went through it wait for their time limits; which calls those are it does not tell. So all end as lost, and
-/// are made again: a write with the same request id, which the store applies once.
+/// The state of a client's connection to the cluster. Calls wait for the first connection, because an application's services may
+/// start before its Orleans client.
 /// </summary>
-/// <param name="opened">Completes when there is a connection; null where there is nothing to wait for, as in a silo.</param>
+/// <remarks>
+/// Orleans detects a closed gateway connection immediately, but lets the calls that used it run into their timeouts and does not
+/// report which calls those are. All pending calls therefore fail and are retried when a gateway is lost. A retried write keeps
+/// its request id, so the store applies it once.
+/// </remarks>
+/// <param name="opened">Completes on the first connection. Null means that there is nothing to wait for, as in a silo.</param>
 internal sealed class ClusterConnection(Task? opened = null)
 {
     private static readonly TimeSpan Beat = TimeSpan.FromMilliseconds(100);
@@ -19,20 +22,20 @@ internal sealed class ClusterConnection(Task? opened = null)
     private long _advancedAt;
     private long _heldUp;
 
-    /// <summary>Completes when there is a connection.</summary>
+    /// <summary>Gets a task that completes on the first connection.</summary>
     public Task Opened { get; } = opened ?? Task.CompletedTask;
 
-    /// <summary>While there is no gateway at all: which cluster is out of reach, in one clause.</summary>
+    /// <summary>Gets or sets a clause that names the unreachable cluster while no node is connected; otherwise, null.</summary>
     public string? Away { get; set; }
 
-    /// <summary>Why there is none yet.</summary>
+    /// <summary>Gets or sets the reason why there is no connection.</summary>
     public string Problem { get; set; } = "the application's Orleans client is not connected to its cluster yet; it connects "
         + "when the host starts";
 
-    /// <summary>The newest revision that the cluster has told.</summary>
+    /// <summary>Gets or sets the function that returns the latest revision that the client has seen.</summary>
     public Func<Revision> Reached { get; set; } = () => default;
 
-    /// <summary>Whether the cluster can decide: answers a question that takes a majority of its nodes.</summary>
+    /// <summary>Gets or sets the function that checks whether the cluster answers a request that needs a majority.</summary>
     public Func<Task<bool>> Decides { get; set; } = () => Task.FromResult(true);
 
     /// <summary>Gets the pauses between the attempts of a call.</summary>
@@ -47,30 +50,37 @@ internal sealed class ClusterConnection(Task? opened = null)
     /// <summary>Gets the callback for an attempt that timed out.</summary>
     public Action TimedOut { get; init; } = static () => { };
 
-    /// <summary>Why no call can be made any more, though nobody has disposed of the client; null while they can.</summary>
+    /// <summary>Gets the function that returns why the underlying host can no longer make calls, or null while it can.</summary>
     public Func<string?> DescribeEnd { get; init; } = () => null;
 
-    /// <summary>Whether the application has not begun to start the host, whose silo or Orleans client the calls go through.</summary>
+    /// <summary>Gets the function that returns whether the host of the silo or Orleans client is yet to be started.</summary>
     public Func<bool> IsUnstarted { get; init; } = () => false;
 
-    /// <summary>That in one clause; null when it has.</summary>
-    public string? Unstarted => IsUnstarted() ? "this application's host is not started, and calls go through its own silo or Orleans client; call after 'await app.StartAsync()'" : null;
+    /// <summary>Gets a clause for error messages if the host has not been started; otherwise, null.</summary>
+    public string? Unstarted => IsUnstarted()
+        ? "this application's host is not started, and calls go through its own silo or Orleans client; "
+            + "call after 'await app.StartAsync()'"
+        : null;
 
-    /// <summary>When the first connection last came a step further. The time of a call counts from then: a processor that has too much to do makes a start slow, and no outage.</summary>
+    /// <summary>
+    /// Gets when the first connection last completed a step. Call timeouts restart from then, because a slow start on a busy
+    /// machine is not an outage.
+    /// </summary>
     public long AdvancedAt => Volatile.Read(ref _advancedAt);
 
-    /// <summary>How long this process has stood still before the first connection, because others had the processor. That is no time of the cluster.</summary>
+    /// <summary>Gets how long the process was starved of CPU before the first connection. Timeouts exclude this time.</summary>
     public TimeSpan HeldUp => new(Interlocked.Read(ref _heldUp));
 
-    /// <summary>Completes when the cluster has said that this program has nothing to look for there: <see cref="Problem"/> says why. Then no call waits.</summary>
+    /// <summary>
+    /// Gets a task that completes when the cluster rejects this client. Calls then fail without waiting, and
+    /// <see cref="Problem"/> holds the reason.
+    /// </summary>
     public Task Refused => Volatile.Read(ref _refused).Task;
 
-    /// <summary>Whether the client was disposed of.</summary>
+    /// <summary>Gets whether the client or its host has shut down.</summary>
     public bool IsEnded { get; private set; }
 
-    /// <summary>The first connection has come a step further. There are few, and each counts once: so no call waits for ever.</summary>
-    /// <param name="step">How far it has come.</param>
-    /// <param name="now">When.</param>
+    /// <summary>Records a step of the first connection. Each step counts only once, so no call can wait forever.</summary>
     public void Advance(ConnectionStep step, long now)
     {
         var before = Volatile.Read(ref _step);
@@ -80,24 +90,25 @@ internal sealed class ClusterConnection(Task? opened = null)
         }
     }
 
-    /// <summary>Finds out how long this process stands still, until there is a connection. It asks to be woken at fixed times: whoever is woken late had no processor.</summary>
+    /// <summary>Measures CPU starvation until the first connection, by how late a short delay completes.</summary>
     public async Task CountHeldUpAsync()
     {
         while (!Opened.IsCompleted && !IsEnded)
         {
             var started = Stopwatch.GetTimestamp();
             await Task.Delay(Beat).ConfigureAwait(false);
-            if (Stopwatch.GetElapsedTime(started) - Beat is var late && late > Tolerance)
+            var late = Stopwatch.GetElapsedTime(started) - Beat;
+            if (late > Tolerance)
             {
                 HoldUp(late);
             }
         }
     }
 
-    /// <summary>This process has stood still.</summary>
+    /// <summary>Records a period in which this process did not run.</summary>
     public void HoldUp(TimeSpan time) => Interlocked.Add(ref _heldUp, time.Ticks);
 
-    /// <summary>No call can be made any more: nobody waits any longer.</summary>
+    /// <summary>Closes the connection permanently and fails all pending calls.</summary>
     public void End(string reason = "the client was disposed of")
     {
         IsEnded = true;
@@ -105,14 +116,14 @@ internal sealed class ClusterConnection(Task? opened = null)
         Lost();
     }
 
-    /// <summary>The cluster wants nothing to do with this program.</summary>
+    /// <summary>Records that the cluster rejects this client.</summary>
     public void Refuse(string reason)
     {
         Problem = reason;
         _refused.TrySetResult();
     }
 
-    /// <summary>It may have changed its mind.</summary>
+    /// <summary>Clears the rejection so that calls retry.</summary>
     public void HopeAgain()
     {
         if (_refused.Task.IsCompleted && !IsEnded)
@@ -121,7 +132,7 @@ internal sealed class ClusterConnection(Task? opened = null)
         }
     }
 
-    /// <summary>Orleans tells how many gateways it is connected to.</summary>
+    /// <summary>Handles a change in the number of gateways that Orleans is connected to.</summary>
     public void Changed(GatewayCountChangedEventArgs gateways)
     {
         if (gateways.NumberOfConnectedGateways < gateways.PreviousNumberOfConnectedGateways)
@@ -130,10 +141,11 @@ internal sealed class ClusterConnection(Task? opened = null)
         }
     }
 
-    /// <summary>A gateway was lost. Calls that are made from now on find another.</summary>
-    public void Lost() => Interlocked.Exchange(ref _next, new(TaskCreationOptions.RunContinuationsAsynchronously)).SetResult();
+    /// <summary>Fails the pending calls because a gateway was lost. Later calls use another gateway.</summary>
+    public void Lost() =>
+        Interlocked.Exchange(ref _next, new(TaskCreationOptions.RunContinuationsAsynchronously)).SetResult();
 
-    /// <summary>The answer of a call that has just been made; a loss between the two is left to the call's time limits.</summary>
+    /// <summary>Waits for a call that has just started. A gateway loss before this wait is left to the call's timeouts.</summary>
     /// <exception cref="IOException">A gateway was lost first.</exception>
     public async Task<T> WaitAsync<T>(Task<T> call)
     {
@@ -147,15 +159,15 @@ internal sealed class ClusterConnection(Task? opened = null)
     }
 }
 
-/// <summary>How far a client has come with its first connection.</summary>
+/// <summary>The steps of a client's first connection.</summary>
 internal enum ConnectionStep
 {
     Begun,
 
-    /// <summary>A node has said which cluster is there.</summary>
+    /// <summary>A node has identified its cluster.</summary>
     Found,
 
-    /// <summary>The parts of Orleans' client are made.</summary>
+    /// <summary>The Orleans client's services have been created.</summary>
     Prepared,
 
     /// <summary>A gateway has answered.</summary>

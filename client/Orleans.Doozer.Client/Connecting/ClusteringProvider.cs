@@ -27,6 +27,7 @@ internal sealed class ClusteringProvider : IProviderBuilder<IClientBuilder>
                 + "doozer:?ca=host:port, or the ConnectionName of a cluster of doozerd.");
         }
 
-        builder.UseDoozerClustering(addresses, section.ClusterName ?? builder.Configuration["Orleans:ClusterId"] ?? "local", section.ReadIdentity());
+        var clusterName = section.ClusterName ?? builder.Configuration["Orleans:ClusterId"] ?? "local";
+        builder.UseDoozerClustering(addresses, clusterName, section.ReadIdentity());
     }
 }

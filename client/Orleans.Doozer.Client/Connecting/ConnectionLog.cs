@@ -2,14 +2,14 @@ using Microsoft.Extensions.Logging;
 
 namespace Orleans.Doozer;
 
-/// <summary>What an application's log says of its connection to the cluster, however that is reached.</summary>
+/// <summary>Log messages about the connection to the cluster, shared by both transports.</summary>
 internal static partial class ConnectionLog
 {
-    /// <summary>There is no connection yet.</summary>
-    /// <param name="logger">The log.</param>
-    /// <param name="nodes">The nodes that the application named.</param>
-    /// <param name="isRight">Whether a node has answered: then no address is to be corrected.</param>
-    /// <param name="reason">What came of the last attempt.</param>
+    /// <summary>Logs that the client is still waiting for its first connection.</summary>
+    /// <param name="logger">The logger.</param>
+    /// <param name="nodes">The nodes that the application specified.</param>
+    /// <param name="isRight">Whether a node has answered, which shows that the address is correct.</param>
+    /// <param name="reason">Why the last attempt failed.</param>
     public static void Waiting(this ILogger logger, object nodes, bool isRight, string reason)
     {
         var advice = isRight

@@ -4,16 +4,17 @@ using Orleans.Messaging;
 namespace Orleans.Doozer;
 
 /// <summary>
-/// An application may start before its cluster: its Orleans client tries to connect until the start is cancelled, and says now and then whom
-/// it waits for. What no waiting mends, a wrong configuration, ends the start at once.
+/// Lets an application start before its cluster. The Orleans client retries until startup is canceled, and periodically logs
+/// which nodes it is waiting for. A configuration error fails the startup immediately.
 /// </summary>
 internal sealed class ConnectionRetry(
-    ClusterConnection connection, IGatewayListProvider gateways, ILogger<ConnectionRetry> logger, TimeProvider? time = null) : IClientConnectionRetryFilter
+    ClusterConnection connection, IGatewayListProvider gateways, ILogger<ConnectionRetry> logger, TimeProvider? time = null)
+    : IClientConnectionRetryFilter
 {
     public static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(500);
     private static readonly TimeSpan SayEvery = TimeSpan.FromSeconds(10);
 
-    // Less is no reason for a node to seem silent.
+    // A shorter stall of this process cannot make a node appear unresponsive.
     private static readonly TimeSpan Noticeable = TimeSpan.FromSeconds(1);
     private readonly TimeProvider _time = time ?? TimeProvider.System;
     private long? _saidAt;
@@ -28,7 +29,9 @@ internal sealed class ConnectionRetry(
         }
 
         var reason = connection.HeldUp > Noticeable
-            ? $"{cause.Message}; the processors of this machine are busy, and this program has waited {connection.HeldUp.TotalSeconds:0} s for one" : cause.Message;
+            ? $"{cause.Message}; the processors of this machine are busy, "
+                + $"and this program has waited {connection.HeldUp.TotalSeconds:0} s for one"
+            : cause.Message;
         connection.Problem = $"there is no connection to the cluster at {gateways}: {reason}";
         if (_saidAt is not { } saidAt || _time.GetElapsedTime(saidAt) >= SayEvery)
         {

@@ -11,18 +11,20 @@ using Orleans.Doozer.Security;
 namespace Orleans.Doozer;
 
 /// <summary>
-/// An Orleans client in a container of its own. So a store can be used from any application, also from a silo of another cluster, which may have no
-/// second client among its services. It connects in the background, however long that takes, and learns the cluster's name from its nodes.
+/// An Orleans client in its own service container. This lets any application use a store, including a silo of another cluster,
+/// whose container cannot hold a second client. It connects in the background without a time limit, and learns the cluster's
+/// name from the nodes.
 /// </summary>
 internal sealed class DedicatedClient : IAsyncDisposable
 {
     private static readonly TimeSpan WrongClusterPause = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan Introduction = TimeSpan.FromSeconds(5);
 
-    // All gateways are tried at once, and the first one that answers is enough. On a busy machine this program itself is slow to hear them.
+    // All gateways are tried in parallel and one response suffices. The timeout is long because this process may be starved
+    // of CPU.
     private static readonly TimeSpan FirstPatience = TimeSpan.FromSeconds(15);
 
-    // So long Orleans rests when the gateway that it asks first does not answer, 5 s by default. The list still names a node that has just died.
+    // Orleans waits this long (5 s by default) if the first gateway does not answer. The list may name a node that just failed.
     private static readonly TimeSpan FirstRest = TimeSpan.FromMilliseconds(100);
     private readonly IReadOnlyList<NodeAddress> _nodes;
     private readonly DoozerClientOptions _options;
@@ -38,7 +40,7 @@ internal sealed class DedicatedClient : IAsyncDisposable
     private ServiceProvider? _services;
     private bool _isConnected;
 
-    /// <exception cref="ArgumentException">The URI or the secret is wrong.</exception>
+    /// <exception cref="ArgumentException">The URI or the secret is invalid.</exception>
     public DedicatedClient(string uri, DoozerClientOptions options, ILoggerFactory loggers, TimeProvider? time)
     {
         ArgumentNullException.ThrowIfNull(uri);
@@ -54,10 +56,12 @@ internal sealed class DedicatedClient : IAsyncDisposable
             throw new ArgumentException(exception.Message, exception);
         }
 
-        (_options, _loggers, _logger, _time) = (options, new(loggers), loggers.CreateLogger<DoozerClient>(), time ?? TimeProvider.System);
+        (_options, _loggers) = (options, new(loggers));
+        (_logger, _time) = (loggers.CreateLogger<DoozerClient>(), time ?? TimeProvider.System);
         Connection = new ClusterConnection(_opened.Task) { Problem = $"no node has answered yet at {Nodes}" };
         _waiting = loggers.CreateLogger<ConnectionRetry>();
-        _finder = new GatewayFinder(_nodes, (node, greeted) => RegisterDoor.AskAsync(node, _identity, greeted), _logger)
+        _finder = new GatewayFinder(
+            _nodes, (node, greeted) => RegisterDoor.AskAsync(node, _identity, greeted), _logger)
         {
             ClusterName = address.ClusterName,
             GoesOn = GoesOnAsync,
@@ -71,9 +75,10 @@ internal sealed class DedicatedClient : IAsyncDisposable
 
     private string Nodes => string.Join(", ", _nodes.Select(node => node.Name));
 
-    /// <summary>The cluster's grains, once it is connected.</summary>
-    /// <exception cref="ObjectDisposedException">It was disposed of.</exception>
-    public IGrainFactory Grains => (_services ?? throw new ObjectDisposedException(nameof(DoozerClient))).GetRequiredService<IGrainFactory>();
+    /// <summary>Gets the cluster's grain factory. It is available once the client is connected.</summary>
+    /// <exception cref="ObjectDisposedException">The client was disposed.</exception>
+    public IGrainFactory Grains =>
+        (_services ?? throw new ObjectDisposedException(nameof(DoozerClient))).GetRequiredService<IGrainFactory>();
 
     public async ValueTask DisposeAsync()
     {
@@ -118,9 +123,11 @@ internal sealed class DedicatedClient : IAsyncDisposable
                     await service.StartAsync(_stop.Token).ConfigureAwait(false);
                 }
 
-                // From now on a gateway that is silent is to be left soon.
-                _services.GetRequiredService<IOptions<ConnectionOptions>>().Value.OpenConnectionTimeout = ConnectionOptions.DEFAULT_OPENCONNECTION_TIMEOUT;
-                _services.GetRequiredService<IOptions<TypeManagementOptions>>().Value.TypeMapRefreshInterval = new TypeManagementOptions().TypeMapRefreshInterval;
+                // The defaults are restored so that an unresponsive gateway is abandoned quickly from now on.
+                _services.GetRequiredService<IOptions<ConnectionOptions>>().Value.OpenConnectionTimeout =
+                    ConnectionOptions.DEFAULT_OPENCONNECTION_TIMEOUT;
+                _services.GetRequiredService<IOptions<TypeManagementOptions>>().Value.TypeMapRefreshInterval =
+                    new TypeManagementOptions().TypeMapRefreshInterval;
                 Connection.HopeAgain();
                 Advance(ConnectionStep.Open);
                 _opened.SetResult();
@@ -131,7 +138,7 @@ internal sealed class DedicatedClient : IAsyncDisposable
                 await CloseAsync().ConfigureAwait(false);
                 if (!await retry.ShouldRetryConnectionAttempt(exception, _stop.Token).ConfigureAwait(false))
                 {
-                    // Another cluster is there, or has another secret. Somebody may mend that.
+                    // The cluster is the wrong one or has another secret. An operator may fix that, so retries continue.
                     Connection.Refuse(exception.Message);
                     _logger.Refused(exception.Message);
                     await Task.Delay(WrongClusterPause, _time, _stop.Token).ConfigureAwait(false);
@@ -144,24 +151,34 @@ internal sealed class DedicatedClient : IAsyncDisposable
         }
     }
 
-    /// <summary>Whether the revisions of the cluster that is there now are above all that were told here, as those of a restored one are. In another one
-    /// acknowledged writes are missing, and it is asked before anything is written there.</summary>
+    /// <summary>
+    /// Determines whether a replacement cluster's revisions continue above all that this client has seen, as they do after a
+    /// restore. Otherwise, acknowledged writes are missing there. The check runs before anything is written to that cluster.
+    /// </summary>
     private async Task<bool> GoesOnAsync(NodeAddress node, ClusterTable table)
     {
         if (_finder.Pin.HasRejected(table.ClusterId)
-            || (Connection.Away is null && _opened.Task.IsCompleted && await AnswersAsync().ConfigureAwait(false)))
+            || (Connection.Away is null && _opened.Task.IsCompleted
+                && await AnswersAsync().ConfigureAwait(false)))
         {
             return false;
         }
 
-        var options = new DoozerClientOptions { Store = _options.Store, Identity = _options.Identity, RequestTimeout = Introduction };
-        var other = DoozerClient.Connect($"doozer:?ca={Uri.EscapeDataString(node.Name)}", options, NullLoggerFactory.Instance, _time);
+        var options = new DoozerClientOptions
+        {
+            Store = _options.Store,
+            Identity = _options.Identity,
+            RequestTimeout = Introduction,
+        };
+        var uri = $"doozer:?ca={Uri.EscapeDataString(node.Name)}";
+        var other = DoozerClient.Connect(uri, options, NullLoggerFactory.Instance, _time);
         await using (other.ConfigureAwait(false))
         {
             try
             {
                 var revision = await other.RevisionAsync(cancellationToken: _stop.Token).ConfigureAwait(false);
-                if (_finder.Pin.CheckReplacement(node.Name, table.ClusterId, revision, Connection.Reached()) is not { } problem)
+                if (_finder.Pin.CheckReplacement(node.Name, table.ClusterId, revision, Connection.Reached())
+                    is not { } problem)
                 {
                     _logger.Replaced(Nodes, table.ClusterId);
                     return true;
@@ -178,11 +195,14 @@ internal sealed class DedicatedClient : IAsyncDisposable
         }
     }
 
-    /// <summary>Whether this client's own cluster still answers. Of a node that restarts quickly Orleans does not tell that its gateway was lost.</summary>
+    /// <summary>
+    /// Checks whether the pinned cluster still answers. Orleans does not report a lost gateway if its node restarts quickly.
+    /// </summary>
     private async Task<bool> AnswersAsync()
     {
         var answer = Connection.Decides();
-        return await Task.WhenAny(answer, Task.Delay(Introduction, _time, _stop.Token)).ConfigureAwait(false) == answer && await answer.ConfigureAwait(false);
+        var first = await Task.WhenAny(answer, Task.Delay(Introduction, _time, _stop.Token)).ConfigureAwait(false);
+        return first == answer && await answer.ConfigureAwait(false);
     }
 
     private ServiceProvider CreateServices(string clusterName, ConnectionRetry retry)
@@ -217,7 +237,10 @@ internal sealed class DedicatedClient : IAsyncDisposable
         }
     }
 
-    /// <summary>Orleans connects to a gateway when it is needed. So the last connection may be gone while other nodes are well, as after their restart.</summary>
+    /// <summary>
+    /// Checks whether the cluster is really unreachable. Orleans connects to gateways on demand, so its last connection may close
+    /// while other nodes are healthy, for example after they have restarted.
+    /// </summary>
     private async Task LookForOthersAsync()
     {
         var isAnyThere = await _finder.IsAnyThereAsync().ConfigureAwait(false);

@@ -4,7 +4,7 @@ using Orleans.Doozer.Security;
 
 namespace Orleans.Doozer;
 
-/// <summary>Encrypts the connections of an Orleans client. Orleans has a package for that, which brings the whole silo into every application.</summary>
+/// <summary>Adds TLS to an Orleans client's connections. Orleans' own TLS package would pull in the whole silo.</summary>
 internal static class EncryptedConnection
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(10);
@@ -17,11 +17,13 @@ internal static class EncryptedConnection
         var plain = context.Transport;
         using var patience = CancellationTokenSource.CreateLinkedTokenSource(context.ConnectionClosed);
         patience.CancelAfter(Patience);
-        var stream = await Handshake.AsClientAsync(new DuplexStream(plain), identity, "doozer", patience.Token).ConfigureAwait(false);
+        var stream = await Handshake.AsClientAsync(new DuplexStream(plain), identity, "doozer", patience.Token)
+            .ConfigureAwait(false);
         await using (stream.ConfigureAwait(false))
         {
             var encrypted = new DuplexPipe(
-                PipeReader.Create(stream, new StreamPipeReaderOptions(leaveOpen: true)), PipeWriter.Create(stream, new StreamPipeWriterOptions(leaveOpen: true)));
+                PipeReader.Create(stream, new StreamPipeReaderOptions(leaveOpen: true)),
+                PipeWriter.Create(stream, new StreamPipeWriterOptions(leaveOpen: true)));
             try
             {
                 context.Transport = encrypted;
@@ -36,7 +38,7 @@ internal static class EncryptedConnection
         }
     }
 
-    /// <summary>Both directions of a connection as the one stream that TLS wants.</summary>
+    /// <summary>Adapts a duplex pipe to the single stream that TLS requires.</summary>
     private sealed class DuplexStream(IDuplexPipe pipe) : Stream
     {
         private readonly Stream _input = pipe.Input.AsStream(leaveOpen: true);
@@ -58,7 +60,8 @@ internal static class EncryptedConnection
 
         public override int Read(byte[] buffer, int offset, int count) => _input.Read(buffer, offset, count);
 
-        public override ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default) => _input.ReadAsync(buffer, cancellationToken);
+        public override ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default) =>
+            _input.ReadAsync(buffer, cancellationToken);
 
         public override void Write(byte[] buffer, int offset, int count) => _output.Write(buffer, offset, count);
 

@@ -2,8 +2,10 @@ using Microsoft.Extensions.Logging;
 
 namespace Orleans.Doozer;
 
-/// <summary>Where a program has no logging, its warnings go to the standard error stream. Otherwise a small program that waits, for a cluster with a mistyped address
-/// or for a lock that it holds itself, would say nothing.</summary>
+/// <summary>
+/// Writes warnings to standard error for programs without logging. Otherwise, such a program would wait silently for a mistyped
+/// address or for a lock that it already holds.
+/// </summary>
 internal sealed class ErrorStreamLoggers : ILoggerFactory, ILogger
 {
     public static readonly ErrorStreamLoggers Instance = new();
@@ -19,7 +21,7 @@ internal sealed class ErrorStreamLoggers : ILoggerFactory, ILogger
 
     public void Dispose()
     {
-        // There is one for the process.
+        // The instance is shared by the whole process.
     }
 
     public IDisposable? BeginScope<TState>(TState state)
@@ -27,7 +29,8 @@ internal sealed class ErrorStreamLoggers : ILoggerFactory, ILogger
 
     public bool IsEnabled(LogLevel logLevel) => logLevel is >= LogLevel.Warning and < LogLevel.None;
 
-    public void Log<TState>(LogLevel logLevel, EventId eventId, TState state, Exception? exception, Func<TState, Exception?, string> formatter)
+    public void Log<TState>(
+        LogLevel logLevel, EventId eventId, TState state, Exception? exception, Func<TState, Exception?, string> formatter)
     {
         if (IsEnabled(logLevel))
         {

@@ -4,26 +4,28 @@ using Microsoft.AspNetCore.Connections;
 namespace Orleans.Doozer;
 
 /// <summary>
-/// Lets an Orleans client speak to a gateway only once it is known whose that is. Orleans connects again by itself to an address where a gateway was, and its
-/// port is open before the node has joined a cluster: so the question is asked when the gateway has answered, and before Orleans sends a request.
+/// Keeps an Orleans client from using a gateway until the gateway's cluster has been verified. Orleans reconnects automatically
+/// to a former gateway's address, and that port opens before the node has joined a cluster. The check therefore runs after the
+/// gateway's first response and before Orleans sends a request.
 /// </summary>
 internal static class GuardedConnection
 {
-    public static void Require(this IConnectionBuilder builder, Func<ConnectionContext, Task> check) => builder.Use(next => async context =>
-    {
-        var transport = context.Transport;
-        context.Transport = new DuplexPipe(new GuardedInput(transport.Input, () => check(context)), transport.Output);
-        try
+    public static void Require(this IConnectionBuilder builder, Func<ConnectionContext, Task> check) =>
+        builder.Use(next => async context =>
         {
-            await next(context).ConfigureAwait(false);
-        }
-        finally
-        {
-            context.Transport = transport;
-        }
-    });
+            var transport = context.Transport;
+            context.Transport = new DuplexPipe(new GuardedInput(transport.Input, () => check(context)), transport.Output);
+            try
+            {
+                await next(context).ConfigureAwait(false);
+            }
+            finally
+            {
+                context.Transport = transport;
+            }
+        });
 
-    /// <summary>Hands nothing over before the check has passed.</summary>
+    /// <summary>Withholds all input until the check has passed.</summary>
     private sealed class GuardedInput(PipeReader input, Func<Task> check) : PipeReader
     {
         private bool _hasPassed;
@@ -39,7 +41,8 @@ internal static class GuardedConnection
 
         public override void AdvanceTo(SequencePosition consumed) => input.AdvanceTo(consumed);
 
-        public override void AdvanceTo(SequencePosition consumed, SequencePosition examined) => input.AdvanceTo(consumed, examined);
+        public override void AdvanceTo(SequencePosition consumed, SequencePosition examined) =>
+            input.AdvanceTo(consumed, examined);
 
         public override void CancelPendingRead() => input.CancelPendingRead();
 

@@ -4,8 +4,8 @@ using Microsoft.Extensions.Logging.Abstractions;
 namespace Orleans.Doozer;
 
 /// <summary>
-/// Orleans writes thousands of lines a minute while its cluster is away. An application that only uses a store has not asked for them: they have the
-/// level Debug here, and are seen by who asks for that.
+/// Lowers Orleans' log messages to the Debug level. Orleans logs thousands of lines per minute while its cluster is unreachable,
+/// which an application that only uses a store does not need.
 /// </summary>
 internal sealed class QuietLoggers(ILoggerFactory loggers) : ILoggerFactory
 {
@@ -17,7 +17,7 @@ internal sealed class QuietLoggers(ILoggerFactory loggers) : ILoggerFactory
         }
         catch (ObjectDisposedException)
         {
-            // The application has ended its logging before the client, and wants no more lines. That is no reason to find no cluster.
+            // The application disposed its logger factory before the client. That must not prevent the client from connecting.
             return NullLogger.Instance;
         }
     }
@@ -26,7 +26,7 @@ internal sealed class QuietLoggers(ILoggerFactory loggers) : ILoggerFactory
 
     public void Dispose()
     {
-        // They are the application's.
+        // The application owns the underlying factory.
     }
 
     private sealed class QuietLogger(ILogger logger) : ILogger
@@ -36,7 +36,8 @@ internal sealed class QuietLoggers(ILoggerFactory loggers) : ILoggerFactory
 
         public bool IsEnabled(LogLevel logLevel) => logger.IsEnabled(Quiet(logLevel));
 
-        public void Log<TState>(LogLevel logLevel, EventId eventId, TState state, Exception? exception, Func<TState, Exception?, string> formatter)
+        public void Log<TState>(
+            LogLevel logLevel, EventId eventId, TState state, Exception? exception, Func<TState, Exception?, string> formatter)
         {
             var quiet = Quiet(logLevel);
             if (logger.IsEnabled(quiet))

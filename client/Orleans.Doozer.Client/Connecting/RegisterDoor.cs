@@ -6,31 +6,36 @@ using Orleans.Doozer.Security;
 
 namespace Orleans.Doozer;
 
-/// <summary>What a node's membership register tells.</summary>
-/// <param name="ClusterId">The cluster that the node belongs to.</param>
-/// <param name="ClusterName">What that is called.</param>
-/// <param name="Gateways">Where it takes Orleans clients.</param>
-/// <param name="Registers">Where else it can be asked.</param>
-internal sealed record ClusterTable(string ClusterId, string ClusterName, IList<Uri> Gateways, IReadOnlyList<NodeAddress> Registers)
+/// <summary>The description of a cluster that a node's membership register returns.</summary>
+/// <param name="ClusterId">The id of the node's cluster.</param>
+/// <param name="ClusterName">The name of the node's cluster.</param>
+/// <param name="Gateways">The gateways that accept Orleans clients.</param>
+/// <param name="Registers">The addresses of the cluster's membership registers.</param>
+internal sealed record ClusterTable(
+    string ClusterId, string ClusterName, IList<Uri> Gateways, IReadOnlyList<NodeAddress> Registers)
 {
-    /// <summary>Whether a gateway is one of this cluster.</summary>
-    public bool Has(EndPoint? gateway) => gateway is IPEndPoint there
-        && Gateways.Any(uri => uri.ToGatewayAddress() is { Endpoint: { } own } && own.Port == there.Port && own.Address.MapToIPv6().Equals(there.Address.MapToIPv6()));
+    /// <summary>Determines whether a gateway belongs to this cluster.</summary>
+    public bool Has(EndPoint? gateway) => gateway is IPEndPoint wanted
+        && Gateways.Any(uri => uri.ToGatewayAddress() is { Endpoint: { } listed }
+            && listed.Port == wanted.Port
+            && listed.Address.MapToIPv6().Equals(wanted.Address.MapToIPv6()));
 }
 
-/// <summary>Asks membership registers. Orleans.Doozer.Clustering defines the messages; here are the parts that a client needs.</summary>
+/// <summary>
+/// Queries membership registers. Orleans.Doozer.Clustering defines the messages; this file declares the subset that clients need.
+/// </summary>
 internal static class RegisterDoor
 {
     private const int Active = (int)SiloStatus.Active;
 
-    // Whoever asks waits less for it, and may come back for the answer.
+    // Callers use a shorter timeout, and may collect the response later.
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(10);
 
-    /// <summary>Asks one node.</summary>
+    /// <summary>Queries one node for its cluster.</summary>
     /// <param name="node">The node.</param>
-    /// <param name="identity">Proves that this program may use the cluster; null where nobody asks for that.</param>
-    /// <param name="greeted">Called when it has said which cluster it belongs to. Where the others are it can tell only with a majority of them.</param>
-    /// <exception cref="IOException">It did not tell.</exception>
+    /// <param name="identity">The credentials, or null if the cluster needs none.</param>
+    /// <param name="greeted">Called when the node has identified its cluster. Listing the members then needs a majority.</param>
+    /// <exception cref="IOException">The node did not return the table.</exception>
     public static async Task<ClusterTable> AskAsync(NodeAddress node, ClusterIdentity? identity, Action greeted)
     {
         using var deadline = new CancellationTokenSource(Patience);
@@ -40,7 +45,8 @@ internal static class RegisterDoor
             using var client = new TcpClient();
             await client.Client.ConnectToNodeAsync(host, port, deadline.Token).ConfigureAwait(false);
             using var stream = identity is null
-                ? client.GetStream() : await Handshake.AsClientAsync(client.GetStream(), identity, host, deadline.Token).ConfigureAwait(false);
+                ? client.GetStream()
+                : await Handshake.AsClientAsync(client.GetStream(), identity, host, deadline.Token).ConfigureAwait(false);
             return await AskAsync(stream, greeted, deadline.Token).ConfigureAwait(false);
         }
         catch (OperationCanceledException)
@@ -68,7 +74,8 @@ internal static class RegisterDoor
         }
 
         greeted();
-        var answer = await ExchangeAsync(stream, "read", cancellationToken).ConfigureAwait(false) ?? throw new NodeNotReadyException(NodeNotReadyException.Alone);
+        var answer = await ExchangeAsync(stream, "read", cancellationToken).ConfigureAwait(false)
+            ?? throw new NodeNotReadyException(NodeNotReadyException.Alone);
         var state = answer.State ?? throw new IOException(answer.Reason ?? "it did not tell the cluster's members");
         return new(
             hello.ClusterId,
@@ -79,9 +86,11 @@ internal static class RegisterDoor
 
     private static async Task<RegisterAnswer?> ExchangeAsync(Stream stream, string question, CancellationToken cancellationToken)
     {
-        await FrameStream.WriteAsync(stream, new RegisterFrame("", "", new(question)), RegisterQuestions.Default.RegisterFrame, cancellationToken)
+        var frame = new RegisterFrame("", "", new(question));
+        await FrameStream.WriteAsync(stream, frame, RegisterQuestions.Default.RegisterFrame, cancellationToken)
             .ConfigureAwait(false);
-        return await FrameStream.ReadAsync(stream, RegisterQuestions.Default.RegisterAnswer, Patience, cancellationToken).ConfigureAwait(false);
+        return await FrameStream.ReadAsync(stream, RegisterQuestions.Default.RegisterAnswer, Patience, cancellationToken)
+            .ConfigureAwait(false);
     }
 
     private static Uri Gateway(SiloRow row)
@@ -91,10 +100,10 @@ internal static class RegisterDoor
     }
 }
 
-/// <summary>A node answers, so the address is right, and cannot tell yet where its cluster is.</summary>
+/// <summary>A node answers, so the address is correct, but it cannot list its cluster's members yet.</summary>
 internal sealed class NodeNotReadyException(string reason) : IOException(reason)
 {
-    /// <summary>Why one cannot that belongs to a cluster.</summary>
+    /// <summary>The reason for a node that belongs to a cluster but cannot reach a majority.</summary>
     public const string Alone = "it runs, but no majority of its cluster's nodes does";
 }
 

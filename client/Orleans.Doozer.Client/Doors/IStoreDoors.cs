@@ -2,29 +2,34 @@ using Orleans.Doozer.Grains;
 
 namespace Orleans.Doozer;
 
-/// <summary>The ways into one cluster. How it is reached ends here: which way a call takes, retries, gathering and watches are the same over all.</summary>
+/// <summary>
+/// Provides the channels to one cluster. Channel selection, retries, batching and watches are the same for every transport.
+/// </summary>
 internal interface IStoreDoors
 {
-    /// <summary>The door of a number from 0 on; several may stand at one node.</summary>
-    /// <exception cref="NotSentException">There is none just now.</exception>
+    /// <summary>Gets the channel with a zero-based index. Several channels may lead to the same node.</summary>
+    /// <exception cref="NotSentException">No channel is available now.</exception>
     IStoreDoor this[int index] { get; }
 
-    /// <summary>The watches of a node.</summary>
-    /// <exception cref="NotSentException">There is no way to it just now.</exception>
+    /// <summary>Returns the watch channel of a node.</summary>
+    /// <exception cref="NotSentException">There is no connection to the node now.</exception>
     IWatchDoor WatchAt(string node);
 
-    /// <summary>Whether anything at all has come through a door since then, as far as that is known.</summary>
+    /// <summary>Determines whether a channel is known to have received any data since a timestamp.</summary>
     bool HasMovedSince(int index, long timestamp);
 
-    /// <summary>Whether something large is on its way through a door, there or back. On a slow line that takes its time, and to ask again would only add to it.</summary>
+    /// <summary>
+    /// Determines whether a channel has a large request or response in flight. On a slow link, a retry would only add to the
+    /// delay.
+    /// </summary>
     bool IsLoaded(int index);
 }
 
 /// <summary>
-/// One attempt through one way: the calls of <see cref="IStoreGrain"/>. Refusals are values in the replies. An exception means that the answer was lost, and that a write may have happened; a
-/// <see cref="NotSentException"/>, that nothing has left this process.
+/// Makes single attempts at the calls of <see cref="IStoreGrain"/>. The store's errors are returned in the replies. An exception
+/// means that the reply was lost and a write may have been applied, unless it is a <see cref="NotSentException"/>.
 /// </summary>
-/// <remarks>No class here may implement the grain's own interface: a silo would take it for a grain.</remarks>
+/// <remarks>Channels must not implement the grain interface, because a silo would treat them as grain classes.</remarks>
 internal interface IStoreDoor
 {
     Task<WriteReply> Write(WriteRequest request, CancellationToken cancellationToken);
@@ -48,7 +53,7 @@ internal interface IStoreDoor
     Task<RouteReply> Route();
 }
 
-/// <summary>The watches of one node: the calls of <see cref="IWatchGrain"/>.</summary>
+/// <summary>Makes the calls of <see cref="IWatchGrain"/> on one node.</summary>
 internal interface IWatchDoor
 {
     Task<WatchReply> Wait(WatchRequest request, CancellationToken cancellationToken);
@@ -58,5 +63,5 @@ internal interface IWatchDoor
     Task<WatchStreamReply> Follow(WatchStreamRequest request, CancellationToken cancellationToken);
 }
 
-/// <summary>There was no way to send a request: it has certainly not been carried out.</summary>
+/// <summary>The request never left this process, so it has certainly not been applied.</summary>
 internal sealed class NotSentException(string reason, Exception? cause = null) : IOException(reason, cause);

@@ -2,16 +2,19 @@ using Orleans.Doozer.Grains;
 
 namespace Orleans.Doozer;
 
-/// <summary>Through Orleans: the front door grains, which an Orleans client reaches by its gateways, and the watch grains of the nodes.</summary>
-/// <param name="grains">Gives the grains; only used once there is a connection, for an Orleans client that has none knows no grain.</param>
-/// <param name="options">Which store, and how many front doors.</param>
+/// <summary>The Orleans transport. It calls the store grains and the nodes' watch grains.</summary>
+/// <param name="grains">
+/// Returns the grain factory. It is called only after connecting, when Orleans knows the grain types.
+/// </param>
+/// <param name="options">Specifies the store and the number of channels.</param>
 internal sealed class OrleansDoors(Func<IGrainFactory> grains, DoozerClientOptions options) : IStoreDoors
 {
     private readonly StoreDoor?[] _doors = new StoreDoor?[options.FrontDoors];
 
     public IStoreDoor this[int index] => _doors[index] ??= Find(index);
 
-    public IWatchDoor WatchAt(string node) => new WatchDoor(grains().GetGrain<IWatchGrain>(NodeGrainKeys.Create(options.Store, node)));
+    public IWatchDoor WatchAt(string node) =>
+        new WatchDoor(grains().GetGrain<IWatchGrain>(NodeGrainKeys.Create(options.Store, node)));
 
     public bool HasMovedSince(int index, long timestamp) => false;
 
@@ -25,13 +28,16 @@ internal sealed class OrleansDoors(Func<IGrainFactory> grains, DoozerClientOptio
         }
         catch (ArgumentException exception)
         {
-            // Orleans knows the grains of the silos that it is connected to.
+            // Orleans knows only the grain types of the silos that it is connected to.
             throw new DoozerException(
-                DoozerErrorCode.Other, $"no silo is known that has the store; wait until the application's host has started, or {StoreMissingException.Advice}", exception);
+                DoozerErrorCode.Other,
+                "no silo is known that has the store; wait until the application's host has started, "
+                    + $"or {StoreMissingException.Advice}",
+                exception);
         }
     }
 
-    /// <summary>What is thrown at once comes from Orleans' client, which has ended with its host, and not from a node.</summary>
+    /// <summary>Reports a synchronous failure of a disposed Orleans client as a request that was not sent.</summary>
     private static T Here<T>(Func<T> call)
     {
         try
@@ -75,7 +81,8 @@ internal sealed class OrleansDoors(Func<IGrainFactory> grains, DoozerClientOptio
         public Task<WriteReply> Write(WriteRequest request, CancellationToken cancellationToken) =>
             Here(() => Send(() => grain.Write(request, cancellationToken)));
 
-        public Task<WriteReply[]> WriteAll(WriteRequest[] requests) => Here(() => Send(() => grain.WriteAll(requests)));
+        public Task<WriteReply[]> WriteAll(WriteRequest[] requests) =>
+            Here(() => Send(() => grain.WriteAll(requests)));
 
         public Task<LeaseReply> Leases(LeaseRequest request) => Send(() => grain.Leases(request));
 

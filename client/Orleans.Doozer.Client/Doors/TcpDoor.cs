@@ -8,33 +8,37 @@ using Request = Orleans.Doozer.Protocol.Request;
 
 namespace Orleans.Doozer;
 
-/// <summary>A node, over one connection to Doozer's own port. The connection tells when it stands still.</summary>
+/// <summary>A channel over one connection to a node's client port. The connection detects an unresponsive node.</summary>
 /// <param name="wire">The connection.</param>
-/// <param name="route">What the node said first.</param>
-/// <param name="another">Opens another connection to it, about the same store.</param>
-internal sealed class TcpDoor(WireConnection wire, RouteAnswer route, Func<CancellationToken, Task<WireConnection>> another) : IStoreDoor, IWatchDoor, IDisposable
+/// <param name="route">The node's response to the initial ROUTE request.</param>
+/// <param name="another">Opens another connection to the same node and store.</param>
+internal sealed class TcpDoor(
+    WireConnection wire, RouteAnswer route, Func<CancellationToken, Task<WireConnection>> another)
+    : IStoreDoor, IWatchDoor, IDisposable
 {
-    // So long an answer that keeps a lock may stay behind long ones, and so long it may then take beside them.
+    // The delay before a request that a lock depends on is hedged on a second connection, and the timeout of the hedged request.
     private static readonly TimeSpan Moment = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(3);
-    private static readonly string[] OfLocks = [LockFile.Locks + "/", LockFile.Semaphores + "/", JobFiles.Directory + "/"];
+    private static readonly string[] OfLocks =
+        [LockFile.Locks + "/", LockFile.Semaphores + "/", JobFiles.Directory + "/"];
 
-    // The frame around a message: the verb, the tag, two lengths, and an author of 100 characters.
+    // The overhead of a frame: the verb, the tag, two lengths, and an author of 100 characters.
     private const int Around = 350;
 
-    /// <summary>The connection.</summary>
+    /// <summary>Gets the underlying connection.</summary>
     public WireConnection Wire => wire;
 
-    /// <summary>What the node said when the connection was opened.</summary>
+    /// <summary>Gets what the node reported when the connection was opened.</summary>
     public RouteAnswer Introduction => route;
 
     /// <summary>Gets the adapter for nodes of any version that all calls go through, or null to call the node directly.</summary>
     public CompatibleConnection? Compatible { get; init; }
 
-    /// <summary>Asks a node that was just connected to which store and cluster it has.</summary>
-    /// <exception cref="DoozerException">It has another store, or does not let this program ask.</exception>
+    /// <summary>Selects the store on a new connection, and learns the node's cluster.</summary>
+    /// <exception cref="DoozerException">The node has another store, or denies access.</exception>
     public static async Task<TcpDoor> OpenAsync(
-        WireConnection wire, string store, Func<CancellationToken, Task<WireConnection>> another, CancellationToken cancellationToken) =>
+        WireConnection wire, string store, Func<CancellationToken, Task<WireConnection>> another,
+        CancellationToken cancellationToken) =>
         new(wire, await ChooseAsync(wire, store, cancellationToken).ConfigureAwait(false), async token =>
         {
             var beside = await another(token).ConfigureAwait(false);
@@ -50,7 +54,8 @@ internal sealed class TcpDoor(WireConnection wire, RouteAnswer route, Func<Cance
             }
         });
 
-    private static async Task<RouteAnswer> ChooseAsync(WireConnection wire, string store, CancellationToken cancellationToken)
+    private static async Task<RouteAnswer> ChooseAsync(
+        WireConnection wire, string store, CancellationToken cancellationToken)
     {
         var question = new Request { Verb = DoozerVerb.Route, Value = new RouteCall { Store = store }.ToByteString() };
         var response = await wire.CallAsync(question, cancellationToken).ConfigureAwait(false);
@@ -72,7 +77,8 @@ internal sealed class TcpDoor(WireConnection wire, RouteAnswer route, Func<Cance
                 + "this port; nothing was changed", default, 0);
         }
 
-        var (status, response) = await CallAsync(DoozerVerb.Transaction, call, cancellationToken, request.Author).ConfigureAwait(false);
+        var (status, response) = await CallAsync(DoozerVerb.Transaction, call, cancellationToken, request.Author)
+            .ConfigureAwait(false);
         if (status.Error != DoozerErrorCode.None)
         {
             return new(status.Error, status.Detail, default, 0);
@@ -102,8 +108,9 @@ internal sealed class TcpDoor(WireConnection wire, RouteAnswer route, Func<Cance
             return Array.ConvertAll(calls, call => call.Result);
         }
 
-        // They are lost together: if one of them has left, all may have.
-        throw lost.Count == calls.Length && lost.TrueForAll(exception => exception is NotSentException) ? lost[0] : new IOException(lost[0].Message, lost[0]);
+        // The batch fails as a whole. If any request was sent, all must be treated as possibly applied.
+        var isUnsent = lost.Count == calls.Length && lost.TrueForAll(exception => exception is NotSentException);
+        throw isUnsent ? lost[0] : new IOException(lost[0].Message, lost[0]);
     }
 
     public async Task<LeaseReply> Leases(LeaseRequest request)
@@ -111,12 +118,14 @@ internal sealed class TcpDoor(WireConnection wire, RouteAnswer route, Func<Cance
         var call = new LeaseCall { Prolong = request.Prolong };
         call.Leases.AddRange(request.Leases.Select(lease => lease.Value));
         var (status, response) = await CallSoonAsync(DoozerVerb.Lease, call, CancellationToken.None).ConfigureAwait(false);
-        return new(status, status.Error == DoozerErrorCode.None ? [.. LeaseAnswer.Parser.ParseFrom(response.Value).RemainingMs] : []);
+        return new(
+            status, status.Error == DoozerErrorCode.None ? [.. LeaseAnswer.Parser.ParseFrom(response.Value).RemainingMs] : []);
     }
 
     public async Task<GetReply> Get(PathRequest request, CancellationToken cancellationToken)
     {
-        var (status, answer) = await ReadAsync(TcpMessages.ToCall(ReadKind.File, request), cancellationToken).ConfigureAwait(false);
+        var call = TcpMessages.ToCall(ReadKind.File, request);
+        var (status, answer) = await ReadAsync(call, cancellationToken).ConfigureAwait(false);
         return new(status, answer.Files.Count == 0 ? null : TcpMessages.ToEntry(answer.Files[0]));
     }
 
@@ -125,13 +134,16 @@ internal sealed class TcpDoor(WireConnection wire, RouteAnswer route, Func<Cance
 
     public async Task<StatReply> Stat(PathRequest request, CancellationToken cancellationToken)
     {
-        var (status, answer) = await ReadAsync(TcpMessages.ToCall(ReadKind.Stat, request), cancellationToken).ConfigureAwait(false);
-        return new(status, new(new(answer.Rev), answer.Len) { TimeMs = answer.TimeMs, Author = answer.HasAuthor ? answer.Author : null });
+        var call = TcpMessages.ToCall(ReadKind.Stat, request);
+        var (status, answer) = await ReadAsync(call, cancellationToken).ConfigureAwait(false);
+        var author = answer.HasAuthor ? answer.Author : null;
+        return new(status, new(new(answer.Rev), answer.Len) { TimeMs = answer.TimeMs, Author = author });
     }
 
     public async Task<ListReply> List(PathRequest request, CancellationToken cancellationToken)
     {
-        var (status, answer) = await ReadAsync(TcpMessages.ToCall(ReadKind.Names, request), cancellationToken).ConfigureAwait(false);
+        var call = TcpMessages.ToCall(ReadKind.Names, request);
+        var (status, answer) = await ReadAsync(call, cancellationToken).ConfigureAwait(false);
         return new(status, [.. answer.Names], answer.More);
     }
 
@@ -142,8 +154,12 @@ internal sealed class TcpDoor(WireConnection wire, RouteAnswer route, Func<Cance
         return new(status, [.. answer.Files.Select(TcpMessages.ToEntry)], answer.More);
     }
 
-    public async Task<ReadStatus> Position(DoozerRead read, CancellationToken cancellationToken) =>
-        (await ReadAsync(TcpMessages.ToCall(ReadKind.Position, new("", read)), cancellationToken).ConfigureAwait(false)).Status with { Cluster = route.ClusterId };
+    public async Task<ReadStatus> Position(DoozerRead read, CancellationToken cancellationToken)
+    {
+        var call = TcpMessages.ToCall(ReadKind.Position, new("", read));
+        var (status, _) = await ReadAsync(call, cancellationToken).ConfigureAwait(false);
+        return status with { Cluster = route.ClusterId };
+    }
 
     public async Task<RouteReply> Route()
     {
@@ -154,30 +170,45 @@ internal sealed class TcpDoor(WireConnection wire, RouteAnswer route, Func<Cance
         }
 
         var answer = RouteAnswer.Parser.ParseFrom(response.Value);
-        return new(answer.Node, [.. answer.Nodes.Select(node => node.Node)], new(DoozerErrorCode.None, null, new(answer.Revision), answer.Position, answer.ClusterId));
+        return new(
+            answer.Node,
+            [.. answer.Nodes.Select(node => node.Node)],
+            new(DoozerErrorCode.None, null, new(answer.Revision), answer.Position, answer.ClusterId));
     }
 
     public async Task<WatchReply> Wait(WatchRequest request, CancellationToken cancellationToken)
     {
-        var call = new FollowCall { Alone = new() { Glob = request.Glob, From = request.From.Value }, WaitMs = (int)request.MaxWait.TotalMilliseconds, Limit = request.Limit };
+        var call = new FollowCall
+        {
+            Alone = new() { Glob = request.Glob, From = request.From.Value },
+            WaitMs = (int)request.MaxWait.TotalMilliseconds,
+            Limit = request.Limit,
+        };
         var (status, answer) = await FollowAsync(call, cancellationToken).ConfigureAwait(false);
         return new(status, TcpMessages.ToEvents(answer), new(answer.Next));
     }
 
     public async Task<WatchStreamChanged> Change(WatchStreamChange change)
     {
-        var (status, response) = await CallAsync(DoozerVerb.Watch, TcpMessages.ToCall(change), CancellationToken.None).ConfigureAwait(false);
-        return new(status, status.Error == DoozerErrorCode.None ? TcpMessages.ToRefused(WatchAnswer.Parser.ParseFrom(response.Value)) : []);
+        var call = TcpMessages.ToCall(change);
+        var (status, response) = await CallAsync(DoozerVerb.Watch, call, CancellationToken.None).ConfigureAwait(false);
+        var isAccepted = status.Error == DoozerErrorCode.None;
+        return new(status, isAccepted ? TcpMessages.ToRefused(WatchAnswer.Parser.ParseFrom(response.Value)) : []);
     }
 
     public async Task<WatchStreamReply> Follow(WatchStreamRequest request, CancellationToken cancellationToken)
     {
-        var call = new FollowCall { Stream = TcpMessages.ToBytes(request.Stream), WaitMs = (int)request.MaxWait.TotalMilliseconds, Limit = request.Limit };
+        var call = new FollowCall
+        {
+            Stream = TcpMessages.ToBytes(request.Stream),
+            WaitMs = (int)request.MaxWait.TotalMilliseconds,
+            Limit = request.Limit,
+        };
         var (status, answer) = await FollowAsync(call, cancellationToken).ConfigureAwait(false);
         return new(status, TcpMessages.ToEvents(answer), new(answer.Next), answer.Number);
     }
 
-    /// <summary>What a transaction has read. The answer leaves out what would make it too large.</summary>
+    /// <summary>Returns the results of a transaction's reads, fetching the values that did not fit into the response.</summary>
     private async Task<DoozerFound[]?> FindAsync(string[] paths, TransactionAnswer answer)
     {
         var found = new DoozerFound[paths.Length];
@@ -193,10 +224,12 @@ internal sealed class TcpDoor(WireConnection wire, RouteAnswer route, Func<Cance
                     return null;
                 }
 
-                value = file.Entry?.Value ?? throw new IOException($"'{paths[i]}' could not be read after the transaction: {file.Status.Detail}");
+                value = file.Entry?.Value
+                    ?? throw new IOException($"'{paths[i]}' could not be read after the transaction: {file.Status.Detail}");
             }
 
-            found[i] = new(paths[i], new(new(read.Rev), read.Len) { TimeMs = read.TimeMs, Author = read.HasAuthor ? read.Author : null }, value);
+            var author = read.HasAuthor ? read.Author : null;
+            found[i] = new(paths[i], new(new(read.Rev), read.Len) { TimeMs = read.TimeMs, Author = author }, value);
         }
 
         return found;
@@ -217,9 +250,14 @@ internal sealed class TcpDoor(WireConnection wire, RouteAnswer route, Func<Cance
 
     private async Task<(ReadStatus Status, ReadAnswer Answer)> ReadAsync(ReadCall call, CancellationToken cancellationToken)
     {
-        var isOfLock = call.Consistency == (int)ReadConsistency.Linearizable
-            && (call.Kind == ReadKind.Position || (call.Kind == ReadKind.File && Array.Exists(OfLocks, directory => call.Path.StartsWith(directory, StringComparison.Ordinal))));
-        var (status, response) = await (isOfLock ? CallSoonAsync(DoozerVerb.Read, call, cancellationToken) : CallAsync(DoozerVerb.Read, call, cancellationToken)).ConfigureAwait(false);
+        var isLockRead = call.Consistency == (int)ReadConsistency.Linearizable
+            && (call.Kind == ReadKind.Position
+                || (call.Kind == ReadKind.File
+                    && Array.Exists(OfLocks, directory => call.Path.StartsWith(directory, StringComparison.Ordinal))));
+        var sending = isLockRead
+            ? CallSoonAsync(DoozerVerb.Read, call, cancellationToken)
+            : CallAsync(DoozerVerb.Read, call, cancellationToken);
+        var (status, response) = await sending.ConfigureAwait(false);
         var answer = ReadAnswer.Parser.ParseFrom(response.Value);
         return (status with { Revision = new(answer.Revision), Position = answer.Position }, answer);
     }
@@ -231,13 +269,17 @@ internal sealed class TcpDoor(WireConnection wire, RouteAnswer route, Func<Cance
         return (status with { Revision = new(answer.Revision) }, answer);
     }
 
-    /// <summary>Asks for what keeps a lock. Its answer is short, but on a slow line it may be behind long ones, or the question behind large values, until the lock is lost. So after a moment
-    /// it is asked once more, on a connection of its own. A node that answers nobody is not asked again here.</summary>
-    private async Task<(ReadStatus Status, Response Response)> CallSoonAsync(int verb, IMessage call, CancellationToken cancellationToken)
+    /// <summary>
+    /// Sends a request that a lock depends on. On a slow link, head-of-line blocking by large messages could delay it until the
+    /// lock is lost, so after a short delay it is repeated on a separate connection. It is not repeated if the node is silent.
+    /// </summary>
+    private async Task<(ReadStatus Status, Response Response)> CallSoonAsync(
+        int verb, IMessage call, CancellationToken cancellationToken)
     {
         var sent = Stopwatch.GetTimestamp();
         var first = CallAsync(verb, call, cancellationToken);
-        var isBehind = await Task.WhenAny(first, Task.Delay(Moment, cancellationToken)).ConfigureAwait(false) != first && (wire.IsLoaded || wire.HeardAt > sent);
+        var isBehind = await Task.WhenAny(first, Task.Delay(Moment, cancellationToken)).ConfigureAwait(false) != first
+            && (wire.IsLoaded || wire.HeardAt > sent);
         if (!isBehind || Compatible is not null)
         {
             return await first.ConfigureAwait(false);
@@ -253,9 +295,10 @@ internal sealed class TcpDoor(WireConnection wire, RouteAnswer route, Func<Cance
             Attempts.Abandon(answered == first ? second : first);
             return await answered.ConfigureAwait(false);
         }
-        catch (Exception exception) when (exception is SocketException or IOException or ConnectionLostException or CommandException or DoozerException or OperationCanceledException)
+        catch (Exception exception) when (exception is SocketException or IOException or ConnectionLostException
+            or CommandException or DoozerException or OperationCanceledException)
         {
-            // The first question may still be answered.
+            // The original request may still succeed.
             return await first.ConfigureAwait(false);
         }
     }

@@ -40,7 +40,8 @@ internal sealed partial class TcpDoors
     public Action<string> Denied { get; set; } = static _ => { };
 
     /// <summary>Gets the open connection, or null if there is none.</summary>
-    public CompatibleConnection? Current => Volatile.Read(ref _open) is [{ Wire.IsOpen: true } door] ? door.Compatible : null;
+    public CompatibleConnection? Current =>
+        Volatile.Read(ref _open) is [{ Wire.IsOpen: true } door] ? door.Compatible : null;
 
     /// <summary>Gets the address of the latest connection.</summary>
     public ServerAddress? LastAddress { get; private set; }
@@ -97,7 +98,11 @@ internal sealed partial class TcpDoors
             (order[i], order[other]) = (order[other], order[i]);
         }
 
-        return [.. order.Where(place => place.Address != LastAddress), .. order.Where(place => place.Address == LastAddress)];
+        return
+        [
+            .. order.Where(place => place.Address != LastAddress),
+            .. order.Where(place => place.Address == LastAddress),
+        ];
     }
 
     private async Task<CompatibleConnection> DialAsync(List<TcpPlace> candidates)
@@ -152,23 +157,26 @@ internal sealed partial class TcpDoors
         }
 
         throw refusal ?? new CannotConnectException(
-            [.. _places.Intersect(candidates).Select(place => new ConnectFailure(place.Address, place.Problem ?? "canceled"))]);
+            [.. _places.Intersect(candidates)
+                .Select(place => new ConnectFailure(place.Address, place.Problem ?? "canceled"))]);
     }
 
-    private static async Task CloseAsync(Task<TcpPlace.Result> attempt) => (await attempt.ConfigureAwait(false)).Door?.Dispose();
+    private static async Task CloseAsync(Task<TcpPlace.Result> attempt) =>
+        (await attempt.ConfigureAwait(false)).Door?.Dispose();
 
-    /// <summary>Connects and sends STATUS, which more versions know than ROUTE, and which tells what a node waits for.</summary>
-    private Task<TcpPlace.Result> GreetAsync(TcpPlace place, CancellationToken cancellationToken) => place.ConnectAsync(
-        _uri,
-        async (wire, another, _) =>
-        {
-            _accepted.TrySetResult();
-            var node = new CompatibleConnection(wire, _time, (request, response) => Observe(wire, request, response));
-            await node.GetStatusAsync(cancellationToken).ConfigureAwait(false);
-            return new TcpDoor(wire, node.Route, another) { Compatible = node };
-        },
-        _time,
-        cancellationToken);
+    /// <summary>Connects and sends STATUS, which more versions support than ROUTE and which reports startup progress.</summary>
+    private Task<TcpPlace.Result> GreetAsync(TcpPlace place, CancellationToken cancellationToken) =>
+        place.ConnectAsync(
+            _uri,
+            async (wire, another, _) =>
+            {
+                _accepted.TrySetResult();
+                var node = new CompatibleConnection(wire, _time, (request, response) => Observe(wire, request, response));
+                await node.GetStatusAsync(cancellationToken).ConfigureAwait(false);
+                return new TcpDoor(wire, node.Route, another) { Compatible = node };
+            },
+            _time,
+            cancellationToken);
 
     /// <summary>Makes a connection the current one if it leads to the client's cluster; otherwise, closes it.</summary>
     private async Task<bool> TryUseAsync(TcpPlace place, TcpDoor door)
@@ -220,7 +228,8 @@ internal sealed partial class TcpDoors
         var pin = new ClusterPin();
         pin.Accept($"{asked.Address}", report.ClusterId);
         using var timeout = new CancellationTokenSource(SurveyTimeout, _time);
-        var results = await Task.WhenAll(others.Select(place => GreetAsync(place, timeout.Token))).ConfigureAwait(false);
+        var results = await Task.WhenAll(others.Select(place => GreetAsync(place, timeout.Token)))
+            .ConfigureAwait(false);
         OtherStoreException? conflict = null;
         foreach (var door in results.Select(result => result.Door).OfType<TcpDoor>())
         {

@@ -4,8 +4,8 @@ using Orleans.Doozer.Protocol.Wire;
 namespace Orleans.Doozer;
 
 /// <summary>
-/// Through Doozer's own port: one connection to each node, as far as those are needed. Each is opened again after a loss, in the background; calls use what is open and never wait here. All
-/// nodes are of one cluster: where addresses lead to two, writes would go to either.
+/// The TCP transport. It keeps one connection to the client port of each node that it uses, and reconnects in the background.
+/// Calls use the open connections and never wait here. All addresses must lead to one cluster, or writes could go to either.
 /// </summary>
 internal sealed partial class TcpDoors : IStoreDoors, IAsyncDisposable, IDisposable
 {
@@ -26,12 +26,12 @@ internal sealed partial class TcpDoors : IStoreDoors, IAsyncDisposable, IDisposa
     private readonly ClusterPin _pin = new();
     private readonly List<TcpPlace> _places;
     private readonly string _names;
-    private TcpDoor[] _open = [];       // never changed, only replaced
+    private TcpDoor[] _open = [];       // Copy-on-write.
     private string? _said;
     private long _saidAt;
-    private bool _isSettled;            // the other addresses had their moment to tell of another cluster
+    private bool _isSettled;            // True once the other addresses have had time to report a different cluster.
 
-    /// <exception cref="ArgumentException">The URI or the identity is wrong.</exception>
+    /// <exception cref="ArgumentException">The URI or the identity is invalid.</exception>
     public TcpDoors(string uri, DoozerClientOptions options, ILoggerFactory loggers, TimeProvider? time)
     {
         ArgumentNullException.ThrowIfNull(uri);
@@ -48,7 +48,7 @@ internal sealed partial class TcpDoors : IStoreDoors, IAsyncDisposable, IDisposa
         _names = string.Join(", ", _uri.Addresses);
         Connection = new ClusterConnection(_opened.Task) { Problem = $"no node has answered yet at {_names}" };
 
-        // Each client begins with another node, or all would have the first one pass their first writes on.
+        // Each client starts with a random node. Otherwise, the first node would have to forward every client's first writes.
         var places = _uri.Addresses.Distinct().Select(address => new TcpPlace(address, isGiven: true)).ToArray();
         Random.Shared.Shuffle(places);
         _places = [.. places];
@@ -60,17 +60,19 @@ internal sealed partial class TcpDoors : IStoreDoors, IAsyncDisposable, IDisposa
         _ = SettleAsync(places);
     }
 
-    /// <summary>What the calls wait for.</summary>
+    /// <summary>Gets the connection state that calls wait on.</summary>
     public ClusterConnection Connection { get; }
 
     public IStoreDoor this[int index] => Pick(index) ?? throw Nowhere();
 
     public IWatchDoor WatchAt(string node) =>
-        Volatile.Read(ref _open).FirstOrDefault(door => door.Introduction.Node == node) ?? throw new NotSentException($"there is no connection to node {node}");
+        Volatile.Read(ref _open).FirstOrDefault(door => door.Introduction.Node == node)
+        ?? throw new NotSentException($"there is no connection to node {node}");
 
     public bool HasMovedSince(int index, long timestamp) => Pick(index)?.Wire.HeardAt > timestamp;
 
-    public bool IsLoaded(int index) => Volatile.Read(ref _open) is { Length: > 0 } open && open[index % open.Length].Wire.IsLoaded;
+    public bool IsLoaded(int index) =>
+        Volatile.Read(ref _open) is { Length: > 0 } open && open[index % open.Length].Wire.IsLoaded;
 
     public ValueTask DisposeAsync()
     {
@@ -90,7 +92,7 @@ internal sealed partial class TcpDoors : IStoreDoors, IAsyncDisposable, IDisposa
         Array.ForEach(open, door => door.Dispose());
     }
 
-    /// <summary>A node that is perhaps standing still is left to those who ask it already, as long as there is another one.</summary>
+    /// <summary>Selects an open channel, skipping nodes that may be unresponsive if there is an alternative.</summary>
     private TcpDoor? Pick(int index)
     {
         var open = Volatile.Read(ref _open);
@@ -115,8 +117,10 @@ internal sealed partial class TcpDoors : IStoreDoors, IAsyncDisposable, IDisposa
         for (var failures = 0; !_stop.IsCancellationRequested && (place.IsGiven || failures < ForgottenAfter);)
         {
             var (door, problem, isRefused) = await place.ConnectAsync(
-                _uri, (wire, another, token) => TcpDoor.OpenAsync(wire, _store, another, token), _time, _stop.Token)
-                .ConfigureAwait(false);
+                _uri,
+                (wire, another, token) => TcpDoor.OpenAsync(wire, _store, another, token),
+                _time,
+                _stop.Token).ConfigureAwait(false);
             var since = _time.GetTimestamp();
             var isIn = door is not null && TryEnter(place, door);
             if (door is null)
@@ -131,11 +135,13 @@ internal sealed partial class TcpDoors : IStoreDoors, IAsyncDisposable, IDisposa
                 Leave(place, door);
             }
 
-            // A node that has too many connections ends the oldest: who came back at once would push out the next one.
+            // A node at its connection limit closes the oldest connection, so reconnecting immediately would evict the next one.
             door?.Dispose();
             failures = isIn && _time.GetElapsedTime(since) > Lasting ? 0 : failures + 1;
-            var most = place.IsRefused || place.IsFull ? RefusedPause : LongestPause;
-            var pause = failures == 0 ? TimeSpan.Zero : Backoff.After(failures - 1, place.IsRefused ? most : FirstPause, most, Random.Shared);
+            var maxDelay = place.IsRefused || place.IsFull ? RefusedPause : LongestPause;
+            var pause = failures == 0
+                ? TimeSpan.Zero
+                : Backoff.After(failures - 1, place.IsRefused ? maxDelay : FirstPause, maxDelay, Random.Shared);
             await Task.Delay(pause, _time, _stop.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
 
@@ -145,7 +151,7 @@ internal sealed partial class TcpDoors : IStoreDoors, IAsyncDisposable, IDisposa
         }
     }
 
-    /// <summary>The first answer waits a moment for the others: a start is not held up by a node that is away.</summary>
+    /// <summary>Waits briefly for the other nodes after the first response. An unreachable node must not delay startup.</summary>
     private async Task SettleAsync(TcpPlace[] places)
     {
         await foreach (var tried in Task.WhenEach(places.Select(place => place.Tried)).ConfigureAwait(false))
@@ -156,7 +162,8 @@ internal sealed partial class TcpDoors : IStoreDoors, IAsyncDisposable, IDisposa
             }
         }
 
-        await Task.WhenAll(places.Select(place => place.Tried)).WaitAsync(GatewayFinder.Glance, _time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await Task.WhenAll(places.Select(place => place.Tried)).WaitAsync(GatewayFinder.Glance, _time)
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         lock (_lock)
         {
             _isSettled = true;
@@ -164,7 +171,7 @@ internal sealed partial class TcpDoors : IStoreDoors, IAsyncDisposable, IDisposa
         }
     }
 
-    /// <summary>A node has said who it is; false when it is of no use.</summary>
+    /// <summary>Adds a channel whose node has identified itself. Returns false if the client must not use it.</summary>
     private bool TryEnter(TcpPlace place, TcpDoor door)
     {
         var node = door.Introduction;
@@ -244,13 +251,14 @@ internal sealed partial class TcpDoors : IStoreDoors, IAsyncDisposable, IDisposa
         return problem;
     }
 
-    /// <summary>Other nodes of the cluster, by their own word. One of them may be out of reach from here: then it is forgotten again.</summary>
+    /// <summary>Connects to the other members that a node lists. One that stays unreachable from here is dropped again.</summary>
     private void Discover(TcpDoor door)
     {
         foreach (var node in door.Introduction.Nodes)
         {
             var isNew = _isSettled && _places.Count < ConnectionsMax && ServerAddress.TryParse(node.Address, out _)
-                && _open.All(known => known.Introduction.Node != node.Node) && !_places.Exists(known => known.Address.ToString() == node.Address);
+                && _open.All(known => known.Introduction.Node != node.Node)
+                && !_places.Exists(known => known.Address.ToString() == node.Address);
             if (isNew && ServerAddress.TryParse(node.Address, out var address))
             {
                 var place = new TcpPlace(address, isGiven: false);
@@ -260,13 +268,14 @@ internal sealed partial class TcpDoors : IStoreDoors, IAsyncDisposable, IDisposa
         }
     }
 
-    /// <summary>Tells the calls, and the log, how the cluster stands.</summary>
+    /// <summary>Derives the connection state from the endpoints, and logs it when it changes.</summary>
     private void Judge()
     {
         var given = _places.Where(place => place.IsGiven).ToList();
         if (_open.Length > 0)
         {
-            if (!_opened.Task.IsCompleted && given.Find(place => place.Cluster is not null && place.IsRefused) is { } foreign)
+            if (!_opened.Task.IsCompleted
+                && given.Find(place => place.Cluster is not null && place.IsRefused) is { } foreign)
             {
                 Refuse(foreign.Problem!);
             }
@@ -290,7 +299,7 @@ internal sealed partial class TcpDoors : IStoreDoors, IAsyncDisposable, IDisposa
             return;
         }
 
-        // One node may have another secret than all others: only when nobody lets this program in, that is what is wrong.
+        // A single node may have the wrong secret, so a rejection counts only when no node accepts this client.
         var reasons = string.Join("; ", given.Select(place => $"{place.Address}: {place.Problem}"));
         if (given.Exists(place => place.IsRefused))
         {
@@ -318,7 +327,7 @@ internal sealed partial class TcpDoors : IStoreDoors, IAsyncDisposable, IDisposa
         Say(reason, logger => logger.Refused(reason));
     }
 
-    /// <summary>Says something once, until there is something else to say.</summary>
+    /// <summary>Logs a state unless it is the same as the last one logged.</summary>
     private void Say(string what, Action<ILogger> say)
     {
         if (_said != what && !_stop.IsCancellationRequested)

@@ -6,7 +6,7 @@ using Orleans.Doozer.Protocol.Wire;
 
 namespace Orleans.Doozer;
 
-/// <summary>The requests of the client as messages of Doozer's protocol, and back.</summary>
+/// <summary>Converts between the client's requests and replies and the messages of the Doozer protocol.</summary>
 internal static class TcpMessages
 {
     // The protocol has no kind 0.
@@ -89,7 +89,11 @@ internal static class TcpMessages
         new(file.Path, file.Value.Memory, new(file.Rev)) { TimeMs = file.TimeMs, Author = file.HasAuthor ? file.Author : null };
 
     public static DoozerEvent[] ToEvents(FollowAnswer answer) => [.. answer.Changes.Select(change => new DoozerEvent(
-        (DoozerEventKind)change.Kind, change.File.Path, change.File.Value.Memory, new(change.File.Rev), change.Previous is null ? null : ToEntry(change.Previous))
+        (DoozerEventKind)change.Kind,
+        change.File.Path,
+        change.File.Value.Memory,
+        new(change.File.Rev),
+        change.Previous is null ? null : ToEntry(change.Previous))
     {
         TimeMs = change.File.TimeMs,
         Author = change.File.HasAuthor ? change.File.Author : null,

@@ -3,9 +3,9 @@ using Orleans.Doozer.Security;
 
 namespace Orleans.Doozer;
 
-/// <summary>An address where a node of the cluster is said to be, and how it stands there.</summary>
+/// <summary>The address of a node and the state of the connection to it.</summary>
 /// <param name="address">The address.</param>
-/// <param name="isGiven">Whether the application gave it; the others were told by nodes.</param>
+/// <param name="isGiven">True if the application specified the address; false if a node reported it.</param>
 internal sealed class TcpPlace(ServerAddress address, bool isGiven)
 {
     private readonly TaskCompletionSource _tried = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -22,29 +22,29 @@ internal sealed class TcpPlace(ServerAddress address, bool isGiven)
 
     public bool IsGiven => isGiven;
 
-    /// <summary>The cluster that was there last.</summary>
+    /// <summary>Gets or sets the id of the cluster that was last found at this address.</summary>
     public string? Cluster { get; set; }
 
-    /// <summary>Why there is no connection; null while there is one, or the first attempt since is under way.</summary>
+    /// <summary>Gets or sets why there is no connection. It is null while connected and during the first reconnect.</summary>
     public string? Problem { get; set; }
 
-    /// <summary>Whether only somebody who changes something can mend that.</summary>
+    /// <summary>Gets or sets whether the failure is a rejection, which persists until an operator changes something.</summary>
     public bool IsRefused { get; set; }
 
-    /// <summary>Whether a node is there, though it cannot serve.</summary>
+    /// <summary>Gets whether a node answered the last failed attempt, although it cannot serve.</summary>
     public bool HasAnswered { get; private set; }
 
-    /// <summary>Whether the node has no place for this program now: to ask it again and again would cost it more than to serve.</summary>
+    /// <summary>Gets whether the node is at its connection limit. Frequent retries would cost it more than serving.</summary>
     public bool IsFull { get; private set; }
 
     /// <summary>Gets the cause of the last attempt's failure, or null if it succeeded.</summary>
     public Exception? Failure { get; private set; }
 
-    /// <summary>Completes when the first attempt has ended.</summary>
+    /// <summary>Gets a task that completes when the first attempt has finished.</summary>
     public Task Tried => _tried.Task;
 
-    /// <summary>Connects, and asks who is there.</summary>
-    /// <returns>The door; or why there is none, and whether that is a refusal.</returns>
+    /// <summary>Connects to the node and performs the handshake.</summary>
+    /// <returns>The channel, or the reason for the failure and whether it is a rejection.</returns>
     public async Task<Result> ConnectAsync(DoozerUri uri, Greeting greet, TimeProvider time, CancellationToken stop)
     {
         using var patience = CancellationTokenSource.CreateLinkedTokenSource(stop);
@@ -61,14 +61,17 @@ internal sealed class TcpPlace(ServerAddress address, bool isGiven)
         {
             wire?.Dispose();
             Failure = exception;
-            var (problem, isRefused) = wire is { StoodStill: true } ? ("unresponsive", false) : Describe(exception, uri.Identity);
+            var (problem, isRefused) = wire is { StoodStill: true }
+                ? ("unresponsive", false)
+                : Describe(exception, uri.Identity);
             return new(null, problem, isRefused);
         }
 
-        Task<WireConnection> OpenAsync(CancellationToken cancellationToken) => WireConnection.OpenAsync(uri, address, cancellationToken, time);
+        Task<WireConnection> OpenAsync(CancellationToken cancellationToken) =>
+            WireConnection.OpenAsync(uri, address, cancellationToken, time);
     }
 
-    /// <summary>An attempt has ended, and what came of it is noted.</summary>
+    /// <summary>Signals that an attempt has finished and its result has been recorded.</summary>
     public void HasBeenTried() => _tried.TrySetResult();
 
     private (string Problem, bool IsRefused) Describe(Exception exception, ClusterIdentity? identity)
@@ -83,8 +86,10 @@ internal sealed class TcpPlace(ServerAddress address, bool isGiven)
             DoozerException { Code: DoozerErrorCode.UnknownVerb } =>
                 ("this node's version serves .NET programs through Orleans only; upgrade it, or disable SinglePort and use the "
                     + "cluster's secret", true),
-            DoozerException refusal => (refusal.Message, !IsFull && refusal.Code is not (DoozerErrorCode.Unavailable or DoozerErrorCode.ReadOnly)),
-            ConnectionLostException when identity is not null && _hangUps >= NotAdmittedException.HangUpsMax => (NotAdmittedException.AfterHangUps(identity), true),
+            DoozerException refusal =>
+                (refusal.Message, !IsFull && refusal.Code is not (DoozerErrorCode.Unavailable or DoozerErrorCode.ReadOnly)),
+            ConnectionLostException when identity is not null && _hangUps >= NotAdmittedException.HangUpsMax =>
+                (NotAdmittedException.AfterHangUps(identity), true),
             _ => (ConnectFailure.Describe(exception), false),
         };
     }

@@ -30,15 +30,21 @@ public sealed record DoozerState(
         return new(changes[^1].Revision, files.ToImmutable(), changes);
     }
 
-    /// <summary>The state that was read, and what must have happened since this one. Who changed a file twice is seen once. In a store that was founded
-    /// anew other files may have the same revisions.</summary>
+    /// <summary>
+    /// Returns the state for files that were reread, with the differences from this state as its changes. Several changes to one
+    /// file appear as one. Values are compared too, because a newly bootstrapped store may reuse revisions.
+    /// </summary>
     internal DoozerState Become(Revision revision, IReadOnlyList<DoozerEntry> files)
     {
         var now = files.ToImmutableSortedDictionary(file => file.Path, file => file, StringComparer.Ordinal);
         var gone = Files.Values.Where(file => !now.ContainsKey(file.Path))
             .Select(file => new DoozerEvent(DoozerEventKind.Delete, file.Path, default, revision, file));
-        var changed = files.Where(file => Files.GetValueOrDefault(file.Path) is not { } old || old.Revision != file.Revision || !old.Value.Span.SequenceEqual(file.Value.Span))
-            .Select(file => new DoozerEvent(DoozerEventKind.Set, file.Path, file.Value, file.Revision, Files.GetValueOrDefault(file.Path)));
+        var changed = files
+            .Where(file => Files.GetValueOrDefault(file.Path) is not { } old
+                || old.Revision != file.Revision
+                || !old.Value.Span.SequenceEqual(file.Value.Span))
+            .Select(file => new DoozerEvent(
+                DoozerEventKind.Set, file.Path, file.Value, file.Revision, Files.GetValueOrDefault(file.Path)));
         return new(revision, now, [.. gone, .. changed]);
     }
 }

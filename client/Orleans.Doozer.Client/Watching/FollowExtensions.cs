@@ -52,7 +52,7 @@ public static class FollowExtensions
             }
             finally
             {
-                // The next change is already being waited for, and an enumerator may be disposed of only when it is not.
+                // An enumerator must not be disposed while MoveNextAsync is pending, so that call is canceled and awaited first.
                 await end.CancelAsync().ConfigureAwait(false);
                 await ((Task)next).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
                 await events.DisposeAsync().ConfigureAwait(false);
@@ -60,8 +60,9 @@ public static class FollowExtensions
         }
     }
 
-    /// <summary>Reads all files at one revision; null when that took longer than the history lasts, or the cluster is away.</summary>
-    private static async Task<DoozerState?> ReadAsync(IDoozer doozer, string glob, DoozerState before, CancellationToken cancellationToken)
+    /// <summary>Reads all files at one revision. Returns null if it leaves the history or the cluster is unreachable.</summary>
+    private static async Task<DoozerState?> ReadAsync(
+        IDoozer doozer, string glob, DoozerState before, CancellationToken cancellationToken)
     {
         try
         {

@@ -1,22 +1,30 @@
 namespace Orleans.Doozer;
 
-/// <summary>Finds a node to watch at. A node's id belongs to one cluster, so a watch that was begun in another never comes to it.</summary>
+/// <summary>
+/// Selects the node for a watch. Node ids are specific to a cluster, so a watch never moves to another cluster.
+/// </summary>
 internal sealed class NodePicker(IStoreDoors ways, StoreCaller caller, Attempts attempts)
 {
     private Known _known = new(null, []);
 
-    /// <summary>After a failure the first other node that answers. Else the node where a front door stands, as long as it is not the one that just failed or
-    /// one that refused. When all have refused, one of those, whose word is then the last. Null when nobody answers.</summary>
+    /// <summary>
+    /// Selects a node. After a failure, it is the first other node that answers. Otherwise, it is the node behind a channel,
+    /// unless that node has just failed or rejected the watch. If all nodes have rejected it, one of them is returned and its
+    /// answer is final.
+    /// </summary>
     /// <param name="failed">The node that just failed.</param>
-    /// <param name="failures">How many have failed one after the other: the next one may be silent for longer.</param>
-    /// <param name="refused">Those that refused.</param>
-    /// <param name="cluster">The cluster of the watch; null while it is not known.</param>
-    /// <param name="cancellationToken">Gives up.</param>
-    /// <exception cref="DoozerTooLateException">Another cluster is there than the one of the watch.</exception>
-    public async Task<WatchNode?> PickAsync(string? failed, int failures, HashSet<string> refused, string? cluster, CancellationToken cancellationToken)
+    /// <param name="failures">The number of consecutive failures, which lengthens the silence timeout.</param>
+    /// <param name="refused">The nodes that rejected the watch.</param>
+    /// <param name="cluster">The id of the watch's cluster, or null if it is not known yet.</param>
+    /// <param name="cancellationToken">Cancels the selection.</param>
+    /// <returns>The node, or null if none answers.</returns>
+    /// <exception cref="DoozerTooLateException">The watch's cluster has been replaced.</exception>
+    public async Task<WatchNode?> PickAsync(
+        string? failed, int failures, HashSet<string> refused, string? cluster, CancellationToken cancellationToken)
     {
         var silence = attempts.ProbeTimeout(failures);
-        if (failed is not null && await FindAliveAsync(Others(_known, cluster), silence, cancellationToken).ConfigureAwait(false) is { } alive)
+        if (failed is not null
+            && await FindAliveAsync(Others(_known, cluster), silence, cancellationToken).ConfigureAwait(false) is { } alive)
         {
             return alive;
         }
@@ -38,19 +46,25 @@ internal sealed class NodePicker(IStoreDoors ways, StoreCaller caller, Attempts 
         }
         catch (DoozerUnavailableException)
         {
-            // A watch outlives a store that is away for a while.
+            // A watch survives temporary outages.
             return null;
         }
 
         IEnumerable<string> Others(Known known, string? of) =>
-            known.Cluster == of || of is null ? known.Nodes.Where(node => node != failed && !refused.Contains(node)) : [];
+            known.Cluster == of || of is null
+                ? known.Nodes.Where(node => node != failed && !refused.Contains(node))
+                : [];
     }
 
     private WatchNode At(string node, TimeSpan silence) =>
         new(node, () => ways.WatchAt(node), attempts, silence);
 
-    /// <summary>The first that answers. The front doors may stand at the gateway that is frozen, and so may the way to one of these.</summary>
-    private async Task<WatchNode?> FindAliveAsync(IEnumerable<string> nodes, TimeSpan silence, CancellationToken cancellationToken)
+    /// <summary>
+    /// Probes nodes in parallel and returns the first that answers. A paused gateway may block the store's channels, as well as
+    /// the route to any of these nodes.
+    /// </summary>
+    private async Task<WatchNode?> FindAliveAsync(
+        IEnumerable<string> nodes, TimeSpan silence, CancellationToken cancellationToken)
     {
         await foreach (var answer in Task.WhenEach(nodes.Select(AskAsync)).ConfigureAwait(false))
         {

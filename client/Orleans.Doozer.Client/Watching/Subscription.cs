@@ -1,13 +1,13 @@
 namespace Orleans.Doozer;
 
 /// <summary>
-/// One watch of a <see cref="WatchMultiplexer"/>: what came for it and was not read yet. Its reader reads at its own pace; when it falls too
-/// far behind, the subscription ends and it goes on from where it was, so nobody waits for it and little is kept for it.
+/// Buffers the unread events of one watch of a <see cref="WatchMultiplexer"/>. If the reader falls too far behind, the
+/// subscription is closed and the watch resumes from its position. A slow reader thus blocks no others and uses bounded memory.
 /// </summary>
-/// <param name="glob">What it watches.</param>
+/// <param name="glob">The watched pattern.</param>
 /// <param name="from">The first revision of interest.</param>
-/// <param name="limit">About how many events may wait to be read.</param>
-/// <remarks>The stream's lock guards its properties; the events have one of their own.</remarks>
+/// <param name="limit">The approximate maximum number of buffered events.</param>
+/// <remarks>The multiplexer's lock guards the properties. The event queue has its own lock.</remarks>
 internal sealed class Subscription(Glob glob, Revision from, int limit)
 {
     private const long BytesMax = 4 << 20;
@@ -18,25 +18,25 @@ internal sealed class Subscription(Glob glob, Revision from, int limit)
     private Revision _last;
     private bool _isEnded;
 
-    /// <summary>What it watches.</summary>
+    /// <summary>Gets the watched pattern.</summary>
     public Glob Glob => glob;
 
-    /// <summary>The change of the stream that its glob was in; 0 when the stream had it already.</summary>
+    /// <summary>Gets or sets the number of the stream update that added its glob, or 0 if the stream already had it.</summary>
     public long Change { get; set; }
 
-    /// <summary>The first revision that has not been told to it.</summary>
+    /// <summary>Gets or sets the first revision that has not been delivered.</summary>
     public Revision Next { get; set; } = from;
 
-    /// <summary>Whether it was told something in the reply that is being told.</summary>
+    /// <summary>Gets or sets whether the reply that is being dispatched has an event for this subscription.</summary>
     public bool IsTold { get; set; }
 
-    /// <summary>Whether nothing more will come.</summary>
+    /// <summary>Gets whether the subscription is closed and accepts no more events.</summary>
     public bool IsEnded => Volatile.Read(ref _isEnded);
 
-    /// <summary>Why it has ended, when it was refused.</summary>
+    /// <summary>Gets the error that closed the subscription, if any.</summary>
     public WatchRefusal? Refusal { get; private set; }
 
-    /// <summary>A change that matches; false when there is no room for it.</summary>
+    /// <summary>Buffers a matching event. Returns false if the buffer is full or the subscription is closed.</summary>
     public bool TryTell(DoozerEvent change)
     {
         lock (_lock)
@@ -57,7 +57,7 @@ internal sealed class Subscription(Glob glob, Revision from, int limit)
     /// <summary>Wakes the reader.</summary>
     public void Wake() => Interlocked.Exchange(ref _waiting, null)?.TrySetResult();
 
-    /// <summary>Nothing more will come.</summary>
+    /// <summary>Closes the subscription. Buffered events can still be read.</summary>
     public void End(WatchRefusal? refusal = null)
     {
         lock (_lock)
@@ -69,7 +69,7 @@ internal sealed class Subscription(Glob glob, Revision from, int limit)
         Wake();
     }
 
-    /// <summary>Waits for changes; null when it has ended and all were read. Of one reader.</summary>
+    /// <summary>Waits for events, or returns null once the subscription is closed and drained. Supports one reader.</summary>
     public async ValueTask<IReadOnlyList<DoozerEvent>?> ReadAsync(CancellationToken cancellationToken)
     {
         while (true)
@@ -101,5 +101,5 @@ internal sealed class Subscription(Glob glob, Revision from, int limit)
     }
 }
 
-/// <summary>A watch is not served, by a node or, where that is null, at all.</summary>
+/// <summary>The rejection of a watch by one node or, if the node is null, a failure that is not specific to a node.</summary>
 internal sealed record WatchRefusal(string? Node, DoozerErrorCode Error, string? Detail);

@@ -2,17 +2,17 @@ using Orleans.Doozer.Grains;
 
 namespace Orleans.Doozer;
 
-/// <summary>The changes of a stream that are still to be sent, in order; as many as may go together are one.</summary>
+/// <summary>The ordered queue of unsent updates to a stream's patterns, combined into as few batches as possible.</summary>
 internal sealed class WatchChanges(Guid stream)
 {
-    // Whoever may not write can send 64 KiB at once over Doozer's own port, and a character takes up to three.
+    // A client without write access may send 64 KiB per request on the TCP port, and a character takes up to three bytes.
     private const int CharactersMax = 16 * 1024;
     private readonly Queue<Batch> _batches = new();
     private Batch? _last;
     private long _number;
 
-    /// <summary>Watches a glob from a revision on, and what it was to be watched from before.</summary>
-    /// <returns>The number of the change that it will be in.</returns>
+    /// <summary>Adds a pattern. If the batch already has it, the earlier start revision applies.</summary>
+    /// <returns>The number of the update that will contain the pattern.</returns>
     public long Add(string pattern, Revision from)
     {
         var batch = BatchFor(pattern);
@@ -20,10 +20,10 @@ internal sealed class WatchChanges(Guid stream)
         return batch.Number;
     }
 
-    /// <summary>Watches it no longer.</summary>
+    /// <summary>Removes a pattern from the stream.</summary>
     public void Remove(string pattern) => BatchFor(pattern).Globs[pattern] = null;
 
-    /// <summary>Takes the next one; null when there is none.</summary>
+    /// <summary>Dequeues the next update, or returns null if there is none.</summary>
     public WatchStreamChange? Take()
     {
         if (!_batches.TryDequeue(out var batch))
@@ -52,7 +52,7 @@ internal sealed class WatchChanges(Guid stream)
         return _last;
     }
 
-    /// <summary>Patterns, and from where each is watched; null for one that no longer is.</summary>
+    /// <summary>Maps each pattern of one update to its start revision, or to null if the pattern is removed.</summary>
     private sealed record Batch(long Number)
     {
         public Dictionary<string, Revision?> Globs { get; } = new(StringComparer.Ordinal);

@@ -2,8 +2,10 @@ using Orleans.Doozer.Grains;
 
 namespace Orleans.Doozer;
 
-/// <summary>A watch stream at one node. Its changes are sent one after the other, each with all that came up meanwhile. Once a call of
-/// it is lost it is of no use any more: nobody knows what the lost answer held.</summary>
+/// <summary>
+/// A watch stream on one node. Updates to its patterns are sent one at a time, each with everything queued in the meantime.
+/// After any lost call the stream is unusable, because the content of the lost reply is unknown.
+/// </summary>
 internal sealed class WatchConnection
 {
     private static readonly TimeSpan ChangePatience = TimeSpan.FromSeconds(3);
@@ -22,11 +24,11 @@ internal sealed class WatchConnection
         _changes = new(_stream);
     }
 
-    /// <summary>Where it is.</summary>
+    /// <summary>Gets the node that serves the stream.</summary>
     public WatchNode Node { get; }
 
-    /// <summary>Watches a glob from a revision on.</summary>
-    /// <returns>The number of the change that it will be in.</returns>
+    /// <summary>Starts watching a pattern from a revision.</summary>
+    /// <returns>The number of the update that will contain the pattern.</returns>
     public long Add(string pattern, Revision from)
     {
         lock (_lock)
@@ -36,7 +38,7 @@ internal sealed class WatchConnection
         }
     }
 
-    /// <summary>Watches it no longer.</summary>
+    /// <summary>Stops watching a pattern.</summary>
     public void Remove(string pattern)
     {
         lock (_lock)
@@ -46,7 +48,7 @@ internal sealed class WatchConnection
         }
     }
 
-    /// <summary>What comes next, once the first change is made; null when the stream is lost.</summary>
+    /// <summary>Polls for the next reply once the first update is applied. Returns null if the stream is lost.</summary>
     public async Task<WatchStreamReply?> FollowAsync(TimeSpan wait, TimeSpan patience, int limit)
     {
         try
@@ -57,7 +59,8 @@ internal sealed class WatchConnection
                 return null;
             }
 
-            var call = Node.WaitAsync(Node.Watches.Follow(new(_stream, wait, limit), CancellationToken.None), patience, CancellationToken.None);
+            var poll = Node.Watches.Follow(new(_stream, wait, limit), CancellationToken.None);
+            var call = Node.WaitAsync(poll, patience, CancellationToken.None);
             if (await Task.WhenAny(call, _failed.Task).ConfigureAwait(false) != call)
             {
                 Attempts.Abandon(call);
@@ -65,7 +68,9 @@ internal sealed class WatchConnection
             }
 
             var reply = await call.ConfigureAwait(false);
-            return reply.Status.Error == DoozerErrorCode.None && await IsAnsweredAsync(reply.Changes).ConfigureAwait(false) ? reply : null;
+            var isUsable = reply.Status.Error == DoozerErrorCode.None
+                && await IsAnsweredAsync(reply.Changes).ConfigureAwait(false);
+            return isUsable ? reply : null;
         }
         catch (Exception exception) when (Attempts.IsLost(exception, CancellationToken.None))
         {
@@ -73,8 +78,11 @@ internal sealed class WatchConnection
         }
     }
 
-    /// <summary>Waits for the answer to a change that a reply includes. The reply can overtake it, and it may refuse watches.</summary>
-    /// <returns>False when the answer is lost.</returns>
+    /// <summary>
+    /// Waits for the acknowledgment of an update that a reply already reflects. The reply can overtake the acknowledgment, which
+    /// may reject watches.
+    /// </summary>
+    /// <returns>False if the acknowledgment is lost.</returns>
     private async ValueTask<bool> IsAnsweredAsync(long change)
     {
         Task answered;
@@ -97,7 +105,7 @@ internal sealed class WatchConnection
 
     private async Task SendAllAsync()
     {
-        // Others may begin to send as soon as there is nothing left to take, so this must not ask whether somebody sends.
+        // Another sender may start as soon as the queue is empty, so failure is tracked locally and not through _isSending.
         var isLost = false;
         try
         {
@@ -113,7 +121,7 @@ internal sealed class WatchConnection
         }
         catch (Exception exception) when (Attempts.IsLost(exception, CancellationToken.None))
         {
-            // The stream is given up, and its watches go on at another.
+            // The stream is abandoned, and its watches resume on a new one.
         }
         finally
         {
@@ -128,7 +136,7 @@ internal sealed class WatchConnection
     {
         lock (_lock)
         {
-            // The next change is taken only after the previous one was answered.
+            // The next update is taken only after the previous one was acknowledged.
             var change = _changes.Take();
             _sent?.Answered.SetResult();
             _sent = change is null ? null : (change.Number, new(TaskCreationOptions.RunContinuationsAsynchronously));
@@ -137,10 +145,11 @@ internal sealed class WatchConnection
         }
     }
 
-    /// <returns>Whether the stream goes on.</returns>
+    /// <returns>Whether the stream is still usable.</returns>
     private async Task<bool> SendAsync(WatchStreamChange change)
     {
-        var reply = await Node.WaitAsync(Node.Watches.Change(change), ChangePatience, CancellationToken.None).ConfigureAwait(false);
+        var reply = await Node.WaitAsync(Node.Watches.Change(change), ChangePatience, CancellationToken.None)
+            .ConfigureAwait(false);
         var refused = reply.Status.Error == DoozerErrorCode.LimitExceeded
             ? change.Added.Select(added => new RefusedGlob(added.Glob, reply.Status.Error, reply.Status.Detail ?? ""))
             : reply.Refused;

@@ -2,8 +2,10 @@ using Orleans.Doozer.Grains;
 
 namespace Orleans.Doozer;
 
-/// <summary>The watches of a <see cref="WatchMultiplexer"/>, those with the same pattern as one, and what each has been told. The stream's lock
-/// guards it.</summary>
+/// <summary>
+/// Groups the watches of a <see cref="WatchMultiplexer"/> by pattern, and tracks their progress. The multiplexer's lock
+/// guards it.
+/// </summary>
 internal sealed class WatchInterests
 {
     private readonly Dictionary<string, Interest> _byPattern = new(StringComparer.Ordinal);
@@ -11,13 +13,16 @@ internal sealed class WatchInterests
     private readonly List<Interest> _found = [];
     private long _changes;
 
-    /// <summary>How many patterns are watched.</summary>
+    /// <summary>Gets the number of watched patterns.</summary>
     public int Count => _byPattern.Count;
 
-    /// <summary>Everything before it has been told to all whose change of the stream is made; 0 until something is known.</summary>
+    /// <summary>
+    /// Gets the revision below which all events have been delivered to every watch whose stream update is applied. It is 0 before
+    /// the first reply.
+    /// </summary>
     public Revision Told { get; private set; }
 
-    /// <summary>Adds a watch, and to the stream what that does not watch yet.</summary>
+    /// <summary>Adds a watch, and updates the stream unless the stream already covers it.</summary>
     public void Add(Subscription subscription, WatchConnection? connection)
     {
         if (!_byPattern.TryGetValue(subscription.Glob.Pattern, out var interest))
@@ -34,7 +39,7 @@ internal sealed class WatchInterests
         }
     }
 
-    /// <summary>Takes a watch away, if it is still there.</summary>
+    /// <summary>Removes a watch if it is still present.</summary>
     public void Remove(Subscription subscription, WatchConnection? connection)
     {
         var glob = subscription.Glob;
@@ -48,7 +53,7 @@ internal sealed class WatchInterests
         }
     }
 
-    /// <summary>The watches that a path matches.</summary>
+    /// <summary>Finds the watches that match a path.</summary>
     public IEnumerable<Subscription> Find(string path)
     {
         _found.Clear();
@@ -56,7 +61,7 @@ internal sealed class WatchInterests
         return _found.Count == 1 ? _found[0].Subscriptions : _found.SelectMany(interest => interest.Subscriptions);
     }
 
-    /// <summary>All is to be watched by another stream.</summary>
+    /// <summary>Adds all patterns to a new stream.</summary>
     public void AddAllTo(WatchConnection connection)
     {
         foreach (var (pattern, interest) in _byPattern)
@@ -70,27 +75,29 @@ internal sealed class WatchInterests
         }
     }
 
-    /// <summary>The stream is lost: what it told is noted with each watch.</summary>
+    /// <summary>Saves the progress of a lost stream in each watch.</summary>
     public void Disconnect()
     {
         foreach (var subscription in _byPattern.Values.SelectMany(interest => interest.Subscriptions))
         {
-            subscription.Next = subscription.Change <= _changes ? Revision.Max(subscription.Next, Told) : subscription.Next;
+            subscription.Next = subscription.Change <= _changes
+                ? Revision.Max(subscription.Next, Told)
+                : subscription.Next;
             subscription.Change = 0;
         }
 
         (_changes, Told) = (0, default);
     }
 
-    /// <summary>What a reply says to everybody: up to where all was told.</summary>
+    /// <summary>Records the progress that a reply reports for all watches.</summary>
     public void Advance(WatchStreamReply reply) => (_changes, Told) = (reply.Changes, reply.Next);
 
-    /// <summary>The watches of a pattern that were in a change are refused.</summary>
+    /// <summary>Closes the watches of a pattern that the node rejected in an update.</summary>
     public void Refuse(string pattern, long change, WatchRefusal refusal, WatchConnection connection)
     {
         if (_byPattern.TryGetValue(pattern, out var interest))
         {
-            // The node did not go back to the refused revision, so that change covers no later watch.
+            // The node did not rewind to the rejected revision, so that update covers no later watch.
             interest.From = new(long.MaxValue);
             foreach (var subscription in interest.Subscriptions.Where(subscription => subscription.Change == change).ToList())
             {
@@ -100,7 +107,7 @@ internal sealed class WatchInterests
         }
     }
 
-    /// <summary>Ends all watches.</summary>
+    /// <summary>Closes all watches.</summary>
     public void EndAll(WatchRefusal refusal)
     {
         foreach (var subscription in _byPattern.Values.SelectMany(interest => interest.Subscriptions).ToList())
@@ -130,7 +137,7 @@ internal sealed class WatchInterests
         interest.Change = subscription.Change = number;
     }
 
-    /// <summary>A pattern, the watches that have it, and the last change of the stream that it was in, with its revision.</summary>
+    /// <summary>The watches of one pattern, and the number and start revision of the last update that contained it.</summary>
     private sealed class Interest
     {
         public HashSet<Subscription> Subscriptions { get; } = [];

@@ -3,16 +3,16 @@ using Orleans.Doozer.Grains;
 namespace Orleans.Doozer;
 
 /// <summary>
-/// All watches of a client, as one stream at one node: however many are idle, one call waits for all. The node may forget the stream at
-/// any time; where each watch stands is known here, and another stream, there or elsewhere, goes on from it. It runs while there are
-/// watches.
+/// Multiplexes all watches of a client over one stream on one node, so that any number of idle watches need only one long poll.
+/// The node may drop the stream at any time. The client tracks each watch's position, so a new stream on any node can resume
+/// from it. The multiplexer runs only while there are watches.
 /// </summary>
 internal sealed class WatchMultiplexer(DoozerClientOptions options, Attempts attempts, NodePicker nodes, string? cluster)
 {
-    /// <summary>What a call takes on its way, beyond the wait itself.</summary>
+    /// <summary>The allowance for a long poll's round trip, in addition to its wait.</summary>
     public static readonly TimeSpan Margin = TimeSpan.FromSeconds(1.5);
 
-    // A watch that begins further back reads the history by itself first, so that the others need not hear it again.
+    // A watch that starts further back first catches up separately, so that the shared stream does not replay that history.
     private const int NearRevisions = 1000;
     private readonly Lock _lock = new();
     private readonly WatchInterests _interests = new();
@@ -20,10 +20,10 @@ internal sealed class WatchMultiplexer(DoozerClientOptions options, Attempts att
     private WatchConnection? _connection;
     private bool _isRunning;
 
-    /// <summary>The cluster whose revisions the watches count in; null while it is not known.</summary>
+    /// <summary>Gets the id of the cluster that the watches' revisions refer to, or null if it is not known yet.</summary>
     public string? Cluster => cluster;
 
-    /// <summary>Watches from a revision on; null when that is so far back that the history must be read first.</summary>
+    /// <summary>Adds a watch, or returns null if it starts so far back that it must read the history first.</summary>
     public Subscription? TryAttach(Glob glob, Revision from)
     {
         lock (_lock)
@@ -45,7 +45,7 @@ internal sealed class WatchMultiplexer(DoozerClientOptions options, Attempts att
         }
     }
 
-    /// <summary>Watches no longer.</summary>
+    /// <summary>Removes a watch.</summary>
     public void Detach(Subscription subscription)
     {
         lock (_lock)
@@ -61,7 +61,8 @@ internal sealed class WatchMultiplexer(DoozerClientOptions options, Attempts att
             string? failed = null;
             for (var failures = 0; IsWanted();)
             {
-                var node = await nodes.PickAsync(failed, failures, [], cluster, CancellationToken.None).ConfigureAwait(false);
+                var node = await nodes.PickAsync(failed, failures, [], cluster, CancellationToken.None)
+                    .ConfigureAwait(false);
                 failures = node is not null && await FollowAsync(node).ConfigureAwait(false) ? 0 : failures + 1;
                 failed = node?.Id;
                 if (failures > 0)
@@ -79,7 +80,7 @@ internal sealed class WatchMultiplexer(DoozerClientOptions options, Attempts att
                 _interests.EndAll(exception switch
                 {
                     DoozerException refusal => new(null, refusal.Code, refusal.Message),
-                    // Whoever watches finds out by the next question.
+                    // Each watch detects the disposal with its next request.
                     ObjectDisposedException => new(null, DoozerErrorCode.Unavailable, null),
                     _ => new(null, DoozerErrorCode.Other, $"the watch failed: {exception.Message}"),
                 });
@@ -87,7 +88,7 @@ internal sealed class WatchMultiplexer(DoozerClientOptions options, Attempts att
         }
     }
 
-    /// <summary>Whether anybody watches; if not, this ends.</summary>
+    /// <summary>Returns whether any watch remains, and marks the loop as stopped if none does.</summary>
     private bool IsWanted()
     {
         lock (_lock)
@@ -97,8 +98,8 @@ internal sealed class WatchMultiplexer(DoozerClientOptions options, Attempts att
         }
     }
 
-    /// <summary>Follows a stream at a node until it is lost or nobody watches any more.</summary>
-    /// <returns>Whether anything came of it.</returns>
+    /// <summary>Reads a stream from a node until the stream is lost or no watch remains.</summary>
+    /// <returns>Whether at least one reply arrived.</returns>
     private async Task<bool> FollowAsync(WatchNode node)
     {
         var connection = new WatchConnection(node, Refused);
@@ -109,7 +110,8 @@ internal sealed class WatchMultiplexer(DoozerClientOptions options, Attempts att
         }
 
         var isServed = false;
-        while (await connection.FollowAsync(options.WatchWait, options.WatchWait + Margin, options.PageSize).ConfigureAwait(false) is { } reply)
+        while (await connection.FollowAsync(options.WatchWait, options.WatchWait + Margin, options.PageSize)
+            .ConfigureAwait(false) is { } reply)
         {
             isServed = true;
             lock (_lock)
@@ -137,7 +139,7 @@ internal sealed class WatchMultiplexer(DoozerClientOptions options, Attempts att
         {
             foreach (var subscription in _interests.Find(change.Path))
             {
-                // Until its own change is made it might be told of a later change first.
+                // Until the node has applied the update that added a watch, the watch could receive events out of order.
                 if (subscription.Change > reply.Changes || change.Revision < subscription.Next || subscription.IsEnded)
                 {
                     continue;

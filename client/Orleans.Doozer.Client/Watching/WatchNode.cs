@@ -2,33 +2,37 @@ using Orleans.Doozer.Grains;
 
 namespace Orleans.Doozer;
 
-/// <summary>A node that serves watches. It may be frozen or cut off, and so may the gateway on the way to it: Orleans sends all calls of a grain through one.</summary>
-/// <param name="id">The node.</param>
-/// <param name="watches">Finds the way to its watches, which may have changed.</param>
-/// <param name="attempts">Gives up calls.</param>
-/// <param name="silence">How long it may be silent before it is asked for a sign of life, and then until that comes.</param>
+/// <summary>
+/// A node that serves watches. The node may be paused or partitioned, and so may the gateway through which Orleans sends all
+/// calls to the node's watch grain.
+/// </summary>
+/// <param name="id">The node's id.</param>
+/// <param name="watches">Resolves the node's current watch channel.</param>
+/// <param name="attempts">Applies timeouts to calls.</param>
+/// <param name="silence">The period of silence before the node is probed, and the probe's timeout.</param>
 internal sealed class WatchNode(string id, Func<IWatchDoor> watches, Attempts attempts, TimeSpan silence)
 {
-    // Nobody has a stream of this name, so every node answers at once.
+    // No stream has this id, so every node answers immediately.
     private static readonly WatchStreamRequest SignOfLife = new(Guid.Empty, TimeSpan.Zero, 1);
 
-    /// <summary>The node.</summary>
+    /// <summary>Gets the node's id.</summary>
     public string Id => id;
 
-    /// <summary>Its watches.</summary>
+    /// <summary>Gets the node's watch channel.</summary>
     public IWatchDoor Watches => watches();
 
-    /// <summary>The answer to a call that was made to it.</summary>
-    /// <exception cref="TimeoutException">The node gives no sign of life, or the answer did not come in time.</exception>
+    /// <summary>Waits for a call to this node, and probes the node while the call is silent.</summary>
+    /// <exception cref="TimeoutException">A probe failed, or the reply did not arrive in time.</exception>
     public Task<T> WaitAsync<T>(Task<T> call, TimeSpan patience, CancellationToken cancellationToken) =>
         attempts.WaitAsync(call, IsAliveAsync, silence, patience, cancellationToken);
 
-    /// <summary>Whether it answers.</summary>
+    /// <summary>Checks whether the node answers.</summary>
     public async Task<bool> IsAliveAsync(CancellationToken cancellationToken)
     {
         try
         {
-            _ = await attempts.WaitAsync(Watches.Follow(SignOfLife, CancellationToken.None), silence, cancellationToken).ConfigureAwait(false);
+            var probe = Watches.Follow(SignOfLife, CancellationToken.None);
+            _ = await attempts.WaitAsync(probe, silence, cancellationToken).ConfigureAwait(false);
             return true;
         }
         catch (Exception exception) when (Attempts.IsLost(exception, cancellationToken))

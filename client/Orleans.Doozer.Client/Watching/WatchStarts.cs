@@ -3,21 +3,24 @@ using Orleans.Doozer.Grains;
 namespace Orleans.Doozer;
 
 /// <summary>
-/// Finds the revision after which a watch begins that is to tell what happens from now on. There is one question at a time: watches that are
-/// called while it is under way share the next one, since its answer may be older than they are.
+/// Resolves the start revision of watches that begin "now". One request runs at a time. Watches that are created while it is in
+/// flight share the next request, because the current one may return a revision from before their creation.
 /// </summary>
-/// <param name="connected">Completes when questions can be asked.</param>
-/// <param name="ask">Asks for the store's revision, and whose it is.</param>
+/// <param name="connected">Completes when requests can be sent.</param>
+/// <param name="ask">Requests the store's revision and cluster id.</param>
 internal sealed class WatchStarts(Task connected, Func<Task<ReadStatus>> ask)
 {
     private readonly Lock _lock = new();
     private Task _latest = connected;
     private Task<ReadStatus>? _next;
 
-    /// <summary>Completes when all watches that were called so far have begun, or failed to. What is done after that, they tell.</summary>
+    /// <summary>
+    /// Gets a task that completes when all watches created so far have started or failed. They observe every write made after
+    /// that.
+    /// </summary>
     public Task Latest => Volatile.Read(ref _latest);
 
-    /// <summary>Begins a watch.</summary>
+    /// <summary>Resolves the start revision of a new watch.</summary>
     public Task<ReadStatus> AskAsync()
     {
         lock (_lock)
@@ -30,7 +33,7 @@ internal sealed class WatchStarts(Task connected, Func<Task<ReadStatus>> ask)
             var question = _next = AskAfterAsync(_latest);
             Volatile.Write(ref _latest, question);
 
-            // Whoever called the watch may never look at it.
+            // The caller may never enumerate the watch.
             Attempts.Abandon(question);
             return question;
         }

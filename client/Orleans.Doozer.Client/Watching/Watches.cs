@@ -4,9 +4,9 @@ using Orleans.Doozer.Grains;
 namespace Orleans.Doozer;
 
 /// <summary>
-/// Watches: each is one of the client's <see cref="WatchMultiplexer"/>, and reads the history by long polls where that does not help, because it
-/// begins far back, was too slow or was refused. The revision is the cursor, so whatever happens to a node, a gateway or an answer,
-/// asking again from the same revision, there or elsewhere, loses and doubles nothing.
+/// Implements watches. A watch normally uses the client's <see cref="WatchMultiplexer"/>, and falls back to long polls of the
+/// history if it starts far back, reads too slowly or is rejected. The revision is the cursor, so after any failure a watch
+/// resumes from the same revision on any node without losing or duplicating events.
 /// </summary>
 internal sealed class Watches(DoozerClientOptions options, Attempts attempts, NodePicker nodes)
 {
@@ -15,7 +15,7 @@ internal sealed class Watches(DoozerClientOptions options, Attempts attempts, No
     /// <summary>Gets whether watches share a stream. Otherwise, each uses long polls, which older nodes serve too.</summary>
     public bool UsesStream { get; init; } = true;
 
-    /// <summary>The changes from a revision of a cluster on, until cancelled.</summary>
+    /// <summary>Streams a cluster's changes from a revision until it is canceled.</summary>
     public async IAsyncEnumerable<DoozerEvent> ReadAsync(
         Glob glob, Revision from, string? cluster, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
@@ -49,20 +49,23 @@ internal sealed class Watches(DoozerClientOptions options, Attempts attempts, No
                 }
             }
 
-            await foreach (var reply in PollAsync(glob, next, isCompacted, refused, cluster, cancellationToken).ConfigureAwait(false))
+            var replies = PollAsync(glob, next, isCompacted, refused, cluster, cancellationToken);
+            await foreach (var reply in replies.ConfigureAwait(false))
             {
                 foreach (var change in reply.Events)
                 {
                     yield return change;
                 }
 
-                // A node that is behind answers with the question's own revision at least.
+                // The cursor must not move backward, even if the node is lagging.
                 next = Revision.Max(next, reply.Next);
             }
         }
     }
 
-    /// <summary>The stream for the watches of a cluster. Those of another one go on in theirs, until they find out that it is gone.</summary>
+    /// <summary>
+    /// Returns the multiplexer for a cluster. Watches of a previous cluster keep theirs until they detect that it was replaced.
+    /// </summary>
     private WatchMultiplexer StreamOf(string? cluster)
     {
         var stream = Volatile.Read(ref _stream);
@@ -76,7 +79,9 @@ internal sealed class Watches(DoozerClientOptions options, Attempts attempts, No
         return stream;
     }
 
-    /// <summary>Reads the history from a revision on to its end; waits there once when a node has refused.</summary>
+    /// <summary>
+    /// Reads the history from a revision to its end. After a rejection or without a stream, the first poll waits.
+    /// </summary>
     private async IAsyncEnumerable<WatchReply> PollAsync(
         Glob glob, Revision from, bool isCompacted, HashSet<string> refused, string? cluster,
         [EnumeratorCancellation] CancellationToken cancellationToken)
@@ -90,7 +95,9 @@ internal sealed class Watches(DoozerClientOptions options, Attempts attempts, No
             node ??= await nodes.PickAsync(failed, failures, refused, cluster, cancellationToken).ConfigureAwait(false);
             var reply = node is null ? null : await AskAsync(node, request, cancellationToken).ConfigureAwait(false);
             isCompacted |= reply?.Status.Error == DoozerErrorCode.TooLate;
-            if (isCompacted && reply is { Status.Error: DoozerErrorCode.None, Events: [] } && reply.Status.Revision < request.From)
+            if (isCompacted
+                && reply is { Status.Error: DoozerErrorCode.None, Events: [] }
+                && reply.Status.Revision < request.From)
             {
                 // This node lacks a revision that another has already discarded. It may be partitioned, so it counts as failed.
                 reply = null;
@@ -105,12 +112,13 @@ internal sealed class Watches(DoozerClientOptions options, Attempts attempts, No
                     yield break;
                 }
 
-                (failures, request) = (0, request with { From = Revision.Max(request.From, reply.Next), MaxWait = TimeSpan.Zero });
+                failures = 0;
+                request = request with { From = Revision.Max(request.From, reply.Next), MaxWait = TimeSpan.Zero };
                 continue;
             }
 
-            // A node may keep less history than the others, because it copied its state lately, or have too many watches: the
-            // refusal counts when all nodes have refused.
+            // One node may have too many watches, or less history because it recently copied its state. A rejection is therefore
+            // final only when all nodes have rejected the watch.
             RequireWorthTrying(reply?.Status.Error, reply?.Status.Detail, node?.Id, refused);
             (failed, node) = (node?.Id, null);
             await attempts.PauseAsync(failures++, cancellationToken).ConfigureAwait(false);
@@ -130,7 +138,8 @@ internal sealed class Watches(DoozerClientOptions options, Attempts attempts, No
         }
     }
 
-    private static async Task<WatchReply?> AskAsync(WatchNode node, WatchRequest request, CancellationToken cancellationToken)
+    private static async Task<WatchReply?> AskAsync(
+        WatchNode node, WatchRequest request, CancellationToken cancellationToken)
     {
         try
         {
