@@ -1,7 +1,7 @@
 using Microsoft.Extensions.Logging.Abstractions;
 using Orleans.Doozer;
 
-#pragma warning disable IDE0130 // A hosting verb lives where .NET users look for it.
+#pragma warning disable IDE0130 // By convention, extension methods are in the namespace of the type they extend.
 
 namespace Microsoft.Extensions.Configuration;
 
@@ -22,7 +22,12 @@ public static class DoozerConfigurationExtensions
         this IConfigurationBuilder builder, string uri, string directory, Action<DoozerConfigurationSource>? configure = null)
     {
         ClusterAddress.Require(uri);
-        return builder.Add(new DoozerConfigurationSource(uri, directory, () => DoozerClient.Connect(uri, loggers: NullLoggerFactory.Instance)) { OwnsClient = true }, configure);
+        var source = new DoozerConfigurationSource(
+            uri, directory, () => DoozerClient.Connect(uri, loggers: NullLoggerFactory.Instance))
+        {
+            OwnsClient = true,
+        };
+        return builder.Add(source, configure);
     }
 
     /// <summary>

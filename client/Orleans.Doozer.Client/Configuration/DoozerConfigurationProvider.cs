@@ -3,13 +3,14 @@ using Microsoft.Extensions.Logging;
 
 namespace Orleans.Doozer;
 
-/// <summary>Keeps an application's settings equal to the files of a directory.</summary>
-internal sealed class DoozerConfigurationProvider(DoozerConfigurationSource source, Func<IDoozer> connect) : ConfigurationProvider, IDisposable
+/// <summary>Keeps an application's settings in sync with the files of a directory.</summary>
+internal sealed class DoozerConfigurationProvider(DoozerConfigurationSource source, Func<IDoozer> connect)
+    : ConfigurationProvider, IDisposable
 {
     private static readonly TimeSpan Pause = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan StartPatience = TimeSpan.FromMilliseconds(500);
 
-    // No wait of a thread can be longer.
+    // This is the longest timeout that a blocking wait accepts.
     private static readonly TimeSpan Longest = TimeSpan.FromMilliseconds(int.MaxValue);
     private readonly CancellationTokenSource _stop = new();
     private readonly Lock _lock = new();
@@ -24,7 +25,7 @@ internal sealed class DoozerConfigurationProvider(DoozerConfigurationSource sour
     {
         if (_isFollowing)
         {
-            // Somebody reloads the whole configuration: this part is always up to date.
+            // The application is reloading its whole configuration. The watch already keeps this provider up to date.
             return;
         }
 
@@ -37,7 +38,7 @@ internal sealed class DoozerConfigurationProvider(DoozerConfigurationSource sour
         _isFollowing = true;
         _ = Task.Run(() => FollowAsync(doozer));
 
-        // .NET loads configuration synchronously, by a thread that has nothing else to do.
+        // .NET loads configuration synchronously, so the calling thread has to block.
         var copy = _copy?.Read();
         var timeout = source.TimeoutWith(copy is not null);
         var isEarly = IsBeforeItsHost(doozer);
@@ -45,7 +46,8 @@ internal sealed class DoozerConfigurationProvider(DoozerConfigurationSource sour
         {
             Dispose();
             throw new InvalidOperationException(
-                $"The settings below {source.Directory} cannot be read yet: they come through this application's own silo or Orleans client, and its host is not started. "
+                $"The settings below {source.Directory} cannot be read yet: they come through this application's own silo or "
+                + "Orleans client, and its host is not started. "
                 + "Add them after 'await app.StartAsync()', or set Optional or LastCopy to load them once the host has started.");
         }
 
@@ -53,7 +55,7 @@ internal sealed class DoozerConfigurationProvider(DoozerConfigurationSource sour
 
         lock (_lock)
         {
-            // Whatever goes wrong from now on is reported, as nobody waits for it.
+            // Completing the task makes later failures go to the report callback, because no caller waits for them.
             if (!_first.TrySetResult())
             {
                 if (_first.Task.IsFaulted)
@@ -76,22 +78,31 @@ internal sealed class DoozerConfigurationProvider(DoozerConfigurationSource sour
 
         if (source.Optional)
         {
-            SayUnless(isEarly, $"The cluster at {source.Cluster} does not answer{ReasonOf(doozer)}. There are no settings from {source.Directory} until it does.");
+            SayUnless(
+                isEarly,
+                $"The cluster at {source.Cluster} does not answer{ReasonOf(doozer)}. "
+                + $"There are no settings from {source.Directory} until it does.");
             return;
         }
 
-        // Before the client is disposed of: then that would be the reason.
+        // The reason must be read first, because disposing the client would replace it.
         var reason = ReasonOf(doozer);
         Dispose();
+        var remedy = source.LastCopy is { } path
+            ? $"There is no last copy in {path} to start from. Start the cluster"
+            : "Start it, or set LastCopy to start from the last settings";
         throw new DoozerUnavailableException(
-            $"The settings below {source.Directory} cannot be read: the cluster at {source.Cluster} did not answer within {timeout.TotalSeconds:0.#} s{reason}. "
-            + (source.LastCopy is { } path ? $"There is no last copy in {path} to start from. Start the cluster" : "Start it, or set LastCopy to start from the last settings")
-            + ", or set Optional to start without them.");
+            $"The settings below {source.Directory} cannot be read: the cluster at {source.Cluster} did not answer within "
+            + $"{timeout.TotalSeconds:0.#} s{reason}. {remedy}, or set Optional to start without them.");
     }
 
-    /// <summary>The start would wait for the settings, and they for the start. Another thread may be about to begin it.</summary>
+    /// <summary>
+    /// Returns whether the client's host has not started, in which case startup and the settings would wait for each other. The
+    /// method waits briefly, because another thread may be about to start the host.
+    /// </summary>
     private static bool IsBeforeItsHost(IDoozer doozer) =>
-        doozer is DoozerClient { Connection: var connection } && !SpinWait.SpinUntil(() => !connection.IsUnstarted(), StartPatience);
+        doozer is DoozerClient { Connection: var connection }
+        && !SpinWait.SpinUntil(() => !connection.IsUnstarted(), StartPatience);
 
     private void SayUnless(bool isExpected, string message)
     {
@@ -101,10 +112,11 @@ internal sealed class DoozerConfigurationProvider(DoozerConfigurationSource sour
         }
     }
 
-    /// <summary>Waits for the first settings, and says so when that takes longer than it does where all is well.</summary>
+    /// <summary>Waits for the initial settings, and reports a wait that is longer than a healthy cluster needs.</summary>
     private void AwaitFirst(IDoozer doozer, TimeSpan timeout)
     {
-        // Both begin anew when the client comes nearer to the cluster, and do not pass while this process stands still: a busy machine is no outage.
+        // Both deadlines restart when the client makes progress in connecting, and exclude time in which this process is
+        // paused, so that a busy machine is not mistaken for an outage.
         var connection = (doozer as DoozerClient)?.Connection ?? new();
         var end = new TimeLimit(TimeProvider.System, timeout < TimeSpan.Zero ? Longest : timeout, connection);
         var notice = new TimeLimit(TimeProvider.System, source.Notice, connection);
@@ -128,7 +140,7 @@ internal sealed class DoozerConfigurationProvider(DoozerConfigurationSource sour
         }
     }
 
-    /// <summary>The log of the application; null when it ends.</summary>
+    /// <summary>Sets the application's logger, or clears it when the host stops.</summary>
     internal void LogTo(ILogger? logger) => source.Logger = logger;
 
     private static string ReasonOf(IDoozer doozer) => doozer is DoozerClient client ? $": {client.Trouble}" : "";
@@ -153,7 +165,7 @@ internal sealed class DoozerConfigurationProvider(DoozerConfigurationSource sour
                 }
                 catch (Exception exception) when (!_stop.IsCancellationRequested)
                 {
-                    // Before the first settings it is the start that fails.
+                    // Until the initial settings are loaded, an error fails the startup.
                     if (!_first.TrySetException(exception))
                     {
                         source.Say($"The settings below {source.Directory} may be stale; retrying: {exception.Message}");
@@ -165,7 +177,7 @@ internal sealed class DoozerConfigurationProvider(DoozerConfigurationSource sour
         }
         catch (OperationCanceledException) when (_stop.IsCancellationRequested)
         {
-            // The application ends.
+            // The application is shutting down.
         }
         finally
         {
@@ -178,7 +190,8 @@ internal sealed class DoozerConfigurationProvider(DoozerConfigurationSource sour
 
     private async Task TakeAllAsync(IDoozer doozer)
     {
-        await foreach (var state in doozer.FollowAsync(DoozerPath.Combine(source.Directory, "**"), _stop.Token).ConfigureAwait(false))
+        var glob = DoozerPath.Combine(source.Directory, "**");
+        await foreach (var state in doozer.FollowAsync(glob, _stop.Token).ConfigureAwait(false))
         {
             var settings = SettingFiles.Read(source.Directory, state.Files.Values, TellOnce);
             if (settings.Count == 0 && !_first.Task.IsCompleted)
@@ -206,8 +219,10 @@ internal sealed class DoozerConfigurationProvider(DoozerConfigurationSource sour
         }
     }
 
-    /// <summary>Options that are bound anew may throw at a setting that somebody mistyped. The next change, perhaps its correction, is told all the
-    /// same.</summary>
+    /// <summary>
+    /// Notifies the change listeners. Rebinding options can throw for a mistyped setting, which must not prevent the next change,
+    /// possibly its correction, from being delivered.
+    /// </summary>
     private void Tell()
     {
         try

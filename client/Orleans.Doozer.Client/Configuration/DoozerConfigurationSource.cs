@@ -16,10 +16,10 @@ public sealed class DoozerConfigurationSource : IConfigurationSource
     internal DoozerConfigurationSource(string cluster, string directory, Func<IDoozer> connect) =>
         (Cluster, Directory, _connect) = (cluster, directory, connect);
 
-    /// <summary>Whether the connection is for this alone, and ends with it.</summary>
+    /// <summary>Gets whether the client was created for this source and is disposed with its provider.</summary>
     internal bool OwnsClient { get; init; }
 
-    /// <summary>The cluster, as messages call it.</summary>
+    /// <summary>Gets the cluster's name for use in messages.</summary>
     internal string Cluster { get; }
 
     /// <summary>Gets the directory that contains the settings.</summary>
@@ -47,13 +47,16 @@ public sealed class DoozerConfigurationSource : IConfigurationSource
     /// </summary>
     public Action<string> Report { get; set; } = ToErrorStream;
 
-    /// <summary>So long a cluster that is well may take for the settings, once it can be reached. By then each address has been tried, and its reason is known.</summary>
+    /// <summary>
+    /// Gets how long startup waits before it reports a delay. A healthy, reachable cluster returns the settings within this time,
+    /// and by then the client has tried each address and knows why it failed.
+    /// </summary>
     internal TimeSpan Notice { get; init; } = TimeSpan.FromSeconds(5);
 
-    /// <summary>The assembly that the process was started with.</summary>
+    /// <summary>Gets the name of the process's entry assembly.</summary>
     internal string? Program { get; init; } = DocumentBuild.Program;
 
-    /// <summary>The log of the application, while there is one.</summary>
+    /// <summary>Gets or sets the application's logger, which is null while the host is not running.</summary>
     internal ILogger? Logger { get; set; }
 
     /// <summary>
@@ -61,7 +64,7 @@ public sealed class DoozerConfigurationSource : IConfigurationSource
     /// </summary>
     public bool Optional { get; set; }
 
-    /// <summary>Says something, where the application wants to have it.</summary>
+    /// <summary>Sends a warning to a custom callback, or else to the application's log or standard error.</summary>
     internal void Say(string message)
     {
         if (Logger is { } logger && Report == ToErrorStream)
@@ -74,7 +77,7 @@ public sealed class DoozerConfigurationSource : IConfigurationSource
         }
     }
 
-    /// <summary>How long the start waits when there are settings to start from, or none.</summary>
+    /// <summary>Returns the startup timeout, whose default depends on whether a local copy exists.</summary>
     internal TimeSpan TimeoutWith(bool hasCopy) => _timeout ?? (hasCopy ? WithCopy : WithoutCopy);
 
     /// <inheritdoc/>

@@ -3,7 +3,7 @@ using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Options;
 using Orleans.Doozer;
 
-#pragma warning disable IDE0130 // A hosting verb lives where .NET users look for it.
+#pragma warning disable IDE0130 // By convention, extension methods are in the namespace of the type they extend.
 
 namespace Microsoft.Extensions.DependencyInjection;
 

@@ -2,13 +2,13 @@ using System.Globalization;
 
 namespace Orleans.Doozer;
 
-/// <summary>What the files of a directory say as settings of .NET.</summary>
+/// <summary>Converts the files of a directory to .NET configuration settings.</summary>
 internal static class SettingFiles
 {
-    /// <summary>Reads all files. Where several are one setting, the last counts.</summary>
-    /// <param name="directory">The directory.</param>
-    /// <param name="files">The files below it, in order.</param>
-    /// <param name="report">Is told of files that are not the settings that somebody may take them for.</param>
+    /// <summary>
+    /// Reads the files in order. If several map to the same key, the last one wins. <paramref name="report"/> receives a warning
+    /// for each file that probably does not produce the setting that its author intended.
+    /// </summary>
     public static Dictionary<string, string?> Read(string directory, IEnumerable<DoozerEntry> files, Action<string> report)
     {
         var settings = new Dictionary<string, string?>(StringComparer.OrdinalIgnoreCase);
@@ -18,15 +18,16 @@ internal static class SettingFiles
             var key = SettingFormat.KeyOf(directory, file.Path);
             if (paths.TryGetValue(key, out var other))
             {
+                var differsInCaseOnly = other.Equals(file.Path, StringComparison.OrdinalIgnoreCase);
                 report($"The files {other} and {file.Path} are the same setting to .NET, "
-                    + $"'{key}'{(other.Equals(file.Path, StringComparison.OrdinalIgnoreCase) ? ", because keys are case-insensitive" : "")}. "
+                    + $"'{key}'{(differsInCaseOnly ? ", because keys are case-insensitive" : "")}. "
                     + "The second one is used; delete one of them.");
             }
 
             var text = SettingFormat.TextOf(file.Value);
             if (IsObject(file.Path, text))
             {
-                // To read what is in it would change applications that take the text as it is.
+                // Expanding the JSON into settings would break applications that use the text as it is.
                 report($"The file {file.Path} is one setting, '{key}', and the JSON in it is not read as settings. Use 'doozer "
                     + "import', or one file for each setting: "
                     + $"{DoozerPath.Combine(directory, "Prices/Discount")} is Prices:Discount.");
@@ -37,7 +38,8 @@ internal static class SettingFiles
                     + $"element in its own file: {file.Path}/0, {file.Path}/1.");
             }
 
-            if (file.Path[directory.Length..] is var name && name.Contains("__", StringComparison.Ordinal))
+            var name = file.Path[directory.Length..];
+            if (name.Contains("__", StringComparison.Ordinal))
             {
                 // To read "__" as a separator would rename a setting for applications that use it as it is.
                 report($"The file {file.Path} is the setting '{key}': '__' separates sections only in environment variables. "
@@ -50,11 +52,24 @@ internal static class SettingFiles
         return settings;
     }
 
-    /// <summary>Whether it looks like a JSON object. Templates such as {Timestamp} and GUIDs in braces do not.</summary>
+    /// <summary>Returns whether the text looks like a JSON object. Templates ({Timestamp}) and GUIDs in braces do not.</summary>
     private static bool IsObject(string path, string text) => text.AsSpan().Trim() is ['{', .. var rest]
         && (path.EndsWith(".json", StringComparison.OrdinalIgnoreCase) || rest.TrimStart() is ['"' or '/', .., '}']);
 
-    /// <summary>Whether it is a list of texts, or of several numbers, in JSON. Patterns such as [0-9] and addresses such as [::1] are none.</summary>
-    private static bool IsList(string text) => text is ['[', .. var inner, ']'] && inner.Trim() is var entries
-        && (entries is ['"', .., '"'] || (entries.Contains(',', StringComparison.Ordinal) && entries.Split(',').All(entry => double.TryParse(entry, CultureInfo.InvariantCulture, out _))));
+    /// <summary>
+    /// Returns whether the text looks like a JSON array of strings or of several numbers. Patterns such as [0-9] and addresses
+    /// such as [::1] do not.
+    /// </summary>
+    private static bool IsList(string text)
+    {
+        if (text is not ['[', .. var inner, ']'])
+        {
+            return false;
+        }
+
+        var entries = inner.Trim();
+        return entries is ['"', .., '"']
+            || (entries.Contains(',', StringComparison.Ordinal)
+                && entries.Split(',').All(entry => double.TryParse(entry, CultureInfo.InvariantCulture, out _)));
+    }
 }

@@ -3,12 +3,10 @@ using System.Text.Json.Serialization;
 
 namespace Orleans.Doozer;
 
-/// <summary>The last settings, in a file of this machine.</summary>
-/// <param name="path">The file.</param>
-/// <param name="report">Is told what is wrong with it.</param>
+/// <summary>Caches the latest settings in a local file. Read and write errors go to <paramref name="report"/>.</summary>
 internal sealed class SettingsCopy(string path, Action<string> report)
 {
-    /// <summary>The last settings; null when there are none that can be read.</summary>
+    /// <summary>Returns the cached settings, or null if the file is missing or unreadable.</summary>
     public Dictionary<string, string?>? Read()
     {
         if (!File.Exists(path))
@@ -19,8 +17,9 @@ internal sealed class SettingsCopy(string path, Action<string> report)
         try
         {
             var settings = new Dictionary<string, string?>(StringComparer.OrdinalIgnoreCase);
-            foreach (var (key, value) in JsonSerializer.Deserialize(File.ReadAllBytes(path), SettingsJson.Default.DictionaryStringString)
-                ?? throw new JsonException("it is null"))
+            var stored = JsonSerializer.Deserialize(File.ReadAllBytes(path), SettingsJson.Default.DictionaryStringString)
+                ?? throw new JsonException("it is null");
+            foreach (var (key, value) in stored)
             {
                 settings[key] = value;
             }
@@ -39,9 +38,9 @@ internal sealed class SettingsCopy(string path, Action<string> report)
         return null;
     }
 
-    /// <summary>Replaces the copy as a whole: whoever reads it, also after a power cut, has the old one or the new one.</summary>
-    public Task SaveAsync(Dictionary<string, string?> settings) =>
-        Task.Factory.StartNew(() => Save(settings), CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+    /// <summary>Replaces the file atomically: a reader sees the old or the new settings, even after a power failure.</summary>
+    public Task SaveAsync(Dictionary<string, string?> settings) => Task.Factory.StartNew(
+        () => Save(settings), CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
 
     private void Save(Dictionary<string, string?> settings)
     {

@@ -4,10 +4,10 @@ using Microsoft.Extensions.Options;
 
 namespace Orleans.Doozer;
 
-/// <summary>What an application is called, and where it serves; null for what its server listens on.</summary>
+/// <summary>A service name and its address. A null address stands for the server's listen addresses.</summary>
 internal sealed record Announcement(string Service, Uri? Address);
 
-/// <summary>Keeps this process's address in the store while it serves: from when its server listens until that stops.</summary>
+/// <summary>Keeps this process's addresses registered in the store while its server is listening.</summary>
 internal sealed partial class EndpointAnnouncer(
     Announcement announcement,
     IDoozer doozer,
@@ -20,8 +20,9 @@ internal sealed partial class EndpointAnnouncer(
     private static readonly TimeSpan Pause = TimeSpan.FromSeconds(5);
     private readonly string _service = announcement.Service;
 
-    // The same files after the lease was lost: others must not find this process twice.
-    private readonly string _path = DoozerPath.Combine(ServiceFiles.DirectoryOf(announcement.Service), Guid.NewGuid().ToString("N"));
+    // The path is reused after a lost lease, so that clients do not discover this process twice.
+    private readonly string _path =
+        DoozerPath.Combine(ServiceFiles.DirectoryOf(announcement.Service), Guid.NewGuid().ToString("N"));
 
     public override Task StartAsync(CancellationToken cancellationToken) =>
         announcement.Address is null && ServiceAddress.ServerOf(services) is null
@@ -34,27 +35,31 @@ internal sealed partial class EndpointAnnouncer(
 
     public Task StartedAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
-    /// <summary>The host waits for this before it stops its server.</summary>
+    /// <summary>Withdraws the addresses. The host awaits this method before it stops its server.</summary>
     public Task StoppingAsync(CancellationToken cancellationToken) => StopAsync(cancellationToken);
 
     public Task StoppedAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
-        using var ending = CancellationTokenSource.CreateLinkedTokenSource(stoppingToken, application?.ApplicationStopping ?? default);
+        using var ending = CancellationTokenSource.CreateLinkedTokenSource(
+            stoppingToken, application?.ApplicationStopping ?? default);
         if (!await ApplicationStart.WaitAsync(application, ending.Token).ConfigureAwait(false))
         {
             return;
         }
 
-        var addresses = announcement.Address is { } given ? [given] : ServiceAddress.ListenedBy(ServiceAddress.ServerOf(services)!);
+        var addresses = announcement.Address is { } given
+            ? [given]
+            : ServiceAddress.ListenedBy(ServiceAddress.ServerOf(services)!);
         if (addresses.Count == 0)
         {
             LogWaiting(_service, "its server has no address that clients can call");
             return;
         }
 
-        if (!Uri.TryCreate($"http://{_service}/", UriKind.Absolute, out var called) || !called.Host.Equals(_service, StringComparison.OrdinalIgnoreCase))
+        if (!Uri.TryCreate($"http://{_service}/", UriKind.Absolute, out var uri)
+            || !uri.Host.Equals(_service, StringComparison.OrdinalIgnoreCase))
         {
             LogWaiting(_service, "the name is not a valid host name; use letters, digits, '-' and '.'");
         }
@@ -66,9 +71,10 @@ internal sealed partial class EndpointAnnouncer(
             {
                 await AnnounceAsync(addresses, ending.Token).ConfigureAwait(false);
             }
-            catch (Exception exception) when (exception is DoozerUnavailableException or DoozerOutcomeUnknownException or DoozerTooLateException)
+            catch (Exception exception)
+                when (exception is DoozerUnavailableException or DoozerOutcomeUnknownException or DoozerTooLateException)
             {
-                // The client says whom it waits for. Where another store is, it is announced anew.
+                // The client logs the outage. If the store was replaced, the next iteration announces the addresses there.
             }
             catch (DoozerException exception)
             {
@@ -86,7 +92,9 @@ internal sealed partial class EndpointAnnouncer(
         }
     }
 
-    /// <summary>Announces them until this process stops serving, loses its lease, or somebody changes what it has announced.</summary>
+    /// <summary>
+    /// Registers the addresses until this process stops serving, its lease is lost, or another client changes the files.
+    /// </summary>
     private async Task AnnounceAsync(IReadOnlyList<Uri> addresses, CancellationToken stopping)
     {
         var lease = await doozer.TakeLeaseAsync(options.Value.LeaseTime, stopping).ConfigureAwait(false);
@@ -106,7 +114,7 @@ internal sealed partial class EndpointAnnouncer(
         }
         catch (OperationCanceledException) when (end.IsCancellationRequested)
         {
-            // It stops, or begins anew with another lease.
+            // Either the process is stopping, or the lease was lost and the caller retries with a new one.
         }
     }
 

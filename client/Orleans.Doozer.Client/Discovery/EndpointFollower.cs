@@ -3,12 +3,12 @@ using Microsoft.Extensions.Hosting;
 
 namespace Orleans.Doozer;
 
-/// <summary>Learns the addresses of all services from the start on: the first call of one may come while the cluster is away.</summary>
+/// <summary>Loads all service addresses at startup, because the first call to a service may happen during an outage.</summary>
 internal sealed class EndpointFollower(IServiceProvider services) : IHostedService
 {
     public Task StartAsync(CancellationToken cancellationToken)
     {
-        // Defaults that several applications share may add discovery to one that has no client, and calls nobody.
+        // Shared service defaults may add discovery to an application that has no client and calls no service.
         if (services.GetService<IDoozer>() is not null)
         {
             _ = services.GetRequiredService<KnownEndpoints>().KnownAsync();

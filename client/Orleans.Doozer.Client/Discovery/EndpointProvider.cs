@@ -3,18 +3,19 @@ using Microsoft.Extensions.ServiceDiscovery;
 
 namespace Orleans.Doozer;
 
-/// <summary>The endpoints of one service, as the application knows them now.</summary>
+/// <summary>Provides the currently known endpoints of one service.</summary>
 /// <param name="known">The addresses of all services.</param>
-/// <param name="service">The service.</param>
-/// <param name="endpoint">One of its endpoints, as in <c>http://_admin.shop</c>; null for none in particular.</param>
-/// <param name="schemes">The schemes that the caller can use, the best first; none if that is not known.</param>
-internal sealed class EndpointProvider(KnownEndpoints known, string service, string? endpoint, IReadOnlyList<string> schemes) : IServiceEndpointProvider
+/// <param name="service">The service's name.</param>
+/// <param name="endpoint">The endpoint's name, as in <c>http://_admin.shop</c>, or null for the default endpoint.</param>
+/// <param name="schemes">The schemes that the caller accepts, in order of preference; empty if unspecified.</param>
+internal sealed class EndpointProvider(KnownEndpoints known, string service, string? endpoint, IReadOnlyList<string> schemes)
+    : IServiceEndpointProvider
 {
     public async ValueTask PopulateAsync(IServiceEndpointBuilder endpoints, CancellationToken cancellationToken)
     {
         if (endpoints.Endpoints.Count > 0)
         {
-            // Another source comes first, for example the application's own settings.
+            // An earlier provider, such as the application's configuration, takes precedence.
             return;
         }
 
@@ -23,7 +24,7 @@ internal sealed class EndpointProvider(KnownEndpoints known, string service, str
         var addresses = all[string.IsNullOrEmpty(endpoint) ? service : $"_{endpoint}.{service}"].ToList();
         if (addresses.Count == 0 && !string.IsNullOrEmpty(endpoint))
         {
-            // An endpoint that has no name of its own is called by its scheme.
+            // An unnamed endpoint is addressed by its scheme.
             addresses = [.. all[service].Where(address => address.Scheme == endpoint)];
         }
 
@@ -41,15 +42,18 @@ internal sealed class EndpointProvider(KnownEndpoints known, string service, str
 
     public ValueTask DisposeAsync() => ValueTask.CompletedTask;
 
-    /// <summary>Only a whole URI brings a path along, and tells a caller of several schemes which one it is.</summary>
+    /// <summary>Creates an endpoint, as a full URI if it must carry a path or identify one of several schemes.</summary>
     private ServiceEndpoint EndpointOf(Uri address)
     {
-        if ((address.AbsolutePath.Length > 1 || schemes.Count > 1) && ServiceEndpoint.TryParse(address.AbsoluteUri, out var whole))
+        if ((address.AbsolutePath.Length > 1 || schemes.Count > 1)
+            && ServiceEndpoint.TryParse(address.AbsoluteUri, out var whole))
         {
             return whole;
         }
 
         var port = Math.Max(address.Port, 0);
-        return ServiceEndpoint.Create(IPAddress.TryParse(address.DnsSafeHost, out var ip) ? new IPEndPoint(ip, port) : new DnsEndPoint(address.DnsSafeHost, port));
+        return ServiceEndpoint.Create(IPAddress.TryParse(address.DnsSafeHost, out var ip)
+            ? new IPEndPoint(ip, port)
+            : new DnsEndPoint(address.DnsSafeHost, port));
     }
 }

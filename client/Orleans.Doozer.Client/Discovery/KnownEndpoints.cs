@@ -9,8 +9,8 @@ using Microsoft.Extensions.ServiceDiscovery;
 namespace Orleans.Doozer;
 
 /// <summary>
-/// The addresses of all services, always at hand. Every HTTP call of an application asks here, also one to a host that is no service of this cluster. So
-/// none may wait for the cluster: while that is away, the last addresses count.
+/// Caches the addresses of all services. Every HTTP call of the application consults this cache, including calls to hosts that
+/// are not registered services, so lookups must not depend on the cluster. During an outage, the last known addresses are used.
 /// </summary>
 internal sealed partial class KnownEndpoints(
     IDoozer doozer,
@@ -20,7 +20,7 @@ internal sealed partial class KnownEndpoints(
     Func<string, CancellationToken, Task<string?>>? describeHost = null)
     : IServiceEndpointProviderFactory, IDisposable
 {
-    // An application that starts together with its cluster finds its services at the first attempt.
+    // This wait lets an application that starts together with its cluster find its services on the first attempt.
     private static readonly TimeSpan FirstPatience = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan Pause = TimeSpan.FromSeconds(5);
     private readonly CancellationTokenSource _stop = new();
@@ -31,7 +31,7 @@ internal sealed partial class KnownEndpoints(
     private Task? _first;
     private bool _isKnown;
 
-    /// <summary>Whether the cluster has ever said where the services are.</summary>
+    /// <summary>Gets whether the addresses have been loaded from the cluster at least once.</summary>
     public bool IsKnown => Volatile.Read(ref _isKnown);
 
     public bool TryCreateProvider(ServiceEndpointQuery query, [NotNullWhen(true)] out IServiceEndpointProvider? provider)
@@ -39,11 +39,13 @@ internal sealed partial class KnownEndpoints(
         IReadOnlyList<string> schemes = options?.Value is { AllowAllSchemes: false, AllowedSchemes: var allowed }
             ? [.. query.IncludedSchemes.Intersect(allowed, StringComparer.OrdinalIgnoreCase)]
             : query.IncludedSchemes;
-        provider = schemes.Count > 0 || query.IncludedSchemes.Count == 0 ? new EndpointProvider(this, query.ServiceName, query.EndpointName, schemes) : null;
+        provider = schemes.Count > 0 || query.IncludedSchemes.Count == 0
+            ? new EndpointProvider(this, query.ServiceName, query.EndpointName, schemes)
+            : null;
         return provider is not null;
     }
 
-    /// <summary>Where the processes of each service are, and what tells that this has changed.</summary>
+    /// <summary>Returns the addresses by service name, and a token that signals their next change.</summary>
     public async Task<(ILookup<string, Uri> Addresses, IChangeToken Changed)> ReadAsync(CancellationToken cancellationToken)
     {
         await FirstAsync().WaitAsync(cancellationToken).ConfigureAwait(false);
@@ -53,11 +55,17 @@ internal sealed partial class KnownEndpoints(
         }
     }
 
-    /// <summary>While nobody knows the services yet, a name may be that of a host. If there is none either, the reason is the cluster, and not that name.</summary>
-    /// <exception cref="HttpRequestException">Nobody knows the name: of the type that an HTTP call throws for an unknown host, so whoever tries such a call again does so here too.</exception>
+    /// <summary>
+    /// Verifies that a name is a DNS host name if the services have not been loaded yet. If it is not, the error names the
+    /// cluster as the cause instead of the name.
+    /// </summary>
+    /// <exception cref="HttpRequestException">
+    /// The name cannot be resolved. An HTTP call throws the same type for an unknown host, so existing retry policies apply.
+    /// </exception>
     public async Task RequireHostAsync(string service, CancellationToken cancellationToken)
     {
-        if (!IsKnown && await (describeHost ?? DescribeHostAsync)(service, cancellationToken).ConfigureAwait(false) is { } problem)
+        if (!IsKnown
+            && await (describeHost ?? DescribeHostAsync)(service, cancellationToken).ConfigureAwait(false) is { } problem)
         {
             var reason = doozer is DoozerClient client ? client.Trouble : "it has not answered yet";
             throw new HttpRequestException(
@@ -66,7 +74,7 @@ internal sealed partial class KnownEndpoints(
         }
     }
 
-    /// <summary>Follows the addresses from now on, and is over when they are known.</summary>
+    /// <summary>Starts watching the addresses if necessary. The task completes when they are first loaded.</summary>
     public Task KnownAsync()
     {
         lock (_lock)
@@ -97,7 +105,7 @@ internal sealed partial class KnownEndpoints(
         }
     }
 
-    /// <summary>Begins with the first question, and is over when the addresses are known, or have been waited for long enough.</summary>
+    /// <summary>Waits until the addresses are loaded, up to a timeout that starts with the first lookup.</summary>
     private Task FirstAsync()
     {
         lock (_lock)
@@ -108,7 +116,8 @@ internal sealed partial class KnownEndpoints(
 
     private async Task WaitAsync(Task known)
     {
-        if (await Task.WhenAny(known, Task.Delay(FirstPatience, time ?? TimeProvider.System, _stop.Token)).ConfigureAwait(false) != known)
+        var timeout = Task.Delay(FirstPatience, time ?? TimeProvider.System, _stop.Token);
+        if (await Task.WhenAny(known, timeout).ConfigureAwait(false) != known)
         {
             LogNothingKnown();
         }
@@ -139,7 +148,8 @@ internal sealed partial class KnownEndpoints(
                     LogUnknown(told = exception.Message);
                 }
 
-                await Task.Delay(Pause, time ?? TimeProvider.System, _stop.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                await Task.Delay(Pause, time ?? TimeProvider.System, _stop.Token)
+                    .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             }
         }
     }
@@ -156,7 +166,7 @@ internal sealed partial class KnownEndpoints(
         changed.Cancel();
     }
 
-    /// <summary>By the names of the services. A URI has its host in small letters, however it was written.</summary>
+    /// <summary>Groups the addresses by service name, ignoring case because a URI's host is always lowercased.</summary>
     private static ILookup<string, Uri> AddressesIn(IEnumerable<DoozerEntry> files) => files
         .Where(file => Uri.TryCreate(file.Text, UriKind.Absolute, out var address) && ServiceAddress.Describe(address) is null)
         .ToLookup(file => ServiceFiles.NameOf(file.Path), file => new Uri(file.Text), StringComparer.OrdinalIgnoreCase);

@@ -4,15 +4,16 @@ using Microsoft.AspNetCore.Http.Features;
 
 namespace Orleans.Doozer;
 
-/// <summary>Where others reach this process.</summary>
+/// <summary>Determines the addresses at which clients can reach this process.</summary>
 internal static class ServiceAddress
 {
-    // By name: this package needs no web framework, and an application without one has no server.
+    // The types are loaded by name, so that this package does not depend on ASP.NET Core. Without it, there is no server.
     private const string Server = "Microsoft.AspNetCore.Hosting.Server";
     private static readonly Type? ServerType = Type.GetType($"{Server}.IServer, {Server}.Abstractions");
-    private static readonly Type? AddressesType = Type.GetType($"{Server}.Features.IServerAddressesFeature, {Server}.Abstractions");
+    private static readonly Type? AddressesType =
+        Type.GetType($"{Server}.Features.IServerAddressesFeature, {Server}.Abstractions");
 
-    /// <summary>Says why others cannot reach an address; null when they can.</summary>
+    /// <summary>Returns why clients cannot reach an address, or null if they can.</summary>
     public static string? Describe(Uri address) => address switch
     {
         { IsAbsoluteUri: false } => "it is relative",
@@ -22,27 +23,37 @@ internal static class ServiceAddress
         _ => null,
     };
 
-    /// <summary>The application's own web server; null when it has none.</summary>
+    /// <summary>Returns the application's web server, or null if it has none.</summary>
     public static object? ServerOf(IServiceProvider services) => ServerType is null ? null : services.GetService(ServerType);
 
-    /// <summary>What a server listens on, once it does, as others can call it.</summary>
+    /// <summary>Returns the addresses at which clients can reach a server that has started listening.</summary>
     public static IReadOnlyList<Uri> ListenedBy(object server)
     {
         var features = (IFeatureCollection?)ServerType!.GetProperty("Features")!.GetValue(server);
         var listening = AddressesType is null ? null : features?[AddressesType];
-        return listening is null ? [] : ReachableOf((IEnumerable<string>)AddressesType!.GetProperty("Addresses")!.GetValue(listening)!, FindOwnHost);
+        if (listening is null)
+        {
+            return [];
+        }
+
+        var addresses = (IEnumerable<string>)AddressesType!.GetProperty("Addresses")!.GetValue(listening)!;
+        return ReachableOf(addresses, FindOwnHost);
     }
 
-    /// <summary>The addresses of these that others can call.</summary>
-    /// <param name="listening">As servers write them: <c>http://+:8080</c> too.</param>
-    /// <param name="ownHost">What stands for "all addresses of this machine".</param>
+    /// <summary>Converts listen addresses to addresses that clients can call, and omits those that have no such form.</summary>
+    /// <param name="listening">The addresses as the server reports them, including forms such as <c>http://+:8080</c>.</param>
+    /// <param name="ownHost">Returns the address that replaces a wildcard host.</param>
     public static IReadOnlyList<Uri> ReachableOf(IEnumerable<string> listening, Func<IPAddress> ownHost)
     {
         var reachable = new List<Uri>();
         foreach (var text in listening)
         {
-            var isLocalFile = text.Contains("://unix:", StringComparison.OrdinalIgnoreCase) || text.Contains("://pipe:", StringComparison.OrdinalIgnoreCase);
-            if (isLocalFile || !Uri.TryCreate(text.Replace("://+", "://0.0.0.0", StringComparison.Ordinal).Replace("://*", "://0.0.0.0", StringComparison.Ordinal), UriKind.Absolute, out var address))
+            var isLocalFile = text.Contains("://unix:", StringComparison.OrdinalIgnoreCase)
+                || text.Contains("://pipe:", StringComparison.OrdinalIgnoreCase);
+            var normalized = text
+                .Replace("://+", "://0.0.0.0", StringComparison.Ordinal)
+                .Replace("://*", "://0.0.0.0", StringComparison.Ordinal);
+            if (isLocalFile || !Uri.TryCreate(normalized, UriKind.Absolute, out var address))
             {
                 continue;
             }
@@ -60,9 +71,10 @@ internal static class ServiceAddress
     private static bool IsAnyHost(Uri address) =>
         IPAddress.TryParse(address.DnsSafeHost, out var host) && (host.Equals(IPAddress.Any) || host.Equals(IPAddress.IPv6Any));
 
-    /// <summary>The address of this machine in the network that leads to others.</summary>
+    /// <summary>Returns an address of this machine, preferring a network interface that has a gateway.</summary>
     private static IPAddress FindOwnHost() => NetworkInterface.GetAllNetworkInterfaces()
-        .Where(card => card.OperationalStatus == OperationalStatus.Up && card.NetworkInterfaceType != NetworkInterfaceType.Loopback)
+        .Where(card => card.OperationalStatus == OperationalStatus.Up
+            && card.NetworkInterfaceType != NetworkInterfaceType.Loopback)
         .Select(card => card.GetIPProperties())
         .OrderByDescending(card => card.GatewayAddresses.Count)
         .SelectMany(card => card.UnicastAddresses.Select(own => own.Address).OrderBy(own => own.AddressFamily))

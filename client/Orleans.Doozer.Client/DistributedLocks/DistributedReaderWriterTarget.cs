@@ -2,8 +2,9 @@ using Medallion.Threading;
 
 namespace Orleans.Doozer;
 
-/// <summary>One lock, to be taken in two ways.</summary>
-internal sealed class DistributedReaderWriterTarget(DistributedTarget shared, DistributedTarget exclusive) : IDistributedReaderWriterLock
+/// <summary>Implements DistributedLock's reader-writer lock with the shared and exclusive modes of one lock.</summary>
+internal sealed class DistributedReaderWriterTarget(DistributedTarget shared, DistributedTarget exclusive)
+    : IDistributedReaderWriterLock
 {
     public string Name => exclusive.Name;
 
@@ -13,10 +14,12 @@ internal sealed class DistributedReaderWriterTarget(DistributedTarget shared, Di
     public IDistributedSynchronizationHandle AcquireReadLock(TimeSpan? timeout, CancellationToken cancellationToken) =>
         shared.Acquire(timeout, cancellationToken);
 
-    public ValueTask<IDistributedSynchronizationHandle?> TryAcquireReadLockAsync(TimeSpan timeout, CancellationToken cancellationToken) =>
+    public ValueTask<IDistributedSynchronizationHandle?> TryAcquireReadLockAsync(
+        TimeSpan timeout, CancellationToken cancellationToken) =>
         shared.TryAcquireAsync(timeout, cancellationToken);
 
-    public ValueTask<IDistributedSynchronizationHandle> AcquireReadLockAsync(TimeSpan? timeout, CancellationToken cancellationToken) =>
+    public ValueTask<IDistributedSynchronizationHandle> AcquireReadLockAsync(
+        TimeSpan? timeout, CancellationToken cancellationToken) =>
         shared.AcquireAsync(timeout, cancellationToken);
 
     public IDistributedSynchronizationHandle? TryAcquireWriteLock(TimeSpan timeout, CancellationToken cancellationToken) =>
@@ -25,9 +28,11 @@ internal sealed class DistributedReaderWriterTarget(DistributedTarget shared, Di
     public IDistributedSynchronizationHandle AcquireWriteLock(TimeSpan? timeout, CancellationToken cancellationToken) =>
         exclusive.Acquire(timeout, cancellationToken);
 
-    public ValueTask<IDistributedSynchronizationHandle?> TryAcquireWriteLockAsync(TimeSpan timeout, CancellationToken cancellationToken) =>
+    public ValueTask<IDistributedSynchronizationHandle?> TryAcquireWriteLockAsync(
+        TimeSpan timeout, CancellationToken cancellationToken) =>
         exclusive.TryAcquireAsync(timeout, cancellationToken);
 
-    public ValueTask<IDistributedSynchronizationHandle> AcquireWriteLockAsync(TimeSpan? timeout, CancellationToken cancellationToken) =>
+    public ValueTask<IDistributedSynchronizationHandle> AcquireWriteLockAsync(
+        TimeSpan? timeout, CancellationToken cancellationToken) =>
         exclusive.AcquireAsync(timeout, cancellationToken);
 }

@@ -10,10 +10,12 @@ internal sealed class DistributedTarget(IDoozer doozer, LockTarget target) : IDi
     public int MaxCount => target.Places;
 
     public IDistributedSynchronizationHandle? TryAcquire(TimeSpan timeout, CancellationToken cancellationToken) =>
-        Task.Run(async () => await TryAcquireAsync(timeout, cancellationToken).ConfigureAwait(false), CancellationToken.None).GetAwaiter().GetResult();
+        Task.Run(async () => await TryAcquireAsync(timeout, cancellationToken).ConfigureAwait(false), CancellationToken.None)
+            .GetAwaiter().GetResult();
 
     public IDistributedSynchronizationHandle Acquire(TimeSpan? timeout, CancellationToken cancellationToken) =>
-        Task.Run(async () => await AcquireAsync(timeout, cancellationToken).ConfigureAwait(false), CancellationToken.None).GetAwaiter().GetResult();
+        Task.Run(async () => await AcquireAsync(timeout, cancellationToken).ConfigureAwait(false), CancellationToken.None)
+            .GetAwaiter().GetResult();
 
     // DistributedLock throws for an invalid timeout from the call itself and not from the task, so these two are not async.
     public ValueTask<IDistributedSynchronizationHandle?> TryAcquireAsync(TimeSpan timeout, CancellationToken cancellationToken)

@@ -10,11 +10,13 @@ public sealed class DoozerLockProvider(IDoozer doozer)
     : IDistributedLockProvider, IDistributedReaderWriterLockProvider, IDistributedSemaphoreProvider
 {
     /// <inheritdoc/>
-    public IDistributedLock CreateLock(string name) => new DistributedTarget(doozer, LockTarget.Exclusive(name, mayBeEmpty: true));
+    public IDistributedLock CreateLock(string name) =>
+        new DistributedTarget(doozer, LockTarget.Exclusive(name, mayBeEmpty: true));
 
     /// <inheritdoc/>
     public IDistributedReaderWriterLock CreateReaderWriterLock(string name) =>
-        new DistributedReaderWriterTarget(new(doozer, LockTarget.Shared(name, mayBeEmpty: true)), new(doozer, LockTarget.Exclusive(name, mayBeEmpty: true)));
+        new DistributedReaderWriterTarget(
+            new(doozer, LockTarget.Shared(name, mayBeEmpty: true)), new(doozer, LockTarget.Exclusive(name, mayBeEmpty: true)));
 
     /// <inheritdoc/>
     public IDistributedSemaphore CreateSemaphore(string name, int maxCount) =>

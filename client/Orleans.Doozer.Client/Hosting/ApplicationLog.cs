@@ -5,7 +5,9 @@ using Microsoft.Extensions.Logging;
 
 namespace Orleans.Doozer;
 
-/// <summary>Uses the application's log from the start on: settings are read, and clients registered, before there is one.</summary>
+/// <summary>
+/// Connects the configuration providers to the application's log while the host runs. They are created before logging exists.
+/// </summary>
 internal sealed class ApplicationLog(IServiceProvider services) : IHostedService
 {
     public Task StartAsync(CancellationToken cancellationToken) =>
@@ -23,13 +25,20 @@ internal sealed class ApplicationLog(IServiceProvider services) : IHostedService
         return Task.CompletedTask;
     }
 
-    private static IEnumerable<DoozerConfigurationProvider> Find(IConfiguration? configuration) => configuration is not IConfigurationRoot root ? []
-        : root.Providers.SelectMany(provider => provider switch
+    private static IEnumerable<DoozerConfigurationProvider> Find(IConfiguration? configuration)
+    {
+        if (configuration is not IConfigurationRoot root)
+        {
+            return [];
+        }
+
+        return root.Providers.SelectMany(provider => provider switch
         {
             DoozerConfigurationProvider own => [own],
             ChainedConfigurationProvider chained => Find(chained.Configuration),
             _ => Enumerable.Empty<DoozerConfigurationProvider>(),
         });
+    }
 }
 
 internal static partial class SettingsLines

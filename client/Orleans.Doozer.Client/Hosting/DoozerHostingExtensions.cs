@@ -5,7 +5,7 @@ using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.ServiceDiscovery;
 using Orleans.Doozer;
 
-#pragma warning disable IDE0130 // A hosting verb lives where .NET users look for it.
+#pragma warning disable IDE0130 // By convention, extension methods are in the namespace of the type they extend.
 
 namespace Microsoft.Extensions.DependencyInjection;
 
@@ -28,7 +28,8 @@ public static class DoozerHostingExtensions
     /// <typeparam name="T">
     /// The service, such as a <see cref="BackgroundService"/>. A new instance is created for each term.
     /// </typeparam>
-    public static IServiceCollection AddLeaderElectedService<[DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.PublicConstructors)] T>(
+    public static IServiceCollection AddLeaderElectedService<
+        [DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.PublicConstructors)] T>(
         this IServiceCollection services, string election)
         where T : class, IHostedService
     {
@@ -51,7 +52,8 @@ public static class DoozerHostingExtensions
     /// The service's name, such as <c>shop</c>. Clients call a named endpoint such as <c>_admin.shop</c> as
     /// <c>http://_admin.shop</c>.
     /// </param>
-    public static IServiceCollection AnnounceDoozerEndpoint(this IServiceCollection services, string service) => services.Announce(new(service, null));
+    public static IServiceCollection AnnounceDoozerEndpoint(this IServiceCollection services, string service) =>
+        services.Announce(new(service, null));
 
     /// <summary>
     /// Registers an explicit address for service discovery, such as that of a proxy or port forward, or the host name in the
@@ -84,7 +86,8 @@ public static class DoozerHostingExtensions
     /// one of them.
     /// </summary>
     public static IServiceCollection AddDoozerEndpoints(this IServiceCollection services) => services
-        .AddSingleton(provider => ActivatorUtilities.CreateInstance<KnownEndpoints>(provider, Prerequisites.RequireClient(provider, nameof(AddDoozerEndpoints))))
+        .AddSingleton(provider => ActivatorUtilities.CreateInstance<KnownEndpoints>(
+            provider, Prerequisites.RequireClient(provider, nameof(AddDoozerEndpoints))))
         .AddSingleton<IServiceEndpointProviderFactory>(provider => provider.GetRequiredService<KnownEndpoints>())
         .AddWorker(provider => new EndpointFollower(provider));
 
@@ -94,7 +97,8 @@ public static class DoozerHostingExtensions
     /// configured with <c>KeepLastValid</c> have an invalid configuration.
     /// </summary>
     public static IHealthChecksBuilder AddDoozer(
-        this IHealthChecksBuilder builder, string name = "doozer", HealthStatus? failure = null, IEnumerable<string>? tags = null, TimeSpan? timeout = null)
+        this IHealthChecksBuilder builder, string name = "doozer", HealthStatus? failure = null,
+        IEnumerable<string>? tags = null, TimeSpan? timeout = null)
     {
         ArgumentNullException.ThrowIfNull(builder);
         var limit = timeout ?? DoozerHealthCheck.Patience;
@@ -105,6 +109,8 @@ public static class DoozerHostingExtensions
         return builder.Add(check);
 
         IHealthCheck Create(IServiceProvider provider) => new DoozerHealthCheck(
-            () => Prerequisites.RequireClient(provider, "AddHealthChecks().AddDoozer"), limit, provider.GetService<LastValidOptions>());
+            () => Prerequisites.RequireClient(provider, "AddHealthChecks().AddDoozer"),
+            limit,
+            provider.GetService<LastValidOptions>());
     }
 }

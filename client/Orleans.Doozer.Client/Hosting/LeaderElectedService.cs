@@ -7,17 +7,18 @@ using Microsoft.Extensions.Options;
 
 namespace Orleans.Doozer;
 
-/// <summary>Which lead a service was started for.</summary>
+/// <summary>Holds the leadership for which a service scope was created.</summary>
 internal sealed class CurrentLeadership
 {
     public Leadership? Value { get; set; }
 }
 
-/// <summary>A service that an application has elected.</summary>
+/// <summary>Records a call of <c>AddLeaderElectedService</c>.</summary>
 internal sealed record ElectedService(string Election, Type Type);
 
-/// <summary>Runs a service while this process leads: a new instance of it each time.</summary>
-internal sealed partial class LeaderElectedService<[DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.PublicConstructors)] T>(
+/// <summary>Runs a service while this process is the leader, with a new instance for each term.</summary>
+internal sealed partial class LeaderElectedService<
+    [DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.PublicConstructors)] T>(
     string election,
     IDoozer doozer,
     IServiceProvider services,
@@ -48,8 +49,9 @@ internal sealed partial class LeaderElectedService<[DynamicallyAccessedMembers(D
             LogRunsAlways(election, typeof(T).Name);
         }
 
-        // An application that is about to stop keeps what it leads until this service is stopped, and takes no new lead.
-        using var ending = CancellationTokenSource.CreateLinkedTokenSource(stoppingToken, application?.ApplicationStopping ?? default);
+        // A stopping application keeps its leadership until this service is stopped, but does not campaign again.
+        using var ending = CancellationTokenSource.CreateLinkedTokenSource(
+            stoppingToken, application?.ApplicationStopping ?? default);
         while (!ending.IsCancellationRequested)
         {
             try
@@ -67,19 +69,24 @@ internal sealed partial class LeaderElectedService<[DynamicallyAccessedMembers(D
             }
             catch (Exception exception)
             {
-                // Whatever was wrong here may be right on another node, which leads now.
+                // This process has resigned. The delay lets another process, where the service may work, become the leader.
                 LogFailed(exception, election);
-                await Task.Delay(Pause, time ?? TimeProvider.System, ending.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                await Task.Delay(Pause, time ?? TimeProvider.System, ending.Token)
+                    .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             }
         }
     }
 
-    /// <summary>Null when nothing came of it. Of a cluster that does not answer the client says so itself, and has waited.</summary>
+    /// <summary>
+    /// Campaigns for leadership, and returns null on failure. An outage needs no log entry or delay here, because the client
+    /// has already logged it and waited.
+    /// </summary>
     private async Task<Leadership?> TryCampaignAsync(CancellationToken stopping)
     {
         try
         {
-            return await doozer.CampaignAsync(election, Encoding.UTF8.GetBytes(options.Value.Owner), stopping).ConfigureAwait(false);
+            return await doozer.CampaignAsync(election, Encoding.UTF8.GetBytes(options.Value.Owner), stopping)
+                .ConfigureAwait(false);
         }
         catch (Exception exception) when (exception is DoozerUnavailableException or DoozerOutcomeUnknownException)
         {
@@ -104,7 +111,8 @@ internal sealed partial class LeaderElectedService<[DynamicallyAccessedMembers(D
         var lifecycle = service as IHostedLifecycleService;
         try
         {
-            // A background service takes its own token from this one, so it is cancelled with the lead and not when somebody stops it.
+            // A BackgroundService links its stopping token to this one, so it is canceled as soon as leadership is lost,
+            // without waiting for StopAsync.
             await (lifecycle?.StartingAsync(end.Token) ?? Task.CompletedTask).ConfigureAwait(false);
             await service.StartAsync(end.Token).ConfigureAwait(false);
             await (lifecycle?.StartedAsync(end.Token) ?? Task.CompletedTask).ConfigureAwait(false);
@@ -112,7 +120,7 @@ internal sealed partial class LeaderElectedService<[DynamicallyAccessedMembers(D
             var running = (service as BackgroundService)?.ExecuteTask ?? ended;
             if (await Task.WhenAny(running, ended).ConfigureAwait(false) == running && !end.IsCancellationRequested)
             {
-                // Its work is done, or failed. If it is done, nobody else shall do it again while this process lives.
+                // The service completed or failed. After a success, this process stays the leader so that no other repeats it.
                 await running.ConfigureAwait(false);
                 await ended.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             }
@@ -164,7 +172,8 @@ internal sealed partial class LeaderElectedService<[DynamicallyAccessedMembers(D
     private partial void LogNameIsTaken(string election, string first, string second);
 
     [LoggerMessage(6, LogLevel.Error,
-        "{Service} runs in every process, not only in the one that leads '{Election}': it is registered with AddHostedService too. Delete that line.")]
+        "{Service} runs in every process, not only in the one that leads '{Election}': it is registered with AddHostedService "
+        + "too. Delete that line.")]
     private partial void LogRunsAlways(string election, string service);
 
     [LoggerMessage(3, LogLevel.Error, "The service of '{Election}' failed; another process may become the leader.")]

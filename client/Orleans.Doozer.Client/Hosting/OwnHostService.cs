@@ -3,12 +3,12 @@ using Microsoft.Extensions.Hosting;
 
 namespace Orleans.Doozer;
 
-/// <summary>Follows the host of the application's own Orleans client or silo, through which the store is called.</summary>
+/// <summary>Tracks the lifecycle of the host whose Orleans client or silo carries the calls to the store.</summary>
 internal sealed class OwnHostService(IServiceProvider services) : IHostedLifecycleService
 {
     private volatile bool _hasBegun;
 
-    /// <summary>Whether the application has begun to start it.</summary>
+    /// <summary>Gets whether the host has begun to start.</summary>
     public bool HasBegun => _hasBegun;
 
     public Task StartingAsync(CancellationToken cancellationToken)
@@ -23,7 +23,10 @@ internal sealed class OwnHostService(IServiceProvider services) : IHostedLifecyc
 
     public Task StoppingAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
-    /// <summary>Ends the client's lease, once nothing needs it any more, before Orleans stops. The services are disposed of after that, and calls would then fail with dozens of warnings.</summary>
+    /// <summary>
+    /// Revokes the client's lease, if it is unused, before Orleans stops. Services are disposed only after that, when the calls
+    /// would fail with dozens of warnings.
+    /// </summary>
     public Task StopAsync(CancellationToken cancellationToken) =>
         (services.GetService<IDoozer>() as DoozerClient)?.EndIdleLeaseAsync().WaitAsync(cancellationToken) ?? Task.CompletedTask;
 

@@ -3,7 +3,7 @@ using System.Diagnostics.Metrics;
 
 namespace Orleans.Doozer;
 
-/// <summary>Tells OpenTelemetry how long runs take, how they end, and how late jobs are.</summary>
+/// <summary>Publishes metrics for the duration and outcome of runs, and for the delay of late jobs.</summary>
 internal sealed class JobMeter : IDisposable
 {
     private const string Job = "doozer.job.name";
@@ -16,18 +16,19 @@ internal sealed class JobMeter : IDisposable
             "doozer.job.duration",
             "s",
             "Duration of job runs in this process.",
-            advice: new InstrumentAdvice<double> { HistogramBucketBoundaries = [0.1, 0.5, 1, 5, 10, 30, 60, 300, 900, 1800, 3600, 7200] });
+            advice: new InstrumentAdvice<double>
+            {
+                HistogramBucketBoundaries = [0.1, 0.5, 1, 5, 10, 30, 60, 300, 900, 1800, 3600, 7200],
+            });
         _meter.CreateObservableGauge(
             "doozer.job.delay",
-            () => findLate().Select(late => new Measurement<double>(late.Delay.TotalSeconds, new KeyValuePair<string, object?>(Job, late.Job))),
+            () => findLate().Select(
+                late => new Measurement<double>(late.Delay.TotalSeconds, new KeyValuePair<string, object?>(Job, late.Job))),
             "s",
             "Time for which a due job has not started.");
     }
 
-    /// <summary>A run has ended.</summary>
-    /// <param name="job">Of which job.</param>
-    /// <param name="time">How long it took.</param>
-    /// <param name="error">The type of its exception; null when it did not fail.</param>
+    /// <summary>Records a finished run. <paramref name="error"/> is the type of its error, or null if it succeeded.</summary>
     public void Ended(string job, TimeSpan time, string? error)
     {
         var tags = new TagList { { Job, job } };

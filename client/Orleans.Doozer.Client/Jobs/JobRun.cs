@@ -3,12 +3,16 @@ using Microsoft.Extensions.Logging;
 
 namespace Orleans.Doozer;
 
-/// <summary>Does the work of one run, in a scope of its own.</summary>
-internal sealed partial class JobRun(ScheduledJob job, JobClaim claim, IServiceScopeFactory scopes, StoreClock store, TimeProvider time, JobMeter meter, ILogger logger)
+/// <summary>Executes one run in its own service scope.</summary>
+internal sealed partial class JobRun(
+    ScheduledJob job, JobClaim claim, IServiceScopeFactory scopes, StoreClock store, TimeProvider time, JobMeter meter,
+    ILogger logger)
 {
     private const int LongestError = 500;
 
-    /// <summary>Runs the job, and tells the store how it ended. Who stops it, or loses it, leaves it to another process.</summary>
+    /// <summary>
+    /// Runs the job and records its outcome. A run that is interrupted by a shutdown or a lost claim is left for another process.
+    /// </summary>
     public async Task RunAsync(CancellationToken stopping)
     {
         var (turn, began) = (claim.State.Turn!, store.Now);
@@ -25,8 +29,9 @@ internal sealed partial class JobRun(ScheduledJob job, JobClaim claim, IServiceS
         catch (Exception exception) when (claim.Lost.IsCancellationRequested || stopping.IsCancellationRequested)
         {
             // Libraries such as gRPC and SqlClient report a cancellation with exception types of their own.
-            var reason = claim.Lost.IsCancellationRequested ? "this process was partitioned from the cluster or paused" : "this "
-                + "process is shutting down";
+            var reason = claim.Lost.IsCancellationRequested
+                ? "this process was partitioned from the cluster or paused"
+                : "this process is shutting down";
             LogLeft(exception is OperationCanceledException ? null : exception, job.Name, turn.Due, reason);
             return;
         }
@@ -41,7 +46,7 @@ internal sealed partial class JobRun(ScheduledJob job, JobClaim claim, IServiceS
             LogFailed(exception, job.Name, turn.Due, exception.Message);
         }
 
-        // What the job has left behind is not told that the claim is gone.
+        // Disposing unlinks the token, so that deleting the claim does not cancel work that the job left running.
         end.Dispose();
         meter.Ended(job.Name, time.GetElapsedTime(started), type);
         error = error?.Length > LongestError ? error[..LongestError] : error;

@@ -6,7 +6,7 @@ using Microsoft.Extensions.Options;
 
 namespace Orleans.Doozer;
 
-/// <summary>Runs the jobs of this process: tells a <see cref="JobBoard"/> what changes in the store, and does what that says.</summary>
+/// <summary>Runs this process's jobs: feeds store changes to a <see cref="JobBoard"/> and executes its decisions.</summary>
 internal sealed partial class JobService(
     IDoozer doozer,
     IServiceScopeFactory scopes,
@@ -23,12 +23,12 @@ internal sealed partial class JobService(
 
     private static readonly TimeSpan StartTolerance = TimeSpan.FromSeconds(30);
 
-    // So long a machine may sleep without being noticed.
+    // This limits how long it takes to notice that the machine was suspended.
     private static readonly TimeSpan LongestRest = TimeSpan.FromSeconds(30);
     private readonly TimeProvider _clock = clock ?? TimeProvider.System;
     private readonly Dictionary<string, ScheduledJob> _jobs = all.ToDictionary(job => job.Directory);
 
-    // What the board is told before it decides.
+    // These updates are applied to the scheduler before each decision.
     private readonly Channel<Action> _news = Channel.CreateUnbounded<Action>(new() { SingleReader = true });
     private readonly HashSet<Task> _runs = [];
 
@@ -47,16 +47,18 @@ internal sealed partial class JobService(
     /// <summary>Gets whether the jobs are still waiting for the application to start, and have waited for too long.</summary>
     public bool IsStartOverdue => _wasStartOverdue && application is { ApplicationStarted.IsCancellationRequested: false };
 
-    /// <summary>How late jobs are, and which have failed, by their names.</summary>
+    /// <summary>Returns the jobs that are late, with their delays, and the jobs whose last run failed.</summary>
     public (IReadOnlyList<(string Job, TimeSpan Delay)> Late, IReadOnlyList<(string Job, string Error)> Failed) FindTroubles()
     {
         lock (_lock)
         {
-            return ([.. _board.FindLate(_time.Now).Select(late => (_jobs[late.Name].Name, late.Delay))], [.. _board.FindFailed().Select(failed => (_jobs[failed.Name].Name, failed.Error))]);
+            return (
+                [.. _board.FindLate(_time.Now).Select(late => (_jobs[late.Name].Name, late.Delay))],
+                [.. _board.FindFailed().Select(failed => (_jobs[failed.Name].Name, failed.Error))]);
         }
     }
 
-    /// <summary>The jobs that are not due when this process says, by their names.</summary>
+    /// <summary>Returns the jobs whose stored schedule differs from the one that this process registered.</summary>
     public IReadOnlyList<(string Job, JobPlan Plan)> FindReplanned()
     {
         lock (_lock)
@@ -67,8 +69,9 @@ internal sealed partial class JobService(
 
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
-        // An application that is about to stop begins no run.
-        using var ending = CancellationTokenSource.CreateLinkedTokenSource(stoppingToken, application?.ApplicationStopping ?? default);
+        // A stopping application starts no new run.
+        using var ending = CancellationTokenSource.CreateLinkedTokenSource(
+            stoppingToken, application?.ApplicationStopping ?? default);
         foreach (var job in _jobs.Values)
         {
             if (CronDialects.FindWarning(job.Plan, _clock.GetUtcNow()) is { } warning)
@@ -92,9 +95,10 @@ internal sealed partial class JobService(
             {
                 await WorkAsync(meter, ending.Token).ConfigureAwait(false);
             }
-            catch (Exception exception) when (exception is DoozerUnavailableException or DoozerOutcomeUnknownException || (exception is OperationCanceledException && ending.IsCancellationRequested))
+            catch (Exception exception) when (exception is DoozerUnavailableException or DoozerOutcomeUnknownException
+                || (exception is OperationCanceledException && ending.IsCancellationRequested))
             {
-                // The client says itself that the cluster is away.
+                // The client logs the outage itself.
             }
             catch (DoozerException exception)
             {
@@ -122,7 +126,7 @@ internal sealed partial class JobService(
         }
     }
 
-    /// <summary>Tells the board what changes in the store for a job.</summary>
+    /// <summary>Watches a job's files and passes their changes to the scheduler.</summary>
     private async Task FollowAsync(string name, CancellationToken stop)
     {
         while (!stop.IsCancellationRequested)
@@ -193,7 +197,7 @@ internal sealed partial class JobService(
 
             if (step is JobStep.Write write)
             {
-                // Until the answer tells better.
+                // The write counts as rejected until the response shows that it succeeded.
                 Tell(() => _board.Refused(write.Name, now));
             }
 
@@ -226,18 +230,22 @@ internal sealed partial class JobService(
         }
     }
 
-    /// <summary>Waits for news, and no longer than so.</summary>
+    /// <summary>Waits until an update arrives, for at most <paramref name="time"/>.</summary>
     private async Task RestAsync(TimeSpan? time, CancellationToken stop)
     {
-        using var alarm = new CancellationTokenSource(time < LongestRest ? TimeSpan.FromMilliseconds(Math.Ceiling(time.Value.TotalMilliseconds)) : LongestRest, _clock);
+        var delay = time < LongestRest ? TimeSpan.FromMilliseconds(Math.Ceiling(time.Value.TotalMilliseconds)) : LongestRest;
+        using var alarm = new CancellationTokenSource(delay, _clock);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(alarm.Token, stop);
-        await ((Task)_news.Reader.WaitToReadAsync(either.Token).AsTask()).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await ((Task)_news.Reader.WaitToReadAsync(either.Token).AsTask())
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
     private async Task SaveAsync(JobStep.Save step, CancellationToken stop)
     {
         var path = JobFiles.StateOf(step.Name);
-        var result = await doozer.If(path).IsAt(new(step.Revision)).Set(path, step.State.Format()).CommitAsync(stop).ConfigureAwait(false);
+        var result = await doozer.If(path).IsAt(new(step.Revision))
+            .Set(path, step.State.Format())
+            .CommitAsync(stop).ConfigureAwait(false);
         if (result.Succeeded)
         {
             Tell(() => _board.Saved(step, result.Revision.Value, _time.Now));
@@ -253,14 +261,19 @@ internal sealed partial class JobService(
         }
     }
 
-    /// <summary>Takes a run if no other process has it.</summary>
+    /// <summary>Claims and starts a run, unless another process has claimed it.</summary>
     private async Task BeginAsync(JobStep.Run step, JobMeter meter, CancellationToken stop)
     {
-        // An answer that comes soon saves the others the wait for the end of the lease.
-        using var patience = new CancellationTokenSource(Timeout.InfiniteTimeSpan, _clock);
-        var farewell = stop.UnsafeRegister(static patience => ((CancellationTokenSource)patience!).CancelAfter(Farewell.Patience), patience);
-        await using var _ = farewell.ConfigureAwait(false);
-        if (await JobClaim.TryTakeAsync(doozer, step, _time.Now, client.Value.LeaseTime, client.Value.Owner, _clock, patience.Token).ConfigureAwait(false) is not { } claim)
+        // A shutdown waits briefly for the response, so that the claim can be released. Otherwise the other processes would have
+        // to wait for its lease to expire.
+        using var timeout = new CancellationTokenSource(Timeout.InfiniteTimeSpan, _clock);
+        var registration = stop.UnsafeRegister(
+            static source => ((CancellationTokenSource)source!).CancelAfter(Farewell.Patience), timeout);
+        await using var _ = registration.ConfigureAwait(false);
+        var claim = await JobClaim
+            .TryTakeAsync(doozer, step, _time.Now, client.Value.LeaseTime, client.Value.Owner, _clock, timeout.Token)
+            .ConfigureAwait(false);
+        if (claim is null)
         {
             LogRefused(_jobs[step.Name].Name);
             return;
@@ -313,7 +326,8 @@ internal sealed partial class JobService(
     private partial void LogShared(string job, string own, string other);
 
     [LoggerMessage(7, LogLevel.Warning,
-        "The cluster's clock was set back, so the job '{Job}' is next due at {Next} instead of {Old}. Due times that ran early run again.")]
+        "The cluster's clock was set back, so the job '{Job}' is next due at {Next} instead of {Old}. "
+        + "Due times that ran early run again.")]
     private partial void LogRewound(string job, DateTimeOffset? next, DateTimeOffset old);
 
     [LoggerMessage(8, LogLevel.Warning, "Check the schedule of the job '{Job}': {Warning}")]

@@ -3,7 +3,7 @@ using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Orleans.Doozer;
 
-#pragma warning disable IDE0130 // A hosting verb lives where .NET users look for it.
+#pragma warning disable IDE0130 // By convention, extension methods are in the namespace of the type they extend.
 
 namespace Microsoft.Extensions.DependencyInjection;
 
@@ -25,13 +25,15 @@ public static class ScheduledJobExtensions
     /// <param name="configure">Configures the job.</param>
     /// <typeparam name="T">The job. A new instance is created for each run.</typeparam>
     /// <exception cref="ArgumentException">The expression, the name or an option is invalid.</exception>
-    public static IServiceCollection AddScheduledJob<[DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.PublicConstructors)] T>(
+    public static IServiceCollection AddScheduledJob<
+        [DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.PublicConstructors)] T>(
         this IServiceCollection services, string name, string cron, Action<ScheduledJobOptions>? configure = null)
         where T : class, IScheduledJob
     {
         ArgumentNullException.ThrowIfNull(services);
         services.TryAddScoped<T>();
-        return services.AddScheduledJob(name, cron, static (run, stopping) => run.Services.GetRequiredService<T>().RunAsync(run, stopping), configure);
+        return services.AddScheduledJob(
+            name, cron, static (run, stopping) => run.Services.GetRequiredService<T>().RunAsync(run, stopping), configure);
     }
 
     /// <summary>Runs a delegate when it is due, in one of the processes that register the same name.</summary>
@@ -42,7 +44,8 @@ public static class ScheduledJobExtensions
     /// <param name="configure">Configures the job.</param>
     /// <exception cref="ArgumentException">The expression, the name or an option is invalid.</exception>
     public static IServiceCollection AddScheduledJob(
-        this IServiceCollection services, string name, string cron, Func<ScheduledRun, CancellationToken, Task> job, Action<ScheduledJobOptions>? configure = null)
+        this IServiceCollection services, string name, string cron, Func<ScheduledRun, CancellationToken, Task> job,
+        Action<ScheduledJobOptions>? configure = null)
     {
         ArgumentNullException.ThrowIfNull(services);
         ArgumentException.ThrowIfNullOrEmpty(name);
@@ -59,13 +62,17 @@ public static class ScheduledJobExtensions
         var added = new ScheduledJob(name, plan, options.TimeLimit, job);
         if (added.Directory.Length > JobFiles.LongestName)
         {
-            throw new ArgumentException($"The name of the job '{name}' takes {added.Directory.Length} characters in a path; at most {JobFiles.LongestName} are allowed.", nameof(name));
+            throw new ArgumentException(
+                $"The name of the job '{name}' takes {added.Directory.Length} characters in a path; "
+                + $"at most {JobFiles.LongestName} are allowed.",
+                nameof(name));
         }
 
-        if (services.Any(service => service.ServiceType == typeof(ScheduledJob) && ((ScheduledJob)service.ImplementationInstance!).Name == name))
+        if (services.Any(service => service.ServiceType == typeof(ScheduledJob)
+            && ((ScheduledJob)service.ImplementationInstance!).Name == name))
         {
-            throw new ArgumentException($"There are two jobs '{name}', and only one of them would run. Give each a unique "
-                + "name.", nameof(name));
+            throw new ArgumentException(
+                $"There are two jobs '{name}', and only one of them would run. Give each a unique name.", nameof(name));
         }
 
         try
@@ -79,8 +86,10 @@ public static class ScheduledJobExtensions
 
         if (!services.Any(service => service.ServiceType == typeof(JobService)))
         {
-            services.AddOptions<ScheduledJobsOptions>().Validate(settings => settings.RunsAtOnce > 0, $"{nameof(ScheduledJobsOptions.RunsAtOnce)} must be at least 1");
-            services.AddSingleton(provider => ActivatorUtilities.CreateInstance<JobService>(provider, Prerequisites.RequireClient(provider, nameof(AddScheduledJob))));
+            services.AddOptions<ScheduledJobsOptions>()
+                .Validate(settings => settings.RunsAtOnce > 0, $"{nameof(ScheduledJobsOptions.RunsAtOnce)} must be at least 1");
+            services.AddSingleton(provider => ActivatorUtilities.CreateInstance<JobService>(
+                provider, Prerequisites.RequireClient(provider, nameof(AddScheduledJob))));
             services.AddWorker(provider => provider.GetRequiredService<JobService>());
         }
 
@@ -91,7 +100,8 @@ public static class ScheduledJobExtensions
     /// Adds a health check that is degraded, and never unhealthy, if a job of this process failed in its last run, is more than a
     /// minute late or has another process's schedule, or if the cluster is unreachable.
     /// </summary>
-    public static IHealthChecksBuilder AddDoozerJobs(this IHealthChecksBuilder builder, string name = "doozer-jobs", IEnumerable<string>? tags = null)
+    public static IHealthChecksBuilder AddDoozerJobs(
+        this IHealthChecksBuilder builder, string name = "doozer-jobs", IEnumerable<string>? tags = null)
     {
         ArgumentNullException.ThrowIfNull(builder);
         return builder.Add(new(name, provider => new JobHealthCheck(provider), HealthStatus.Degraded, tags));

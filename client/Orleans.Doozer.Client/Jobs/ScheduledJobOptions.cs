@@ -25,7 +25,8 @@ public sealed class ScheduledJobOptions
     {
         { TimeZone: null or "" } => $"{nameof(TimeZone)} must be the name of a time zone, such as 'Europe/Berlin'",
         { StartWithin.Ticks: <= 0 } => $"{nameof(StartWithin)} must be more than zero",
-        { TimeLimit: { } limit } when limit <= TimeSpan.Zero || limit > Doozer.TimeLimit.Longest => $"{nameof(TimeLimit)} must be more than zero and at most {Doozer.TimeLimit.Longest.Days} days",
+        { TimeLimit: { } limit } when limit <= TimeSpan.Zero || limit > Doozer.TimeLimit.Longest =>
+            $"{nameof(TimeLimit)} must be more than zero and at most {Doozer.TimeLimit.Longest.Days} days",
         _ => null,
     };
 }

@@ -37,8 +37,8 @@ public sealed class ScheduledRun
     /// result reports that it did not succeed.
     /// </summary>
     /// <exception cref="InvalidOperationException">The run was constructed directly, for example by a test.</exception>
-    public TransactionBuilder Transaction() => Begin?.Invoke() ?? throw new InvalidOperationException("Transactions require a "
-        + "run started by AddScheduledJob.");
+    public TransactionBuilder Transaction() =>
+        Begin?.Invoke() ?? throw new InvalidOperationException("Transactions require a run started by AddScheduledJob.");
 
     private sealed class NoServices : IServiceProvider
     {

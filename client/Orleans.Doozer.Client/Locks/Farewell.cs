@@ -1,20 +1,31 @@
 namespace Orleans.Doozer;
 
 /// <summary>
-/// How long a client that lets something go waits for a cluster that is away. An application that stops lets many things go, one after the other: once it has waited for
-/// one in vain, it waits for no other. Nothing is unsafe without the wait: what is not let go in time ends with its lease, a little later.
+/// Limits how long a release waits for an unreachable cluster. A stopping application releases many locks and leases in
+/// sequence, so after one wait times out, the following ones do not wait. That is safe: anything that is not released in time
+/// expires with its lease a little later.
 /// </summary>
 internal sealed class Farewell(TimeProvider time)
 {
-    /// <summary>So long it waits.</summary>
+    /// <summary>The maximum wait for a release.</summary>
     public static readonly TimeSpan Patience = TimeSpan.FromSeconds(2);
 
-    private long _failedAt;     // none at 0
+    private long _failedAt; // 0 until a wait times out.
 
     /// <summary>Gets whether a wait timed out within the last <see cref="Patience"/>.</summary>
-    public bool HasTimedOut => Volatile.Read(ref _failedAt) is not 0 and var failedAt && time.GetElapsedTime(failedAt) < Patience;
+    public bool HasTimedOut
+    {
+        get
+        {
+            var failedAt = Volatile.Read(ref _failedAt);
+            return failedAt != 0 && time.GetElapsedTime(failedAt) < Patience;
+        }
+    }
 
-    /// <summary>Waits until something is let go. That goes on when this waits no longer: perhaps the cluster comes back, and the application lives on.</summary>
+    /// <summary>
+    /// Waits for a release. After a timeout, the release continues in the background, because the cluster may recover while the
+    /// application is still running.
+    /// </summary>
     public async Task WaitAsync(Task leaving)
     {
         var hasFailed = HasTimedOut;

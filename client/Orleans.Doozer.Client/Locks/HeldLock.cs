@@ -1,6 +1,6 @@
 namespace Orleans.Doozer;
 
-/// <summary>The handle of a lock that is held: its file is the first of its directory, and bound to a lease.</summary>
+/// <summary>The handle of a held lock, whose file is at the head of the lock's queue and is bound to a lease.</summary>
 internal sealed class HeldLock : IDoozerLock
 {
     private readonly Holding _holding;
@@ -33,8 +33,9 @@ internal sealed class HeldLock : IDoozerLock
 
     public LeaseId Lease => Entry.Lease.Id;
 
-    // Not by its revision: in a store that was founded anew another's file may have the same.
-    public TransactionBuilder Transaction() => new TransactionCondition(new(_holding.CommitAsync), _path).IsBoundTo(Lease);
+    // The condition checks the lease, because in a re-bootstrapped store another client's file can have the same revision.
+    public TransactionBuilder Transaction() =>
+        new TransactionCondition(new(_holding.CommitAsync), _path).IsBoundTo(Lease);
 
     public async ValueTask DisposeAsync()
     {
@@ -46,7 +47,7 @@ internal sealed class HeldLock : IDoozerLock
             }
             finally
             {
-                // Also when somebody's callback on its loss has failed.
+                // The lock is released even if a callback registered on Lost has thrown.
                 await _leave().ConfigureAwait(false);
             }
         }

@@ -1,12 +1,12 @@
 namespace Orleans.Doozer;
 
 /// <summary>
-/// What belongs to a lock while it is held, also when nobody has its handle any more. It finds out that the lock is lost: because its lease is, or because
-/// somebody took its file away by hand. A watch tells that at once; a look now and then does not depend on the node where the watch is.
+/// Monitors a held lock, even if its handle is no longer referenced. It detects that the lock is lost because its lease was lost
+/// or its file was deleted manually. A watch detects a deletion immediately, and polling covers a failure of the watch's node.
 /// </summary>
 internal sealed class Holding : IAsyncDisposable
 {
-    // Most locks are held for a moment. Only longer ones are worth looking after.
+    // Most locks are held only briefly, so monitoring starts after this delay.
     private static readonly TimeSpan Unwatched = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan LongestInterval = TimeSpan.FromSeconds(2.5);
     private readonly IDoozer _doozer;
@@ -19,12 +19,10 @@ internal sealed class Holding : IAsyncDisposable
     private readonly CancellationTokenSource _released = new();
     private readonly Task _watching;
 
-    /// <param name="doozer">The store.</param>
-    /// <param name="path">The lock's file.</param>
-    /// <param name="token">Its revision.</param>
-    /// <param name="lease">What it is bound to.</param>
-    /// <param name="seen">When the store was asked that last said that the file is there.</param>
-    /// <param name="time">The clock.</param>
+    /// <summary>
+    /// Starts monitoring a lock's file, whose revision is <paramref name="token"/>. <paramref name="seen"/> is the timestamp of
+    /// the last request that confirmed that the file exists.
+    /// </summary>
     public Holding(IDoozer doozer, string path, Revision token, Lease lease, long seen, TimeProvider time)
     {
         (_doozer, _path, _token, _lease, _time) = (doozer, path, token, lease, time);
@@ -34,14 +32,18 @@ internal sealed class Holding : IAsyncDisposable
         _watching = WatchAsync(seen, _released.Token);
     }
 
-    /// <summary>How often it is looked whether a lock's file is there.</summary>
-    public static TimeSpan IntervalOf(Lease lease) => lease.Interval < LongestInterval ? lease.Interval : LongestInterval;
+    /// <summary>Returns the interval at which a lock's file is polled.</summary>
+    public static TimeSpan IntervalOf(Lease lease) =>
+        lease.Interval < LongestInterval ? lease.Interval : LongestInterval;
 
-    /// <summary>Cancelled when the lock is lost.</summary>
+    /// <summary>Gets a token that is canceled when the lock is lost.</summary>
     public CancellationToken Lost { get; }
 
-    /// <summary>Carries out what is to be done only while the lock is held. When it is refused because the lock is not, that is how its holder learns it.</summary>
-    public async Task<TransactionResult> CommitAsync(DoozerTransaction transaction, IReadOnlyList<string> read, CancellationToken cancellationToken)
+    /// <summary>
+    /// Commits a transaction that is conditional on holding the lock, and cancels <see cref="Lost"/> if that condition fails.
+    /// </summary>
+    public async Task<TransactionResult> CommitAsync(
+        DoozerTransaction transaction, IReadOnlyList<string> read, CancellationToken cancellationToken)
     {
         var result = await _doozer.CommitAsync(transaction, read, cancellationToken).ConfigureAwait(false);
         if (!result.Succeeded && !Lost.IsCancellationRequested
@@ -53,7 +55,7 @@ internal sealed class Holding : IAsyncDisposable
         return result;
     }
 
-    /// <summary>The lock is about to be let go.</summary>
+    /// <summary>Stops monitoring before the lock is released.</summary>
     public async ValueTask DisposeAsync()
     {
         await _released.CancelAsync().ConfigureAwait(false);
@@ -70,7 +72,7 @@ internal sealed class Holding : IAsyncDisposable
         {
             try
             {
-                // It begins before the look, so that nothing comes between them.
+                // The watch starts before the first poll, so that no change can fall between them.
                 var changes = _doozer.WatchAsync(_path, cancellationToken: stop);
                 looking = looking.IsCompleted ? LookAsync(seen, stop) : looking;
                 await foreach (var _ in changes.ConfigureAwait(false))
@@ -79,7 +81,8 @@ internal sealed class Holding : IAsyncDisposable
                     break;
                 }
             }
-            catch (Exception exception) when (exception is DoozerException or OperationCanceledException or ObjectDisposedException)
+            catch (Exception exception)
+                when (exception is DoozerException or OperationCanceledException or ObjectDisposedException)
             {
                 await Task.Delay(Unwatched, _time, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             }
@@ -88,7 +91,7 @@ internal sealed class Holding : IAsyncDisposable
         await looking.ConfigureAwait(false);
     }
 
-    /// <summary>Without an answer the lock is lost after the same time as a lease that is not renewed.</summary>
+    /// <summary>Polls the lock's file. Without a response, the lock is lost after the same time as an unrenewed lease.</summary>
     private async Task LookAsync(long seen, CancellationToken stop)
     {
         var interval = IntervalOf(_lease);
@@ -108,20 +111,23 @@ internal sealed class Holding : IAsyncDisposable
                 _lost.CancelAfter(_lease.LeftSince(sent));
             }
 
-            await Task.Delay(isThere is null ? Unwatched : interval, _time, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await Task.Delay(isThere is null ? Unwatched : interval, _time, stop)
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }
 
-    /// <summary>Whether the lock's file is there still; null when the store does not say.</summary>
+    /// <summary>Returns whether the lock's file still exists, or null if the store does not respond.</summary>
     private async Task<bool?> IsThereAsync(CancellationToken cancellationToken)
     {
         try
         {
-            return (await _doozer.GetAsync(_path, cancellationToken: cancellationToken).ConfigureAwait(false))?.Revision == _token;
+            var file = await _doozer.GetAsync(_path, cancellationToken: cancellationToken).ConfigureAwait(false);
+            return file?.Revision == _token;
         }
-        catch (DoozerException exception) when (exception.Code is DoozerErrorCode.AccessDenied or DoozerErrorCode.IsDirectory or DoozerErrorCode.NotDirectory)
+        catch (DoozerException exception)
+            when (exception.Code is DoozerErrorCode.AccessDenied or DoozerErrorCode.IsDirectory or DoozerErrorCode.NotDirectory)
         {
-            // Whoever may not use the lock any more has lost it.
+            // A client that can no longer access the lock has lost it.
             return false;
         }
         catch (Exception exception) when (exception is DoozerException or OperationCanceledException or ObjectDisposedException)

@@ -1,25 +1,31 @@
 namespace Orleans.Doozer;
 
-/// <summary>A store with what a queue for a lock needs beside the rest.</summary>
+/// <summary>Extends <see cref="IDoozer"/> with the members that a lock queue needs.</summary>
 internal interface ILockStore : IDoozer
 {
-    /// <summary>How long it may take to say who has a lock: milliseconds, mostly. If it says nothing, nobody may have it, and that is no answer.</summary>
+    /// <summary>
+    /// Gets how long the store may take to report whether a lock is held, which usually takes milliseconds. No response is an
+    /// error and not a failed acquisition, because the lock may be free.
+    /// </summary>
     TimeSpan AnswerPatience => TimeSpan.FromSeconds(3);
 
-    /// <summary>How long it is waited for when something is let go.</summary>
+    /// <summary>Gets the client's timeout for releasing locks and leases.</summary>
     Farewell Farewell { get; }
 
-    /// <summary>Whether a wait without a time limit goes on while the store is away.</summary>
+    /// <summary>Gets whether a wait without a timeout continues while the store is unreachable.</summary>
     bool OutlastsOutages => false;
 
-    /// <summary>The names in a directory just before one, the nearest first, and the revision that was read: <paramref name="from"/> or a later
-    /// one.</summary>
+    /// <summary>
+    /// Lists the names that precede a name in a directory, nearest first, and returns the revision that was read, which is
+    /// <paramref name="from"/> or later.
+    /// </summary>
     Task<(IReadOnlyList<string> Names, Revision Revision)> ListBeforeAsync(
         string path, string name, int limit, Revision from, CancellationToken cancellationToken);
 
-    /// <summary>Says that the store did not tell in time whether a lock is free.</summary>
+    /// <summary>Creates the exception for a store that did not report in time whether a lock is free.</summary>
     DoozerUnavailableException Unanswered(LockTarget target);
 
-    /// <summary>The same for a store that may be the application's own, around one of ours.</summary>
-    static Farewell FarewellOf(IDoozer doozer, TimeProvider time) => (doozer as ILockStore)?.Farewell ?? new(time);
+    /// <summary>Returns the store's release timeout, or a new one for an application's own wrapper of a client.</summary>
+    static Farewell FarewellOf(IDoozer doozer, TimeProvider time) =>
+        (doozer as ILockStore)?.Farewell ?? new(time);
 }

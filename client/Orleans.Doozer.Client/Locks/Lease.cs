@@ -1,12 +1,14 @@
 namespace Orleans.Doozer;
 
-/// <summary>Keeps a lease. It counts from before each request was sent, and with a fifth less than the store does, so it ends here first, also when the
-/// clocks run differently.</summary>
+/// <summary>
+/// Renews a lease. The client measures the TTL from before each request was sent and uses only 80% of it, so the lease expires
+/// here before it does in the store, even if the clocks run at different rates.
+/// </summary>
 internal sealed class Lease : IDoozerLease
 {
     private const double Share = 0.8;
 
-    // So long an outage may last for a lease that it ended to be taken away when it is over.
+    // A lease that was lost in an outage is revoked afterward, provided that the outage is no longer than this.
     private static readonly TimeSpan LongestOutage = TimeSpan.FromHours(1);
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(500);
     private readonly IDoozer _doozer;
@@ -17,7 +19,10 @@ internal sealed class Lease : IDoozerLease
     private readonly CancellationTokenSource _stop = new();
     private readonly Task<bool> _renewing;
 
-    /// <summary>Keeps one that was granted: <paramref name="granted"/> is the revision of its file, and it was asked for at <paramref name="sent"/>.</summary>
+    /// <summary>
+    /// Starts renewing a granted lease. <paramref name="granted"/> is the revision of its file, and <paramref name="sent"/> is
+    /// the timestamp at which it was requested.
+    /// </summary>
     public Lease(IDoozer doozer, LeaseId id, Revision granted, TimeSpan length, long sent, TimeProvider time)
     {
         (_doozer, Id, _granted, _length, _time) = (doozer, id, granted, length, time);
@@ -31,10 +36,10 @@ internal sealed class Lease : IDoozerLease
 
     public CancellationToken Lost { get; }
 
-    /// <summary>How often it, and what is bound to it, is looked after: so there are three attempts before it is lost.</summary>
+    /// <summary>Gets the renewal interval, which allows three attempts before the lease is lost.</summary>
     public TimeSpan Interval => _length / 4;
 
-    /// <summary>Takes one. Who does not wait for it any more does not get it: it is ended as soon as it comes.</summary>
+    /// <summary>Requests a lease. If the wait is canceled, a lease that is granted later is revoked immediately.</summary>
     public static async Task<Lease> TakeAsync(
         IDoozer doozer, TimeSpan length, string owner, TimeProvider time, CancellationToken cancellationToken)
     {
@@ -50,7 +55,7 @@ internal sealed class Lease : IDoozerLease
         }
     }
 
-    /// <summary>Ends a lease that is perhaps still being taken.</summary>
+    /// <summary>Revokes a lease whose grant may still be pending.</summary>
     public static async Task EndAsync(Task<Lease> taking)
     {
         await ((Task)taking).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
@@ -60,14 +65,14 @@ internal sealed class Lease : IDoozerLease
         }
     }
 
-    /// <summary>For how long something may be relied on that the store said to a question of then.</summary>
+    /// <summary>Returns how much longer the response to a request sent at the given timestamp can be relied on.</summary>
     public TimeSpan LeftSince(long sent)
     {
         var left = (_length * Share) - _time.GetElapsedTime(sent);
         return left > TimeSpan.Zero ? left : TimeSpan.Zero;
     }
 
-    /// <summary>Ends it: all that is bound to it vanishes at once.</summary>
+    /// <summary>Revokes the lease, which immediately deletes all files that are bound to it.</summary>
     public async ValueTask DisposeAsync()
     {
         if (_stop.IsCancellationRequested)
@@ -78,10 +83,10 @@ internal sealed class Lease : IDoozerLease
         await _stop.CancelAsync().ConfigureAwait(false);
         if (!await _renewing.ConfigureAwait(false))
         {
-            // First: as soon as it has ended in the store, others have what was bound to it.
-            var telling = _lost.CancelAsync();
+            // Lost is canceled first, because other clients can acquire the lease's locks as soon as the store revokes it.
+            var canceling = _lost.CancelAsync();
             await ILockStore.FarewellOf(_doozer, _time).WaitAsync(DeleteAsync()).ConfigureAwait(false);
-            await telling.ConfigureAwait(false);
+            await canceling.ConfigureAwait(false);
         }
     }
 
@@ -89,10 +94,12 @@ internal sealed class Lease : IDoozerLease
     {
         while (true)
         {
-            // The store began to count when it was granted, not when the answer came, perhaps to a retry.
+            // The store's TTL starts at the grant, which can be long before the response if the request was retried.
             var sent = time.GetTimestamp();
             var id = LeaseId.Create();
-            var granted = await doozer.If(id.Path).IsMissing().Set(id.Path, LeaseFile.Format(length, owner)).CommitAsync().ConfigureAwait(false);
+            var granted = await doozer.If(id.Path).IsMissing()
+                .Set(id.Path, LeaseFile.Format(length, owner))
+                .CommitAsync().ConfigureAwait(false);
             if (granted.Succeeded && time.GetElapsedTime(sent) < length * Share)
             {
                 return new Lease(doozer, id, granted.Revision, length, sent, time);
@@ -100,8 +107,10 @@ internal sealed class Lease : IDoozerLease
         }
     }
 
-    /// <summary>Takes it out of the store, as soon as that answers: after an outage its new leader would give it the full time again, and nobody could have what
-    /// is bound to it.</summary>
+    /// <summary>
+    /// Deletes the lease as soon as the store responds. After an outage, the new leader would otherwise restart the full TTL, and
+    /// the lease's locks would stay unavailable for that long.
+    /// </summary>
     private async Task DeleteAsync()
     {
         using var patience = new CancellationTokenSource(LongestOutage, _time);
@@ -116,21 +125,22 @@ internal sealed class Lease : IDoozerLease
             {
                 await Task.Delay(Pause, _time, patience.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             }
-            catch (Exception exception) when (exception is DoozerException or ObjectDisposedException or OperationCanceledException)
+            catch (Exception exception)
+                when (exception is DoozerException or ObjectDisposedException or OperationCanceledException)
             {
-                // It has ended, or ends by itself as nobody renews it.
+                // The lease is already gone, or will expire because it is no longer renewed.
                 return;
             }
         }
     }
 
-    /// <summary>Renews it until it is lost or disposed of.</summary>
-    /// <returns>Whether it was lost, so that nothing is left to be done for it.</returns>
+    /// <summary>Renews the lease until it is lost or disposed.</summary>
+    /// <returns>True if the lease was lost, in which case the caller does not need to revoke it.</returns>
     private async Task<bool> RenewAsync(long sent)
     {
         while (!Lost.IsCancellationRequested)
         {
-            // At once if the lease was long in coming, as after an outage: most of its time may be over.
+            // After a slow response, as in an outage, most of the TTL may be used up, so the renewal is sent immediately.
             if (Interval - _time.GetElapsedTime(sent) is { Ticks: > 0 } pause)
             {
                 await Task.Delay(pause, _time, _stop.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
@@ -157,13 +167,14 @@ internal sealed class Lease : IDoozerLease
             }
             catch (DoozerException exception) when (exception.Code == DoozerErrorCode.AccessDenied)
             {
-                // Its rights were taken away: nobody renews it any more.
+                // The client's access was revoked, so the lease can no longer be renewed.
                 await _lost.CancelAsync().ConfigureAwait(false);
                 return true;
             }
-            catch (Exception exception) when (exception is DoozerException or OperationCanceledException or ObjectDisposedException)
+            catch (Exception exception)
+                when (exception is DoozerException or OperationCanceledException or ObjectDisposedException)
             {
-                // The next attempt may come in time. If none does, it is lost when its time is over.
+                // The next attempt may succeed in time. If none does, the timer cancels Lost.
             }
         }
 

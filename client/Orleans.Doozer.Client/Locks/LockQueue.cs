@@ -1,8 +1,8 @@
 namespace Orleans.Doozer;
 
 /// <summary>
-/// Takes locks. Each who wants one appends a file to the lock's directory, bound to its client's lease; the first file holds the lock. Who is not
-/// first watches only the file before its own, so that a lock that is let go wakes one.
+/// Acquires locks. Each contender appends a file, bound to its client's lease, to the lock's directory, and the first file holds
+/// the lock. Each waiter watches only its predecessor, so a release wakes one waiter.
 /// </summary>
 internal sealed class LockQueue(ILockStore doozer, SharedLease leases, string owner, TimeProvider time)
 {
@@ -16,8 +16,8 @@ internal sealed class LockQueue(ILockStore doozer, SharedLease leases, string ow
     /// <summary>Gets the callback that receives the name of a lock that this client waits for and holds itself.</summary>
     public Action<string> WaitsForItself { get; init; } = static _ => { };
 
-    /// <summary>Takes a lock; null when somebody else has had it until <paramref name="timeout"/> was over.</summary>
-    /// <exception cref="DoozerUnavailableException">The cluster did not say whether it is free.</exception>
+    /// <summary>Acquires a lock, or returns null if it is still held when <paramref name="timeout"/> expires.</summary>
+    /// <exception cref="DoozerUnavailableException">The cluster did not report in time whether the lock is free.</exception>
     public async Task<IDoozerLock?> AcquireAsync(LockTarget target, TimeSpan timeout, CancellationToken cancellationToken)
     {
         ArgumentNullException.ThrowIfNull(target);
@@ -32,12 +32,13 @@ internal sealed class LockQueue(ILockStore doozer, SharedLease leases, string ow
             catch (Exception exception) when (exception is DoozerUnavailableException or DoozerOutcomeUnknownException
                 && timeout == Timeout.InfiniteTimeSpan && doozer.OutlastsOutages && !cancellationToken.IsCancellationRequested)
             {
-                // Whoever waits for a lock waits for its cluster too. The client tells of the outage.
+                // A wait without a timeout continues through an outage, which the client logs.
                 await Task.Delay(Pause, time, cancellationToken).ConfigureAwait(false);
             }
-            catch (DoozerUnavailableException) when (isFirst && timeout > TimeSpan.Zero && time.GetElapsedTime(started) > PatienceWith(timeout) + Pause)
+            catch (DoozerUnavailableException)
+                when (isFirst && timeout > TimeSpan.Zero && time.GetElapsedTime(started) > PatienceWith(timeout) + Pause)
             {
-                // This process stood still, as at a breakpoint, while the time passed in which the cluster had to answer.
+                // This process was paused, for example at a breakpoint, while the response timeout elapsed. Retry once.
             }
         }
     }
@@ -45,7 +46,8 @@ internal sealed class LockQueue(ILockStore doozer, SharedLease leases, string ow
     private async Task<IDoozerLock?> QueueAsync(LockTarget target, TimeSpan timeout, CancellationToken cancellationToken)
     {
         var mayWait = timeout != TimeSpan.Zero;
-        using var silent = new CancellationTokenSource(mayWait ? PatienceWith(timeout) : Timeout.InfiniteTimeSpan, time);
+        using var silent = new CancellationTokenSource(
+            mayWait ? PatienceWith(timeout) : Timeout.InfiniteTimeSpan, time);
         using var late = new CancellationTokenSource(mayWait ? timeout : Timeout.InfiniteTimeSpan, time);
         while (true)
         {
@@ -54,10 +56,12 @@ internal sealed class LockQueue(ILockStore doozer, SharedLease leases, string ow
                 throw doozer.Unanswered(target);
             }
 
-            using var ending = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, silent.Token, lease.Lost);
+            using var ending = CancellationTokenSource.CreateLinkedTokenSource(
+                cancellationToken, silent.Token, lease.Lost);
 
-            // Not silent: once this process is in the queue, the store has answered. The lock is somebody else's until its time is over.
-            using var stop = CancellationTokenSource.CreateLinkedTokenSource(late.Token, cancellationToken, lease.Lost);
+            // The response timeout does not apply once the entry is queued: the store has responded, and the lock is taken.
+            using var stop = CancellationTokenSource.CreateLinkedTokenSource(
+                late.Token, cancellationToken, lease.Lost);
             var entry = new QueueEntry(target, lease, LockFile.Format(time.GetUtcNow(), owner));
             var joining = JoinAsync(entry, onlyIfFree: !mayWait && target.Directory == target.Path && target.Places == 1);
             try
@@ -67,10 +71,12 @@ internal sealed class LockQueue(ILockStore doozer, SharedLease leases, string ow
                     && (place.IsFree || await WaitForTurnAsync(target, place, mayWait, stop.Token).ConfigureAwait(false)))
                 {
                     var path = DoozerWrite.AppendedPath(target.Directory, place.Revision);
-                    var holding = await HoldAsync(path, place, lease, place.IsFree ? ending.Token : stop.Token).ConfigureAwait(false);
+                    var holding = await HoldAsync(path, place, lease, place.IsFree ? ending.Token : stop.Token)
+                        .ConfigureAwait(false);
                     entry.WasHolder = true;
                     return new HeldLock(
-                        entry, holding, place.Revision, () => doozer.Farewell.WaitAsync(_entries.RemoveAsync(entry)), Lost);
+                        entry, holding, place.Revision,
+                        () => doozer.Farewell.WaitAsync(_entries.RemoveAsync(entry)), Lost);
                 }
 
                 await _entries.RemoveAsync(entry).ConfigureAwait(false);
@@ -80,7 +86,8 @@ internal sealed class LockQueue(ILockStore doozer, SharedLease leases, string ow
             {
                 _ = LeaveAsync(entry, joining);
                 if (cancellationToken.IsCancellationRequested
-                    || exception is not (OperationCanceledException or DoozerTooLateException or DoozerException { Code: DoozerErrorCode.LeaseEnded }))
+                    || exception is not (OperationCanceledException or DoozerTooLateException
+                        or DoozerException { Code: DoozerErrorCode.LeaseEnded }))
                 {
                     throw;
                 }
@@ -95,30 +102,34 @@ internal sealed class LockQueue(ILockStore doozer, SharedLease leases, string ow
                     throw doozer.Unanswered(target);
                 }
 
-                // The place in the queue was lost, mostly with the lease. Perhaps another store is there, which has never heard of either.
+                // The queue entry was lost, usually with the lease, or the store was replaced and knows neither. Queue again.
             }
         }
     }
 
-    /// <summary>How long the cluster may take to say whether a lock is free.</summary>
-    private TimeSpan PatienceWith(TimeSpan timeout) => timeout > TimeSpan.Zero && timeout < doozer.AnswerPatience ? doozer.AnswerPatience : timeout;
+    /// <summary>Returns how long the cluster may take to report whether a lock is free.</summary>
+    private TimeSpan PatienceWith(TimeSpan timeout) =>
+        timeout > TimeSpan.Zero && timeout < doozer.AnswerPatience ? doozer.AnswerPatience : timeout;
 
-    /// <summary>The client's lease, once its last place in the queue is gone, if it can be had in time: perhaps the cluster is away.</summary>
-    private async Task<Lease?> UseLeaseAsync(LockTarget target, CancellationToken late, CancellationToken cancellationToken)
+    /// <summary>
+    /// Removes the client's leftover queue entry, if any, and returns its lease. Returns null if the cluster does not respond in
+    /// time.
+    /// </summary>
+    private async Task<Lease?> UseLeaseAsync(LockTarget target, CancellationToken timeout, CancellationToken cancellationToken)
     {
-        using var stop = CancellationTokenSource.CreateLinkedTokenSource(late, cancellationToken);
+        using var stop = CancellationTokenSource.CreateLinkedTokenSource(timeout, cancellationToken);
         try
         {
             await _entries.ClearRemnantAsync(target, stop.Token).ConfigureAwait(false);
             return await leases.UseAsync(stop.Token).ConfigureAwait(false);
         }
-        catch (OperationCanceledException) when (late.IsCancellationRequested && !cancellationToken.IsCancellationRequested)
+        catch (OperationCanceledException) when (timeout.IsCancellationRequested && !cancellationToken.IsCancellationRequested)
         {
             return null;
         }
     }
 
-    /// <summary>Appends the file. Not to be cancelled: what became of it must be known.</summary>
+    /// <summary>Appends the entry's file. This cannot be canceled, because cleanup needs to know the outcome.</summary>
     private async Task<Place> JoinAsync(QueueEntry entry, bool onlyIfFree)
     {
         _entries.Add(entry);
@@ -130,7 +141,8 @@ internal sealed class LockQueue(ILockStore doozer, SharedLease leases, string ow
             return place;
         }
         catch (DoozerException exception)
-            when (exception is not (DoozerOutcomeUnknownException or DoozerTooLateException or { Code: DoozerErrorCode.LeaseEnded }))
+            when (exception is not (DoozerOutcomeUnknownException or DoozerTooLateException
+                or { Code: DoozerErrorCode.LeaseEnded }))
         {
             appended = Revision.Missing;
             throw;
@@ -152,13 +164,19 @@ internal sealed class LockQueue(ILockStore doozer, SharedLease leases, string ow
         }
 
         var joined = await transaction.CommitAsync().ConfigureAwait(false);
-        return joined.Succeeded
-            ? new(joined.Revision, sent, joined.Found[0].Stat.Length <= target.Places, [.. joined.Found.Skip(1).Where(found => found.Stat.Exists).Select(found => found.Path)])
-            : new(Revision.Missing, sent, false, []);
+        if (!joined.Succeeded)
+        {
+            return new(Revision.Missing, sent, false, []);
+        }
+
+        var isFree = joined.Found[0].Stat.Length <= target.Places;
+        string[] blocking = [.. joined.Found.Skip(1).Where(found => found.Stat.Exists).Select(found => found.Path)];
+        return new(joined.Revision, sent, isFree, blocking);
     }
 
-    /// <summary>Waits until no earlier file is in the way. Nobody can come in before: files are appended.</summary>
-    private async Task<bool> WaitForTurnAsync(LockTarget target, Place place, bool mayWait, CancellationToken cancellationToken)
+    /// <summary>Waits until no earlier entry blocks this one. Files are appended, so no new entry can get ahead of it.</summary>
+    private async Task<bool> WaitForTurnAsync(
+        LockTarget target, Place place, bool mayWait, CancellationToken cancellationToken)
     {
         using var warning = !mayWait ? null
             : time.CreateTimer(_ => WarnIfSelfHeld(target), null, DeadlockWarningDelay, Timeout.InfiniteTimeSpan);
@@ -169,7 +187,8 @@ internal sealed class LockQueue(ILockStore doozer, SharedLease leases, string ow
             var isFree = false;
             while (!isFree)
             {
-                var (before, read) = await doozer.ListBeforeAsync(directory, name, target.Places, from, cancellationToken).ConfigureAwait(false);
+                var (before, read) = await doozer.ListBeforeAsync(directory, name, target.Places, from, cancellationToken)
+                    .ConfigureAwait(false);
                 isFree = before.Count < target.Places;
                 if (!isFree && !mayWait)
                 {
@@ -178,10 +197,11 @@ internal sealed class LockQueue(ILockStore doozer, SharedLease leases, string ow
 
                 if (!isFree)
                 {
-                    // Of a lock only the one before goes on to the next, and if it was the holder nobody else is before; of a semaphore any may.
+                    // A lock waits only for its predecessor, and if that was the holder, no other entry is ahead. A semaphore
+                    // waits for any entry.
                     var isQueue = target.Places == 1;
-                    (from, var wasHolder) = await WaitForEndAsync(
-                        DoozerPath.Combine(directory, isQueue ? before[0] : "*"), read.Next, cancellationToken).ConfigureAwait(false);
+                    var glob = DoozerPath.Combine(directory, isQueue ? before[0] : "*");
+                    (from, var wasHolder) = await WaitForEndAsync(glob, read.Next, cancellationToken).ConfigureAwait(false);
                     isFree = isQueue && wasHolder && directory == target.Path;
                 }
             }
@@ -192,30 +212,36 @@ internal sealed class LockQueue(ILockStore doozer, SharedLease leases, string ow
 
     private void WarnIfSelfHeld(LockTarget target)
     {
-        if (_entries.Held(target) is var held && held.Count >= target.Places && held[0].TryMarkWarned())
+        var held = _entries.Held(target);
+        if (held.Count >= target.Places && held[0].TryMarkWarned())
         {
             WaitsForItself(target.Name);
         }
     }
 
-    /// <summary>The lock is this client's if its file is there still: while it waited for long somebody may have taken that away by hand.</summary>
-    private async Task<Holding> HoldAsync(string path, Place place, Lease lease, CancellationToken cancellationToken)
+    /// <summary>
+    /// Takes ownership of the lock. After a long wait, it first verifies that the entry has not been deleted manually.
+    /// </summary>
+    private async Task<Holding> HoldAsync(
+        string path, Place place, Lease lease, CancellationToken cancellationToken)
     {
         var seen = place.Sent;
         if (time.GetElapsedTime(seen) > Holding.IntervalOf(lease))
         {
             seen = time.GetTimestamp();
-            if ((await doozer.GetAsync(path, cancellationToken: cancellationToken).ConfigureAwait(false))?.Revision != place.Revision)
+            var file = await doozer.GetAsync(path, cancellationToken: cancellationToken).ConfigureAwait(false);
+            if (file?.Revision != place.Revision)
             {
-                throw new DoozerException(DoozerErrorCode.LeaseEnded, $"the lock queue entry {path} was deleted by "
-                    + "another client");
+                throw new DoozerException(
+                    DoozerErrorCode.LeaseEnded, $"the lock queue entry {path} was deleted by another client");
             }
         }
 
         return new Holding(doozer, path, place.Revision, lease, seen, time);
     }
 
-    private async Task<(Revision Revision, bool WasHolder)> WaitForEndAsync(string path, Revision from, CancellationToken cancellationToken)
+    private async Task<(Revision Revision, bool WasHolder)> WaitForEndAsync(
+        string path, Revision from, CancellationToken cancellationToken)
     {
         while (true)
         {
@@ -238,10 +264,10 @@ internal sealed class LockQueue(ILockStore doozer, SharedLease leases, string ow
         await joining.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
-    /// <summary>A place in the queue.</summary>
-    /// <param name="Revision">Of the file; none when the lock is not free and only that was wanted.</param>
-    /// <param name="Sent">When it was asked for: then it was not taken away yet.</param>
-    /// <param name="IsFree">Whether nobody is in the way.</param>
-    /// <param name="InTheWay">The directories in which somebody may be.</param>
+    /// <summary>An entry's position in the queue when it was appended.</summary>
+    /// <param name="Revision">The file's revision; missing if the append required a free lock and the lock was held.</param>
+    /// <param name="Sent">The timestamp of the request. The entry cannot have been deleted before then.</param>
+    /// <param name="IsFree">Whether no other entry blocks this one.</param>
+    /// <param name="InTheWay">The directories that may contain blocking entries.</param>
     private sealed record Place(Revision Revision, long Sent, bool IsFree, string[] InTheWay);
 }

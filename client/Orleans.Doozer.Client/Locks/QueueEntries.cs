@@ -3,7 +3,7 @@ using System.Collections.Concurrent;
 namespace Orleans.Doozer;
 
 /// <summary>
-/// Tracks this client's queue entries, and removes those that it gives up. Other locks can keep the shared lease alive
+/// Tracks this client's queue entries, and removes those that it abandons. Other locks can keep the shared lease alive
 /// indefinitely, so a removal continues until it succeeds or the lease is lost.
 /// </summary>
 internal sealed class QueueEntries(ILockStore doozer, SharedLease leases, TimeProvider time)

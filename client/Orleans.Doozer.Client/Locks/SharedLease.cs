@@ -1,15 +1,18 @@
 namespace Orleans.Doozer;
 
-/// <summary>The one lease that all locks of a client are bound to. It is taken with the first of them; when it was lost, the next lock takes another.</summary>
+/// <summary>
+/// Manages the one lease to which all of a client's locks are bound. The first lock requests it, and after it is lost the next
+/// lock requests a new one.
+/// </summary>
 internal sealed class SharedLease(Func<Task<Lease>> take, Farewell farewell) : IAsyncDisposable
 {
     private readonly Lock _lock = new();
     private readonly HashSet<Lease> _retired = [];
-    private readonly Dictionary<Lease, int> _users = [];        // how many locks use each
+    private readonly Dictionary<Lease, int> _users = []; // The number of locks that use each lease.
     private Task<Lease>? _current;
     private bool _isDisposed;
 
-    /// <summary>The lease for one more lock, which must be given back.</summary>
+    /// <summary>Returns the lease for one more lock. The caller must pass it to <see cref="GiveBackAsync"/> later.</summary>
     public async Task<Lease> UseAsync(CancellationToken cancellationToken)
     {
         for (var isFirst = true; ; isFirst = false)
@@ -20,9 +23,10 @@ internal sealed class SharedLease(Func<Task<Lease>> take, Farewell farewell) : I
             {
                 lease = await taking.WaitAsync(cancellationToken).ConfigureAwait(false);
             }
-            catch (Exception exception) when (isFirst && !isNew && exception is DoozerUnavailableException or DoozerOutcomeUnknownException)
+            catch (Exception exception)
+                when (isFirst && !isNew && exception is DoozerUnavailableException or DoozerOutcomeUnknownException)
             {
-                // An earlier lock has asked for it, and its time is over. This one's is not.
+                // The request that timed out was started by an earlier acquisition, so this one gets its own attempt.
                 continue;
             }
 
@@ -38,9 +42,10 @@ internal sealed class SharedLease(Func<Task<Lease>> take, Farewell farewell) : I
         }
     }
 
-    /// <summary>A lock no longer uses its lease.</summary>
-    /// <param name="lease">The lease.</param>
-    /// <param name="isClean">False when something may be bound to it that nobody knows of: then it ends with the last lock that uses it.</param>
+    /// <summary>
+    /// Records that a lock no longer uses its lease. <paramref name="isClean"/> is false if an untracked file may still be bound
+    /// to the lease, which is then revoked when its last lock is released.
+    /// </summary>
     public async Task GiveBackAsync(Lease lease, bool isClean)
     {
         lock (_lock)
@@ -66,7 +71,7 @@ internal sealed class SharedLease(Func<Task<Lease>> take, Farewell farewell) : I
         await lease.DisposeAsync().ConfigureAwait(false);
     }
 
-    /// <summary>Ends the lease if no lock uses it. The next lock takes another.</summary>
+    /// <summary>Revokes the lease if no lock uses it. The next lock requests a new one.</summary>
     public async Task EndIdleAsync()
     {
         Task<Lease> idle;
@@ -88,7 +93,7 @@ internal sealed class SharedLease(Func<Task<Lease>> take, Farewell farewell) : I
         List<Task<Lease>> leases;
         lock (_lock)
         {
-            // Also those that were replaced, for the locks that still use them.
+            // This includes leases that were replaced but are still used by locks.
             leases = [.. _users.Keys.Select(Task.FromResult)];
             if (_current is not null && !_isDisposed)
             {
@@ -98,8 +103,9 @@ internal sealed class SharedLease(Func<Task<Lease>> take, Farewell farewell) : I
             _isDisposed = true;
         }
 
-        // One may still be being taken, for ever if the cluster is away.
-        await farewell.WaitAsync(Task.WhenAll(leases.Select(Lease.EndAsync))).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        // The wait is bounded, because a pending grant may never complete while the cluster is unreachable.
+        await farewell.WaitAsync(Task.WhenAll(leases.Select(Lease.EndAsync)))
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
     private Task<Lease> GetAsync(out bool isNew)
@@ -107,13 +113,14 @@ internal sealed class SharedLease(Func<Task<Lease>> take, Farewell farewell) : I
         lock (_lock)
         {
             ObjectDisposedException.ThrowIf(_isDisposed, typeof(IDoozer));
-            var isUsable = _current is { IsCompleted: false } || (_current is { IsCompletedSuccessfully: true } && !_current.Result.Lost.IsCancellationRequested);
+            var isUsable = _current is { IsCompleted: false }
+                || (_current is { IsCompletedSuccessfully: true } && !_current.Result.Lost.IsCancellationRequested);
             isNew = !isUsable;
             if (isNew)
             {
                 _current = take();
 
-                // Whoever wanted it may wait no longer.
+                // The caller may stop waiting, and a failure must not surface as an unobserved exception.
                 _ = ObserveAsync(_current);
             }
 

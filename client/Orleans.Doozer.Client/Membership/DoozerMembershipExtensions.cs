@@ -4,7 +4,7 @@ using Orleans.Configuration;
 using Orleans.Doozer;
 using Orleans.Messaging;
 
-#pragma warning disable IDE0130 // A hosting verb lives where .NET users look for it.
+#pragma warning disable IDE0130 // By convention, extension methods are in the namespace of the type they extend.
 
 namespace Microsoft.Extensions.DependencyInjection;
 

@@ -5,8 +5,8 @@ using System.Text.Json.Serialization;
 namespace Orleans.Doozer;
 
 /// <summary>
-/// Where the membership table of an Orleans cluster is: below <c>/orleans/CLUSTER</c>, a file <c>version</c>, a file for each silo, and one for its last
-/// sign of life. The revision of a file is its etag.
+/// Defines the layout of a membership table under <c>/orleans/CLUSTER</c>: a <c>version</c> file, and for each silo one file for
+/// its row and one for its last heartbeat. A file's revision is its ETag.
 /// </summary>
 internal sealed class MembershipFiles(string clusterId)
 {
@@ -18,7 +18,7 @@ internal sealed class MembershipFiles(string clusterId)
 
     public string Alive(SiloAddress silo) => $"{Root}/alive/{NameOf(silo)}";
 
-    /// <summary>The table as its files tell.</summary>
+    /// <summary>Builds the table from its files.</summary>
     public MembershipTableData Read(IEnumerable<DoozerEntry> files, SiloAddress? only = null)
     {
         var byPath = files.ToDictionary(file => file.Path, StringComparer.Ordinal);
@@ -36,7 +36,8 @@ internal sealed class MembershipFiles(string clusterId)
         return new(
             rows.Where(row => only is null || row.Item1.SiloAddress.Equals(only)).ToList(),
             new TableVersion(
-                version is null ? 0 : int.Parse(version.Text, CultureInfo.InvariantCulture), (version?.Revision ?? Revision.Missing).ToString()));
+                version is null ? 0 : int.Parse(version.Text, CultureInfo.InvariantCulture),
+                (version?.Revision ?? Revision.Missing).ToString()));
     }
 
     public static string Text(DateTime time) => time.Ticks.ToString(CultureInfo.InvariantCulture);
@@ -48,14 +49,15 @@ internal sealed class MembershipFiles(string clusterId)
     private static string NameOf(SiloAddress silo) => DoozerPath.Escape(silo.ToParsableString());
 }
 
-/// <summary>A row of the table, as it is kept.</summary>
+/// <summary>The stored form of a membership table row.</summary>
 internal sealed record SiloRecord(
-    string Silo, SiloStatus Status, string? SiloName, string? HostName, string? RoleName, int ProxyPort, int UpdateZone, int FaultZone, DateTime StartTime,
-    DateTime IAmAliveTime, IReadOnlyList<SiloVote>? Suspects)
+    string Silo, SiloStatus Status, string? SiloName, string? HostName, string? RoleName, int ProxyPort, int UpdateZone,
+    int FaultZone, DateTime StartTime, DateTime IAmAliveTime, IReadOnlyList<SiloVote>? Suspects)
 {
     public static SiloRecord Of(MembershipEntry entry) => new(
-        entry.SiloAddress.ToParsableString(), entry.Status, entry.SiloName, entry.HostName, entry.RoleName, entry.ProxyPort, entry.UpdateZone,
-        entry.FaultZone, entry.StartTime, entry.IAmAliveTime, entry.SuspectTimes?.Select(vote => new SiloVote(vote.Item1.ToParsableString(), vote.Item2)).ToList());
+        entry.SiloAddress.ToParsableString(), entry.Status, entry.SiloName, entry.HostName, entry.RoleName, entry.ProxyPort,
+        entry.UpdateZone, entry.FaultZone, entry.StartTime, entry.IAmAliveTime,
+        entry.SuspectTimes?.Select(vote => new SiloVote(vote.Item1.ToParsableString(), vote.Item2)).ToList());
 
     public MembershipEntry ToEntry() => new()
     {

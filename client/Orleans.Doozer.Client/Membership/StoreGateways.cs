@@ -2,7 +2,7 @@ using Orleans.Messaging;
 
 namespace Orleans.Doozer;
 
-/// <summary>Gives the clients of an Orleans application the gateways of its silos.</summary>
+/// <summary>Provides an Orleans application's clients with the gateways of its silos.</summary>
 internal sealed class StoreGateways(IMembershipTable table) : IGatewayListProvider
 {
     public TimeSpan MaxStaleness => GatewayFinder.RefreshPeriod;
@@ -16,6 +16,7 @@ internal sealed class StoreGateways(IMembershipTable table) : IGatewayListProvid
     {
         var silos = await table.ReadAllAsync(CancellationToken.None).ConfigureAwait(false);
         return [.. silos.Members.Select(row => row.Item1).Where(silo => silo is { Status: SiloStatus.Active, ProxyPort: not 0 })
-            .Select(silo => SiloAddress.New(silo.SiloAddress.Endpoint.Address, silo.ProxyPort, silo.SiloAddress.Generation).ToGatewayUri())];
+            .Select(silo => SiloAddress.New(silo.SiloAddress.Endpoint.Address, silo.ProxyPort, silo.SiloAddress.Generation)
+                .ToGatewayUri())];
     }
 }

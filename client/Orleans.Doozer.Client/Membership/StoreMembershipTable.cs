@@ -7,14 +7,15 @@ using Orleans.Configuration;
 
 namespace Orleans.Doozer;
 
-/// <summary>The membership table of an Orleans application, kept by a Doozer cluster. Each change is one transaction.</summary>
+/// <summary>Stores an Orleans application's membership table in a Doozer cluster. Each change is one transaction.</summary>
 internal sealed class StoreMembershipTable(IDoozer doozer, IOptions<ClusterOptions> cluster) : IMembershipTable
 {
-    // As long as Orleans waits for other silos when one starts.
+    // This matches how long a starting silo waits for other silos.
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(5);
     private readonly MembershipFiles _files = new(cluster.Value.ClusterId);
 
-    // The table is there as soon as it is written to. What fails here ends the silo, and its cluster may be about to start: the client's log says that it is waited for.
+    // The first write creates the table, so this only waits for the cluster, which may still be starting. An exception here would
+    // stop the silo. The client logs the wait.
     public async Task InitializeMembershipTableAsync(bool tryInitTableVersion, CancellationToken cancellationToken)
     {
         var start = Stopwatch.StartNew();
@@ -27,24 +28,27 @@ internal sealed class StoreMembershipTable(IDoozer doozer, IOptions<ClusterOptio
             }
             catch (DoozerUnavailableException) when (start.Elapsed < Patience)
             {
-                // A request has waited for as long as it may.
+                // The request has already waited for its full timeout, so the retry needs no delay.
             }
         }
     }
 
     public Task<MembershipTableData> ReadAllAsync(CancellationToken cancellationToken) => ReadAsync(null, cancellationToken);
 
-    public Task<MembershipTableData> ReadRowAsync(SiloAddress key, CancellationToken cancellationToken) => ReadAsync(key, cancellationToken);
+    public Task<MembershipTableData> ReadRowAsync(SiloAddress key, CancellationToken cancellationToken) =>
+        ReadAsync(key, cancellationToken);
 
     public Task<bool> InsertRowAsync(MembershipEntry entry, TableVersion tableVersion, CancellationToken cancellationToken) =>
         WriteAsync(entry, Revision.Missing, tableVersion, cancellationToken);
 
-    public Task<bool> UpdateRowAsync(MembershipEntry entry, string etag, TableVersion tableVersion, CancellationToken cancellationToken) =>
+    public Task<bool> UpdateRowAsync(
+        MembershipEntry entry, string etag, TableVersion tableVersion, CancellationToken cancellationToken) =>
         WriteAsync(entry, MembershipFiles.Etag(etag), tableVersion, cancellationToken);
 
     public async Task UpdateIAmAliveAsync(MembershipEntry entry, CancellationToken cancellationToken) =>
         await doozer.If(_files.Silo(entry.SiloAddress)).Exists()
-            .Set(_files.Alive(entry.SiloAddress), Encoding.UTF8.GetBytes(MembershipFiles.Text(entry.IAmAliveTime))).CommitAsync(cancellationToken).ConfigureAwait(false);
+            .Set(_files.Alive(entry.SiloAddress), Encoding.UTF8.GetBytes(MembershipFiles.Text(entry.IAmAliveTime)))
+            .CommitAsync(cancellationToken).ConfigureAwait(false);
 
     public async Task CleanupDefunctSiloEntriesAsync(DateTimeOffset beforeDate, CancellationToken cancellationToken)
     {
@@ -56,36 +60,44 @@ internal sealed class StoreMembershipTable(IDoozer doozer, IOptions<ClusterOptio
             if (entry.Status == SiloStatus.Dead && last < beforeDate.UtcDateTime)
             {
                 var silo = _files.Silo(entry.SiloAddress);
-                await doozer.If(silo).IsAt(MembershipFiles.Etag(etag)).Delete(silo).Delete(_files.Alive(entry.SiloAddress)).CommitAsync(cancellationToken)
-                    .ConfigureAwait(false);
+                await doozer.If(silo).IsAt(MembershipFiles.Etag(etag))
+                    .Delete(silo).Delete(_files.Alive(entry.SiloAddress))
+                    .CommitAsync(cancellationToken).ConfigureAwait(false);
             }
         }
     }
 
     public async Task DeleteMembershipTableEntriesAsync(string clusterId, CancellationToken cancellationToken)
     {
-        await foreach (var file in doozer.WalkAsync(new MembershipFiles(clusterId).Root + "/**", cancellationToken: cancellationToken).ConfigureAwait(false))
+        var glob = new MembershipFiles(clusterId).Root + "/**";
+        await foreach (var file in doozer.WalkAsync(glob, cancellationToken: cancellationToken).ConfigureAwait(false))
         {
             await doozer.DeleteAsync(file.Path, Revision.Clobber, cancellationToken).ConfigureAwait(false);
         }
     }
 
-    // The members without a token are obsolete but abstract in Orleans 10.4.2, and its membership manager still calls some of them.
+    // The members without a cancellation token are obsolete but abstract in Orleans 10.4.2, and its membership manager still
+    // calls some of them.
 #pragma warning disable CS0618
-    Task IMembershipTable.InitializeMembershipTable(bool tryInitTableVersion) => InitializeMembershipTableAsync(tryInitTableVersion, default);
+    Task IMembershipTable.InitializeMembershipTable(bool tryInitTableVersion) =>
+        InitializeMembershipTableAsync(tryInitTableVersion, default);
     Task IMembershipTable.DeleteMembershipTableEntries(string clusterId) => DeleteMembershipTableEntriesAsync(clusterId, default);
-    Task IMembershipTable.CleanupDefunctSiloEntries(DateTimeOffset beforeDate) => CleanupDefunctSiloEntriesAsync(beforeDate, default);
+    Task IMembershipTable.CleanupDefunctSiloEntries(DateTimeOffset beforeDate) =>
+        CleanupDefunctSiloEntriesAsync(beforeDate, default);
     Task<MembershipTableData> IMembershipTable.ReadRow(SiloAddress key) => ReadRowAsync(key, default);
     Task<MembershipTableData> IMembershipTable.ReadAll() => ReadAllAsync(default);
-    Task<bool> IMembershipTable.InsertRow(MembershipEntry entry, TableVersion tableVersion) => InsertRowAsync(entry, tableVersion, default);
-    Task<bool> IMembershipTable.UpdateRow(MembershipEntry entry, string etag, TableVersion tableVersion) => UpdateRowAsync(entry, etag, tableVersion, default);
+    Task<bool> IMembershipTable.InsertRow(MembershipEntry entry, TableVersion tableVersion) =>
+        InsertRowAsync(entry, tableVersion, default);
+    Task<bool> IMembershipTable.UpdateRow(MembershipEntry entry, string etag, TableVersion tableVersion) =>
+        UpdateRowAsync(entry, etag, tableVersion, default);
     Task IMembershipTable.UpdateIAmAlive(MembershipEntry entry) => UpdateIAmAliveAsync(entry, default);
 #pragma warning restore CS0618
 
     private async Task<MembershipTableData> ReadAsync(SiloAddress? only, CancellationToken cancellationToken)
     {
         var files = new List<DoozerEntry>();
-        await foreach (var file in doozer.WalkAsync(_files.Root + "/**", cancellationToken: cancellationToken).ConfigureAwait(false))
+        var glob = _files.Root + "/**";
+        await foreach (var file in doozer.WalkAsync(glob, cancellationToken: cancellationToken).ConfigureAwait(false))
         {
             files.Add(file);
         }
@@ -93,7 +105,8 @@ internal sealed class StoreMembershipTable(IDoozer doozer, IOptions<ClusterOptio
         return _files.Read(files, only);
     }
 
-    private async Task<bool> WriteAsync(MembershipEntry entry, Revision expected, TableVersion next, CancellationToken cancellationToken)
+    private async Task<bool> WriteAsync(
+        MembershipEntry entry, Revision expected, TableVersion next, CancellationToken cancellationToken)
     {
         var silo = _files.Silo(entry.SiloAddress);
         var written = await doozer.If(_files.Version).IsAt(MembershipFiles.Etag(next.VersionEtag)).If(silo).IsAt(expected)

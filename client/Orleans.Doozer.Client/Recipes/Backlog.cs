@@ -15,10 +15,14 @@ public sealed class Backlog(IDoozer doozer, string directory)
         while (true)
         {
             var read = await doozer.RevisionAsync(cancellationToken: cancellationToken).ConfigureAwait(false);
-            await foreach (var item in doozer.WalkAsync(directory + "/*", DoozerRead.At(read), cancellationToken).ConfigureAwait(false))
+            var items = doozer.WalkAsync(directory + "/*", DoozerRead.At(read), cancellationToken);
+            await foreach (var item in items.ConfigureAwait(false))
             {
-                // Only one who takes an item succeeds with this.
-                if ((await doozer.If(item.Path).IsAt(item.Revision).Delete(item.Path).CommitAsync(cancellationToken).ConfigureAwait(false)).Succeeded)
+                // The conditional delete succeeds for only one consumer.
+                var deleted = await doozer.If(item.Path).IsAt(item.Revision)
+                    .Delete(item.Path)
+                    .CommitAsync(cancellationToken).ConfigureAwait(false);
+                if (deleted.Succeeded)
                 {
                     return item.Value;
                 }

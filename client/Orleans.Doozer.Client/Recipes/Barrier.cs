@@ -6,10 +6,12 @@ namespace Orleans.Doozer;
 public sealed class Barrier(IDoozer doozer, string path)
 {
     /// <summary>Closes the barrier if it is open.</summary>
-    public Task CloseAsync(CancellationToken cancellationToken = default) => doozer.If(path).IsMissing().Set(path, default).CommitAsync(cancellationToken);
+    public Task CloseAsync(CancellationToken cancellationToken = default) =>
+        doozer.If(path).IsMissing().Set(path, default).CommitAsync(cancellationToken);
 
     /// <summary>Opens the barrier, which releases all waiters.</summary>
-    public Task OpenAsync(CancellationToken cancellationToken = default) => doozer.Transaction().Delete(path).CommitAsync(cancellationToken);
+    public Task OpenAsync(CancellationToken cancellationToken = default) =>
+        doozer.Transaction().Delete(path).CommitAsync(cancellationToken);
 
     /// <summary>Waits until the barrier is open.</summary>
     public async Task WaitAsync(CancellationToken cancellationToken = default)

@@ -16,15 +16,20 @@ public sealed class Counter(IDoozer doozer, string path)
         while (true)
         {
             var file = await doozer.GetAsync(path, cancellationToken: cancellationToken).ConfigureAwait(false);
-            var next = checked(number + (file is null ? 0 : long.Parse(file.Value.Span, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture)));
+            var current = file is null
+                ? 0
+                : long.Parse(file.Value.Span, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture);
+            var next = checked(number + current);
             var text = Encoding.UTF8.GetBytes(next.ToString(CultureInfo.InvariantCulture));
-            var changed = await doozer.If(path).IsAt(file?.Revision ?? Revision.Missing).Set(path, text).CommitAsync(cancellationToken).ConfigureAwait(false);
+            var changed = await doozer.If(path).IsAt(file?.Revision ?? Revision.Missing)
+                .Set(path, text)
+                .CommitAsync(cancellationToken).ConfigureAwait(false);
             if (changed.Succeeded)
             {
                 return next;
             }
 
-            // Somebody else was faster: again, with what is there now.
+            // Another process changed the counter first. Retry with its new value.
         }
     }
 }

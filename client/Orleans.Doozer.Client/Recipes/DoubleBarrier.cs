@@ -20,10 +20,11 @@ public sealed class DoubleBarrier(IDoozer doozer, string directory, int count)
     public async Task<Revision> EnterAsync(IDoozerLease lease, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(lease);
-        var entered = await doozer.Transaction().Append(Members, default, lease.Id).Read(Members).CommitAsync(cancellationToken).ConfigureAwait(false);
+        var entered = await doozer.Transaction().Append(Members, default, lease.Id).Read(Members)
+            .CommitAsync(cancellationToken).ConfigureAwait(false);
         if (entered.Found[0].Stat.Length >= count)
         {
-            // The last one opens the door, which stays open for those who are slow.
+            // The last process to enter opens the barrier, which stays open for processes that are slow to notice.
             await doozer.Transaction().Set(Ready, default).CommitAsync(cancellationToken).ConfigureAwait(false);
             return entered.Revision;
         }
@@ -35,7 +36,8 @@ public sealed class DoubleBarrier(IDoozer doozer, string directory, int count)
     /// <summary>Waits until all processes have left.</summary>
     public async Task LeaveAsync(Revision place, CancellationToken cancellationToken = default)
     {
-        await doozer.Transaction().Delete(DoozerWrite.AppendedPath(Members, place)).CommitAsync(cancellationToken).ConfigureAwait(false);
+        await doozer.Transaction().Delete(DoozerWrite.AppendedPath(Members, place))
+            .CommitAsync(cancellationToken).ConfigureAwait(false);
         while (true)
         {
             var read = await doozer.RevisionAsync(cancellationToken: cancellationToken).ConfigureAwait(false);

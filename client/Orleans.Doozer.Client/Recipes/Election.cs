@@ -34,7 +34,7 @@ public static class ElectionExtensions
             }
             catch (Exception exception) when (exception is DoozerUnavailableException or DoozerOutcomeUnknownException)
             {
-                // Whoever waits for the lead waits for the cluster too, as for any lock.
+                // A campaign continues through an outage, as a wait for a lock does.
             }
             catch
             {
@@ -42,7 +42,7 @@ public static class ElectionExtensions
                 throw;
             }
 
-            // Lost at once: somebody took the lock's file away, or the cluster was out of reach.
+            // Leadership was lost immediately, because the lock's file was deleted or the cluster was unreachable.
             await leadership.DisposeAsync().ConfigureAwait(false);
         }
     }
@@ -56,7 +56,9 @@ public static class ElectionExtensions
         return ReadAsync(doozer.FollowAsync(LockFile.LeaderPathOf(election), cancellationToken));
     }
 
-    /// <summary>Nobody wants the lead any more. What became of its file must be known first, or it could be written after it was taken away.</summary>
+    /// <summary>
+    /// Resigns after an abandoned campaign. The pending write must complete first, or it could recreate the deleted leader file.
+    /// </summary>
     private static async Task ResignAsync(Leadership leadership, Task publishing)
     {
         await publishing.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
@@ -106,7 +108,9 @@ public sealed class Leadership : IAsyncDisposable
     /// <returns>False if this process is no longer the leader, in which case nothing was changed.</returns>
     public async Task<bool> TryPublishAsync(ReadOnlyMemory<byte> value, CancellationToken cancellationToken = default)
     {
-        var published = await _held.Transaction().Set(_path, value, _held.Lease).CommitAsync(cancellationToken).ConfigureAwait(false);
+        var published = await _held.Transaction()
+            .Set(_path, value, _held.Lease)
+            .CommitAsync(cancellationToken).ConfigureAwait(false);
         _published = published.Succeeded ? published.Revision : _published;
         return published.Succeeded;
     }
@@ -133,14 +137,16 @@ public sealed class Leadership : IAsyncDisposable
     {
         try
         {
-            // Somebody may have broken the lock: then only what this leader wrote is taken away, not what the next one did.
-            var transaction = Lost.IsCancellationRequested ? _doozer.If(_path).IsAt(_published).If(_path).IsBoundTo(_held.Lease) : _held.Transaction();
+            // If the lock was broken, only this leader's file may be deleted, not the next leader's.
+            var transaction = Lost.IsCancellationRequested
+                ? _doozer.If(_path).IsAt(_published).If(_path).IsBoundTo(_held.Lease)
+                : _held.Transaction();
             using var patience = new CancellationTokenSource(Farewell.Patience);
             await transaction.Delete(_path).CommitAsync(patience.Token).ConfigureAwait(false);
         }
         catch (Exception exception) when (exception is DoozerException or OperationCanceledException or ObjectDisposedException)
         {
-            // The next leader writes its own; if there is none, the lease takes it away.
+            // The next leader overwrites the file. If there is none, the file expires with the lease.
         }
     }
 }

@@ -6,7 +6,8 @@ public static class LockSetExtensions
     /// <summary>Acquires several locks in a fixed order, so that callers cannot deadlock with each other.</summary>
     /// <returns>The locks in name order, or null if not all were acquired in time, in which case none is held.</returns>
     public static async Task<IReadOnlyList<IDoozerLock>?> TryAcquireLocksAsync(
-        this IDoozer doozer, IEnumerable<string> names, TimeSpan timeout, TimeProvider? time = null, CancellationToken cancellationToken = default)
+        this IDoozer doozer, IEnumerable<string> names, TimeSpan timeout, TimeProvider? time = null,
+        CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(doozer);
         time ??= TimeProvider.System;

@@ -1,11 +1,14 @@
 namespace Orleans.Doozer;
 
-/// <summary>For who looks at the store again after each change.</summary>
+/// <summary>Supports loops that read the store again after each change.</summary>
 internal static class News
 {
-    /// <summary>Waits until it is worth to look again: something was changed, or what was seen is out of date in any case, because the history is gone or another store
-    /// is there.</summary>
-    public static async Task WaitForNewsAsync(this IDoozer doozer, string glob, Revision from, CancellationToken cancellationToken)
+    /// <summary>
+    /// Waits until a matching file changes, or until the caller's view is stale because the history was compacted or the store
+    /// was replaced.
+    /// </summary>
+    public static async Task WaitForNewsAsync(
+        this IDoozer doozer, string glob, Revision from, CancellationToken cancellationToken)
     {
         try
         {
@@ -13,7 +16,7 @@ internal static class News
         }
         catch (DoozerTooLateException)
         {
-            // The next look shows what is there now.
+            // The caller's next read returns the current state.
         }
     }
 }

@@ -1,27 +1,26 @@
 namespace Orleans.Doozer;
 
 /// <summary>
-/// What one process knows of its jobs, and what it does next. It decides by the store's time. Several processes look at the same jobs: each waits a little
-/// before it begins one, drawn anew for each run, so that they seldom want the same and all get some.
+/// Tracks one process's view of its jobs and decides the next step, using the store's time. Several processes watch the same
+/// jobs. Each adds a random delay to the start of each run, so that claims rarely conflict and the runs are spread among them.
 /// </summary>
-/// <param name="plans">The jobs of this process, by the names of their directories.</param>
-/// <param name="random">Draws who comes first.</param>
-/// <param name="application">What this program is called: another one may have a job of the same name. Null does not look for that.</param>
+/// <param name="plans">This process's jobs, by directory name.</param>
+/// <param name="random">The source of the start delays.</param>
+/// <param name="application">
+/// The application's name, used to detect another application's job of the same name. Null disables the check.
+/// </param>
 internal sealed class JobBoard(IReadOnlyDictionary<string, JobPlan> plans, Random random, string? application = null)
 {
-    /// <summary>The longest time that a process leaves a run to the others.</summary>
+    /// <summary>The maximum random delay before a process claims a run.</summary>
     public static readonly TimeSpan Courtesy = TimeSpan.FromMilliseconds(250);
 
-    // Longer than the news of a write takes.
+    // This is longer than a watch takes to deliver a write.
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(5);
     private readonly Dictionary<string, Job> _jobs = plans.ToDictionary(plan => plan.Key, plan => new Job(plan.Key, plan.Value));
     private DateTimeOffset _now;
 
-    /// <summary>A file of some job was written.</summary>
-    /// <param name="path">The file.</param>
-    /// <param name="content">What is in it.</param>
-    /// <param name="revision">The revision of the change.</param>
-    /// <returns>Why this process can no longer run the job; null when it can.</returns>
+    /// <summary>Applies a write to one of a job's files.</summary>
+    /// <returns>The reason why this process can no longer run the job, or null if it can.</returns>
     public string? See(string path, ReadOnlySpan<byte> content, long revision)
     {
         if (Find(path, revision) is not var (job, isState))
@@ -38,7 +37,11 @@ internal sealed class JobBoard(IReadOnlyDictionary<string, JobPlan> plans, Rando
         (job.State, job.Revision, job.Schedule) = (JobState.Parse(content), revision, null);
         try
         {
-            job.Schedule = job.State?.Plan is { } plan ? plan == job.Plan ? job.OwnSchedule : JobSchedule.Parse(plan.Cron, plan.Zone) : null;
+            if (job.State?.Plan is { } plan)
+            {
+                job.Schedule = plan == job.Plan ? job.OwnSchedule : JobSchedule.Parse(plan.Cron, plan.Zone);
+            }
+
             return null;
         }
         catch (FormatException exception)
@@ -47,7 +50,7 @@ internal sealed class JobBoard(IReadOnlyDictionary<string, JobPlan> plans, Rando
         }
     }
 
-    /// <summary>A file of some job was deleted.</summary>
+    /// <summary>Applies the deletion of one of a job's files.</summary>
     public void SeeDeleted(string path, long revision)
     {
         if (Find(path, revision) is var (job, isState))
@@ -56,7 +59,7 @@ internal sealed class JobBoard(IReadOnlyDictionary<string, JobPlan> plans, Rando
         }
     }
 
-    /// <summary>Nothing is decided about a job until its files are told.</summary>
+    /// <summary>Suspends decisions about each job until its files have been loaded.</summary>
     public void Expect()
     {
         foreach (var job in _jobs.Values)
@@ -65,17 +68,16 @@ internal sealed class JobBoard(IReadOnlyDictionary<string, JobPlan> plans, Rando
         }
     }
 
-    /// <summary>All files of a job are told anew.</summary>
+    /// <summary>Clears a job's known state before a restarted watch delivers all of its files again.</summary>
     public void Forget(string name)
     {
         var job = _jobs[name];
         (job.State, job.Revision, job.IsClaimed, job.IsNew, job.Awaited) = (null, 0, false, true, 0);
     }
 
-    /// <summary>This process has written files of a job. It decides about that job again when it has seen them.</summary>
-    /// <param name="name">The job.</param>
-    /// <param name="revision">The revision of the last change.</param>
-    /// <param name="now">The store's time.</param>
+    /// <summary>
+    /// Records a write by this process, and suspends decisions about the job until the watch has delivered that revision.
+    /// </summary>
     public void Wrote(string name, long revision, DateTimeOffset now) => Await(_jobs[name], revision, now);
 
     /// <summary>Records a successful <see cref="JobStep.Save"/>. Unlike a run, it can have stored this process's plan.</summary>
@@ -85,17 +87,17 @@ internal sealed class JobBoard(IReadOnlyDictionary<string, JobPlan> plans, Rando
         Wrote(step.Name, revision, now);
     }
 
-    /// <summary>It could not write them: they are newer than what it has seen, or nobody knows what became of it.</summary>
+    /// <summary>Records a write that was rejected because the files have changed, or whose outcome is unknown.</summary>
     public void Refused(string name, DateTimeOffset now) => Await(_jobs[name], _jobs[name].Seen + 1, now);
 
-    /// <summary>What to do now.</summary>
+    /// <summary>Decides the next step.</summary>
     /// <param name="now">The store's time.</param>
     /// <param name="hasPlace">Whether this process can run one more job.</param>
     public JobStep Next(DateTimeOffset now, bool hasPlace)
     {
         if (now + Patience < _now)
         {
-            // The store's clock was ahead, and so is all that was counted from it.
+            // The store's clock was set back, so all times that were derived from it must be recomputed.
             foreach (var job in _jobs.Values)
             {
                 (job.IsNew, job.Awaited) = (true, 0);
@@ -144,7 +146,7 @@ internal sealed class JobBoard(IReadOnlyDictionary<string, JobPlan> plans, Rando
         return first is null ? new JobStep.Rest(until) : Begin(first, now);
     }
 
-    /// <summary>How late each job is that should have begun: nobody has a place for it, or its last run is not over.</summary>
+    /// <summary>Returns the delay of each overdue job: no process has capacity, or its previous run is unfinished.</summary>
     public IEnumerable<(string Name, TimeSpan Delay)> FindLate(DateTimeOffset now) =>
         from job in _jobs.Values
         where job.State is not null
@@ -152,18 +154,21 @@ internal sealed class JobBoard(IReadOnlyDictionary<string, JobPlan> plans, Rando
         where due is not null
         select (job.Name, now - due.First);
 
-    /// <summary>The jobs whose last run failed, and why.</summary>
+    /// <summary>Returns the jobs whose last run failed, with their errors.</summary>
     public IEnumerable<(string Name, string Error)> FindFailed() =>
         from job in _jobs.Values let error = job.State?.Last?.Error where error is not null select (job.Name, error);
 
-    /// <summary>The jobs that another application has too: either of the two takes each run.</summary>
+    /// <summary>Returns the jobs that another application also registers. Each run happens in only one of the two.</summary>
     public IEnumerable<(string Name, string Application)> FindShared() =>
         from job in _jobs.Values
         let other = job.State?.Application
         where application is not null && other is not null && other != application
         select (job.Name, other);
 
-    /// <summary>The jobs to which a process that started later gave another plan. That process may be gone: a version that was taken back leaves its plan behind.</summary>
+    /// <summary>
+    /// Returns the jobs whose plan was replaced by a process that started later. That process may have exited: a deployment that
+    /// is rolled back leaves its plan behind.
+    /// </summary>
     public IEnumerable<(string Name, JobPlan Plan)> FindReplanned() =>
         from job in _jobs.Values
         where job.IsPlanned && job.Seen >= job.Awaited && job.State is not null && job.State.Plan != job.Plan
@@ -187,17 +192,21 @@ internal sealed class JobBoard(IReadOnlyDictionary<string, JobPlan> plans, Rando
             return new JobStep.Run(job.Name, job.Revision, JobRules.Begin(job.State!, job.Schedule!, now));
         }
 
-        // It has become too late for this run.
+        // The run has missed its start deadline in the meantime.
         job.IsNew = true;
         return new JobStep.Rest(now);
     }
 
-    /// <summary>The plan of the process that started last counts for all. So each says its own once, and again when the store has forgotten the job.</summary>
+    /// <summary>
+    /// Returns the write, if any, that stores this process's plan. The plan of the process that started last applies to all, so
+    /// each process stores its plan once, and again only if the job's state disappears.
+    /// </summary>
     private JobStep.Save? Announce(Job job, DateTimeOffset now)
     {
         if (job.State is null)
         {
-            return new(job.Name, job.Revision, JobRules.Create(job.Plan, job.OwnSchedule, now) with { Application = application }, null);
+            var created = JobRules.Create(job.Plan, job.OwnSchedule, now) with { Application = application };
+            return new(job.Name, job.Revision, created, null);
         }
 
         if (!job.IsPlanned && job.State.Plan != job.Plan)
@@ -209,14 +218,16 @@ internal sealed class JobBoard(IReadOnlyDictionary<string, JobPlan> plans, Rando
 
         if (!job.IsPlanned && application is not null && job.State.Application != application)
         {
-            // Only so does a program that runs already learn that another one has its job.
+            // This write is how an application that is already running learns that another one has the same job.
             return new(job.Name, job.Revision, job.State with { Application = application }, null);
         }
 
         job.IsPlanned = true;
 
-        // Somebody has resumed it.
-        return job.State.Next is null && job.Schedule?.After(now) is { } next ? new(job.Name, job.Revision, job.State with { Next = next }, null) : null;
+        // Resuming a job clears its next due time, which is recomputed here.
+        return job.State.Next is null && job.Schedule?.After(now) is { } next
+            ? new(job.Name, job.Revision, job.State with { Next = next }, null)
+            : null;
     }
 
     /// <summary>Moves the next due time back after the store's clock was corrected. Due times that ran early run again.</summary>
@@ -234,12 +245,17 @@ internal sealed class JobBoard(IReadOnlyDictionary<string, JobPlan> plans, Rando
             return new JobStep.CheckClock();
         }
 
-        return new JobStep.Save(job.Name, job.Revision, state with { Next = schedule.After(now) }, null) { RewoundFrom = state.Next };
+        return new JobStep.Save(job.Name, job.Revision, state with { Next = schedule.After(now) }, null)
+        {
+            RewoundFrom = state.Next,
+        };
     }
 
-    private static DateTimeOffset? Earlier(DateTimeOffset? left, DateTimeOffset? right) => left < right || right is null ? left : right;
+    private static DateTimeOffset? Earlier(DateTimeOffset? left, DateTimeOffset? right) =>
+        left < right || right is null ? left : right;
 
-    private static void Await(Job job, long revision, DateTimeOffset now) => (job.Awaited, job.AwaitedUntil) = (revision, now + Patience);
+    private static void Await(Job job, long revision, DateTimeOffset now) =>
+        (job.Awaited, job.AwaitedUntil) = (revision, now + Patience);
 
     private sealed class Job(string name, JobPlan plan)
     {
@@ -249,67 +265,62 @@ internal sealed class JobBoard(IReadOnlyDictionary<string, JobPlan> plans, Rando
 
         public JobSchedule OwnSchedule { get; } = JobSchedule.Parse(plan.Cron, plan.Zone);
 
-        /// <summary>What the store has; null when there is nothing to be read.</summary>
+        /// <summary>The stored state, or null if it is missing or unreadable.</summary>
         public JobState? State { get; set; }
 
-        /// <summary>The revision of that file; 0 when there is none.</summary>
+        /// <summary>The revision of the state file, or 0 if it does not exist.</summary>
         public long Revision { get; set; }
 
-        /// <summary>Of the plan in the store; null when that cannot be read here.</summary>
+        /// <summary>The schedule of the stored plan, or null if this process cannot parse it.</summary>
         public JobSchedule? Schedule { get; set; }
 
-        /// <summary>Whether some process runs it.</summary>
+        /// <summary>Whether any process is running the job.</summary>
         public bool IsClaimed { get; set; }
 
-        /// <summary>Whether the store has got the plan of this process.</summary>
+        /// <summary>Whether this process's plan has been stored.</summary>
         public bool IsPlanned { get; set; }
 
-        /// <summary>Whether its files have changed since its start was found out.</summary>
+        /// <summary>Whether the job's files have changed since <see cref="Start"/> was computed.</summary>
         public bool IsNew { get; set; } = true;
 
         /// <summary>Whether the store's time was requested after its files last changed.</summary>
         public bool IsClockChecked { get; set; }
 
-        /// <summary>When this process begins it if no other one does; null: not by itself.</summary>
+        /// <summary>When this process starts a run unless another one does, or null if no start is scheduled.</summary>
         public DateTimeOffset? Start { get; set; }
 
-        /// <summary>The revision of its last change that this process knows.</summary>
+        /// <summary>The revision of the latest change that the watch has delivered.</summary>
         public long Seen { get; set; }
 
-        /// <summary>Until it knows this one, it decides nothing about the job.</summary>
+        /// <summary>The revision that the watch must deliver before the next decision about the job.</summary>
         public long Awaited { get; set; }
 
-        /// <summary>But no longer than until then.</summary>
+        /// <summary>The deadline of the wait for <see cref="Awaited"/>.</summary>
         public DateTimeOffset AwaitedUntil { get; set; }
     }
 }
 
-/// <summary>What a process does next for its jobs.</summary>
+/// <summary>The next action that a process takes for its jobs.</summary>
 internal abstract record JobStep
 {
-    /// <summary>Nothing until then, or until a file changes; null: until a file changes.</summary>
+    /// <summary>Wait until a file changes or until the given time, if there is one.</summary>
     public sealed record Rest(DateTimeOffset? Until) : JobStep;
 
     /// <summary>Read the store's time before the next decision.</summary>
     public sealed record CheckClock : JobStep;
 
-    /// <summary>Write a job's state, if it has this revision.</summary>
-    /// <param name="Name">The job.</param>
-    /// <param name="Revision">The revision that the state must have; 0: there is none.</param>
-    /// <param name="State">The new one.</param>
+    /// <summary>Write a job's state if its file is at the given revision, where 0 means that it must not exist.</summary>
     public abstract record Write(string Name, long Revision, JobState State) : JobStep;
 
-    /// <summary>Only that.</summary>
-    /// <param name="Name">The job.</param>
-    /// <param name="Revision">The revision of its state.</param>
-    /// <param name="State">The new one.</param>
-    /// <param name="Replaced">The plan that was in force; null when there was none.</param>
+    /// <summary>
+    /// Write the state without starting a run. <paramref name="Replaced"/> is the plan that the write replaces, if any.
+    /// </summary>
     public sealed record Save(string Name, long Revision, JobState State, JobPlan? Replaced) : Write(Name, Revision, State)
     {
         /// <summary>The next due time that this write corrects, because it came from a clock that was ahead.</summary>
         public DateTimeOffset? RewoundFrom { get; init; }
     }
 
-    /// <summary>Write the claim with it, if there is none; then run the job.</summary>
+    /// <summary>Write the state and a claim, provided that there is no claim yet, and then run the job.</summary>
     public sealed record Run(string Name, long Revision, JobState State) : Write(Name, Revision, State);
 }

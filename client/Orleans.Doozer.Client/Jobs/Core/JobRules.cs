@@ -1,25 +1,31 @@
 namespace Orleans.Doozer;
 
-/// <summary>What may become of a job's state. Each due time is in exactly one turn, unless the job was paused or the run may not begin so late.</summary>
+/// <summary>
+/// Defines the transitions of a job's state. Each due time belongs to exactly one <see cref="JobTurn"/>, unless the job was
+/// paused or the run missed its start deadline.
+/// </summary>
 internal static class JobRules
 {
     // The store's time never moves back by less than this; it pauses instead.
     private static readonly TimeSpan ClockTolerance = TimeSpan.FromMinutes(1);
 
-    /// <summary>A job that the store did not know. What was due before does not count.</summary>
-    public static JobState Create(JobPlan plan, JobSchedule schedule, DateTimeOffset now) => new() { Plan = plan, Next = schedule.After(now) };
+    /// <summary>Creates the state of a new job. Earlier due times are ignored.</summary>
+    public static JobState Create(JobPlan plan, JobSchedule schedule, DateTimeOffset now) =>
+        new() { Plan = plan, Next = schedule.After(now) };
 
-    /// <summary>Another plan comes into force. What is due by the old one stays to be done.</summary>
-    /// <param name="state">What is in the store.</param>
-    /// <param name="old">Its schedule; null when it cannot be read here.</param>
+    /// <summary>Replaces the plan. A run that is due under the old plan stays pending.</summary>
+    /// <param name="state">The stored state.</param>
+    /// <param name="old">The stored plan's schedule, or null if this process cannot parse it.</param>
     /// <param name="plan">The new plan.</param>
-    /// <param name="schedule">Its schedule.</param>
+    /// <param name="schedule">The new plan's schedule.</param>
     /// <param name="now">The store's time.</param>
-    /// <returns>Null while that has to wait: a run is not over, and the next one is due already.</returns>
+    /// <returns>Null if the change must wait, because a run is unfinished and the next one is already due.</returns>
     public static JobState? Replace(JobState state, JobSchedule? old, JobPlan plan, JobSchedule schedule, DateTimeOffset now)
     {
         var due = FindDue(state, old, now);
-        return state.Turn is not null && due is not null ? null : state with { Plan = plan, Next = schedule.After(now), Turn = state.Turn ?? due };
+        return state.Turn is not null && due is not null
+            ? null
+            : state with { Plan = plan, Next = schedule.After(now), Turn = state.Turn ?? due };
     }
 
     /// <summary>
@@ -29,7 +35,7 @@ internal static class JobRules
     public static bool IsScheduledAhead(JobState state, JobSchedule schedule, DateTimeOffset now) =>
         state.Next > schedule.After(now + ClockTolerance);
 
-    /// <summary>When a job that nobody runs may be begun; null: when somebody asks for it.</summary>
+    /// <summary>Returns when an unclaimed job may start, or null if it runs only on request.</summary>
     public static DateTimeOffset? FindStart(JobState state, JobSchedule schedule, DateTimeOffset now) => state switch
     {
         { Turn: { } turn } when !state.IsPaused || turn.Attempt == 0 => now,
@@ -38,26 +44,35 @@ internal static class JobRules
         _ => FindDue(state, schedule, now) is null ? schedule.After(now) : now,
     };
 
-    /// <summary>A process begins the run that is to be done.</summary>
+    /// <summary>Starts an attempt of the pending or due run.</summary>
     public static JobState Begin(JobState state, JobSchedule schedule, DateTimeOffset now)
     {
         var turn = state.Turn ?? FindDue(state, schedule, now) ?? throw new InvalidOperationException("nothing is due");
-        return state with { Turn = turn with { Attempt = turn.Attempt + 1 }, Next = state.Turn is null ? schedule.After(now) : state.Next };
+        return state with
+        {
+            Turn = turn with { Attempt = turn.Attempt + 1 },
+            Next = state.Turn is null ? schedule.After(now) : state.Next,
+        };
     }
 
-    /// <summary>It has done so.</summary>
+    /// <summary>Completes the current run.</summary>
     public static JobState End(JobState state, JobEnd end) => state with { Turn = null, Last = end };
 
-    /// <summary>The job runs only when somebody asks for it.</summary>
+    /// <summary>Pauses the job, so that it runs only on request.</summary>
     public static JobState Pause(JobState state) => state with { IsPaused = true };
 
-    /// <summary>It runs by its plan again, from the next due time on, which a process finds out. What was due or broken off meanwhile is left out.</summary>
-    public static JobState Resume(JobState state, bool isRunning) => state with { IsPaused = false, Next = null, Turn = isRunning ? state.Turn : null };
+    /// <summary>
+    /// Resumes the schedule from the next due time, which one of the job's processes computes. Runs that were due or interrupted
+    /// during the pause are skipped.
+    /// </summary>
+    public static JobState Resume(JobState state, bool isRunning) =>
+        state with { IsPaused = false, Next = null, Turn = isRunning ? state.Turn : null };
 
-    /// <summary>Somebody asks for a run; null when there is one already.</summary>
-    public static JobState? Ask(JobState state, DateTimeOffset now) => state.Turn is null ? state with { Turn = new(now, now, 0, 0) } : null;
+    /// <summary>Requests a manual run. Returns null if a run is already pending or in progress.</summary>
+    public static JobState? Ask(JobState state, DateTimeOffset now) =>
+        state.Turn is null ? state with { Turn = new(now, now, 0, 0) } : null;
 
-    /// <summary>The due times that no run stands for yet; null when there are none, or it is too late for them.</summary>
+    /// <summary>Returns the due times that no run covers yet, or null if there are none or the start deadline passed.</summary>
     public static JobTurn? FindDue(JobState state, JobSchedule? schedule, DateTimeOffset now)
     {
         if (state.IsPaused || state.Next is not { } first || first > now)
@@ -65,7 +80,7 @@ internal static class JobRules
             return null;
         }
 
-        // The plan may have changed since the first one.
+        // The plan may have changed since the first due time was computed.
         var last = schedule?.LastBetween(first, now) ?? first;
         return now - last > state.Plan.StartWithin ? null : new(first, last, 1 + (schedule?.CountBetween(first, last) ?? 0), 0);
     }

@@ -10,7 +10,7 @@ namespace Orleans.Doozer;
 /// </remarks>
 internal sealed class JobSchedule
 {
-    /// <summary>Due times that nobody ran are counted up to this number.</summary>
+    /// <summary>The maximum number of missed due times that are counted.</summary>
     public const int MostCounted = 100_000;
 
     // A zone changes its offset by less than this, and at most once within twice this.
@@ -23,7 +23,7 @@ internal sealed class JobSchedule
     private JobSchedule(CronText text, string zone) =>
         (_expression, _isInterval, _zone) = (text.Parse(), text.IsInterval, JobZone.Find(zone));
 
-    /// <summary>Reads an expression.</summary>
+    /// <summary>Parses a cron expression for a time zone.</summary>
     /// <exception cref="FormatException">The expression is invalid or never due, or the zone is unknown.</exception>
     public static JobSchedule Parse(string expression, string zone) => new(new(expression), zone);
 
@@ -44,7 +44,7 @@ internal sealed class JobSchedule
             : null;
     }
 
-    /// <summary>How many due times there are after the first one until the last one.</summary>
+    /// <summary>Counts the due times in a period, excluding its start.</summary>
     public int CountBetween(DateTimeOffset first, DateTimeOffset last)
     {
         var count = 0;

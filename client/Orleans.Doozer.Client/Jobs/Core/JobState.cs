@@ -3,47 +3,48 @@ using System.Text.Json.Serialization;
 
 namespace Orleans.Doozer;
 
-/// <summary>When a job is to run, as an application says it and as it is in the store, where it counts for all.</summary>
+/// <summary>A job's schedule, as an application registers it and as the store shares it among all processes.</summary>
 /// <param name="Cron">The cron expression.</param>
-/// <param name="Zone">Its time zone.</param>
-/// <param name="StartWithin">How late a run may begin; later it is left out. Null: however late.</param>
+/// <param name="Zone">The expression's time zone.</param>
+/// <param name="StartWithin">How late a run may start before it is skipped, or null for no limit.</param>
 internal sealed record JobPlan(string Cron, string Zone, TimeSpan? StartWithin = null)
 {
-    /// <summary>For people.</summary>
+    /// <summary>Formats the plan for display.</summary>
     public override string ToString() => $"{Cron} ({Zone}{(StartWithin is { } within ? $", within {within}" : "")})";
 }
 
-/// <summary>What the store knows of a job (<see cref="JobFiles.StateOf"/>).</summary>
+/// <summary>The stored state of a job (<see cref="JobFiles.StateOf"/>).</summary>
 internal sealed record JobState
 {
-    /// <summary>The plan in force.</summary>
+    /// <summary>The current plan.</summary>
     public required JobPlan Plan { get; init; }
 
     /// <summary>The application of the process that started last; null when an earlier version wrote the state.</summary>
     public string? Application { get; init; }
 
-    /// <summary>The first due time that no run stands for; null when there is none, or nobody has found it out.</summary>
+    /// <summary>The first due time that no run covers; null when there is none or it has not been computed yet.</summary>
     public DateTimeOffset? Next { get; init; }
 
-    /// <summary>The run that is to be done: it was begun and has not ended, or somebody asked for it.</summary>
+    /// <summary>The pending run: one that was started but not completed, or one that was requested manually.</summary>
     public JobTurn? Turn { get; init; }
 
-    /// <summary>Whether it runs only when somebody asks for it.</summary>
+    /// <summary>Whether the job runs only on request.</summary>
     public bool IsPaused { get; init; }
 
-    /// <summary>How the last run ended; null before the first.</summary>
+    /// <summary>The outcome of the last run; null until a run completes.</summary>
     public JobEnd? Last { get; init; }
 
-    /// <summary>What later versions have written.</summary>
+    /// <summary>Preserves the properties that newer versions have written.</summary>
     [JsonExtensionData]
     public IDictionary<string, JsonElement>? Others { get; set; }
 
-    /// <summary>Reads the file; null when it is none of ours.</summary>
+    /// <summary>Parses a state file, and returns null if it does not contain a job's state.</summary>
     public static JobState? Parse(ReadOnlySpan<byte> content)
     {
         try
         {
-            return JsonSerializer.Deserialize(content, JobJson.Default.JobState) is { Plan: { Cron: not null, Zone: not null } } state ? state : null;
+            var state = JsonSerializer.Deserialize(content, JobJson.Default.JobState);
+            return state is { Plan: { Cron: not null, Zone: not null } } ? state : null;
         }
         catch (JsonException)
         {
@@ -51,26 +52,24 @@ internal sealed record JobState
         }
     }
 
-    /// <summary>The file's content.</summary>
+    /// <summary>Serializes the state for its file.</summary>
     public byte[] Format() => JsonSerializer.SerializeToUtf8Bytes(this, JobJson.Default.JobState);
 }
 
-/// <summary>A run that is to be done.</summary>
-/// <param name="First">The first due time that it stands for.</param>
-/// <param name="Due">The last one; or when somebody asked for it.</param>
-/// <param name="Count">How many there are; 0 when somebody asked for it.</param>
-/// <param name="Attempt">How often it was begun.</param>
+/// <summary>A pending run.</summary>
+/// <param name="First">The first due time that the run covers.</param>
+/// <param name="Due">The last due time that it covers, or the time of the request for a manual run.</param>
+/// <param name="Count">The number of due times that it covers, or 0 for a manual run.</param>
+/// <param name="Attempt">How many times it has been started.</param>
 internal sealed record JobTurn(DateTimeOffset First, DateTimeOffset Due, int Count, int Attempt);
 
-/// <summary>A run that has ended.</summary>
-/// <param name="Turn">Which it was.</param>
-/// <param name="Began">When it began.</param>
-/// <param name="Ended">When it ended.</param>
-/// <param name="Owner">The process that ran it.</param>
-/// <param name="Error">Why it failed; null when it did not.</param>
+/// <summary>
+/// A completed run. <paramref name="Owner"/> is the process that ran it, and <paramref name="Error"/> is null if it succeeded.
+/// </summary>
 internal sealed record JobEnd(JobTurn Turn, DateTimeOffset Began, DateTimeOffset Ended, string Owner, string? Error);
 
-/// <summary>Writes the files of jobs without reflection.</summary>
-[JsonSourceGenerationOptions(PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase, DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull)]
+/// <summary>Serializes job state without reflection.</summary>
+[JsonSourceGenerationOptions(
+    PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase, DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull)]
 [JsonSerializable(typeof(JobState))]
 internal sealed partial class JobJson : JsonSerializerContext;

@@ -1,9 +1,11 @@
 namespace Orleans.Doozer;
 
-/// <summary>The store's time between two questions for it. Of what it may be, <see cref="Now"/> is the least: a job never begins too early.</summary>
+/// <summary>
+/// Estimates the store's time between queries. <see cref="Now"/> is a lower bound, so a job never starts early.
+/// </summary>
 internal sealed class StoreClock(Func<CancellationToken, Task<DateTimeOffset>> ask, TimeProvider time)
 {
-    // A clock of a machine runs wrong by less than this part of the time, which makes some milliseconds here.
+    // A machine's clock drifts by less than this fraction of the elapsed time, which amounts to milliseconds here.
     private const double Wrong = 0.001;
     private static readonly TimeSpan Trust = TimeSpan.FromMinutes(1);
 
@@ -14,26 +16,28 @@ internal sealed class StoreClock(Func<CancellationToken, Task<DateTimeOffset>> a
     private DateTimeOffset _atHere;
     private bool _isKnown;
 
-    /// <summary>What it is at least.</summary>
+    /// <summary>Gets a lower bound of the store's current time.</summary>
     public DateTimeOffset Now => _said + (time.GetElapsedTime(_at) * (1 - Wrong));
 
-    /// <summary>Whether the store must be asked for its time, and the step be decided again.</summary>
+    /// <summary>Returns whether the store's time must be queried and the step decided again.</summary>
     public bool IsTooOldFor(JobStep step)
     {
         // This is remembered until the store has answered, because the request may fail.
         _isKnown &= step is not JobStep.CheckClock;
         var due = step is JobStep.Rest rest ? rest.Until : Now;
 
-        // A machine that slept knows it by its date alone.
+        // Only the wall clock shows that the machine was suspended.
         var elapsed = time.GetElapsedTime(_at);
         var slept = time.GetUtcNow() - _atHere;
         var age = elapsed > slept ? elapsed : slept;
         return !_isKnown || age > LongestAge || (age > Trust && due - _said - age < Trust);
     }
 
-    /// <summary>Asks the store.</summary>
-    public async Task AskAsync(CancellationToken cancellationToken) => Set(await ask(cancellationToken).ConfigureAwait(false));
+    /// <summary>Queries the store's time.</summary>
+    public async Task AskAsync(CancellationToken cancellationToken) =>
+        Set(await ask(cancellationToken).ConfigureAwait(false));
 
-    /// <summary>The store has just said what time it is.</summary>
-    public void Set(DateTimeOffset said) => (_said, _at, _atHere, _isKnown) = (said, time.GetTimestamp(), time.GetUtcNow(), true);
+    /// <summary>Records the time that the store has just reported.</summary>
+    public void Set(DateTimeOffset storeTime) =>
+        (_said, _at, _atHere, _isKnown) = (storeTime, time.GetTimestamp(), time.GetUtcNow(), true);
 }
