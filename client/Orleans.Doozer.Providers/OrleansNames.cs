@@ -1,9 +1,9 @@
 namespace Orleans.Doozer;
 
-/// <summary>The names of Orleans in paths. They may have any characters and any length there, and a path has an end.</summary>
+/// <summary>Escapes Orleans names for use in paths. A name can have any characters and any length, but a path cannot.</summary>
 internal static class OrleansNames
 {
-    /// <summary>The longest of them in a path, in characters: five have room in one.</summary>
+    /// <summary>The maximum length of an escaped name, in characters. Five such names fit in a path.</summary>
     public const int Longest = 200;
 
     public static string Of(GrainId grain) => DoozerPath.Escape(grain.ToString(), Longest);

@@ -11,8 +11,10 @@ using Orleans.Storage;
 
 namespace Orleans.Doozer;
 
-/// <summary>Membership by configuration: <c>Orleans:Clustering:ProviderType=Doozer</c>. Without the name of a service it means the register between an application's own
-/// silos, which another package has.</summary>
+/// <summary>
+/// Configures membership for <c>Orleans:Clustering:ProviderType=Doozer</c>. If no cluster is named, it delegates to
+/// Orleans.Doozer.Clustering, which replicates a membership register among the application's own silos.
+/// </summary>
 internal sealed class MembershipProvider : IProviderBuilder<ISiloBuilder>
 {
     private const string Register = "Orleans.Doozer.Hosting.DoozerClusteringProviderBuilder, Orleans.Doozer.Clustering";
@@ -26,7 +28,7 @@ internal sealed class MembershipProvider : IProviderBuilder<ISiloBuilder>
             return;
         }
 
-        // Both packages have a provider of this name, and Orleans takes either.
+        // Both packages register a provider with this name, and Orleans may choose either one.
         var type = Type.GetType(Register) ?? throw section.Wrong(
             "no cluster is configured. Set ConnectionName to the name of its connection string, or add the package "
                 + "Orleans.Doozer.Clustering to replicate the membership table among the silos.");
@@ -34,13 +36,13 @@ internal sealed class MembershipProvider : IProviderBuilder<ISiloBuilder>
     }
 }
 
-/// <summary>Reminders by configuration: <c>Orleans:Reminders:ProviderType=Doozer</c>.</summary>
+/// <summary>Configures reminders for <c>Orleans:Reminders:ProviderType=Doozer</c>.</summary>
 internal sealed class ReminderProvider : IProviderBuilder<ISiloBuilder>
 {
     public void Configure(ISiloBuilder builder, string? name, IConfigurationSection configurationSection) =>
         builder.UseDoozerReminderService(ReadCluster(builder, configurationSection));
 
-    /// <summary>The cluster by its connection string or the name of that.</summary>
+    /// <summary>Reads the cluster's URI from a named connection string, or else from <c>ConnectionString</c>.</summary>
     public static string ReadCluster(ISiloBuilder builder, IConfigurationSection configurationSection)
     {
         var section = new ClusteringSection(configurationSection);
@@ -52,7 +54,7 @@ internal sealed class ReminderProvider : IProviderBuilder<ISiloBuilder>
     }
 }
 
-/// <summary>Grain storage by configuration: <c>Orleans:GrainStorage:NAME:ProviderType=Doozer</c>.</summary>
+/// <summary>Configures grain storage for <c>Orleans:GrainStorage:NAME:ProviderType=Doozer</c>.</summary>
 internal sealed class GrainStorageProvider : IProviderBuilder<ISiloBuilder>
 {
     public void Configure(ISiloBuilder builder, string? name, IConfigurationSection configurationSection)
@@ -61,7 +63,8 @@ internal sealed class GrainStorageProvider : IProviderBuilder<ISiloBuilder>
         if (configurationSection["SerializerKey"] is { Length: > 0 } key)
         {
             builder.Services.AddOptions<DoozerGrainStorageOptions>(name)
-                .Configure<IServiceProvider>((options, services) => options.GrainStorageSerializer = services.GetRequiredKeyedService<IGrainStorageSerializer>(key));
+                .Configure<IServiceProvider>((options, services) =>
+                    options.GrainStorageSerializer = services.GetRequiredKeyedService<IGrainStorageSerializer>(key));
         }
     }
 }

@@ -9,7 +9,7 @@ using Orleans.Runtime.Hosting;
 using Orleans.Serialization.Serializers;
 using Orleans.Storage;
 
-#pragma warning disable IDE0130 // A hosting verb lives where .NET users look for it.
+#pragma warning disable IDE0130 // By convention, extension methods are in the namespace of the type they extend.
 
 namespace Orleans.Hosting;
 
@@ -21,7 +21,9 @@ public static class DoozerProviderExtensions
     /// <param name="builder">The silo.</param>
     /// <param name="cluster">One or more nodes of the Doozer cluster: <c>doozer:?ca=host:8046&amp;ca=host:8046</c>.</param>
     public static ISiloBuilder UseDoozer(this ISiloBuilder builder, string cluster) =>
-        builder.UseDoozerMembership(cluster).UseDoozerReminderService(cluster).AddDoozerGrainStorage(ProviderConstants.DEFAULT_PUBSUB_PROVIDER_NAME, cluster);
+        builder.UseDoozerMembership(cluster)
+            .UseDoozerReminderService(cluster)
+            .AddDoozerGrainStorage(ProviderConstants.DEFAULT_PUBSUB_PROVIDER_NAME, cluster);
 
     /// <summary>Stores the membership table in a Doozer cluster, under the application's
     /// <see cref="ClusterOptions.ClusterId"/>.</summary>
@@ -41,8 +43,12 @@ public static class DoozerProviderExtensions
     {
         ArgumentNullException.ThrowIfNull(builder);
         var doozer = ClientRegistration.Share(builder.Services, cluster);
-        builder.AddReminders().Services.RemoveAll<IReminderTable>().AddSingleton<IReminderTable>(provider => new DoozerReminderTable(
-            doozer(provider), new(provider.GetRequiredService<IOptions<ClusterOptions>>().Value.ServiceId), provider.GetRequiredService<ILogger<DoozerReminderTable>>()));
+        builder.AddReminders().Services
+            .RemoveAll<IReminderTable>()
+            .AddSingleton<IReminderTable>(provider => new DoozerReminderTable(
+                doozer(provider),
+                new(provider.GetRequiredService<IOptions<ClusterOptions>>().Value.ServiceId),
+                provider.GetRequiredService<ILogger<DoozerReminderTable>>()));
         return builder;
     }
 
@@ -58,7 +64,9 @@ public static class DoozerProviderExtensions
     /// stored under the application's <see cref="ClusterOptions.ServiceId"/>.</summary>
     /// <param name="builder">The silo.</param>
     /// <param name="name">The storage name that grains specify.</param>
-    /// <param name="cluster">One or more nodes of the Doozer cluster. Use a separate cluster for frequently written state.</param>
+    /// <param name="cluster">
+    /// One or more nodes of the Doozer cluster. Use a separate cluster for frequently written state.
+    /// </param>
     /// <param name="configure">Configures the storage.</param>
     public static ISiloBuilder AddDoozerGrainStorage(
         this ISiloBuilder builder, string name, string cluster, Action<DoozerGrainStorageOptions>? configure = null)
@@ -67,8 +75,9 @@ public static class DoozerProviderExtensions
         ArgumentException.ThrowIfNullOrEmpty(name);
         var doozer = ClientRegistration.Share(builder.Services, cluster);
         builder.Services.Configure(name, configure ?? (_ => { }));
-        builder.Services.TryAddEnumerable(
-            ServiceDescriptor.Singleton<IPostConfigureOptions<DoozerGrainStorageOptions>, DefaultStorageProviderSerializerOptionsConfigurator<DoozerGrainStorageOptions>>());
+        builder.Services.TryAddEnumerable(ServiceDescriptor.Singleton<
+            IPostConfigureOptions<DoozerGrainStorageOptions>,
+            DefaultStorageProviderSerializerOptionsConfigurator<DoozerGrainStorageOptions>>());
         builder.Services.AddGrainStorage(name, (provider, storage) => new DoozerGrainStorage(
             doozer(provider), new(provider.GetRequiredService<IOptions<ClusterOptions>>().Value.ServiceId, storage),
             provider.GetRequiredService<IOptionsMonitor<DoozerGrainStorageOptions>>().Get(storage).GrainStorageSerializer,

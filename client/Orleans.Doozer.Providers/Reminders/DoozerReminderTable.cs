@@ -3,14 +3,15 @@ using Microsoft.Extensions.Logging;
 
 namespace Orleans.Doozer;
 
-/// <summary>The reminders of an Orleans application, kept by a Doozer cluster.</summary>
-internal sealed partial class DoozerReminderTable(IDoozer doozer, ReminderFiles files, ILogger<DoozerReminderTable> logger) : IReminderTable, IAsyncDisposable
+/// <summary>Stores an Orleans application's reminders in a Doozer cluster.</summary>
+internal sealed partial class DoozerReminderTable(IDoozer doozer, ReminderFiles files, ILogger<DoozerReminderTable> logger)
+    : IReminderTable, IAsyncDisposable
 {
-    // It is longer than a request may take, so an outage is told as such.
+    // This exceeds the request timeout, so that an outage is reported as an outage.
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
     private readonly FollowedReminders _followed = new(doozer, files);
 
-    // Orleans says how long a silo waits here for a cluster that is away.
+    // Orleans' cancellation token limits how long a silo waits here for an unreachable cluster.
     public Task StartAsync(CancellationToken cancellationToken) => _followed.ReadAsync(Revision.Missing, cancellationToken);
 
     public async Task<ReminderTableData> ReadRows(uint begin, uint end)
@@ -24,7 +25,8 @@ internal sealed partial class DoozerReminderTable(IDoozer doozer, ReminderFiles 
         catch (OperationCanceledException)
         {
             throw new DoozerUnavailableException(
-                $"The reminders in {files.Root} did not catch up to revision {newest} within {Patience.TotalSeconds:0} s. "
+                $"The reminders in {files.Root} did not catch up to revision {newest} "
+                    + $"within {Patience.TotalSeconds:0} s. "
                     + "Orleans will retry; reminders that are already loaded continue to fire.");
         }
     }
@@ -41,13 +43,18 @@ internal sealed partial class DoozerReminderTable(IDoozer doozer, ReminderFiles 
     }
 
     public async Task<ReminderEntry?> ReadRow(GrainId grainId, string reminderName) =>
-        await doozer.GetAsync(files.Of(grainId, reminderName)).ConfigureAwait(false) is { } file ? Read([file]).Reminders.SingleOrDefault() : null;
+        await doozer.GetAsync(files.Of(grainId, reminderName)).ConfigureAwait(false) is { } file
+            ? Read([file]).Reminders.SingleOrDefault()
+            : null;
 
     public async Task<string?> UpsertRow(ReminderEntry entry)
     {
-        // The reminder comes first: a copy that has the revision of the other file then has the reminder too.
+        // The reminder is written first, so that a cache that has reached the marker file's revision also has the reminder.
         var path = files.Of(entry.GrainId, entry.ReminderName);
-        var written = await doozer.Transaction().Set(path, ReminderFiles.Format(entry)).Set(files.Changed, default(ReadOnlyMemory<byte>)).Read(path)
+        var written = await doozer.Transaction()
+            .Set(path, ReminderFiles.Format(entry))
+            .Set(files.Changed, default(ReadOnlyMemory<byte>))
+            .Read(path)
             .CommitAsync().ConfigureAwait(false);
         return written.Found[0].Stat.Revision.ToString();
     }
@@ -56,7 +63,7 @@ internal sealed partial class DoozerReminderTable(IDoozer doozer, ReminderFiles 
     {
         var path = files.Of(grainId, reminderName);
 
-        // An etag of another store may be any text. No reminder has it.
+        // An ETag from another provider can be any text, and matches no reminder here.
         if (!long.TryParse(eTag, NumberStyles.None, CultureInfo.InvariantCulture, out var revision) || revision <= 0)
         {
             return false;
@@ -64,11 +71,15 @@ internal sealed partial class DoozerReminderTable(IDoozer doozer, ReminderFiles 
 
         try
         {
-            return (await doozer.If(path).IsAt(new(revision)).Delete(path).Set(files.Changed, default(ReadOnlyMemory<byte>)).CommitAsync().ConfigureAwait(false)).Succeeded;
+            var removed = await doozer.If(path).IsAt(new(revision))
+                .Delete(path)
+                .Set(files.Changed, default(ReadOnlyMemory<byte>))
+                .CommitAsync().ConfigureAwait(false);
+            return removed.Succeeded;
         }
         catch (DoozerException exception) when (exception.Code == DoozerErrorCode.LimitExceeded)
         {
-            // A full store only takes deletes. The other silos hear of it a moment later.
+            // A full store accepts only deletes. Without the marker, other silos see the change slightly later.
             return (await doozer.If(path).IsAt(new(revision)).Delete(path).CommitAsync().ConfigureAwait(false)).Succeeded;
         }
     }

@@ -1,7 +1,9 @@
 namespace Orleans.Doozer;
 
-/// <summary>A silo's copy of all reminders, which follows their changes. Orleans reads its whole share of them again and again, in thirty calls at a time: the copy answers
-/// these from memory.</summary>
+/// <summary>
+/// A silo's cache of all reminders, kept current by a watch. Orleans repeatedly reads the silo's whole range, in 30 calls at a
+/// time, and the cache serves these reads from memory.
+/// </summary>
 internal sealed class FollowedReminders(IDoozer doozer, ReminderFiles files) : IAsyncDisposable
 {
     private readonly CancellationTokenSource _end = new();
@@ -11,8 +13,8 @@ internal sealed class FollowedReminders(IDoozer doozer, ReminderFiles files) : I
     private bool _isFollowing;
     private ReminderRows? _rows;
 
-    /// <summary>The reminders, with all changes up to a revision.</summary>
-    /// <exception cref="DoozerException">They cannot be read, for example without the right to.</exception>
+    /// <summary>Returns the reminders once the cache includes all changes up to a revision.</summary>
+    /// <exception cref="DoozerException">The reminders cannot be read, for example because access is denied.</exception>
     public async Task<ReminderRows> ReadAsync(Revision revision, CancellationToken cancellationToken)
     {
         while (true)
@@ -56,7 +58,7 @@ internal sealed class FollowedReminders(IDoozer doozer, ReminderFiles files) : I
         }
         catch (Exception exception)
         {
-            // Whoever waits is told, and the next call begins anew. What is known by now grows old.
+            // Waiting callers receive the error, and the next call restarts the watch. The stale rows are dropped.
             var waiting = Replace(null);
             waiting.SetException(exception);
             _ = waiting.Task.Exception;

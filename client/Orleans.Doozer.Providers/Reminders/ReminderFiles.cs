@@ -6,9 +6,9 @@ using System.Text.Json.Serialization;
 namespace Orleans.Doozer;
 
 /// <summary>
-/// Where the reminders of an Orleans application are: below <c>/reminder/SERVICE</c>, a file for each, in a directory for its grain. The name of that directory begins with the
-/// grain's hash, by which the silos share the reminders. With every change the file <c>changed</c> is written too: its revision tells whether a copy is the newest. The
-/// revision of a reminder's file is its etag.
+/// Defines the layout of reminders under <c>/reminder/SERVICE</c>: a directory for each grain, with a file for each reminder. The
+/// directory's name starts with the grain's hash, by which silos partition the reminders. Each change also writes the file
+/// <c>changed</c>, whose revision shows whether a cache is current. The revision of a reminder's file is its ETag.
 /// </summary>
 internal sealed class ReminderFiles(string serviceId)
 {
@@ -22,7 +22,7 @@ internal sealed class ReminderFiles(string serviceId)
 
     public string Of(GrainId grain, string name) => $"{Of(grain)}/{DoozerPath.Escape(name, OrleansNames.Longest)}";
 
-    /// <summary>The hash of the grain that a file belongs to; false for a file that is no reminder.</summary>
+    /// <summary>Parses the grain hash from a path. Returns false if the file is not a reminder.</summary>
     public bool TryReadHash(string path, out uint hash)
     {
         var name = path.AsSpan(Root.Length + 1);
@@ -32,18 +32,23 @@ internal sealed class ReminderFiles(string serviceId)
     }
 
     public static byte[] Format(ReminderEntry reminder) => JsonSerializer.SerializeToUtf8Bytes(
-        new ReminderRecord(reminder.GrainId.ToString(), reminder.ReminderName, reminder.StartAt, reminder.Period), ReminderRecordJson.Default.ReminderRecord);
+        new ReminderRecord(reminder.GrainId.ToString(), reminder.ReminderName, reminder.StartAt, reminder.Period),
+        ReminderRecordJson.Default.ReminderRecord);
 
-    /// <summary>Reads a file. Whoever writes one by hand may make a mistake, which must not stop all other reminders.</summary>
-    public static bool TryRead(DoozerEntry file, [NotNullWhen(true)] out ReminderEntry? reminder, [NotNullWhen(false)] out string? problem)
+    /// <summary>Parses a reminder without throwing, so that one malformed file does not stop all other reminders.</summary>
+    public static bool TryRead(
+        DoozerEntry file, [NotNullWhen(true)] out ReminderEntry? reminder, [NotNullWhen(false)] out string? problem)
     {
         (reminder, problem) = (null, null);
         try
         {
-            var record = JsonSerializer.Deserialize(file.Value.Span, ReminderRecordJson.Default.ReminderRecord) ?? throw new JsonException("The value is null.");
+            var record = JsonSerializer.Deserialize(file.Value.Span, ReminderRecordJson.Default.ReminderRecord)
+                ?? throw new JsonException("The value is null.");
             reminder = new()
             {
-                GrainId = GrainId.TryParse(record.Grain, out var grain) ? grain : throw new JsonException($"'{record.Grain}' is not a grain id."),
+                GrainId = GrainId.TryParse(record.Grain, out var grain)
+                    ? grain
+                    : throw new JsonException($"'{record.Grain}' is not a grain id."),
                 ReminderName = record.Name.Length > 0 ? record.Name : throw new JsonException("The name is empty."),
                 StartAt = record.Start,
                 Period = record.Period > TimeSpan.Zero ? record.Period : throw new JsonException("The period is not positive."),
@@ -59,9 +64,12 @@ internal sealed class ReminderFiles(string serviceId)
     }
 }
 
-/// <summary>A reminder, as it is kept. The path may have no more than the beginning of a long name.</summary>
+/// <summary>The stored form of a reminder. It repeats the names, because the path may truncate them.</summary>
 internal sealed record ReminderRecord(string Grain, string Name, DateTime Start, TimeSpan Period);
 
-[JsonSourceGenerationOptions(PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase, RespectNullableAnnotations = true, RespectRequiredConstructorParameters = true)]
+[JsonSourceGenerationOptions(
+    PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase,
+    RespectNullableAnnotations = true,
+    RespectRequiredConstructorParameters = true)]
 [JsonSerializable(typeof(ReminderRecord))]
 internal sealed partial class ReminderRecordJson : JsonSerializerContext;

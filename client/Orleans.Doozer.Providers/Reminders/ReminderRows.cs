@@ -9,14 +9,16 @@ internal sealed class ReminderRows
     {
         Revision = state.Revision;
 
-        // Most states are followed by the next one before anybody asks.
+        // Sorting is deferred, because most states are replaced before they are read.
         _sorted = new(() => Sort(files, state));
     }
 
     public Revision Revision { get; }
 
-    /// <summary>Those of the grains whose hash is above <paramref name="begin"/> and not above <paramref name="end"/>. A range that does not rise goes on at the lowest hash: with two
-    /// equal ends it is all.</summary>
+    /// <summary>
+    /// Returns the reminders whose grain hash is greater than <paramref name="begin"/> and at most <paramref name="end"/>.
+    /// A range that does not ascend wraps around, so equal bounds select all reminders.
+    /// </summary>
     public IEnumerable<DoozerEntry> Between(uint begin, uint end)
     {
         var (hashes, files) = _sorted.Value;

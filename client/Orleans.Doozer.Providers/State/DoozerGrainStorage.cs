@@ -3,19 +3,24 @@ using Orleans.Storage;
 
 namespace Orleans.Doozer;
 
-/// <summary>Small state of grains, kept by a Doozer cluster.</summary>
+/// <summary>Stores small grain state in a Doozer cluster.</summary>
 internal sealed class DoozerGrainStorage(
-    IDoozer doozer, StateFiles files, IGrainStorageSerializer serializer, IActivatorProvider activators, TimeProvider time) : IGrainStorage
+    IDoozer doozer, StateFiles files, IGrainStorageSerializer serializer, IActivatorProvider activators, TimeProvider time)
+    : IGrainStorage
 {
     private readonly ClearedStates _cleared = new(doozer, $"cleared state in {files.Root}", time);
 
-    public Task ReadStateAsync<T>(string stateName, GrainId grainId, IGrainState<T> grainState) => ReadStateAsync(stateName, grainId, grainState, default);
+    public Task ReadStateAsync<T>(string stateName, GrainId grainId, IGrainState<T> grainState) =>
+        ReadStateAsync(stateName, grainId, grainState, default);
 
-    public Task WriteStateAsync<T>(string stateName, GrainId grainId, IGrainState<T> grainState) => WriteStateAsync(stateName, grainId, grainState, default);
+    public Task WriteStateAsync<T>(string stateName, GrainId grainId, IGrainState<T> grainState) =>
+        WriteStateAsync(stateName, grainId, grainState, default);
 
-    public Task ClearStateAsync<T>(string stateName, GrainId grainId, IGrainState<T> grainState) => ClearStateAsync(stateName, grainId, grainState, default);
+    public Task ClearStateAsync<T>(string stateName, GrainId grainId, IGrainState<T> grainState) =>
+        ClearStateAsync(stateName, grainId, grainState, default);
 
-    public async Task ReadStateAsync<T>(string stateName, GrainId grainId, IGrainState<T> grainState, CancellationToken cancellationToken)
+    public async Task ReadStateAsync<T>(
+        string stateName, GrainId grainId, IGrainState<T> grainState, CancellationToken cancellationToken)
     {
         var file = await doozer.GetAsync(files.Of(grainId, stateName), default, cancellationToken).ConfigureAwait(false);
         var isCleared = file is not null && file.Value.Span.SequenceEqual(ClearedStates.Content);
@@ -25,15 +30,17 @@ internal sealed class DoozerGrainStorage(
         grainState.RecordExists = file is not null && !isCleared;
     }
 
-    public async Task WriteStateAsync<T>(string stateName, GrainId grainId, IGrainState<T> grainState, CancellationToken cancellationToken)
+    public async Task WriteStateAsync<T>(
+        string stateName, GrainId grainId, IGrainState<T> grainState, CancellationToken cancellationToken)
     {
         var path = files.Of(grainId, stateName);
         var value = serializer.Serialize(grainState.State).ToMemory();
         try
         {
-            grainState.ETag = new StateEtag(await WriteAsync(
+            var revision = await WriteAsync(
                 stateName, grainId, grainState.ETag,
-                expected => doozer.If(path).IsAt(expected).Set(path, value).CommitAsync(cancellationToken)).ConfigureAwait(false)).ToString();
+                expected => doozer.If(path).IsAt(expected).Set(path, value).CommitAsync(cancellationToken)).ConfigureAwait(false);
+            grainState.ETag = new StateEtag(revision).ToString();
         }
         catch (DoozerException exception) when (exception.Code == DoozerErrorCode.LimitExceeded)
         {
@@ -46,24 +53,27 @@ internal sealed class DoozerGrainStorage(
         grainState.RecordExists = true;
     }
 
-    public async Task ClearStateAsync<T>(string stateName, GrainId grainId, IGrainState<T> grainState, CancellationToken cancellationToken)
+    public async Task ClearStateAsync<T>(
+        string stateName, GrainId grainId, IGrainState<T> grainState, CancellationToken cancellationToken)
     {
         var path = files.Of(grainId, stateName);
-        grainState.ETag = new StateEtag(
-            await WriteAsync(stateName, grainId, grainState.ETag, expected => _cleared.ClearAsync(path, expected, cancellationToken)).ConfigureAwait(false),
-            IsCleared: true).ToString();
+        var revision = await WriteAsync(
+            stateName, grainId, grainState.ETag,
+            expected => _cleared.ClearAsync(path, expected, cancellationToken)).ConfigureAwait(false);
+        grainState.ETag = new StateEtag(revision, IsCleared: true).ToString();
         grainState.State = New<T>();
         grainState.RecordExists = false;
     }
 
-    private static async Task<Revision> WriteAsync(string stateName, GrainId grainId, string? etag, Func<Revision, Task<TransactionResult>> write)
+    private static async Task<Revision> WriteAsync(
+        string stateName, GrainId grainId, string? etag, Func<Revision, Task<TransactionResult>> write)
     {
         if (StateEtag.Parse(etag) is { } known)
         {
             var written = await write(known.Revision).ConfigureAwait(false);
             if (!written.Succeeded && known.IsCleared)
             {
-                // The file that said so has vanished, unless somebody wrote it.
+                // The tombstone has expired, unless another activation overwrote it.
                 written = await write(Revision.Missing).ConfigureAwait(false);
             }
 

@@ -1,6 +1,6 @@
 using Orleans.Storage;
 
-#pragma warning disable IDE0130 // Options live beside the verb that takes them.
+#pragma warning disable IDE0130 // The options are in the namespace of the method that takes them.
 
 namespace Orleans.Hosting;
 

@@ -1,9 +1,11 @@
 namespace Orleans.Doozer;
 
-/// <summary>Where the state of grains is: a file for each, <c>/grain/SERVICE/STORAGE/GRAIN/STATE</c>.</summary>
+/// <summary>Defines the layout of grain state: one file for each state, <c>/grain/SERVICE/STORAGE/GRAIN/STATE</c>.</summary>
 internal sealed class StateFiles(string serviceId, string storage)
 {
-    public string Root { get; } = $"/grain/{DoozerPath.Escape(serviceId, OrleansNames.Longest)}/{DoozerPath.Escape(storage, OrleansNames.Longest)}";
+    public string Root { get; } =
+        $"/grain/{DoozerPath.Escape(serviceId, OrleansNames.Longest)}/{DoozerPath.Escape(storage, OrleansNames.Longest)}";
 
-    public string Of(GrainId grain, string state) => $"{Root}/{OrleansNames.Of(grain)}/{DoozerPath.Escape(state, OrleansNames.Longest)}";
+    public string Of(GrainId grain, string state) =>
+        $"{Root}/{OrleansNames.Of(grain)}/{DoozerPath.Escape(state, OrleansNames.Longest)}";
 }
