@@ -58,8 +58,8 @@ public static partial class DoozerDataProtectionExtensions
         }
 
         services.AddSingleton<ExpiringKeyManager>();
-        services.Replace(ServiceDescriptor.Singleton(provider =>
-            (IKeyRingProvider)ActivatorUtilities.CreateInstance(provider, type, provider.GetRequiredService<ExpiringKeyManager>())));
+        services.Replace(ServiceDescriptor.Singleton(provider => (IKeyRingProvider)ActivatorUtilities.CreateInstance(
+            provider, type, provider.GetRequiredService<ExpiringKeyManager>())));
         services.AddHostedService(provider => ActivatorUtilities.CreateInstance<KeyRingRefresher>(
             provider, RequireClient(provider), TimeOf(provider)));
     }
@@ -71,7 +71,8 @@ public static partial class DoozerDataProtectionExtensions
             "PersistKeysToDoozer needs a client of the cluster, but none is registered. "
             + "Call services.AddDoozerClient(\"doozer:?ca=host:8046\") with the address of the cluster.");
 
-    [LoggerMessage(2, LogLevel.Warning, "PersistKeysToDoozer(\"{Application}\") replaces the application name '{Earlier}', so data "
+    [LoggerMessage(2, LogLevel.Warning,
+        "PersistKeysToDoozer(\"{Application}\") replaces the application name '{Earlier}', so data "
         + "protected under that name cannot be read. To keep that name, call SetApplicationName after PersistKeysToDoozer.")]
     private static partial void LogNameReplaced(ILogger logger, string application, string earlier);
 }
