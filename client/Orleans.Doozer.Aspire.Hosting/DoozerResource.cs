@@ -1,10 +1,12 @@
 using Orleans.Doozer.Aspire.Hosting;
 
-#pragma warning disable IDE0130 // Resources live where those who write an application host look for them.
+#pragma warning disable IDE0130 // By convention, Aspire resources are in this namespace.
 
 namespace Aspire.Hosting.ApplicationModel;
 
-/// <summary>Represents a local Doozer cluster. This resource is the first node; each additional node is a child resource.</summary>
+/// <summary>
+/// Represents a local Doozer cluster. This resource is the first node; each additional node is a child resource.
+/// </summary>
 /// <param name="name">The name of the resource and of the connection string.</param>
 /// <param name="workingDirectory">The directory of the application host's project.</param>
 /// <param name="secret">The shared secret that authenticates nodes and clients.</param>
@@ -19,32 +21,37 @@ public sealed class DoozerResource(string name, string workingDirectory, Paramet
         ? ReferenceExpression.Create($"{published}")
         : ReferenceExpression.Create($"{"doozer:?" + string.Join('&', Addresses.Select(address => "ca=" + address))}");
 
-    /// <summary>The connection string of the cluster that a published application uses; null while it runs here.</summary>
+    /// <summary>Gets the connection string parameter of a published application; null in run mode.</summary>
     internal ParameterResource? Published { get; init; }
 
-    /// <summary>The port that the user chose for the first node; null for any that is free.</summary>
+    /// <summary>Gets the port that the user chose for the first node; null to use any free port.</summary>
     internal int? FirstPort { get; init; }
 
-    /// <summary>Keeps its ports from others; null when it is published.</summary>
+    /// <summary>Gets the port reservations; null in publish mode.</summary>
     internal FreePorts? Reserved { get; init; }
 
-    /// <summary>Begins when the first node is about to start, and no node starts before it has ended; null when it is published.</summary>
+    /// <summary>
+    /// Gets or sets the task that unpacks the tool. The first node to start triggers it, and all nodes wait for it. It is null in
+    /// publish mode.
+    /// </summary>
     internal Lazy<Task>? Unpacking { get; set; }
 
-    /// <summary>Where each node listens. Its other ports follow from this one.</summary>
+    /// <summary>Gets each node's Doozer port, from which its other ports are derived.</summary>
     internal List<int> Ports { get; } = [];
 
     internal IEnumerable<string> Addresses => Ports.Select(port => $"127.0.0.1:{port}");
 
-    /// <summary>Where the user wants the data to be kept; null if the next run shall not find it.</summary>
+    /// <summary>Gets or sets the persistent data directory; null if the data is discarded between runs.</summary>
     internal string? DataDirectory { get; set; }
 
     internal string DataOf(int port) => Path.Combine(WorkingDirectory, DataDirectory ?? Path.Combine("obj", "doozer"), $"{port}");
 
-    /// <summary>Deletes what the last run left. The nodes end after the application host, so it cannot do that itself.</summary>
+    /// <summary>
+    /// Deletes the previous run's data. The application host cannot do so at shutdown, because the nodes exit after it.
+    /// </summary>
     internal void Forget()
     {
-        // Another application host of the same project may be running, and its nodes with these ports.
+        // Ports in use are skipped, because another application host of the same project may be running nodes on them.
         foreach (var old in Ports.Where(FreePorts.AreFree).Select(DataOf).Where(Directory.Exists))
         {
             Directory.Delete(old, recursive: true);

@@ -2,7 +2,7 @@ using Aspire.Hosting.ApplicationModel;
 using Microsoft.Extensions.DependencyInjection;
 using Orleans.Doozer.Aspire.Hosting;
 
-#pragma warning disable IDE0130 // A hosting verb lives where those who write an application host look for it.
+#pragma warning disable IDE0130 // By convention, Aspire hosting extensions are in this namespace.
 
 namespace Aspire.Hosting;
 
@@ -22,13 +22,15 @@ public static class DoozerResourceBuilderExtensions
     /// <param name="port">The first node's port; further nodes use consecutive ports. The default is free ports from 8046.
     /// A node also uses the ports 5000, 10000, 15000 and 20000 above its own.</param>
     public static IResourceBuilder<DoozerResource> AddDoozer(
-        this IDistributedApplicationBuilder builder, [ResourceName] string name, IResourceBuilder<ParameterResource>? secret = null, int? port = null)
+        this IDistributedApplicationBuilder builder, [ResourceName] string name,
+        IResourceBuilder<ParameterResource>? secret = null, int? port = null)
     {
         ArgumentNullException.ThrowIfNull(builder);
         ArgumentException.ThrowIfNullOrEmpty(name);
         if (builder.ExecutionContext.IsPublishMode)
         {
-            var published = new DoozerResource(name, builder.AppHostDirectory, (secret ?? builder.AddParameter($"{name}-secret", secret: true)).Resource)
+            var published = new DoozerResource(
+                name, builder.AppHostDirectory, (secret ?? builder.AddParameter($"{name}-secret", secret: true)).Resource)
             {
                 Published = builder.AddParameter($"{name}-nodes").Resource,
             };
@@ -40,8 +42,9 @@ public static class DoozerResourceBuilderExtensions
             });
         }
 
-        var made = new GenerateParameterDefault { MinLength = SecretLength, Special = false };
-        var shared = secret?.Resource ?? ParameterResourceBuilderExtensions.CreateGeneratedParameter(builder, $"{name}-secret", secret: true, made);
+        var generated = new GenerateParameterDefault { MinLength = SecretLength, Special = false };
+        var shared = secret?.Resource
+            ?? ParameterResourceBuilderExtensions.CreateGeneratedParameter(builder, $"{name}-secret", secret: true, generated);
         var reserved = new FreePorts();
         var cluster = new DoozerResource(name, builder.AppHostDirectory, shared)
         {
@@ -53,7 +56,7 @@ public static class DoozerResourceBuilderExtensions
         PassSecret(builder, cluster);
         builder.Eventing.Subscribe<BeforeStartEvent>((start, _) =>
         {
-            // They end with the application host, which disposes only of what was asked for.
+            // The application host disposes only services that were resolved, and disposing this one releases the ports.
             start.Services.GetRequiredKeyedService<FreePorts>(cluster);
             if (cluster.DataDirectory is null)
             {
@@ -80,7 +83,8 @@ public static class DoozerResourceBuilderExtensions
         ArgumentOutOfRangeException.ThrowIfLessThan(replicas, cluster.Ports.Count);
         while (cluster.Ports.Count < replicas)
         {
-            var node = new ExecutableResource($"{cluster.Name}-{cluster.Ports.Count + 1}", cluster.Command, cluster.WorkingDirectory);
+            var node = new ExecutableResource(
+                $"{cluster.Name}-{cluster.Ports.Count + 1}", cluster.Command, cluster.WorkingDirectory);
             AddNode(builder.ApplicationBuilder, cluster, node).WithParentRelationship(cluster);
         }
 
@@ -90,7 +94,8 @@ public static class DoozerResourceBuilderExtensions
     /// <summary>Persists the cluster's data between runs of the application host.</summary>
     /// <param name="builder">The cluster.</param>
     /// <param name="directory">The data directory. A relative path starts at the application host's project directory.</param>
-    public static IResourceBuilder<DoozerResource> WithDataDirectory(this IResourceBuilder<DoozerResource> builder, string directory)
+    public static IResourceBuilder<DoozerResource> WithDataDirectory(
+        this IResourceBuilder<DoozerResource> builder, string directory)
     {
         ArgumentNullException.ThrowIfNull(builder);
         ArgumentException.ThrowIfNullOrEmpty(directory);
@@ -104,7 +109,8 @@ public static class DoozerResourceBuilderExtensions
     /// <param name="connectionName">The name of the connection string. The default is the cluster's name.</param>
     /// <param name="optional">Whether the project also starts without a connection string.</param>
     public static IResourceBuilder<TDestination> WithReference<TDestination>(
-        this IResourceBuilder<TDestination> builder, IResourceBuilder<DoozerResource> source, string? connectionName = null, bool optional = false)
+        this IResourceBuilder<TDestination> builder, IResourceBuilder<DoozerResource> source, string? connectionName = null,
+        bool optional = false)
         where TDestination : IResourceWithEnvironment
     {
         ArgumentNullException.ThrowIfNull(source);
@@ -112,20 +118,25 @@ public static class DoozerResourceBuilderExtensions
             .WithEnvironment(SecretVariable, source.Resource.Secret);
     }
 
-    // Aspire's own verbs, such as WithClustering of an Orleans application, make references that know of no secret.
+    // Aspire's own methods, such as WithClustering for an Orleans application, create references that do not pass the secret.
     private static void PassSecret(IDistributedApplicationBuilder builder, DoozerResource cluster) =>
         builder.Eventing.Subscribe<BeforeStartEvent>((start, _) =>
         {
-            foreach (var resource in start.Model.Resources.Where(resource => resource.Annotations.OfType<ResourceRelationshipAnnotation>()
-                .Any(relationship => relationship.Resource == cluster && relationship.Type == Reference)).ToList())
+            var dependents = start.Model.Resources
+                .Where(resource => resource.Annotations.OfType<ResourceRelationshipAnnotation>()
+                    .Any(relationship => relationship.Resource == cluster && relationship.Type == Reference))
+                .ToList();
+            foreach (var resource in dependents)
             {
-                resource.Annotations.Add(new EnvironmentCallbackAnnotation(context => context.EnvironmentVariables.TryAdd(SecretVariable, cluster.Secret)));
+                resource.Annotations.Add(new EnvironmentCallbackAnnotation(
+                    context => context.EnvironmentVariables.TryAdd(SecretVariable, cluster.Secret)));
             }
 
             return Task.CompletedTask;
         });
 
-    private static IResourceBuilder<TNode> AddNode<TNode>(IDistributedApplicationBuilder builder, DoozerResource cluster, TNode node)
+    private static IResourceBuilder<TNode> AddNode<TNode>(
+        IDistributedApplicationBuilder builder, DoozerResource cluster, TNode node)
         where TNode : ExecutableResource
     {
         var port = cluster.FirstPort is { } first
@@ -142,7 +153,7 @@ public static class DoozerResourceBuilderExtensions
             .WithArgs("-l", $"127.0.0.1:{port}", "-w", $"127.0.0.1:{web}")
             .WithArgs(context =>
             {
-                // Not known before all nodes are there.
+                // These arguments are not known until all nodes have been added.
                 context.Args.Add("-a");
                 context.Args.Add(string.Join(',', cluster.Addresses));
                 context.Args.Add("-d");

@@ -2,22 +2,28 @@ using System.Diagnostics;
 
 namespace Orleans.Doozer.Aspire.Hosting;
 
-/// <summary>The .NET tool <c>doozerd</c>. The SDK does not keep programs apart that unpack a tool at the same moment: some nodes would fail, and the others
-/// wait for them. So it is unpacked before any node starts.</summary>
+/// <summary>
+/// Prepares the .NET tool <c>doozerd</c>. The SDK does not synchronize processes that unpack a tool concurrently, so some nodes
+/// would fail and the others would wait for them. The tool is therefore unpacked before any node starts.
+/// </summary>
 internal static class NodeTool
 {
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(100);
 
-    /// <summary>What <c>dotnet</c> is given to run it; its own arguments follow. Without a version it is the newest one.</summary>
-    public static string[] Command { get; } =
-        PackageVersion.Find() is { } version ? ["tool", "exec", "doozerd", "--version", version, "--yes", "--"] : ["tool", "exec", "doozerd", "--yes", "--"];
+    /// <summary>
+    /// Gets the <c>dotnet</c> arguments that run the tool, before its own arguments. Without a version, the latest one runs.
+    /// </summary>
+    public static string[] Command { get; } = PackageVersion.Find() is { } version
+        ? ["tool", "exec", "doozerd", "--version", version, "--yes", "--"]
+        : ["tool", "exec", "doozerd", "--yes", "--"];
 
-    /// <summary>Unpacks it. If that fails, the nodes fail too, and their logs say why.</summary>
-    /// <param name="directory">The directory of the application host's project: its package sources count.</param>
+    /// <summary>Unpacks the tool. If that fails, the nodes fail too, and their logs show the cause.</summary>
+    /// <param name="directory">The application host's project directory, which determines the package sources.</param>
     public static async Task UnpackAsync(string directory)
     {
-        var alone = await LockAsync(Path.Combine(Path.GetTempPath(), $"doozer-tool-{Environment.UserName}")).ConfigureAwait(false);
-        await using var unlocking = alone.ConfigureAwait(false);
+        var lockPath = Path.Combine(Path.GetTempPath(), $"doozer-tool-{Environment.UserName}");
+        var lockFile = await LockAsync(lockPath).ConfigureAwait(false);
+        await using var unlocking = lockFile.ConfigureAwait(false);
         using var tool = Process.Start(new ProcessStartInfo("dotnet", [.. Command, "--version"])
         {
             WorkingDirectory = directory,
@@ -28,7 +34,7 @@ internal static class NodeTool
         await tool.WaitForExitAsync().ConfigureAwait(false);
     }
 
-    /// <summary>Waits until no other application host of this user has the file.</summary>
+    /// <summary>Locks the file, waiting while another application host of this user holds it.</summary>
     private static async Task<FileStream> LockAsync(string path)
     {
         while (true)

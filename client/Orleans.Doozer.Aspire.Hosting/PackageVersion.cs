@@ -2,13 +2,15 @@ using System.Text.Json;
 
 namespace Orleans.Doozer.Aspire.Hosting;
 
-/// <summary>The version of this package, which the tool <c>doozerd</c> of the same build has too.</summary>
+/// <summary>Finds this package's version, which is also the version of the matching <c>doozerd</c> tool.</summary>
 internal static class PackageVersion
 {
     private static readonly string Package = $"{typeof(PackageVersion).Assembly.GetName().Name}/";
 
-    /// <summary>Looks into the list of packages that the SDK writes beside each program: a package gets its number after its assembly was built.</summary>
-    /// <returns>Null when the program has no such list.</returns>
+    /// <summary>
+    /// Reads the version from the program's <c>deps.json</c>, because a package gets its version after its assembly is built.
+    /// </summary>
+    /// <returns>Null if the program has no such file.</returns>
     public static string? Find() => (AppContext.GetData("APP_CONTEXT_DEPS_FILES") as string ?? "").Split(';').Where(File.Exists)
         .Select(file => Read(File.ReadAllBytes(file))).FirstOrDefault(version => version is not null);
 
