@@ -2,13 +2,13 @@ using System.Text;
 
 namespace Doozer.Cli;
 
-/// <summary>Everything a verb touches of the world besides the network, so that tests can drive all of it.</summary>
+/// <summary>A command's external dependencies other than the network, so that tests can replace them.</summary>
 internal sealed record CliConsole(Stream Input, Stream Output, Stream Error)
 {
     /// <summary>Reads an environment variable.</summary>
     internal Func<string, string?> Variable { get; init; } = Environment.GetEnvironmentVariable;
 
-    /// <summary>Orders the addresses and spreads the retries.</summary>
+    /// <summary>Shuffles the addresses and adds jitter to retries.</summary>
     internal Random Random { get; init; } = Random.Shared;
 
     /// <summary>The clock that measures outages.</summary>
@@ -17,12 +17,15 @@ internal sealed record CliConsole(Stream Input, Stream Output, Stream Error)
     /// <summary>Waits between two attempts to reconnect.</summary>
     internal Func<TimeSpan, CancellationToken, Task> DelayAsync { get; init; } = Task.Delay;
 
-    /// <summary>How to start this program again. On Linux this is the file that runs, also when an upgrade has replaced it meanwhile; that may be the
-    /// <c>dotnet</c> command, which needs to be told what to run.</summary>
-    internal IReadOnlyList<string> Self { get; init; } =
-        Path.GetFileName(Environment.ProcessPath) == "dotnet" ? ["/proc/self/exe", Environment.GetCommandLineArgs()[0]] : ["/proc/self/exe"];
+    /// <summary>
+    /// The command line that starts this program again. On Linux, it names the running executable even if an upgrade has replaced
+    /// the file. If that executable is <c>dotnet</c>, the assembly to run follows.
+    /// </summary>
+    internal IReadOnlyList<string> Self { get; init; } = Path.GetFileName(Environment.ProcessPath) == "dotnet"
+        ? ["/proc/self/exe", Environment.GetCommandLineArgs()[0]]
+        : ["/proc/self/exe"];
 
-    /// <summary>Prints one line on standard error; nobody reading it is no reason to fail.</summary>
+    /// <summary>Prints one line on standard error. It does not fail if the stream has no reader.</summary>
     internal void WriteError(string line)
     {
         try
@@ -32,11 +35,11 @@ internal sealed record CliConsole(Stream Input, Stream Output, Stream Error)
         }
         catch (IOException)
         {
-            // The exit code still tells what happened.
+            // The exit code still reports the outcome.
         }
     }
 
-    /// <summary>The process's own streams.</summary>
+    /// <summary>Creates a console with the standard streams of this process.</summary>
     internal static CliConsole OfProcess() =>
         new(StandardStreams.OpenInput(), StandardStreams.OpenOutput(), StandardStreams.OpenError());
 }

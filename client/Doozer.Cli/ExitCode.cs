@@ -7,23 +7,26 @@ internal static class ExitCode
 {
     internal const int Success = 0;
 
-    /// <summary>The file has another revision than the one given, or a condition does not hold: a script reads again and tries again.</summary>
+    /// <summary>A file does not have the expected revision, or a condition is false. A script may reread and retry.</summary>
     internal const int RevisionMismatch = CommandException.Changed;
 
     internal const int Failure = CommandException.Failure;
 
-    /// <summary>Of <c>get</c>: there is no such file.</summary>
+    /// <summary>The file does not exist (<c>get</c> and others).</summary>
     internal const int NoFile = 3;
 
-    /// <summary>Of <c>lock</c> and <c>elect</c>, where 1 to 3 may be the command's own: the lock was lost and the command ended.</summary>
+    /// <summary>
+    /// The lock was lost and the child command was terminated. <c>lock</c> and <c>elect</c> use this and the following codes,
+    /// because 1 to 3 may come from the child command.
+    /// </summary>
     internal const int LockLost = 123;
 
-    /// <summary>Of these: the lock was not free in time.</summary>
+    /// <summary>The lock was not acquired within the timeout.</summary>
     internal const int LockTimeout = 124;
 
-    /// <summary>Of these: anything else that kept the command from running.</summary>
+    /// <summary>Another failure prevented the child command from running.</summary>
     internal const int LockFailure = 125;
 
-    /// <summary>Of these, as in a shell: the command cannot be run.</summary>
+    /// <summary>The child command cannot be executed. Shells use the same code.</summary>
     internal const int CannotRun = 126;
 }

@@ -48,8 +48,9 @@ internal static class Program
         }
         catch (Exception exception)
         {
-            // A mistake in this program; still one line, never a stack trace.
-            console.WriteError($"Error: this is a bug in doozer, please report it: {exception.GetType().Name}: {exception.Message}");
+            // This is a bug in the program. It is still reported as one line, without a stack trace.
+            console.WriteError(
+                $"Error: this is a bug in doozer, please report it: {exception.GetType().Name}: {exception.Message}");
             return ExitCode.Failure;
         }
     }

@@ -2,7 +2,7 @@ using Microsoft.Win32.SafeHandles;
 
 namespace Doozer.Cli;
 
-/// <summary>Opens the process's own streams, past what the runtime's console hides or gets wrong.</summary>
+/// <summary>Opens the standard streams, working around errors that the runtime's console hides or mishandles.</summary>
 internal static class StandardStreams
 {
     private const int CloseOnExec = 0x80000;
@@ -36,8 +36,8 @@ internal static class StandardStreams
         }
     }
 
-    // When a standard stream is closed at the start, the runtime's own pipes take its number: reading "standard input" then eats
-    // the process's signals. What was inherited survived an exec, so it lacks the close-on-exec flag of the runtime's pipes.
+    // If a standard stream is closed at startup, one of the runtime's pipes reuses its descriptor, and reading "standard input"
+    // then consumes the process's signals. An inherited descriptor survived an exec, so it lacks those pipes' close-on-exec flag.
     private static bool IsInherited(int descriptor)
     {
         if (!OperatingSystem.IsLinux())
@@ -57,12 +57,12 @@ internal static class StandardStreams
         }
         catch (Exception exception) when (exception is IOException or UnauthorizedAccessException or InvalidOperationException)
         {
-            // Without /proc nothing is known: hope for the usual.
+            // Without /proc there is no way to check, so assume the usual case.
             return true;
         }
     }
 
-    /// <summary>It was closed when the process started: to use it is an error.</summary>
+    /// <summary>Replaces a stream that was closed at startup. Reads and writes throw.</summary>
     private sealed class ClosedStream : MemoryStream
     {
         public override int Read(byte[] buffer, int offset, int count) => throw Closed();

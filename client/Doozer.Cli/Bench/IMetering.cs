@@ -1,20 +1,21 @@
 namespace Doozer.Cli.Bench;
 
-/// <summary>Makes the result of a measurement, with whatever else it takes from the machine.</summary>
+/// <summary>Produces the result of a measurement, including any machine metrics that the implementation collects.</summary>
 internal interface IMetering
 {
-    /// <summary>Begins.</summary>
+    /// <summary>Starts a measurement.</summary>
     IMeter Start();
 }
 
-/// <summary>A measurement under way.</summary>
+/// <summary>A measurement in progress.</summary>
 internal interface IMeter
 {
-    /// <summary>Ends and sums up.</summary>
-    LoadResult Stop(string workload, LoadSettings settings, SessionPool sessions, TimeSpan elapsed, long operations, Recorder recorder);
+    /// <summary>Stops the measurement and returns its result.</summary>
+    LoadResult Stop(
+        string workload, LoadSettings settings, SessionPool sessions, TimeSpan elapsed, long operations, Recorder recorder);
 }
 
-/// <summary>Takes nothing from the machine: for a load that runs far from its servers.</summary>
+/// <summary>Collects no machine metrics. It suits a load generator that does not share a machine with the servers.</summary>
 internal sealed class PlainMetering : IMetering, IMeter
 {
     public IMeter Start() => this;

@@ -1,13 +1,13 @@
 namespace Doozer.Cli.Bench;
 
-/// <summary>Shows how a phase goes while it runs, on standard error.</summary>
+/// <summary>Reports the progress of a running phase on standard error.</summary>
 internal interface IProgressView
 {
-    /// <summary>Shows a phase until it ends.</summary>
+    /// <summary>Reports progress until the phase completes.</summary>
     Task<TimeSpan> FollowAsync(string name, Recorder recorder, Task<TimeSpan> phase);
 }
 
-/// <summary>A plain line now and then.</summary>
+/// <summary>Prints one line of plain text per interval.</summary>
 internal sealed class PlainProgress(Action<string> show, TimeSpan interval) : IProgressView
 {
     public async Task<TimeSpan> FollowAsync(string name, Recorder recorder, Task<TimeSpan> phase)
@@ -17,7 +17,8 @@ internal sealed class PlainProgress(Action<string> show, TimeSpan interval) : IP
         {
             var count = recorder.Count;
             var errors = recorder.Errors.Values.Sum();
-            show($"{name}: {count} done, {(count - before) / interval.TotalSeconds:0}/s{(errors > 0 ? $", {errors} errors ({recorder.LastError})" : "")}");
+            var errorText = errors > 0 ? $", {errors} errors ({recorder.LastError})" : "";
+            show($"{name}: {count} done, {(count - before) / interval.TotalSeconds:0}/s{errorText}");
             before = count;
         }
 

@@ -2,7 +2,7 @@ using System.Globalization;
 
 namespace Doozer.Cli.Bench;
 
-/// <summary>The files that a load touches: <c>/bench/</c> and a number, filled with zeros to the key size.</summary>
+/// <summary>The files of a workload: <c>/bench/</c> followed by a number that is zero-padded to the key size.</summary>
 internal sealed class KeySpace(LoadSettings settings)
 {
     private const string Directory = "/bench/";
@@ -11,10 +11,10 @@ internal sealed class KeySpace(LoadSettings settings)
     public string this[long number] =>
         Directory + number.ToString(CultureInfo.InvariantCulture).PadLeft(settings.KeySize, '0');
 
-    /// <summary>How many files there are.</summary>
+    /// <summary>The number of files.</summary>
     public long Size => settings.KeySpaceSize;
 
-    /// <summary>The path for the n-th request.</summary>
+    /// <summary>Returns the path for the n-th request.</summary>
     public string ForRequest(long request) =>
         this[settings.SequentialKeys ? request % settings.KeySpaceSize : Random.Shared.NextInt64(settings.KeySpaceSize)];
 }

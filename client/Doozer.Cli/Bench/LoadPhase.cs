@@ -3,19 +3,19 @@ using System.Diagnostics;
 namespace Doozer.Cli.Bench;
 
 /// <summary>
-/// Clients that send one request after the other until there have been enough or the time is over. With a rate, a request counts
-/// from the moment at which it was due: waiting for a slow predecessor is part of what a user sees. What the timer is early or late is not.
+/// Runs clients that each send one request at a time, until the total or the duration is reached. With a rate, latency is
+/// measured from the time a request was due, because a user also waits for a slow predecessor. Timer jitter is excluded.
 /// </summary>
 internal sealed class LoadPhase(LoadSettings settings, Func<int, long, Task> operation, Recorder recorder)
 {
-    // A client that is refused at once must not spin.
+    // This delay keeps a client whose requests fail immediately from spinning.
     private static readonly TimeSpan AfterError = TimeSpan.FromMilliseconds(10);
     private long _issued;
     private long _start;
     private volatile bool _stop;
 
     /// <summary>Runs until the total, or the duration when there is one.</summary>
-    /// <returns>How long it took.</returns>
+    /// <returns>The elapsed time.</returns>
     public async Task<TimeSpan> RunAsync(long? total, TimeSpan? duration, CancellationToken cancellationToken)
     {
         using var end = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);

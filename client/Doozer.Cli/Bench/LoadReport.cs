@@ -5,12 +5,12 @@ using System.Text.Json.Serialization;
 
 namespace Doozer.Cli.Bench;
 
-/// <summary>A result as text for people or as JSON for programs.</summary>
+/// <summary>Formats a result as text or JSON.</summary>
 internal static class LoadReport
 {
     public static string ToJson(LoadResult result) => JsonSerializer.Serialize(result, LoadResultJson.Default.LoadResult);
 
-    /// <summary>Reads what <see cref="ToJson"/> wrote, or another program of the same form.</summary>
+    /// <summary>Parses the format of <see cref="ToJson"/>, which other programs may also write.</summary>
     public static LoadResult? FromJson(string text) => JsonSerializer.Deserialize(text, LoadResultJson.Default.LoadResult);
 
     public static string ToText(LoadResult result)
@@ -20,7 +20,10 @@ internal static class LoadReport
         Line(text, $"{result.Workload} over {result.Protocol}, {result.Clients} clients, {result.Connections} connections");
         Line(text, $"  {result.OperationsPerSecond:0} operations/s ({result.Operations} in {result.Seconds:0.0} s)");
         Line(text, $"  ms: p50 {latency.P50:0.00}  p99 {latency.P99:0.00}  p99.9 {latency.P999:0.00}  max {latency.Max:0.00}");
-        Line(text, $"  errors: {(result.Errors.Count == 0 ? "none" : string.Join(", ", result.Errors.Select(error => $"{error.Value} {error.Key}")))}");
+        var errors = result.Errors.Count == 0
+            ? "none"
+            : string.Join(", ", result.Errors.Select(error => $"{error.Value} {error.Key}"));
+        Line(text, $"  errors: {errors}");
         if (result.LastError is { } error)
         {
             Line(text, $"  last error: {error}");
@@ -49,15 +52,17 @@ internal static class LoadReport
         return text.ToString();
     }
 
-    private static void Append(StringBuilder text, ProcessUsage process) => Line(
-        text,
-        $"  {process.Name} ({process.ProcessId}): {process.Cores:0.00} cores, {process.MemoryMb:0} MiB, at most {process.PeakMemoryMb:0} MiB");
+    private static void Append(StringBuilder text, ProcessUsage process)
+    {
+        var (name, id, cores, memoryMb, peakMemoryMb) = process;
+        Line(text, $"  {name} ({id}): {cores:0.00} cores, {memoryMb:0} MiB, at most {peakMemoryMb:0} MiB");
+    }
 
     private static void Line(StringBuilder text, FormattableString line) =>
         text.AppendLine(line.ToString(CultureInfo.InvariantCulture));
 }
 
-/// <summary>Made at compile time: the command is compiled ahead of time.</summary>
+/// <summary>The source-generated serializer, which Native AOT requires.</summary>
 [JsonSourceGenerationOptions(PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase, WriteIndented = true)]
 [JsonSerializable(typeof(LoadResult))]
 internal sealed partial class LoadResultJson : JsonSerializerContext;

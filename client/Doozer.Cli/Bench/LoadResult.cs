@@ -1,6 +1,6 @@
 namespace Doozer.Cli.Bench;
 
-/// <summary>What a load measured.</summary>
+/// <summary>The measurements of one workload.</summary>
 internal sealed record LoadResult
 {
     public required string Workload { get; init; }
@@ -17,22 +17,23 @@ internal sealed record LoadResult
 
     public double OperationsPerSecond => Operations / Seconds;
 
-    /// <summary>Milliseconds from sending (with a rate: from when it was due) to the answer.</summary>
+    /// <summary>Milliseconds from sending a request (with a rate, from its due time) to the response.</summary>
     public required Latency Latency { get; init; }
 
     public required IReadOnlyDictionary<string, long> Errors { get; init; }
 
     public string? LastError { get; init; }
 
-    /// <summary>For one write that many watches see: milliseconds until the last has it.</summary>
+    /// <summary>Milliseconds from a write until the last of its watches has received it.</summary>
     public Latency? LastWatcher { get; init; }
 
-    /// <summary>How many changes watches were told of.</summary>
+    /// <summary>The number of changes that the watches received.</summary>
     public long? Events { get; init; }
 
-    /// <summary>The part that everybody measures.</summary>
+    /// <summary>Creates a result with the fields that all workloads share.</summary>
     public static LoadResult Create(
-        string workload, LoadSettings settings, SessionPool sessions, TimeSpan elapsed, long operations, Recorder recorder) => new()
+        string workload, LoadSettings settings, SessionPool sessions, TimeSpan elapsed, long operations, Recorder recorder) =>
+        new()
         {
             Workload = workload,
             Protocol = settings.Protocol.ToString().ToLowerInvariant(),
@@ -48,17 +49,17 @@ internal sealed record LoadResult
     /// <summary>CPU and memory of each server while it was measured.</summary>
     public IReadOnlyList<ProcessUsage> Servers { get; init; } = [];
 
-    /// <summary>The same of the load itself.</summary>
+    /// <summary>CPU and memory of the load generator.</summary>
     public ProcessUsage? Load { get; init; }
 
-    /// <summary>What everything else on the machine took, in cores: a disturbed measurement shows here.</summary>
+    /// <summary>The cores that all other processes on the machine used. A high value reveals a disturbed measurement.</summary>
     public double? OtherCores { get; init; }
 }
 
-/// <summary>What a process used during a measurement.</summary>
-/// <param name="Name">What it is.</param>
-/// <param name="ProcessId">Its id.</param>
+/// <summary>The resource usage of a process during a measurement.</summary>
+/// <param name="Name">The label in the report.</param>
+/// <param name="ProcessId">The operating system's process id.</param>
 /// <param name="Cores">CPU seconds per second.</param>
 /// <param name="MemoryMb">Resident memory at the end, in MiB.</param>
-/// <param name="PeakMemoryMb">The most it has ever had resident, in MiB.</param>
+/// <param name="PeakMemoryMb">Peak resident memory since the process started, in MiB.</param>
 internal sealed record ProcessUsage(string Name, int ProcessId, double Cores, double MemoryMb, double PeakMemoryMb);

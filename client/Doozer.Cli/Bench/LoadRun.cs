@@ -5,7 +5,7 @@ namespace Doozer.Cli.Bench;
 /// <summary>Runs one workload: prepares it, warms up, measures.</summary>
 internal sealed class LoadRun(LoadSettings settings, SessionPool sessions, IMetering metering, IProgressView view)
 {
-    // How many writes prepare the key space side by side.
+    // The number of concurrent writes that populate the key space.
     private const int FillClients = 256;
     private readonly KeySpace _keys = new(settings);
     private readonly ReadOnlyMemory<byte> _value = CreateValue(settings.ValueSize);
@@ -28,7 +28,7 @@ internal sealed class LoadRun(LoadSettings settings, SessionPool sessions, IMete
             cancellationToken);
     }
 
-    /// <summary>Asks for what costs the store nothing: the ceiling for everything else.</summary>
+    /// <summary>Measures a request that costs the store nothing, which gives an upper bound for other workloads.</summary>
     public Task<LoadResult> NullAsync(CancellationToken cancellationToken) =>
         MeasureAsync("null", (client, _) => sessions[client].NullAsync(), cancellationToken);
 
@@ -47,21 +47,22 @@ internal sealed class LoadRun(LoadSettings settings, SessionPool sessions, IMete
         }
     }
 
-    /// <summary>Measures any operation, told which client makes it and which request it is.</summary>
-    public async Task<LoadResult> MeasureAsync(string workload, Func<int, long, Task> operation, CancellationToken cancellationToken)
+    /// <summary>Measures an operation, which receives the index of the client and the number of the request.</summary>
+    public async Task<LoadResult> MeasureAsync(
+        string workload, Func<int, long, Task> operation, CancellationToken cancellationToken)
     {
         if (settings.WarmUp > TimeSpan.Zero)
         {
             var ignored = new Recorder(sessions.KindOf);
-            await view.FollowAsync(
-                "warming up", ignored, new LoadPhase(settings, operation, ignored).RunAsync(null, settings.WarmUp, cancellationToken));
+            var warmUp = new LoadPhase(settings, operation, ignored);
+            await view.FollowAsync("warming up", ignored, warmUp.RunAsync(null, settings.WarmUp, cancellationToken));
         }
 
         var recorder = new Recorder(sessions.KindOf);
         var meter = metering.Start();
         var total = settings.Duration is null ? settings.Total : (long?)null;
-        var elapsed = await view.FollowAsync(
-            workload, recorder, new LoadPhase(settings, operation, recorder).RunAsync(total, settings.Duration, cancellationToken));
+        var phase = new LoadPhase(settings, operation, recorder);
+        var elapsed = await view.FollowAsync(workload, recorder, phase.RunAsync(total, settings.Duration, cancellationToken));
         return meter.Stop(workload, settings, sessions, elapsed, recorder.Count, recorder);
     }
 

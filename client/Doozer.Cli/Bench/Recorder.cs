@@ -5,8 +5,8 @@ using Orleans.Doozer.Protocol.Wire;
 
 namespace Doozer.Cli.Bench;
 
-/// <summary>Latencies and errors of one phase, from any number of clients at once.</summary>
-/// <param name="kindOf">Names a failure of a protocol that this does not know; null for one that it does not know either.</param>
+/// <summary>Records the latencies and errors of one phase. It is thread-safe.</summary>
+/// <param name="kindOf">Classifies the failures of another protocol; returns null for a failure it does not recognize.</param>
 internal sealed class Recorder(Func<Exception, string?>? kindOf = null)
 {
     private const long LongestMicroseconds = 120_000_000;
@@ -15,16 +15,16 @@ internal sealed class Recorder(Func<Exception, string?>? kindOf = null)
     private readonly ConcurrentDictionary<string, long> _errors = new(StringComparer.Ordinal);
     private long _count;
 
-    /// <summary>How many requests were answered well.</summary>
+    /// <summary>The number of successful requests.</summary>
     public long Count => Interlocked.Read(ref _count);
 
-    /// <summary>How many failed, by kind.</summary>
+    /// <summary>The number of failed requests, by kind.</summary>
     public IReadOnlyDictionary<string, long> Errors => _errors;
 
-    /// <summary>What the last failure said.</summary>
+    /// <summary>The message of the last failure.</summary>
     public string? LastError { get; private set; }
 
-    /// <summary>A request that began at a timestamp has been answered.</summary>
+    /// <summary>Records a successful request that started at the given timestamp.</summary>
     public void Answered(long since)
     {
         var microseconds = (long)Stopwatch.GetElapsedTime(since).TotalMicroseconds;
@@ -32,14 +32,14 @@ internal sealed class Recorder(Func<Exception, string?>? kindOf = null)
         Interlocked.Increment(ref _count);
     }
 
-    /// <summary>A request failed.</summary>
+    /// <summary>Records a failed request.</summary>
     public void Failed(Exception exception)
     {
         _errors.AddOrUpdate(KindOf(exception), 1, static (_, count) => count + 1);
         LastError = exception.Message;
     }
 
-    /// <summary>The latencies so far; all 0 when nothing was answered, of which the histogram knows no percentiles.</summary>
+    /// <summary>The latencies so far; all 0 if no request succeeded, because an empty histogram has no percentiles.</summary>
     public Latency Latency => Count == 0
         ? new Latency(0, 0, 0, 0)
         : new Latency(
@@ -51,8 +51,9 @@ internal sealed class Recorder(Func<Exception, string?>? kindOf = null)
 
     private static double Milliseconds(long microseconds) => microseconds / 1000.0;
 
-    private string KindOf(Exception exception) =>
-        exception is ServerErrorException refusal ? ServerError.Name(refusal.Code) : kindOf?.Invoke(exception) ?? exception.GetType().Name;
+    private string KindOf(Exception exception) => exception is ServerErrorException error
+        ? ServerError.Name(error.Code)
+        : kindOf?.Invoke(exception) ?? exception.GetType().Name;
 }
 
 /// <summary>Percentiles in milliseconds.</summary>

@@ -9,21 +9,22 @@ namespace Doozer.Cli.Bench;
 /// <summary>One TCP connection to one node, with Doozer's protocol.</summary>
 internal sealed class TcpSession : ISession
 {
-    // Whatever the revision of the file.
+    // This revision makes a write unconditional.
     private const long Clobber = -1;
 
     private static readonly TimeSpan OpenTimeout = TimeSpan.FromSeconds(5);
     private readonly WireConnection _connection;
 
-    /// <summary>Takes over a connection.</summary>
+    /// <summary>Takes ownership of a connection.</summary>
     public TcpSession(WireConnection connection) => _connection = connection;
 
-    /// <summary>Connects to one node, with what the environment says to prove.</summary>
+    /// <summary>Connects to one node with the credentials from the environment.</summary>
     public static async Task<TcpSession> OpenAsync(ServerAddress address, CancellationToken cancellationToken)
     {
-        using var patience = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        patience.CancelAfter(OpenTimeout);
-        return new TcpSession(await WireConnection.OpenAsync(address, patience.Token, IdentitySettings.FromEnvironment().Open(acceptsToken: true)));
+        using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        deadline.CancelAfter(OpenTimeout);
+        var identity = IdentitySettings.FromEnvironment().Open(acceptsToken: true);
+        return new TcpSession(await WireConnection.OpenAsync(address, deadline.Token, identity));
     }
 
     public async Task<long> PutAsync(string path, ReadOnlyMemory<byte> value)

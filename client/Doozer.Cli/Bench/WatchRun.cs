@@ -4,7 +4,8 @@ using System.Globalization;
 namespace Doozer.Cli.Bench;
 
 /// <summary>The watch workloads.</summary>
-internal sealed class WatchRun(LoadSettings settings, WatchSettings watches, SessionPool sessions, IMetering metering, IProgressView view)
+internal sealed class WatchRun(
+    LoadSettings settings, WatchSettings watches, SessionPool sessions, IMetering metering, IProgressView view)
 {
     private const int HoldBatch = 500;
 
@@ -15,8 +16,10 @@ internal sealed class WatchRun(LoadSettings settings, WatchSettings watches, Ses
     private readonly KeySpace _keys = new(settings);
     private readonly byte[] _value = new byte[settings.ValueSize];
 
-    /// <summary>One write after the other, each seen by all watches before the next: how long from sending the write until a watch
-    /// has it, and until the last has.</summary>
+    /// <summary>
+    /// Measures the time from sending a write until each watch, and the last watch, receives it. A write is sent only after all
+    /// watches have received the previous one.
+    /// </summary>
     public async Task<LoadResult> LatencyAsync(CancellationToken cancellationToken)
     {
         var began = 0L;
@@ -32,7 +35,7 @@ internal sealed class WatchRun(LoadSettings settings, WatchSettings watches, Ses
             }
         });
 
-        // The first write shows that all watches stand, and warms up.
+        // The first write confirms that all watches are established, and serves as the warm-up.
         await sessions[0].PutAsync(_keys[0], _value);
         await watchers.WaitAsync(watches.Watches, Patience, cancellationToken);
         Volatile.Write(ref isCounted, true);
@@ -50,7 +53,9 @@ internal sealed class WatchRun(LoadSettings settings, WatchSettings watches, Ses
         {
             for (var put = 1; put <= watches.PutTotal; put++)
             {
-                var due = watches.PutRate > 0 ? TimeSpan.FromSeconds((put - 1) / watches.PutRate) - Stopwatch.GetElapsedTime(started) : TimeSpan.Zero;
+                var due = watches.PutRate > 0
+                    ? TimeSpan.FromSeconds((put - 1) / watches.PutRate) - Stopwatch.GetElapsedTime(started)
+                    : TimeSpan.Zero;
                 await Task.Delay(due > TimeSpan.Zero ? due : TimeSpan.Zero, cancellationToken);
                 Volatile.Write(ref began, Stopwatch.GetTimestamp());
                 var seen = watchers.WaitAsync(watches.Watches * (put + 1L), Patience, cancellationToken);
@@ -63,7 +68,7 @@ internal sealed class WatchRun(LoadSettings settings, WatchSettings watches, Ses
         }
     }
 
-    /// <summary>Writes at a rate to the watched files while all watches take what they are told.</summary>
+    /// <summary>Writes to the watched files at a fixed rate while all watches consume their events.</summary>
     public async Task<LoadResult> ThroughputAsync(CancellationToken cancellationToken)
     {
         var watchesOf = new long[watches.WatchedKeyTotal];
@@ -99,19 +104,20 @@ internal sealed class WatchRun(LoadSettings settings, WatchSettings watches, Ses
         }
 
         await watchers.WaitAsync(expected, Patience, cancellationToken);
-        return meter.Stop("watch", settings, sessions, Stopwatch.GetElapsedTime(started), recorder.Count, recorder) with { Events = expected - before };
+        var result = meter.Stop("watch", settings, sessions, Stopwatch.GetElapsedTime(started), recorder.Count, recorder);
+        return result with { Events = expected - before };
 
         Task PutAsync(int client, long request) => sessions[client].PutAsync(_keys[request % watchesOf.Length], _value);
     }
 
-    /// <summary>Holds watches on files of their own that nobody writes any more, until told to end.</summary>
+    /// <summary>Keeps idle watches open, each on its own file, until <paramref name="untilAsync"/> completes.</summary>
     public async Task HoldAsync(Func<Task> untilAsync)
     {
         var held = new List<Watchers>();
         try
         {
-            // A batch of files is written, then watched from before that: what a watch is told of first shows that it stands.
-            // Small batches, because each watch looks at all changes since.
+            // Each batch of files is written and then watched from an earlier revision, so the first event confirms that a
+            // watch is established. The batches are small because each watch scans all changes since that revision.
             for (var first = 0; first < watches.Watches; first += HoldBatch)
             {
                 held.Add(await OpenBatchAsync(first, Math.Min(HoldBatch, watches.Watches - first)));
@@ -130,12 +136,14 @@ internal sealed class WatchRun(LoadSettings settings, WatchSettings watches, Ses
 
     private async Task<Watchers> OpenBatchAsync(int first, int count)
     {
-        string PathOf(long watch) =>
-            string.Create(CultureInfo.InvariantCulture, $"/idle/{watch / WatchesPerDirectory:000000}/{watch % WatchesPerDirectory:000000}");
+        string PathOf(long watch) => string.Create(
+            CultureInfo.InvariantCulture, $"/idle/{watch / WatchesPerDirectory:000000}/{watch % WatchesPerDirectory:000000}");
         var from = await sessions[0].RevisionAsync() + 1;
         var recorder = new Recorder(sessions.KindOf);
         var phase = new LoadPhase(
-            settings with { Clients = count, Rate = 0 }, (client, request) => sessions[client].PutAsync(PathOf(first + request), _value), recorder);
+            settings with { Clients = count, Rate = 0 },
+            (client, request) => sessions[client].PutAsync(PathOf(first + request), _value),
+            recorder);
         await phase.RunAsync(count, null, CancellationToken.None);
         var watchers = new Watchers(sessions, count, watch => PathOf(first + watch), from);
         await watchers.WaitAsync(count, Patience, CancellationToken.None);

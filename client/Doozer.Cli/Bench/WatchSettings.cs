@@ -1,16 +1,16 @@
 namespace Doozer.Cli.Bench;
 
-/// <summary>What the watch workloads do beside <see cref="LoadSettings"/>; the names are those of etcd's own benchmark tool.</summary>
+/// <summary>Extends <see cref="LoadSettings"/> for the watch workloads. The names match etcd's benchmark tool.</summary>
 internal sealed record WatchSettings
 {
-    /// <summary>What watch-latency does where nothing else is said.</summary>
+    /// <summary>The defaults of the watch-latency workload.</summary>
     public static WatchSettings ForLatency { get; } = new() { WatchesPerStream = 10, PutTotal = 100, PutRate = 10 };
 
     public int Streams { get; init; } = 10;
 
     public int WatchesPerStream { get; init; } = 100;
 
-    /// <summary>Over how many files the watches are spread.</summary>
+    /// <summary>The number of files that the watches are spread over.</summary>
     public int WatchedKeyTotal { get; init; } = 1;
 
     public int PutTotal { get; init; } = 1000;

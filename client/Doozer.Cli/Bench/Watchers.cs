@@ -2,7 +2,7 @@ using System.Collections.Concurrent;
 
 namespace Doozer.Cli.Bench;
 
-/// <summary>Many watches on a few files, and how many changes they have been told of together.</summary>
+/// <summary>Runs many watches on a few files, and counts the changes that they receive.</summary>
 internal sealed class Watchers : IAsyncDisposable
 {
     private readonly CancellationTokenSource _stop = new();
@@ -13,7 +13,7 @@ internal sealed class Watchers : IAsyncDisposable
     private long _told;
     private long _target = long.MaxValue;
 
-    /// <summary>Opens them: the n-th watches the file that <paramref name="pathOf"/> names, from a revision on.</summary>
+    /// <summary>Opens the watches at the given revision. <paramref name="pathOf"/> returns the file of the n-th watch.</summary>
     public Watchers(SessionPool sessions, int count, Func<int, string> pathOf, long from, Action? onChange = null)
     {
         _watches = new Task[count];
@@ -25,11 +25,11 @@ internal sealed class Watchers : IAsyncDisposable
         }
     }
 
-    /// <summary>How many changes all watches have been told of.</summary>
+    /// <summary>The total number of changes that the watches have received.</summary>
     public long Told => Interlocked.Read(ref _told);
 
-    /// <summary>Waits until so many changes have been told in all.</summary>
-    /// <exception cref="InvalidOperationException">A watch ended by itself, or was told too much.</exception>
+    /// <summary>Waits until the watches have received the given total of changes.</summary>
+    /// <exception cref="InvalidOperationException">The wait timed out, a watch failed, or too many changes arrived.</exception>
     public async Task WaitAsync(long told, TimeSpan patience, CancellationToken cancellationToken)
     {
         Task reached;
@@ -47,13 +47,15 @@ internal sealed class Watchers : IAsyncDisposable
         }
         catch (TimeoutException)
         {
-            throw new InvalidOperationException($"the watches received only {Told} of {told} changes within {patience.TotalSeconds:0} s");
+            throw new InvalidOperationException(
+                $"the watches received only {Told} of {told} changes within {patience.TotalSeconds:0} s");
         }
 
         if (!_failures.IsEmpty || Told > told)
         {
-            throw new InvalidOperationException(
-                _failures.TryPeek(out var failure) ? $"a watch ended: {failure.Message}" : $"the watches received {Told} changes instead of {told}");
+            throw new InvalidOperationException(_failures.TryPeek(out var failure)
+                ? $"a watch ended: {failure.Message}"
+                : $"the watches received {Told} changes instead of {told}");
         }
     }
 
@@ -77,7 +79,7 @@ internal sealed class Watchers : IAsyncDisposable
         }
         catch (OperationCanceledException) when (_stop.IsCancellationRequested)
         {
-            // Asked to end.
+            // DisposeAsync canceled the watch.
         }
         catch (Exception exception) when (exception is not OutOfMemoryException)
         {

@@ -5,24 +5,30 @@ using Orleans.Doozer.Protocol.Wire;
 
 namespace Doozer.Cli.Calls;
 
-/// <summary>All files that match a glob, in pages.</summary>
+/// <summary>Reads all files that match a glob, page by page.</summary>
 internal static class FileList
 {
     private const int ReadExactly = (int)ReadConsistency.At;
 
-    /// <summary>What claims to have more files is not listed for ever.</summary>
+    /// <summary>Bounds the listing if a server keeps reporting more files.</summary>
     private const int FilesMax = 20_000;
 
-    /// <summary>Lists them.</summary>
-    /// <param name="askAsync">Sends a request; an error of the server comes back as a response.</param>
-    /// <param name="glob">The pattern.</param>
-    /// <param name="revision">The state to read; null for the current one, by the word of a quorum.</param>
-    /// <param name="cancellationToken">Gives up.</param>
+    /// <summary>Lists the matching files at a revision, or with a linearizable read if the revision is null.</summary>
+    /// <remarks><paramref name="askAsync"/> sends a request, and returns a server error as a response.</remarks>
     internal static async Task<List<Response>> ReadAsync(
-        Func<Request, CancellationToken, Task<Response>> askAsync, string glob, long? revision, CancellationToken cancellationToken)
+        Func<Request, CancellationToken, Task<Response>> askAsync,
+        string glob,
+        long? revision,
+        CancellationToken cancellationToken)
     {
         var files = new List<Response>();
-        var call = new ReadCall { Kind = ReadKind.Files, Path = glob, Consistency = revision is null ? 0 : ReadExactly, Revision = revision ?? 0 };
+        var call = new ReadCall
+        {
+            Kind = ReadKind.Files,
+            Path = glob,
+            Consistency = revision is null ? 0 : ReadExactly,
+            Revision = revision ?? 0,
+        };
         while (files.Count < FilesMax)
         {
             var request = new Request { Verb = DoozerVerb.Read, Value = call.ToByteString() };

@@ -13,7 +13,7 @@ internal sealed class OutageNotice(CliConsole console)
     /// <summary>Gets or sets the function that prints the line.</summary>
     internal Action Print { get; set; } = static () => { };
 
-    /// <summary>Ends the outage.</summary>
+    /// <summary>Marks the end of the outage.</summary>
     internal void Reset()
     {
         lock (gate)

@@ -4,12 +4,14 @@ using Orleans.Doozer.Security;
 
 namespace Doozer.Cli.Calls;
 
-/// <summary>The access token that this program uses. Its holder may see what it allows, and of a list at least that part.</summary>
+/// <summary>
+/// The access token that this program uses. Its holder may read the token's permissions, and the permitted part of a listing.
+/// </summary>
 internal sealed class OwnToken(Session session, CliConsole console)
 {
     private readonly AccessToken? token = IdentitySettings.FromEnvironment(console.Variable).ReadToken();
 
-    /// <summary>The token's name and what it allows; null without a token.</summary>
+    /// <summary>Returns the token's name and permissions, or null if there is no token.</summary>
     internal async Task<(string Name, AccessEntry Entry)?> FindAsync(CancellationToken cancellationToken)
     {
         foreach (string path in token is null ? [] : AccessEntry.PathsOf(token.Name))
@@ -24,9 +26,8 @@ internal sealed class OwnToken(Session session, CliConsole console)
         return null;
     }
 
-    /// <summary>All files below a directory, or those of them that the token names.</summary>
-    /// <param name="glob">The directory, with /** behind it.</param>
-    /// <param name="cancellationToken">Gives up.</param>
+    /// <summary>Lists all files below a directory or, if that is denied, those that the token's patterns cover.</summary>
+    /// <remarks><paramref name="glob"/> is the directory followed by <c>/**</c>.</remarks>
     internal async Task<List<Response>> ListAsync(string glob, CancellationToken cancellationToken)
     {
         try
@@ -37,7 +38,8 @@ internal sealed class OwnToken(Session session, CliConsole console)
         {
             var found = new SortedDictionary<string, Response>(StringComparer.Ordinal);
             AccessEntry? entry = (await FindAsync(cancellationToken))?.Entry;
-            foreach (string part in (entry?.Reads ?? []).Concat(entry?.Writes ?? []).Where(part => part.StartsWith(glob.TrimEnd('*'), StringComparison.Ordinal)))
+            IEnumerable<string> permitted = (entry?.Reads ?? []).Concat(entry?.Writes ?? []);
+            foreach (string part in permitted.Where(part => part.StartsWith(glob.TrimEnd('*'), StringComparison.Ordinal)))
             {
                 foreach (Response file in await session.ListAsync(part, cancellationToken))
                 {

@@ -13,7 +13,7 @@ namespace Doozer.Cli.Calls;
 /// </summary>
 internal sealed class Session : IDisposable
 {
-    /// <summary>How many bytes a value may have, where the nodes were told nothing else.</summary>
+    /// <summary>The nodes' default limit for the size of a value, in bytes.</summary>
     internal const int UsualBytesMax = 1 << 20;
 
     private static readonly TimeSpan DefaultOutageTimeout = TimeSpan.FromSeconds(30);
@@ -53,7 +53,7 @@ internal sealed class Session : IDisposable
     internal void ReportOutages() =>
         notice.Print = () => console.WriteError($"doozer: lost the connection to {Transport.LastAddress}, reconnecting ...");
 
-    /// <summary>Connects now, so that a later time limit does not hide that nobody is there.</summary>
+    /// <summary>Connects now, so that an unreachable cluster is not reported as the timeout of a later wait.</summary>
     internal Task ConnectAsync(CancellationToken cancellationToken) =>
         Task.WhenAny(Transport.Accepted, Transport.ConnectAsync([])).Unwrap().WaitAsync(cancellationToken);
 
@@ -71,21 +71,21 @@ internal sealed class Session : IDisposable
         return Transport.CanFailOver ? AskAsync(read, cancellationToken) : Task.CompletedTask;
     }
 
-    /// <summary>A request that changes nothing: asked again elsewhere, with the same words, until it is answered.</summary>
-    /// <param name="request">The request.</param>
-    /// <param name="cancellationToken">Gives up.</param>
-    /// <param name="expected">An error of the server that is an answer too, as that a list has ended.</param>
+    /// <summary>Sends a read-only request, and retries it unchanged on other nodes until one responds.</summary>
+    /// <remarks>
+    /// A server error throws unless its code is <paramref name="expected"/>, such as the one for the end of a listing.
+    /// </remarks>
     internal async Task<Response> ReadAsync(Request request, CancellationToken cancellationToken, int expected = 0)
     {
         Response response = await AskAsync(request, cancellationToken);
         return response.HasErrCode && response.ErrCode != expected ? throw ServerError.From(request, response) : response;
     }
 
-    /// <summary>As above, but each error of the server is an answer.</summary>
+    /// <summary>Sends a request like <see cref="ReadAsync"/>, but returns every server error as a response.</summary>
     internal Task<Response> AskAsync(Request request, CancellationToken cancellationToken) =>
         caller.CallAsync(request, cancellationToken);
 
-    /// <summary>The files that match a glob, as they are now.</summary>
+    /// <summary>Lists the files that match a glob at the current revision.</summary>
     internal async Task<List<Response>> ListAsync(string glob, CancellationToken cancellationToken) =>
         await FileList.ReadAsync(AskAsync, glob, await GetRevisionAsync(cancellationToken), cancellationToken);
 
@@ -96,29 +96,33 @@ internal sealed class Session : IDisposable
         return ReadAsync(request, cancellationToken, expected: -1);
     }
 
-    /// <summary>Carries out a transaction, and completes what it read.</summary>
-    /// <param name="call">The transaction.</param>
-    /// <param name="path">The file that it is about, for what an error says; null when there are several.</param>
-    /// <param name="cancellationToken">Leaves the outcome unknown.</param>
-    /// <param name="use">What it is for, for a node that is too old.</param>
-    internal async Task<TransactionAnswer> CommitAsync(TransactionCall call, string? path, CancellationToken cancellationToken, string use = "transactions")
+    /// <summary>Commits a transaction, and fetches the values that its response omitted.</summary>
+    /// <remarks>
+    /// See <see cref="TryCommitAsync"/>. <paramref name="use"/> is the feature to name if the node is too old.
+    /// </remarks>
+    internal async Task<TransactionAnswer> CommitAsync(
+        TransactionCall call, string? path, CancellationToken cancellationToken, string use = "transactions")
     {
         TransactionAnswer answer = await TryCommitAsync(call, path, cancellationToken) ?? throw TooOld(use);
-        foreach ((string read, TransactionFound found) in call.Reads.Zip(answer.Found).Where(read => read.Second is { Rev: > 0, HasValue: false }))
+        var omitted = call.Reads.Zip(answer.Found).Where(read => read.Second is { Rev: > 0, HasValue: false });
+        foreach ((string read, TransactionFound found) in omitted)
         {
-            // What would make the answer too large is asked for by itself.
-            found.Value = (await ReadAsync(new Request { Verb = DoozerVerb.Get, Path = read, Rev = answer.Revision }, cancellationToken)).Value;
+            // The node omits values that would make the response too large, so they are read separately.
+            var get = new Request { Verb = DoozerVerb.Get, Path = read, Rev = answer.Revision };
+            found.Value = (await ReadAsync(get, cancellationToken)).Value;
         }
 
         return answer;
     }
 
-    /// <summary>Carries out a transaction once, however often the connection breaks.</summary>
-    /// <param name="call">The transaction.</param>
-    /// <param name="path">The file that it is about, for what an error says; null when there are several.</param>
-    /// <param name="cancellationToken">Leaves the outcome unknown.</param>
-    /// <returns>Null when the node is too old to know transactions.</returns>
-    internal async Task<TransactionAnswer?> TryCommitAsync(TransactionCall call, string? path, CancellationToken cancellationToken)
+    /// <summary>Commits a transaction exactly once, even if it is resent after a lost connection.</summary>
+    /// <remarks>
+    /// <paramref name="path"/> is the file to name in errors, or null if there are several. After a cancellation, the outcome
+    /// is unknown.
+    /// </remarks>
+    /// <returns>The result, or null if the node is too old to support transactions.</returns>
+    internal async Task<TransactionAnswer?> TryCommitAsync(
+        TransactionCall call, string? path, CancellationToken cancellationToken)
     {
         try
         {
@@ -130,11 +134,15 @@ internal sealed class Session : IDisposable
             long bytes = call.Then.Concat(call.Otherwise).Sum(write => (long)write.Value.Length);
             if (bytes > BytesMaxOf(report))
             {
-                // Not even read by the node, which would hang up.
+                // The node would close the connection without reading the request.
                 throw new CommandException($"{DescribeLimit(bytes, BytesMaxOf(report))}; nothing was changed");
             }
 
-            call.Id = new TransactionId { Client = ByteString.CopyFrom(Guid.NewGuid().ToByteArray()), Since = report.AppliedSlot };
+            call.Id = new TransactionId
+            {
+                Client = ByteString.CopyFrom(Guid.NewGuid().ToByteArray()),
+                Since = report.AppliedSlot,
+            };
             var request = new Request { Verb = DoozerVerb.Transaction, Value = call.ToByteString() };
             if (path is not null)
             {
@@ -149,38 +157,48 @@ internal sealed class Session : IDisposable
         }
     }
 
-    /// <summary>The milliseconds that are left of each lease, now or after it was prolonged; -1 when it has ended.</summary>
-    internal async Task<IReadOnlyList<int>> AskLeasesAsync(IEnumerable<long> leases, bool prolong, CancellationToken cancellationToken)
+    /// <summary>Returns each lease's remaining milliseconds, optionally after renewing it; -1 if it no longer exists.</summary>
+    internal async Task<IReadOnlyList<int>> AskLeasesAsync(
+        IEnumerable<long> leases, bool prolong, CancellationToken cancellationToken)
     {
         var call = new LeaseCall { Leases = { leases }, Prolong = prolong };
-        Response response = await ReadAsync(new Request { Verb = DoozerVerb.Lease, Value = call.ToByteString() }, cancellationToken);
+        var request = new Request { Verb = DoozerVerb.Lease, Value = call.ToByteString() };
+        Response response = await ReadAsync(request, cancellationToken);
         return LeaseAnswer.Parser.ParseFrom(response.Value).RemainingMs;
     }
 
-    /// <summary>The store's current revision.</summary>
+    /// <summary>Returns the store's current revision.</summary>
     internal async Task<long> GetRevisionAsync(CancellationToken cancellationToken)
     {
         Response response = await ReadAsync(new Request { Verb = DoozerVerb.Revision }, cancellationToken);
         return response.HasRev ? response.Rev : throw new CommandException("the node's answer has no revision");
     }
 
-    /// <summary>What the operator should know, by the word of the node that answers.</summary>
-    internal async Task<IReadOnlyList<string>> GetNoticesAsync(CancellationToken cancellationToken) => (await GetStatusAsync(cancellationToken)).Notice;
+    /// <summary>Returns the connected node's notices for the operator.</summary>
+    internal async Task<IReadOnlyList<string>> GetNoticesAsync(CancellationToken cancellationToken) =>
+        (await GetStatusAsync(cancellationToken)).Notice;
 
-    /// <summary>How many bytes a value, and all values of one transaction together, may have.</summary>
-    internal async Task<int> GetBytesMaxAsync(CancellationToken cancellationToken) => BytesMaxOf(await GetStatusAsync(cancellationToken));
+    /// <summary>Returns the size limit in bytes for one value, which also applies to the total of a transaction.</summary>
+    internal async Task<int> GetBytesMaxAsync(CancellationToken cancellationToken) =>
+        BytesMaxOf(await GetStatusAsync(cancellationToken));
 
-    /// <summary>Why values are too large.</summary>
+    /// <summary>Formats the error message for values that exceed the size limit.</summary>
     internal static string DescribeLimit(long bytes, int bytesMax) => string.Create(
-        CultureInfo.InvariantCulture, $"the content has {bytes} bytes; at most {bytesMax} bytes are allowed per value and per transaction");
+        CultureInfo.InvariantCulture,
+        $"the content has {bytes} bytes; at most {bytesMax} bytes are allowed per value and per transaction");
 
-    /// <summary>The name in a directory's n-th place at one revision, or null past its end.</summary>
+    /// <summary>Returns the name of a directory's n-th entry at a revision, or null past the last entry.</summary>
     internal async Task<string?> GetDirectoryEntryAsync(
         string path, long revision, int offset, CancellationToken cancellationToken)
     {
         var request = new Request { Verb = DoozerVerb.GetDirectory, Path = path, Rev = revision, Offset = offset };
         Response response = await ReadAsync(request, cancellationToken, ServerError.Range);
-        return response.HasErrCode ? null : response.HasPath ? response.Path : throw new CommandException("the node's answer has no name");
+        if (response.HasErrCode)
+        {
+            return null;
+        }
+
+        return response.HasPath ? response.Path : throw new CommandException("the node's answer has no name");
     }
 
     /// <inheritdoc/>
@@ -195,9 +213,12 @@ internal sealed class Session : IDisposable
 
     private static int BytesMaxOf(StatusReport report) => report.HasMaxValueBytes ? report.MaxValueBytes : UsualBytesMax;
 
-    /// <summary>What the node says of itself; nothing when it is too old.</summary>
-    private async Task<StatusReport> GetStatusAsync(CancellationToken cancellationToken) =>
-        StatusReport.Parser.ParseFrom((await ReadAsync(new Request { Verb = DoozerVerb.Status }, cancellationToken, ServerError.UnknownVerb)).Value);
+    /// <summary>Returns the node's status report, which is empty if the node is too old to send one.</summary>
+    private async Task<StatusReport> GetStatusAsync(CancellationToken cancellationToken)
+    {
+        Response response = await ReadAsync(new Request { Verb = DoozerVerb.Status }, cancellationToken, ServerError.UnknownVerb);
+        return StatusReport.Parser.ParseFrom(response.Value);
+    }
 
     /// <summary>Returns a recent report of the connected node, or null if the node lacks STATUS and thus transactions.</summary>
     private async Task<StatusReport?> TryGetReportAsync(CancellationToken cancellationToken)

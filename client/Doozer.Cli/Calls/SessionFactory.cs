@@ -6,10 +6,10 @@ using Orleans.Doozer.Security;
 
 namespace Doozer.Cli.Calls;
 
-/// <summary>Opens sessions: with the URI's addresses, or with those a boot cluster knows for a name (DzNS).</summary>
+/// <summary>Resolves a cluster's addresses: from its URI, or by looking up its name in a boot cluster (DzNS).</summary>
 internal sealed class SessionFactory(CliConsole console)
 {
-    /// <summary>The URI with the addresses to use; there is at least one.</summary>
+    /// <summary>Returns the URI with the addresses to use. It has at least one.</summary>
     internal async Task<DoozerUri> FindAsync(string uriText, string? bootUriText, CancellationToken cancellationToken)
     {
         DoozerUri uri = DoozerUri.Parse(uriText) with { Identity = ReadIdentity() };
@@ -20,7 +20,8 @@ internal sealed class SessionFactory(CliConsole console)
 
         return uri.Addresses.Count > 0
             ? uri
-            : throw new UsageException($"cluster \"{uri.ClusterName}\" has no address: add ca=host:port to the URI, or give a boot cluster with -b");
+            : throw new UsageException(
+                $"cluster \"{uri.ClusterName}\" has no address: add ca=host:port to the URI, or give a boot cluster with -b");
     }
 
     private ClusterIdentity? ReadIdentity()
@@ -57,7 +58,7 @@ internal sealed class SessionFactory(CliConsole console)
         }
         catch (ServerErrorException exception) when (exception.Code == ServerError.NoEntry)
         {
-            // A cluster nobody registered: told below, as an empty directory is.
+            // The cluster is not registered. This is reported below, like an empty directory.
         }
 
         return addresses.Count > 0

@@ -4,24 +4,25 @@ using Orleans.Doozer.Protocol.Wire;
 namespace Doozer.Cli.Cluster;
 
 /// <summary>
-/// Finds every node of a cluster, starting from the addresses of a URI, and asks each by itself: so what is found holds without a
-/// quorum, and one node that hangs delays nothing but its own line.
+/// Discovers every node of a cluster from the addresses of a URI, and queries each one directly. The survey therefore works
+/// without a quorum, and an unresponsive node delays only its own result.
 /// </summary>
 internal sealed class ClusterSurvey(DoozerUri uri, TimeSpan timeout) : IDisposable
 {
-    /// <summary>How often a node with newer news may name nodes that were not known.</summary>
+    /// <summary>The maximum number of discovery rounds. A node with a newer state may list nodes not yet known.</summary>
     private const int RoundsMax = 3;
 
     private readonly Dictionary<ServerAddress, NodeProbe> probes = [];
     private MemberFiles control = MemberFiles.None;
     private string clusterId = "";
 
-    /// <summary>The URI with the addresses that answer: where a change is worth sending.</summary>
+    /// <summary>The URI with the addresses of the joined nodes that responded, for sending a change.</summary>
     internal DoozerUri Reachable
     {
         get
         {
-            List<ServerAddress> found = [.. Answers().Where(answer => answer.Report is { Joined: true }).Select(answer => answer.Address)];
+            List<ServerAddress> found =
+                [.. Answers().Where(answer => answer.Report is { Joined: true }).Select(answer => answer.Address)];
             return found.Count > 0 ? uri with { Addresses = found } : uri;
         }
     }
@@ -29,8 +30,8 @@ internal sealed class ClusterSurvey(DoozerUri uri, TimeSpan timeout) : IDisposab
     /// <summary>The addresses that were asked and sent no report, each with the reason.</summary>
     internal IReadOnlyList<NodeAnswer> Unanswered => Answers().FindAll(answer => answer.Report is null);
 
-    /// <summary>Looks at all nodes.</summary>
-    /// <exception cref="CommandException">None of the URI's addresses answers, or they are of different clusters.</exception>
+    /// <summary>Discovers and queries all nodes.</summary>
+    /// <exception cref="CommandException">No address of the URI responds, or they belong to different clusters.</exception>
     internal async Task<ClusterState> LookAsync(CancellationToken cancellationToken)
     {
         await AskNewAsync(uri.Addresses, cancellationToken);
@@ -47,14 +48,17 @@ internal sealed class ClusterSurvey(DoozerUri uri, TimeSpan timeout) : IDisposab
         return await EvaluateAsync(await AskAgainAsync(cancellationToken), cancellationToken);
     }
 
-    /// <summary>Counts leases and locks on the node that is furthest; null when no node has joined.</summary>
-    /// <exception cref="CommandException">That node fails meanwhile, or there are too many.</exception>
-    internal async Task<LockCounts?> CountLocksAsync(CancellationToken cancellationToken) =>
-        probes.Values.Where(probe => Judge(probe).Report is { Joined: true, Revision: > 0 }).MaxBy(probe => probe.Report!.AppliedSlot) is { } furthest
-            ? await furthest.CountLocksAsync(furthest.Report!.Revision, cancellationToken)
-            : null;
+    /// <summary>Counts leases and locks on the most up-to-date node; returns null if no node has joined.</summary>
+    /// <exception cref="CommandException">That node fails during the count, or there are too many files.</exception>
+    internal async Task<LockCounts?> CountLocksAsync(CancellationToken cancellationToken)
+    {
+        NodeProbe? furthest = probes.Values
+            .Where(probe => Judge(probe).Report is { Joined: true, Revision: > 0 })
+            .MaxBy(probe => probe.Report!.AppliedSlot);
+        return furthest is null ? null : await furthest.CountLocksAsync(furthest.Report!.Revision, cancellationToken);
+    }
 
-    /// <summary>Looks once more at the nodes that have answered, and at what the store says about them now.</summary>
+    /// <summary>Queries the nodes that have responded again, and rereads the membership files.</summary>
     internal async Task<ClusterState> LookAgainAsync(CancellationToken cancellationToken)
     {
         long reference = await AskAgainAsync(cancellationToken);
@@ -76,11 +80,12 @@ internal sealed class ClusterSurvey(DoozerUri uri, TimeSpan timeout) : IDisposab
 
     private Task<ClusterState> EvaluateAsync(long reference, CancellationToken cancellationToken)
     {
-        NodeProbe? witness = probes.Values.FirstOrDefault(probe => Judge(probe).Report is { Joined: true, Leader.Length: > 0 });
+        NodeProbe? witness =
+            probes.Values.FirstOrDefault(probe => Judge(probe).Report is { Joined: true, Leader.Length: > 0 });
         return ClusterState.EvaluateAsync(control, Answers(), reference, witness, cancellationToken);
     }
 
-    // How far a node is behind is measured by what the others had before it was asked: so a busy store does not look late.
+    // Lag is measured against the highest revision known before this query, so that the nodes of a busy store do not seem behind.
     private async Task<long> AskAgainAsync(CancellationToken cancellationToken)
     {
         long reference = Reports().Select(report => report.Revision).DefaultIfEmpty().Max();
@@ -94,7 +99,7 @@ internal sealed class ClusterSurvey(DoozerUri uri, TimeSpan timeout) : IDisposab
 
     private bool IsMissing(NodeEntry node) => Reports().All(report => report.Node != node.Id);
 
-    // False when nobody new was asked.
+    // Returns false if there was no new address to query.
     private async Task<bool> AskNewAsync(IEnumerable<ServerAddress> addresses, CancellationToken cancellationToken)
     {
         List<NodeProbe> asked =
@@ -113,7 +118,8 @@ internal sealed class ClusterSurvey(DoozerUri uri, TimeSpan timeout) : IDisposab
         if (answered.Count == 0)
         {
             throw probes.Values.Select(probe => probe.Refusal).OfType<NotAdmittedException>().FirstOrDefault() as CommandException
-                ?? new CannotConnectException([.. probes.Values.Select(probe => new ConnectFailure(probe.Address, probe.Reason))]);
+                ?? new CannotConnectException(
+                    [.. probes.Values.Select(probe => new ConnectFailure(probe.Address, probe.Reason))]);
         }
 
         List<NodeProbe> members = [.. answered.Where(probe => probe.Report!.ClusterId.Length > 0)];
@@ -124,7 +130,7 @@ internal sealed class ClusterSurvey(DoozerUri uri, TimeSpan timeout) : IDisposab
         }
     }
 
-    // From the node that is furthest; from the next one if that fails meanwhile. False when nobody has joined.
+    // Reads from the most up-to-date node, or from the next if it fails. Returns false if no newer state was read.
     private async Task<bool> ReadControlFilesAsync(CancellationToken cancellationToken)
     {
         IEnumerable<NodeProbe> candidates = probes.Values
@@ -147,7 +153,7 @@ internal sealed class ClusterSurvey(DoozerUri uri, TimeSpan timeout) : IDisposab
         return failure is null || control.Revision > 0 ? false : throw failure;
     }
 
-    // Another cluster's node may stand where one of ours was.
+    // A node of another cluster may now use the address of a former member.
     private NodeAnswer Judge(NodeProbe probe) =>
         probe.Report is { ClusterId: { Length: > 0 } other } && clusterId.Length > 0 && other != clusterId
             ? NodeAnswer.OfOther(probe.Address, other)

@@ -5,13 +5,11 @@ using Orleans.Doozer.Protocol;
 
 namespace Doozer.Cli.Cluster;
 
-/// <summary>How many leases and locks there are, and how many wait for a lock.</summary>
+/// <summary>The numbers of leases, locks and lock waiters.</summary>
 internal sealed record LockCounts(int Leases, int Locks, int Waiting)
 {
-    /// <summary>Counts them at a revision that the node has: so no quorum is asked.</summary>
-    /// <param name="askAsync">Sends a request; an error of the server comes back as a response.</param>
-    /// <param name="revision">The state to count in.</param>
-    /// <param name="cancellationToken">Gives up.</param>
+    /// <summary>Counts them at a revision that the node has, which needs no quorum.</summary>
+    /// <remarks><paramref name="askAsync"/> sends a request, and returns a server error as a response.</remarks>
     internal static async Task<LockCounts> ReadAsync(
         Func<Request, CancellationToken, Task<Response>> askAsync, long revision, CancellationToken cancellationToken)
     {

@@ -3,27 +3,27 @@ using Orleans.Doozer.Protocol.Wire;
 
 namespace Doozer.Cli.Cluster;
 
-/// <summary>A change of the voters that has been judged safe: which slots to write, at which revisions.</summary>
-/// <param name="Node">The node that gets a vote or loses it.</param>
-/// <param name="Seen">All slots, as this was judged by.</param>
-/// <param name="Slots">The slots to write, as they were seen; revision 0 for one that is to be created.</param>
-/// <param name="Voters">Who votes afterwards.</param>
-/// <param name="Warning">What the operator should know; null for nothing.</param>
+/// <summary>A validated change of the voters: the slots to write, and their expected revisions.</summary>
+/// <param name="Node">The node to promote or demote.</param>
+/// <param name="Seen">All slots at the time of the validation.</param>
+/// <param name="Slots">The slots to write, as they were read. A slot to create has revision 0.</param>
+/// <param name="Voters">The voters after the change.</param>
+/// <param name="Warning">A warning for the operator, or null.</param>
 internal sealed record MemberChange(
     NodeState Node, IReadOnlyList<VoteSlot> Seen, IReadOnlyList<VoteSlot> Slots, IReadOnlyList<string> Voters, string? Warning)
 {
-    /// <summary>Whose vote the node gets; null when it is one more.</summary>
+    /// <summary>The voter that the node replaces; null if it replaces none.</summary>
     internal string? Replaced { get; private init; }
 
-    /// <summary>Judges giving a vote to a node.</summary>
-    /// <exception cref="CommandException">It is refused; the message says why and the remedy.</exception>
+    /// <summary>Validates and plans the promotion of a node to voter.</summary>
+    /// <exception cref="CommandException">The change is rejected. The message gives the cause and the remedy.</exception>
     internal static MemberChange Add(ClusterState state, string who, int? number, bool force)
     {
         NodeState node = NodeFinder.Find(state, who);
         string shortId = state.Short(node.Id);
         if (state.Slots.FirstOrDefault(slot => slot.Holder == node.Id) is { } held)
         {
-            // It may have got its slot back while it was to be kept out: then that is what is left to undo.
+            // A standby node may have regained a slot. In that case, only its standby file remains to be deleted.
             return node.Entry?.IsStandby == true
                 ? new MemberChange(node, state.Slots, [], HoldersOf(state.Slots), Warning: null)
                 : throw new CommandException($"node {shortId} is already a voter: it has the slot {held.Path}");
@@ -44,8 +44,8 @@ internal sealed record MemberChange(
         };
     }
 
-    /// <summary>Judges taking the vote of a node.</summary>
-    /// <exception cref="CommandException">It is refused; the message says why and the remedy.</exception>
+    /// <summary>Validates and plans the demotion of a voter.</summary>
+    /// <exception cref="CommandException">The change is rejected. The message gives the cause and the remedy.</exception>
     internal static MemberChange Remove(ClusterState state, string who, bool force)
     {
         NodeState node = NodeFinder.Find(state, who);
@@ -80,30 +80,38 @@ internal sealed record MemberChange(
     {
         if (number is null)
         {
-            // When an operator took a vote, another node has got it since: one more for each repair would be more than anybody asked for.
+            // After an operator demotes a voter, the cluster promotes another node. Adding a slot after each repair would
+            // therefore exceed the configured number of voters.
             bool areEnough = state.VotersWanted > 0 && HoldersOf(state.Slots).Count >= state.VotersWanted;
             int next = state.Slots.Max(slot => slot.Number) + 1 ?? 0;
-            return state.Slots.FirstOrDefault(slot => slot.Holder.Length == 0) ?? (areEnough ? ChooseReplaced(state, node) : Unused(next));
+            return state.Slots.FirstOrDefault(slot => slot.Holder.Length == 0)
+                ?? (areEnough ? ChooseReplaced(state, node) : Unused(next));
         }
 
         VoteSlot chosen = state.Slots.FirstOrDefault(slot => slot.Number == number) ?? Unused(number.Value);
         return chosen.Holder.Length == 0
             ? chosen
             : throw new CommandException(
-                $"the slot {chosen.Path} belongs to node {state.Short(chosen.Holder)}; remove that node first, or leave out --slot");
+                $"the slot {chosen.Path} belongs to node {state.Short(chosen.Holder)}; "
+                + "remove that node first, or leave out --slot");
     }
 
-    /// <summary>The vote that helps least beside that of the new voter: of a node that cannot vote, then of one that shares a zone, not the leader's, the
-    /// youngest.</summary>
+    /// <summary>
+    /// Chooses the least useful voter to replace. In order, it prefers a node that cannot vote, one that shares a zone, one that
+    /// is not the leader, and the most recently added.
+    /// </summary>
     private static VoteSlot ChooseReplaced(ClusterState state, NodeState node) => state.Slots
         .OrderBy(slot => state.CanVote(slot.Holder))
-        .ThenBy(slot => SharedZones([node, .. state.Slots.Where(other => other.Holder != slot.Holder).Select(other => state.Find(other.Holder))]))
+        .ThenBy(slot => SharedZones(
+            [node, .. state.Slots.Where(other => other.Holder != slot.Holder).Select(other => state.Find(other.Holder))]))
         .ThenBy(slot => slot.Holder == state.Leader)
         .ThenByDescending(slot => slot.Revision)
         .First();
 
-    private static int SharedZones(IEnumerable<NodeState?> nodes) =>
-        nodes.Where(node => node is { Zone.Length: > 0 }).GroupBy(node => node!.Zone, StringComparer.Ordinal).Sum(zone => zone.Count() * (zone.Count() - 1));
+    private static int SharedZones(IEnumerable<NodeState?> nodes) => nodes
+        .Where(node => node is { Zone.Length: > 0 })
+        .GroupBy(node => node!.Zone, StringComparer.Ordinal)
+        .Sum(zone => zone.Count() * (zone.Count() - 1));
 
     private static VoteSlot Unused(int number) => new(number.ToString(CultureInfo.InvariantCulture), "", DoozerRevision.Missing);
 
@@ -131,9 +139,10 @@ internal sealed record MemberChange(
         int able = voters.Count(state.CanVote);
         if (!force && able < (voters.Count / 2) + 1)
         {
+            string qualifier = able < voters.Count(state.IsReachable) ? " and able to vote" : "";
             throw new CommandException(
-                $"{how} node {shortId} only {able} of {voters.Count} voters would be reachable{(able < voters.Count(state.IsReachable) ? " and able to vote" : "")}: without a majority no client "
-                + "could write; start the other voters first, or use --force to do it anyway");
+                $"{how} node {shortId} only {able} of {voters.Count} voters would be reachable{qualifier}: "
+                + "without a majority no client could write; start the other voters first, or use --force to do it anyway");
         }
     }
 

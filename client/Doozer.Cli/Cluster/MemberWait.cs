@@ -3,7 +3,7 @@ using Orleans.Doozer.Protocol.Wire;
 
 namespace Doozer.Cli.Cluster;
 
-/// <summary>Waits until a change of the voters is in force: it is written at once, and holds from a later slot of the log on.</summary>
+/// <summary>Waits for a change of the voters, which is committed immediately but takes effect at a later log slot.</summary>
 internal sealed class MemberWait(ClusterSurvey survey, CliConsole console, TimeSpan timeout)
 {
     private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(50);
@@ -14,8 +14,8 @@ internal sealed class MemberWait(ClusterSurvey survey, CliConsole console, TimeS
 
     private TimeSpan Elapsed => console.Time.GetElapsedTime(started);
 
-    /// <summary>Waits until the node votes, or does not, as its slot says since a revision.</summary>
-    /// <exception cref="CommandException">It took too long, but the change stands; or it was undone.</exception>
+    /// <summary>Waits until the node has started or stopped voting, following the change at the given revision.</summary>
+    /// <exception cref="CommandException">The wait timed out with the change still stored, or it was reverted.</exception>
     internal async Task<ClusterState> UntilAsync(string id, bool votes, long revision, CancellationToken cancellationToken)
     {
         try
@@ -28,8 +28,8 @@ internal sealed class MemberWait(ClusterSurvey survey, CliConsole console, TimeS
                 {
                     throw new CommandException(votes
                         ? $"node {state.Short(id)} lost its slot again before the change took effect; check 'doozer members'"
-                        : $"the cluster gave node {state.Short(id)} a slot again, because its version does not support the 'standby' file; "
-                            + "stop the node first, then remove it");
+                        : $"the cluster gave node {state.Short(id)} a slot again, because its version does not support the "
+                            + "'standby' file; stop the node first, then remove it");
                 }
 
                 if (state.LeaderAnswers && state.Voters.Contains(id) == votes)

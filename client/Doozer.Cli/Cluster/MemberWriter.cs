@@ -4,11 +4,11 @@ using Orleans.Doozer.Protocol.Wire;
 
 namespace Doozer.Cli.Cluster;
 
-/// <summary>Writes a change of the voters: each file only if it is still as it was seen.</summary>
+/// <summary>Writes a change of the voters. Each write is conditional on the revision that was read.</summary>
 internal sealed class MemberWriter(Session session)
 {
-    /// <summary>Lets the node vote.</summary>
-    /// <returns>The revision since when it holds a slot.</returns>
+    /// <summary>Promotes the node to voter.</summary>
+    /// <returns>The revision at which it received its slot.</returns>
     internal async Task<long> AddAsync(MemberChange change, CancellationToken cancellationToken)
     {
         if (change.Node.Entry is { StandbyRevision: > 0 } entry)
@@ -16,7 +16,7 @@ internal sealed class MemberWriter(Session session)
             await WriteAsync(Delete(NodeEntry.StandbyPath(entry.Id), entry.StandbyRevision), cancellationToken);
         }
 
-        // From here on the cluster may give it a vote by itself; two slots would be one too many.
+        // Without the standby file, the cluster may promote the node automatically. It must not get a second slot.
         IReadOnlyList<VoteSlot> now = await ReadSlotsAsync(cancellationToken);
         if (HeldBy(change, now) is { } taken)
         {
@@ -31,13 +31,13 @@ internal sealed class MemberWriter(Session session)
         }
         catch (ServerErrorException exception) when (exception.Code == ServerError.RevisionMismatch)
         {
-            // The cluster may have been faster by a moment.
+            // The cluster may have just promoted the node.
             return HeldBy(change, await ReadSlotsAsync(cancellationToken))?.Revision ?? throw Contested();
         }
     }
 
-    /// <summary>Takes the node's vote, and keeps the cluster from giving it back.</summary>
-    /// <returns>The revision since when it holds none.</returns>
+    /// <summary>Demotes the node, and marks it as standby so that the cluster does not promote it again.</summary>
+    /// <returns>The revision at which it lost its last slot.</returns>
     internal async Task<long> RemoveAsync(MemberChange change, CancellationToken cancellationToken)
     {
         if (change.Node.Entry?.IsStandby != true)
@@ -56,14 +56,14 @@ internal sealed class MemberWriter(Session session)
         return revision;
     }
 
-    /// <summary>The slots as of now, by the word of a quorum.</summary>
+    /// <summary>Reads the slots with a linearizable read.</summary>
     private Task<IReadOnlyList<VoteSlot>> ReadSlotsAsync(CancellationToken cancellationToken) =>
         new ControlReader(session.AskAsync).ReadSlotsAsync(revision: null, cancellationToken);
 
     private static VoteSlot? HeldBy(MemberChange change, IReadOnlyList<VoteSlot> slots) =>
         slots.FirstOrDefault(slot => slot.Holder == change.Node.Id);
 
-    // The change was judged by all slots together: two changes of different slots may each be safe and both together not.
+    // The validation depends on all slots: two changes to different slots may each be safe, but unsafe together.
     private static void RequireSame(MemberChange change, IReadOnlyList<VoteSlot> now)
     {
         if (!change.Seen.SequenceEqual(now))

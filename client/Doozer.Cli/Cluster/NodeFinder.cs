@@ -2,10 +2,10 @@ using Orleans.Doozer.Protocol.Wire;
 
 namespace Doozer.Cli.Cluster;
 
-/// <summary>Finds the one node that an operator means by an id, the beginning of an id, or an address.</summary>
+/// <summary>Finds a node by its id, a prefix of its id, or its address.</summary>
 internal static class NodeFinder
 {
-    /// <exception cref="CommandException">No node fits, or several do.</exception>
+    /// <exception cref="CommandException">No node matches, or several do.</exception>
     internal static NodeState Find(ClusterState state, string who)
     {
         List<NodeState> known = [.. state.Nodes.Where(node => node.Id.Length > 0)];
@@ -20,7 +20,7 @@ internal static class NodeFinder
         {
             found = known.FindAll(node => node.IsAt(address));
 
-            // An emptied node comes back under its old address with a new id: the one that is there now is meant.
+            // A node whose data was wiped returns at its old address with a new id, so prefer the node that is there now.
             List<NodeState> present = found.FindAll(node => node.Health != NodeHealth.Gone);
             found = present.Count > 0 ? present : found;
         }
@@ -28,9 +28,11 @@ internal static class NodeFinder
         return found.Count switch
         {
             1 => found[0],
-            0 => throw new CommandException($"the cluster has no node \"{ServerError.Printable(who)}\"; 'doozer members' lists the nodes"),
+            0 => throw new CommandException(
+                $"the cluster has no node \"{ServerError.Printable(who)}\"; 'doozer members' lists the nodes"),
             _ => throw new CommandException(
-                $"\"{who}\" matches several nodes: {string.Join(", ", found.Select(node => state.Short(node.Id)))}; give more characters of the id"),
+                $"\"{who}\" matches several nodes: {string.Join(", ", found.Select(node => state.Short(node.Id)))}; "
+                + "give more characters of the id"),
         };
     }
 }

@@ -6,30 +6,32 @@ using Orleans.Doozer.Protocol.Wire;
 
 namespace Doozer.Cli.Cluster;
 
-/// <summary>Asks the node at one address, and none else, how it stands; each question has a deadline.</summary>
+/// <summary>Queries the status of the node at one address, without failover. Each request has a deadline.</summary>
 internal sealed class NodeProbe(DoozerUri uri, ServerAddress address, TimeSpan timeout) : INodeProbe, IDisposable
 {
     private WireConnection? connection;
 
     internal ServerAddress Address => address;
 
-    /// <summary>What the node said last; null when it did not answer.</summary>
+    /// <summary>The result of the last query; null if the node did not respond.</summary>
     internal StatusReport? Report { get; private set; }
 
-    /// <summary>Whether it answered at least once, and so is worth asking again.</summary>
+    /// <summary>Whether the node has responded at least once, and is therefore worth querying again.</summary>
     internal bool HasAnswered { get; private set; }
 
     /// <summary>Why there is no report.</summary>
     internal string Reason { get; private set; } = "it was not asked";
 
-    /// <summary>What it said to the secret; null when it took it, or said nothing.</summary>
+    /// <summary>The node's rejection of the credentials; null if it accepted them or did not respond.</summary>
     internal NotAdmittedException? Refusal { get; private set; }
 
-    /// <summary>What came of it, as plain data.</summary>
+    /// <summary>The outcome of the last query, as plain data.</summary>
     internal NodeAnswer Answer => new(address, Report, Reason) { IsRefusal = Refusal is not null };
 
-    /// <summary>Asks for the node's status, over the connection of the last time if that is still there. It never throws because of
-    /// the node: that there is no answer is one.</summary>
+    /// <summary>
+    /// Queries the node's status, reusing the previous connection if it is open. A failure of the node is recorded in
+    /// <see cref="Reason"/> instead of being thrown.
+    /// </summary>
     internal async Task AskAsync(CancellationToken cancellationToken)
     {
         Report = null;
@@ -54,18 +56,18 @@ internal sealed class NodeProbe(DoozerUri uri, ServerAddress address, TimeSpan t
         }
         catch (CommandException exception)
         {
-            // What did not answer now would let the next question wait too.
+            // The next request would stall on this connection too.
             connection?.Dispose();
             Refusal = exception as NotAdmittedException;
             Reason = Refusal?.Reason ?? exception.Message;
         }
     }
 
-    /// <summary>Reads the files about the members, from a node that has just answered, at a revision that it has.</summary>
+    /// <summary>Reads the membership files. The node must have just responded, and must have the revision.</summary>
     internal Task<MemberFiles> ReadControlFilesAsync(long revision, CancellationToken cancellationToken) =>
         new ControlReader(SendAsync).ReadAsync(revision, cancellationToken);
 
-    /// <summary>Counts leases and locks, likewise.</summary>
+    /// <summary>Counts leases and locks. The node must have just responded, and must have the revision.</summary>
     internal Task<LockCounts> CountLocksAsync(long revision, CancellationToken cancellationToken) =>
         LockCounts.ReadAsync(SendAsync, revision, cancellationToken);
 
@@ -74,7 +76,7 @@ internal sealed class NodeProbe(DoozerUri uri, ServerAddress address, TimeSpan t
     {
         try
         {
-            // On a connection of its own: it may stay without an answer, and the other one is still needed.
+            // This request may never be answered, so it uses a separate connection. The main one is still needed.
             Response response = await WithinAsync(
                 async deadline =>
                 {
@@ -125,7 +127,7 @@ internal sealed class NodeProbe(DoozerUri uri, ServerAddress address, TimeSpan t
         }
         catch (ConnectionLostException exception)
         {
-            // A node that does not accept a certificate hangs up without a word. One that has answered accepts it.
+            // A node that rejects a certificate closes the connection silently. A node that has responded has accepted it.
             throw uri.Identity is { OwnProblem: not null } identity && !HasAnswered
                 ? new NotAdmittedException(address, NotAdmittedException.AfterHangUps(identity))
                 : new CommandException(exception.Message);

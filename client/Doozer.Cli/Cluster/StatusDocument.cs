@@ -3,7 +3,7 @@ using System.Text.Json.Serialization;
 
 namespace Doozer.Cli.Cluster;
 
-/// <summary>The cluster's state as a program reads it. Names stay as they are and are only ever added; what is unknown is null.</summary>
+/// <summary>The cluster's state as JSON. Fields may be added but are never renamed. An unknown value is null.</summary>
 internal sealed record StatusDocument(
     string? ClusterName,
     string? ClusterId,
@@ -24,22 +24,25 @@ internal sealed record StatusDocument(
     int? LockWaiters,
     IReadOnlyList<string> Notices)
 {
-    /// <summary>Whether one more voter may fail or be stopped, and writes go on.</summary>
+    /// <summary>Whether writes would continue if one more voter failed or stopped.</summary>
     public bool? VoterMayFail { get; init; }
 
-    /// <summary>Why none may.</summary>
+    /// <summary>The reason why the cluster cannot tolerate that.</summary>
     public string? VoterMayFailReason { get; init; }
 
-    /// <summary>While a voter may fail: the zones whose loss would stop writes.</summary>
+    /// <summary>The zones whose loss would stop writes, even though a single voter may fail.</summary>
     public IReadOnlyList<string> ZonesNeeded { get; init; } = [];
 
-    /// <summary><c>good</c>; <c>warning</c>: one can write, and something is to be done; <c>stopped</c>: nobody can. The web view says the same.</summary>
+    /// <summary>
+    /// The health status, as in the web UI: <c>good</c>, <c>warning</c> (writable, but needs attention) or <c>stopped</c> (not
+    /// writable).
+    /// </summary>
     public string? Standing { get; init; }
 
-    /// <summary>That in one sentence.</summary>
+    /// <summary>The health status in one sentence.</summary>
     public string? Sentence { get; init; }
 
-    /// <summary>What to do next.</summary>
+    /// <summary>The recommended action.</summary>
     public string? NextStep { get; init; }
 
     internal static string Of(ClusterState state, LockCounts? locks = null) => Describe(state, locks).ToJson();
@@ -119,7 +122,7 @@ internal sealed record StatusDocument(
     private static string? Known(string text) => text.Length > 0 ? text : null;
 }
 
-/// <summary>A CAL slot and the id of its holder.</summary>
+/// <summary>A voter slot and the id of its holder.</summary>
 internal sealed record SlotDocument(string Slot, string? Node);
 
 /// <summary>One node.</summary>
@@ -137,7 +140,7 @@ internal sealed record NodeDocument(
     long? UptimeMs,
     string? Journal)
 {
-    /// <summary>How many revisions it lacks.</summary>
+    /// <summary>The number of revisions by which the node is behind.</summary>
     public long? Lag { get; init; }
 
     public long? Revision { get; init; }
@@ -150,7 +153,7 @@ internal sealed record NodeDocument(
 
     public long? BallotRound { get; init; }
 
-    /// <summary>Who leads in this node's view.</summary>
+    /// <summary>The leader according to this node.</summary>
     public string? LeaderSeen { get; init; }
 
     public long? Files { get; init; }
@@ -160,7 +163,7 @@ internal sealed record NodeDocument(
     public string? Zone { get; init; }
 }
 
-/// <summary>The serializer, made at compile time: the ahead-of-time compiler has no other.</summary>
+/// <summary>The source-generated serializer, which Native AOT requires.</summary>
 [JsonSourceGenerationOptions(PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase, WriteIndented = true)]
 [JsonSerializable(typeof(StatusDocument))]
 internal sealed partial class StatusJson : JsonSerializerContext;

@@ -3,14 +3,14 @@ using Orleans.Doozer.Protocol.Wire;
 
 namespace Doozer.Cli.Cluster;
 
-/// <summary>The cluster's state as a person reads it.</summary>
+/// <summary>Formats the cluster's state as human-readable text.</summary>
 internal static class StatusText
 {
     internal static string Of(ClusterState state, LockCounts? locks = null)
     {
         string[] zone = state.Nodes.Any(node => node.Zone.Length > 0) ? ["ZONE"] : [];
-        TextTable table = new TextTable(["ID", "ADDRESS", .. zone, "ROLE", "STATE", "REVISION", "APPLIED", "LAG", "VERSION", "UPTIME"])
-            .Numeric("REVISION", "APPLIED", "LAG", "UPTIME");
+        string[] headings = ["ID", "ADDRESS", .. zone, "ROLE", "STATE", "REVISION", "APPLIED", "LAG", "VERSION", "UPTIME"];
+        TextTable table = new TextTable(headings).Numeric("REVISION", "APPLIED", "LAG", "UPTIME");
         foreach (NodeState node in state.Nodes)
         {
             bool hasState = node.Report is { Joined: true };
@@ -29,12 +29,16 @@ internal static class StatusText
         }
 
         string notices = string.Concat(state.Notices.Select(notice => $"{ServerError.Printable(notice)}\n"));
-        IEnumerable<string> troubles = state.Nodes.Where(node => node.Health is NodeHealth.Broken or NodeHealth.DiskFailing || node.Waits)
-            .GroupBy(node => node.Waits ? node.Reason : node.Id).Select(same => $"{string.Join(", ", same.Select(node => state.Short(node.Id)))}: {ServerError.Printable(same.First().Reason)}\n");
-        return $"{Heading(state)}{table}{string.Concat(troubles)}{Of(locks)}{state.Summary}\n{(state.Remedy is { } remedy ? remedy + "\n" : "")}{notices}";
+        IEnumerable<string> problems = state.Nodes
+            .Where(node => node.Health is NodeHealth.Broken or NodeHealth.DiskFailing || node.Waits)
+            .GroupBy(node => node.Waits ? node.Reason : node.Id)
+            .Select(nodes => $"{string.Join(", ", nodes.Select(node => state.Short(node.Id)))}: "
+                + $"{ServerError.Printable(nodes.First().Reason)}\n");
+        string remedyLine = state.Remedy is { } remedy ? remedy + "\n" : "";
+        return $"{Heading(state)}{table}{string.Concat(problems)}{Of(locks)}{state.Summary}\n{remedyLine}{notices}";
     }
 
-    /// <summary>The CAL slots and who holds them, then the nodes without one.</summary>
+    /// <summary>Lists the voter slots with their holders, then the nodes without a slot.</summary>
     internal static string MembersOf(ClusterState state)
     {
         var table = new TextTable("SLOT", "ID", "ADDRESS", "ROLE", "STATE");
@@ -71,7 +75,7 @@ internal static class StatusText
         _ => "none",
     };
 
-    /// <summary>The two largest units: precise enough to see a restart.</summary>
+    /// <summary>Formats an uptime with its two largest units, which is precise enough to reveal a restart.</summary>
     internal static string Uptime(TimeSpan uptime)
     {
         return uptime.Days > 0 ? $"{Number(uptime.Days)}d{Number(uptime.Hours)}h"

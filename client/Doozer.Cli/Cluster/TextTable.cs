@@ -3,7 +3,8 @@ using Orleans.Doozer.Protocol.Wire;
 
 namespace Doozer.Cli.Cluster;
 
-/// <summary>Rows of text in columns; numbers stand to the right. What came from the network sends the terminal nothing but text.
+/// <summary>
+/// Formats rows as aligned columns. Cells are made printable, so that data from the network cannot control the terminal.
 /// </summary>
 internal sealed class TextTable(params string[] headings)
 {
@@ -12,7 +13,7 @@ internal sealed class TextTable(params string[] headings)
     private readonly List<string[]> rows = [headings];
     private readonly HashSet<int> numeric = [];
 
-    /// <summary>The columns that hold numbers.</summary>
+    /// <summary>Marks the columns that hold numbers, which are right-aligned.</summary>
     internal TextTable Numeric(params string[] columns)
     {
         numeric.UnionWith(columns.Select(column => Array.IndexOf(headings, column)));

@@ -5,7 +5,7 @@ using Orleans.Doozer.Protocol.Wire;
 
 namespace Doozer.Cli.CommandLine;
 
-/// <summary>The options of <c>doozer bench</c>, named as in etcd's own benchmark tool. A bad value is the user's mistake.</summary>
+/// <summary>The options of <c>doozer bench</c>, named as in etcd's benchmark tool. An invalid value is a usage error.</summary>
 internal sealed class BenchOptions
 {
     private const string Verb = "bench";
@@ -39,7 +39,7 @@ internal sealed class BenchOptions
 
     internal IEnumerable<Option> All => all;
 
-    /// <summary>What the load does.</summary>
+    /// <summary>Reads the options that all workloads share.</summary>
     internal LoadSettings ReadLoad(ParseResult parsed)
     {
         var defaults = new LoadSettings();
@@ -59,7 +59,7 @@ internal sealed class BenchOptions
         };
     }
 
-    /// <summary>What its watches do, where there are any.</summary>
+    /// <summary>Reads the options of the watch workloads.</summary>
     internal WatchSettings ReadWatches(ParseResult parsed, WatchSettings defaults) => new()
     {
         Streams = (int)Whole(parsed, streams, defaults.Streams, 1, ConnectionsMax),
@@ -76,7 +76,8 @@ internal sealed class BenchOptions
             return otherwise;
         }
 
-        return long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out long number) && number >= least && number <= most
+        bool isNumber = long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out long number);
+        return isNumber && number >= least && number <= most
             ? number
             : throw new UsageException($"{option.Name}: \"{text}\" is not a whole number from {least} to {most}", Verb);
     }

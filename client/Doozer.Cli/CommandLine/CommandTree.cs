@@ -5,7 +5,7 @@ using Orleans.Doozer.Protocol.Wire;
 
 namespace Doozer.Cli.CommandLine;
 
-/// <summary>Builds the command line out of the verbs, and turns its mistakes into one line each.</summary>
+/// <summary>Builds the command-line parser from the verbs, and reports each usage error as one line.</summary>
 internal sealed class CommandTree
 {
     internal const string Late = "no response within the timeout (-t)";
@@ -40,7 +40,7 @@ internal sealed class CommandTree
 
     internal async Task<int> RunAsync(string[] args, CancellationToken cancellationToken)
     {
-        // An argument is passed on as it is: "@name" is no response file, and "-12" a number rather than two flags.
+        // Arguments are taken literally: "@name" is not a response file, and "-12" is a number rather than two flags.
         var parser = new ParserConfiguration { ResponseFileTokenReplacer = null, EnablePosixBundling = false };
         args = new FreeText(options.All, [options.LeaderValue]).Protect(args);
         ParseResult parsed = CommandLineParser.Parse(root, args, parser);
@@ -56,28 +56,31 @@ internal sealed class CommandTree
             return await PrintAsync($"doozer {BuildName.Text}\n", cancellationToken);
         }
 
-        // What stands behind "--" is no option, and may belong to another program.
+        // Arguments after "--" are not options, and may belong to another program.
         int dashes = Array.IndexOf(args, "--");
         int behind = dashes < 0 ? 0 : args.Length - dashes - 1;
         commandLength = verb is { TakesCommand: true } ? behind : 0;
         Reject(parsed, verb, behind);
 
-        // Signals are Program's business; the library's own handling would end a write without a word about its outcome.
+        // Program handles signals. The library's handler would abort a write without reporting that its outcome is unknown.
         var invocation = new InvocationConfiguration { EnableDefaultExceptionHandler = false, ProcessTerminationTimeout = null };
         return await parsed.InvokeAsync(invocation, cancellationToken);
     }
 
-    // A verb takes every token after it, so these stand before it or in its place.
+    // A verb consumes every token after it, so unmatched tokens either precede the verb or replace it.
     private void RejectUnmatched(ParseResult parsed)
     {
         if (parsed.UnmatchedTokens.Count > 0)
         {
             string first = parsed.UnmatchedTokens[0];
-            throw FreeText.IsOption(first) ? new UsageException($"unknown option: {first}{Suggest(first, options.All)}") : UnknownCommand(first);
+            throw FreeText.IsOption(first)
+                ? new UsageException($"unknown option: {first}{Suggest(first, options.All)}")
+                : UnknownCommand(first);
         }
     }
 
-    /// <summary>The library suggests words too, but only where it prints the errors itself.</summary>
+    /// <summary>Creates the error for an unknown command, with a suggestion.</summary>
+    /// <remarks>The library also makes suggestions, but only when it prints the errors itself.</remarks>
     internal static UsageException UnknownCommand(string name)
     {
         string? meant = name == "version" ? "--version"
@@ -86,8 +89,15 @@ internal sealed class CommandTree
         return new($"unknown command: {name}{Suggest(meant)}");
     }
 
-    private static string Suggest(string option, IEnumerable<Option> known) => Suggest(option.Split(FreeText.Separators)[0] is { Length: > 2 } name
-        ? Spelling.FindNearest(name, known.SelectMany(one => one.Aliases.Append(one.Name)).Where(one => one.Length > 2).OrderByDescending(one => one.Length)) : null);
+    private static string Suggest(string option, IEnumerable<Option> known)
+    {
+        string name = option.Split(FreeText.Separators)[0];
+        var longNames = known
+            .SelectMany(one => one.Aliases.Append(one.Name))
+            .Where(one => one.Length > 2)
+            .OrderByDescending(one => one.Length);
+        return Suggest(name.Length > 2 ? Spelling.FindNearest(name, longNames) : null);
+    }
 
     private static string Suggest(string? meant) => meant is null ? "" : $" (did you mean {meant}?)";
 
@@ -106,16 +116,20 @@ internal sealed class CommandTree
         string[] given = parsed.GetValue(arguments) ?? [];
         if (given[..^behind].FirstOrDefault(FreeText.IsOption) is { } option)
         {
-            // It may be a value in the wrong place, and that may be a password.
+            // If the verb takes free text, the argument may be a misplaced password, so the message does not echo it.
             string meant = Suggest(option, verb.OptionsOf(options).Concat(options.All));
-            throw new UsageException($"{verb.Name}: unknown option{(verb.TextPlace is null ? $": {option}{meant}" : $"{meant}; write -- before a value that begins with a dash")}", verb.Name);
+            string detail = verb.TextPlace is null
+                ? $": {option}{meant}"
+                : $"{meant}; write -- before a value that begins with a dash";
+            throw new UsageException($"{verb.Name}: unknown option{detail}", verb.Name);
         }
 
         given = given[..^commandLength];
 
         if (given.Length < verb.ArgumentsMin || given.Length > verb.ArgumentsMax || (verb.TakesCommand && commandLength == 0))
         {
-            throw new UsageException($"{verb.Name}: wrong number of arguments, usage: doozer {verb.Usage}{(verb is LoadCommand or TxnCommand ? " < FILE" : "")}", verb.Name);
+            string input = verb is LoadCommand or TxnCommand ? " < FILE" : "";
+            throw new UsageException($"{verb.Name}: wrong number of arguments, usage: doozer {verb.Usage}{input}", verb.Name);
         }
     }
 
@@ -129,7 +143,8 @@ internal sealed class CommandTree
         var context = new VerbContext(given[..^commandLength], values, console, output)
         {
             Command = given[^commandLength..],
-            StartClock = () => late.CancelAfter(values.Timeout > TimeSpan.Zero && !verb.HasOwnLimit ? values.Timeout : Timeout.InfiniteTimeSpan),
+            StartClock = () => late.CancelAfter(
+                values.Timeout > TimeSpan.Zero && !verb.HasOwnLimit ? values.Timeout : Timeout.InfiniteTimeSpan),
         };
         try
         {
@@ -145,7 +160,7 @@ internal sealed class CommandTree
         }
         finally
         {
-            // What was found before a failure is still the user's.
+            // Output that was produced before a failure is still printed.
             await output.FlushAsync(CancellationToken.None);
         }
     }

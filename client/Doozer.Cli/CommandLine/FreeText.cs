@@ -4,19 +4,19 @@ using Orleans.Doozer.Protocol.Wire;
 
 namespace Doozer.Cli.CommandLine;
 
-/// <summary>Finds on a command line what is free text, and puts it where the parser takes it for nothing else: a value may look like an option.</summary>
+/// <summary>Rewrites a command line so that the parser does not mistake a free-text value for an option.</summary>
 internal sealed class FreeText(IEnumerable<Option> common, IEnumerable<Option> texts)
 {
     private const string Dashes = "--";
 
-    /// <summary>What may stand between an option and its value.</summary>
+    /// <summary>The characters that may separate an option from its value.</summary>
     internal static readonly char[] Separators = ['=', ':'];
 
     private readonly HashSet<string> withValue = NamesOf(common.Where(option => option.Arity.MaximumNumberOfValues > 0));
     private readonly HashSet<string> ofText = NamesOf(texts);
 
-    /// <summary>The same command line, with the verb's text behind "--".</summary>
-    /// <exception cref="UsageException">What stands in the text's place may be an option as well.</exception>
+    /// <summary>Returns the command line with the verb's free-text argument moved after "--".</summary>
+    /// <exception cref="UsageException">The argument in that position could be either the text or an option.</exception>
     internal string[] Protect(string[] args)
     {
         Verb? verb = null;
@@ -59,10 +59,14 @@ internal sealed class FreeText(IEnumerable<Option> common, IEnumerable<Option> t
         return args;
     }
 
-    /// <summary>No path starts with a dash, and a revision that does is a number.</summary>
-    internal static bool IsOption(string argument) => argument.Length > 1 && argument[0] == '-' && !char.IsAsciiDigit(argument[1]);
+    /// <summary>Determines whether an argument is an option. No path starts with a dash, and "-1" is a revision.</summary>
+    internal static bool IsOption(string argument) =>
+        argument.Length > 1 && argument[0] == '-' && !char.IsAsciiDigit(argument[1]);
 
-    /// <summary>Whether an option stands where the text is expected: there it counts only when the text still follows, or comes from standard input for certain.</summary>
+    /// <summary>
+    /// Determines whether the argument in the position of the free text is an option. It is only if the text follows later, or
+    /// certainly comes from standard input.
+    /// </summary>
     private bool IsOptionThere(Verb verb, string arg, string[] rest)
     {
         if (arg == Dashes ? rest.Length > 0 : !withValue.Contains(arg.Split(Separators)[0]))
@@ -84,10 +88,12 @@ internal sealed class FreeText(IEnumerable<Option> common, IEnumerable<Option> t
         }
 
         throw new UsageException(
-            $"{verb.Name}: the value is ambiguous, because it looks like an option: write -- before a value, and options before the path", verb.Name);
+            $"{verb.Name}: the value is ambiguous, because it looks like an option: "
+            + "write -- before a value, and options before the path",
+            verb.Name);
     }
 
-    /// <summary>Whether it is the name of an option whose value is the next word.</summary>
+    /// <summary>Determines whether an argument names an option whose value is the next argument.</summary>
     private bool IsAlone(string arg) => withValue.Contains(arg);
 
     private static HashSet<string> NamesOf(IEnumerable<Option> options) =>

@@ -4,10 +4,10 @@ using Orleans.Doozer.Protocol.Wire;
 
 namespace Doozer.Cli.CommandLine;
 
-/// <summary>Durations as Go writes them: <c>1m30s</c>, <c>1.5h</c>, <c>250ms</c>.</summary>
+/// <summary>Parses durations in Go's syntax: <c>1m30s</c>, <c>1.5h</c>, <c>250ms</c>.</summary>
 internal static class GoDuration
 {
-    // What a timer of the runtime can hold; a longer wait needs no limit at all.
+    // This is the maximum of a .NET timer. A longer wait can omit the timeout.
     private const int DaysMax = 49;
 
     private static readonly SearchValues<char> NumberCharacters = SearchValues.Create("0123456789.");
@@ -48,7 +48,7 @@ internal static class GoDuration
             }
         }
 
-        // Rounded up: the shortest duration is not the zero that means "no limit".
+        // Round up, so that a tiny duration does not become zero, which means "no limit".
         long ticks = (long)Math.Ceiling(nanoseconds / TimeSpan.NanosecondsPerTick);
         duration = TimeSpan.FromTicks(isNegative ? -ticks : ticks);
         return !isEmpty;

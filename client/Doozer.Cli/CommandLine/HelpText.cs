@@ -3,10 +3,10 @@ using Doozer.Cli.Verbs;
 
 namespace Doozer.Cli.CommandLine;
 
-/// <summary>What <c>doozer -h</c> and <c>doozer help</c> print.</summary>
+/// <summary>The output of <c>doozer -h</c> and <c>doozer help</c>.</summary>
 internal static class HelpText
 {
-    /// <summary>The page about one verb, or the overview.</summary>
+    /// <summary>Returns the help for a verb, or the overview if the verb is null.</summary>
     internal static string For(Verb? verb) => verb is null
         ? Overview()
         : $"Usage: doozer [options] {verb.Usage}\n\n{verb.Details}";

@@ -6,7 +6,7 @@ using Orleans.Doozer.Security;
 
 namespace Doozer.Cli.CommandLine;
 
-/// <summary>The options of the command line; each is accepted before and after the verb, and by every verb.</summary>
+/// <summary>The command-line options. The global ones are accepted before and after any verb.</summary>
 internal sealed class Options
 {
     private const int RepeatsMax = 100;
@@ -23,7 +23,7 @@ internal sealed class Options
 
     internal Option<bool> Version { get; } = Flag("-v", "-version", "--version");
 
-    /// <summary>The options of a few verbs, which name them; the others refuse them.</summary>
+    /// <summary>This option and the following ones are accepted only by the verbs that list them.</summary>
     internal Option<bool> Json { get; } = Flag("--json");
 
     internal Option<bool> Force { get; } = Flag("--force");
@@ -60,10 +60,10 @@ internal sealed class Options
 
     internal BenchOptions Bench { get; } = new();
 
-    /// <summary>The options of all verbs.</summary>
+    /// <summary>The global options.</summary>
     internal IEnumerable<Option> All => [Uri, BootUri, Revision, Timeout, Help, Version];
 
-    /// <summary>The values given, with the environment and the defaults behind them; a bad value is the user's mistake.</summary>
+    /// <summary>Reads the values, falling back to the environment and defaults. An invalid value is a usage error.</summary>
     internal OptionValues Read(ParseResult parsed, CliConsole console, string verb) => new(
         NotEmpty(parsed.GetValue(Uri)) ?? NotEmpty(console.Variable("DOOZER_URI")) ?? DoozerUri.Default,
         NotEmpty(parsed.GetValue(BootUri)) ?? NotEmpty(console.Variable("DOOZER_BOOT_URI")),
@@ -85,7 +85,9 @@ internal sealed class Options
         Long = parsed.GetValue(Long),
         Slot = parsed.GetValue(Slot) is { } slot ? ParseSlot(slot, verb) : null,
         Access = TeamRights.Add(
-            new("", parsed.GetValue(Reads) ?? [], parsed.GetValue(Writes) ?? [], parsed.GetValue(Operates)), parsed.GetValue(Services) ?? [], verb),
+            new("", parsed.GetValue(Reads) ?? [], parsed.GetValue(Writes) ?? [], parsed.GetValue(Operates)),
+            parsed.GetValue(Services) ?? [],
+            verb),
         Bench = verb == "bench" ? (Bench.ReadLoad(parsed), defaults => Bench.ReadWatches(parsed, defaults)) : null,
     };
 
@@ -99,7 +101,7 @@ internal sealed class Options
             ? slot
             : throw new UsageException($"bad slot \"{text}\": give the number N of /ctl/cal/N", verb);
 
-    // Given twice, the last one holds, as in Go.
+    // If an option is repeated, the last value wins, as in Go.
     private static Option<string?> Value(string name, params string[] aliases) => new(name, aliases)
     {
         Recursive = true,
@@ -107,7 +109,11 @@ internal sealed class Options
         CustomParser = result => result.Tokens.Count == 0 ? null : result.Tokens[^1].Value,
     };
 
-    private static Option<string[]> Values(string name) => new(name) { Recursive = true, Arity = new ArgumentArity(1, RepeatsMax) };
+    private static Option<string[]> Values(string name) => new(name)
+    {
+        Recursive = true,
+        Arity = new ArgumentArity(1, RepeatsMax),
+    };
 
     private static Option<bool> Flag(string name, params string[] aliases) => new(name, aliases)
     {
@@ -118,32 +124,32 @@ internal sealed class Options
     private static string? NotEmpty(string? text) => string.IsNullOrEmpty(text) ? null : text;
 }
 
-/// <summary>What the options say.</summary>
+/// <summary>The parsed values of the options.</summary>
 internal sealed record OptionValues(string Uri, string? BootUri, long Revision, TimeSpan Timeout)
 {
     internal bool Json { get; init; }
 
     internal bool Force { get; init; }
 
-    /// <summary>Tells a time limit of 0 from none.</summary>
+    /// <summary>Distinguishes a timeout of 0 from no timeout.</summary>
     internal bool HasTimeout { get; init; }
 
-    /// <summary>The time of the lease that <c>lock</c> and <c>elect</c> take; null for the default.</summary>
+    /// <summary>The lease TTL for <c>lock</c>, <c>elect</c> and <c>job</c>; null for the default.</summary>
     internal TimeSpan? LeaseTime { get; init; }
 
-    /// <summary>What a leader publishes; null for the default.</summary>
+    /// <summary>The value that a leader publishes; null for the default.</summary>
     internal string? LeaderValue { get; init; }
 
     /// <summary>The time zone of a job; null for the default.</summary>
     internal string? Zone { get; init; }
 
-    /// <summary>Go on with each change.</summary>
+    /// <summary>Keep running and print each change.</summary>
     internal bool Watch { get; init; }
 
     /// <summary>Replace files that exist.</summary>
     internal bool Overwrite { get; init; }
 
-    /// <summary>Say what would happen, and change nothing.</summary>
+    /// <summary>Print what would happen, and change nothing.</summary>
     internal bool DryRun { get; init; }
 
     /// <summary>The directory to import into; null for the root.</summary>
@@ -155,15 +161,15 @@ internal sealed record OptionValues(string Uri, string? BootUri, long Revision, 
     /// <summary>Delete a directory with everything below it.</summary>
     internal bool Recursive { get; init; }
 
-    /// <summary>Also print when, and by whom.</summary>
+    /// <summary>Also print the time and author of a change.</summary>
     internal bool Long { get; init; }
 
-    /// <summary>The CAL slot to use; null for any.</summary>
+    /// <summary>The voter slot to use; null for any.</summary>
     internal int? Slot { get; init; }
 
-    /// <summary>What an access token is to allow; its key is still missing.</summary>
+    /// <summary>The permissions for an access token. The key is not set yet.</summary>
     internal AccessEntry Access { get; init; } = new("", [], [], false);
 
-    /// <summary>The load of <c>bench</c>, and what its watches do given the workload's defaults.</summary>
+    /// <summary>The settings of <c>bench</c>, and a function that applies the watch options to a workload's defaults.</summary>
     internal (LoadSettings Load, Func<WatchSettings, WatchSettings> Watches)? Bench { get; init; }
 }

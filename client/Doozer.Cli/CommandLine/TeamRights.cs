@@ -8,17 +8,26 @@ namespace Doozer.Cli.CommandLine;
 /// that carry its name.</summary>
 internal static class TeamRights
 {
-    /// <summary>The client writes a slash within a name so.</summary>
+    /// <summary>The client's escape for a slash within a name.</summary>
     private const string Slash = "%2F";
     private const string Elections = $"{LockFile.Locks}/{LockQueueFiles.EscapedElectionPrefix}";
 
-    /// <summary>Adds the rights of services to others.</summary>
-    /// <exception cref="UsageException">One is no name.</exception>
-    internal static AccessEntry Add(AccessEntry rights, IReadOnlyList<string> services, string verb) => services.Count == 0 ? rights : rights with
+    /// <summary>Adds the permissions of the given services to an entry.</summary>
+    /// <exception cref="UsageException">A service name is invalid.</exception>
+    internal static AccessEntry Add(AccessEntry rights, IReadOnlyList<string> services, string verb)
     {
-        Reads = [.. rights.Reads, .. services.Select(service => $"/config/{Check(service, verb)}/**"), $"{ServiceFiles.Root}/**"],
-        Writes = [.. rights.Writes, .. services.SelectMany(WritesOf)],
-    };
+        if (services.Count == 0)
+        {
+            return rights;
+        }
+
+        IEnumerable<string> settings = services.Select(service => $"/config/{Check(service, verb)}/**");
+        return rights with
+        {
+            Reads = [.. rights.Reads, .. settings, $"{ServiceFiles.Root}/**"],
+            Writes = [.. rights.Writes, .. services.SelectMany(WritesOf)],
+        };
+    }
 
     private static string[] WritesOf(string name) =>
     [
@@ -31,7 +40,8 @@ internal static class TeamRights
         $"/keys/{name}/*",
     ];
 
-    private static string Check(string name, string verb) => name.Length > 0 && name.All(character => char.IsAsciiLetterOrDigit(character) || character is '-' or '.' or '_')
-        ? name
-        : throw new UsageException($"bad name \"{name}\": --for takes letters, digits, '-', '.' and '_'", verb);
+    private static string Check(string name, string verb) =>
+        name.Length > 0 && name.All(character => char.IsAsciiLetterOrDigit(character) || character is '-' or '.' or '_')
+            ? name
+            : throw new UsageException($"bad name \"{name}\": --for takes letters, digits, '-', '.' and '_'", verb);
 }

@@ -70,17 +70,31 @@ internal static class Completer
             }
         }
 
+        if (pending is null && current.StartsWith('-'))
+        {
+            return known.SelectMany(option => option.Aliases.Prepend(option.Name)).Where(IsDocumented);
+        }
+
         bool isPath = pending is null
             ? place == 0 && verb is not null
                 && (verb.Arguments.Contains("path", StringComparison.Ordinal) || verb.Arguments == "<glob>")
             : pending == options.Prefix || pending == options.Reads || pending == options.Writes;
-        return pending is null && current.StartsWith('-')
-            ? known.SelectMany(option => option.Aliases.Prepend(option.Name)).Where(IsDocumented)
-            : isPath ? await ListAsync(cluster, current[..(current.LastIndexOf('/') + 1)], console, cancellationToken)
-            : pending is not null ? pending == options.Format ? ImportFile.Formats.Keys : []
-            : verb is null ? Verb.All.Select(verb => verb.Name)
-            : place == 0 ? verb.Choices
-            : [];
+        if (isPath)
+        {
+            return await ListAsync(cluster, current[..(current.LastIndexOf('/') + 1)], console, cancellationToken);
+        }
+
+        if (pending is not null)
+        {
+            return pending == options.Format ? ImportFile.Formats.Keys : [];
+        }
+
+        if (verb is null)
+        {
+            return Verb.All.Select(verb => verb.Name);
+        }
+
+        return place == 0 ? verb.Choices : [];
 
         static bool IsDocumented(string name) => name is ['-', _] or ['-', '-', ..];
     }
@@ -94,7 +108,7 @@ internal static class Completer
         await Program.RunAsync(
             [.. cluster, "-t", "1s", "ls", directory], console with { Output = names, Error = Stream.Null }, cancellationToken);
 
-        // The shell inserts a candidate unquoted, so only what is a valid path is offered.
+        // The shell inserts a candidate unquoted, so only valid paths are offered.
         return Encoding.UTF8.GetString(names.ToArray()).Split('\n', StringSplitOptions.RemoveEmptyEntries)
             .Select(name => directory + name).Where(path => DoozerPath.IsValid(path.TrimEnd('/')));
     }

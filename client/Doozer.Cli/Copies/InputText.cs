@@ -4,25 +4,27 @@ using Orleans.Doozer.Protocol.Wire;
 
 namespace Doozer.Cli.Copies;
 
-/// <summary>Text of standard input as editors, shells and other systems save it: with a mark at the beginning, in UTF-16, with other line ends.</summary>
+/// <summary>Normalizes input text, which may have a byte order mark (BOM), UTF-16 encoding or other line endings.</summary>
 internal static class InputText
 {
     private const byte LineFeed = (byte)'\n';
     private const byte CarriageReturn = (byte)'\r';
 
-    /// <summary>The same text in UTF-8, without a mark. Only a \r before the end of a line may be left.</summary>
-    /// <exception cref="CommandException">It is no text; the message names the line.</exception>
+    /// <summary>Converts the text to UTF-8 without a BOM. Lines are then terminated by LF or CRLF.</summary>
+    /// <exception cref="CommandException">The input is not text. The message names the line.</exception>
     internal static ReadOnlyMemory<byte> Read(ReadOnlyMemory<byte> input)
     {
         if (input.Span.StartsWith("DZS1\0"u8))
         {
-            throw new CommandException("the input is a backup file, not text; 'doozer help backup' explains how to restore it; nothing was written");
+            throw new CommandException(
+                "the input is a backup file, not text; 'doozer help backup' explains how to restore it; nothing was written");
         }
 
         ReadOnlyMemory<byte> text = ToUtf8(input);
         if (!Utf8.IsValid(text.Span) || text.Span.Contains((byte)0))
         {
-            throw new CommandException($"line {FindBinary(text.Span)}: the text is not valid UTF-8; save it as UTF-8; nothing was written");
+            throw new CommandException(
+                $"line {FindBinary(text.Span)}: the text is not valid UTF-8; save it as UTF-8; nothing was written");
         }
 
         if (!text.Span.Contains(CarriageReturn) || text.Span.Contains(LineFeed))
@@ -35,7 +37,10 @@ internal static class InputText
         return lines;
     }
 
-    /// <summary>What to say of the first line whose value ends in a space, which nobody sees in an editor and 'dump' writes as \x20; null when there is none.</summary>
+    /// <summary>
+    /// Returns a warning for the first value with a trailing space, or null if there is none. Such a space is invisible in an
+    /// editor, and 'dump' writes it as \x20.
+    /// </summary>
     internal static string? DescribeTrailingSpace(ReadOnlyMemory<byte> input)
     {
         ReadOnlySpan<byte> text = Read(input).Span;
@@ -53,7 +58,7 @@ internal static class InputText
         return null;
     }
 
-    // A text begins with a character of ASCII: where the other half of it is zero, it is UTF-16 without a mark.
+    // The text starts with an ASCII character, so a zero byte next to it indicates UTF-16 without a BOM.
     private static ReadOnlyMemory<byte> ToUtf8(ReadOnlyMemory<byte> input) => input.Span switch
     {
         [0xef, 0xbb, 0xbf, ..] => input[3..],
@@ -64,15 +69,18 @@ internal static class InputText
         _ => input,
     };
 
-    private static byte[] Convert(Encoding encoding, ReadOnlyMemory<byte> text) => Encoding.Convert(encoding, Encoding.UTF8, text.ToArray());
+    private static byte[] Convert(Encoding encoding, ReadOnlyMemory<byte> text) =>
+        Encoding.Convert(encoding, Encoding.UTF8, text.ToArray());
 
     private static int FindBinary(ReadOnlySpan<byte> text)
     {
         int number = 1;
-        for (int end = text.IndexOf(LineFeed); end >= 0 && Utf8.IsValid(text[..end]) && !text[..end].Contains((byte)0); end = text.IndexOf(LineFeed))
+        int end = text.IndexOf(LineFeed);
+        while (end >= 0 && Utf8.IsValid(text[..end]) && !text[..end].Contains((byte)0))
         {
             text = text[(end + 1)..];
             number++;
+            end = text.IndexOf(LineFeed);
         }
 
         return number;

@@ -9,13 +9,15 @@ using Orleans.Doozer.Protocol.Wire;
 
 namespace Doozer.Cli.Copies;
 
-/// <summary>Copies the files that match a glob as they were at one moment, and checks every part of the copy. When its node fails, another one goes on.</summary>
+/// <summary>
+/// Reads a consistent snapshot of the files that match a glob, and verifies each chunk. If the node fails, it resumes on another.
+/// </summary>
 internal sealed class SnapshotReader(Session session, string glob, long revision)
 {
-    /// <summary>What the copy says of itself; known with its first chunk.</summary>
+    /// <summary>The snapshot's header, which is available after the first chunk.</summary>
     internal SnapshotHeader Header { get; private set; } = new();
 
-    /// <summary>The chunks; one after the other they are a backup.</summary>
+    /// <summary>Streams the chunks. Their concatenation is a backup file.</summary>
     internal async IAsyncEnumerable<ByteString> ReadChunksAsync([EnumeratorCancellation] CancellationToken cancellationToken)
     {
         ulong checksum = 0;
@@ -27,7 +29,8 @@ internal sealed class SnapshotReader(Session session, string glob, long revision
             at = response.Rev;
             if (ChunkFrame.Check(response.Value.Span, number, checksum, out checksum, out isLast) is { } problem)
             {
-                throw new CommandException($"chunk {number} of the snapshot {problem}; run the command again, with another node if that does not help");
+                throw new CommandException(
+                    $"chunk {number} of the snapshot {problem}; run the command again, with another node if that does not help");
             }
 
             if (number == 0)
@@ -40,7 +43,7 @@ internal sealed class SnapshotReader(Session session, string glob, long revision
         }
     }
 
-    /// <summary>The files, each directory in byte order of its names.</summary>
+    /// <summary>Streams the files. The entries of each directory are in byte order of their names.</summary>
     internal async IAsyncEnumerable<SnapshotFile> ReadFilesAsync([EnumeratorCancellation] CancellationToken cancellationToken)
     {
         byte[] rest = [];
@@ -78,12 +81,14 @@ internal sealed class SnapshotReader(Session session, string glob, long revision
         }
         catch (ServerErrorException exception) when (number > 0 && exception.Code == ServerError.TooLate)
         {
-            throw new CommandException($"the connection broke, and no other node still has the state at revision {at}; run the command again");
+            throw new CommandException(
+                $"the connection broke, and no other node still has the state at revision {at}; run the command again");
         }
     }
 
     private static bool HasRecord(byte[] bytes, int start) =>
-        bytes.Length - start >= sizeof(int) && bytes.Length - start - sizeof(int) >= BinaryPrimitives.ReadInt32LittleEndian(bytes.AsSpan(start));
+        bytes.Length - start >= sizeof(int)
+        && bytes.Length - start - sizeof(int) >= BinaryPrimitives.ReadInt32LittleEndian(bytes.AsSpan(start));
 
     private static ReadOnlySpan<byte> CutRecord(ReadOnlySpan<byte> bytes, ref int start)
     {

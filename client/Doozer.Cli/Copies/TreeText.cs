@@ -7,7 +7,7 @@ using Orleans.Doozer.Protocol.Wire;
 
 namespace Doozer.Cli.Copies;
 
-/// <summary>A file of a tree, as text: one line with its path, a space and its content.</summary>
+/// <summary>A file and its value. In a dump, it is one line: the path, a space and the value.</summary>
 internal sealed record TreeFile(string Path, ByteString Value)
 {
     internal const string Help = """
@@ -19,10 +19,10 @@ internal sealed record TreeFile(string Path, ByteString Value)
 
         """;
 
-    /// <summary>Whether a file only means something in the cluster that it is in: it is one of the operator's, or vanishes with a lease.</summary>
+    /// <summary>Determines whether a file is meaningful only in its own cluster: a control file or an ephemeral file.</summary>
     internal static bool IsOfCluster(SnapshotFile file) => file.Lease != 0 || IsControl(file.Path);
 
-    /// <summary>Whether a path is /ctl or below it.</summary>
+    /// <summary>Determines whether a path is /ctl or below it.</summary>
     internal static bool IsControl(string path) => path == ControlPaths.Root || ControlPaths.Contains(path);
 }
 
@@ -30,7 +30,7 @@ internal sealed record TreeFile(string Path, ByteString Value)
 internal static class TreeText
 {
     /// <summary>Reads all lines.</summary>
-    /// <exception cref="CommandException">One cannot be read; the message says which and why.</exception>
+    /// <exception cref="CommandException">A line is invalid. The message gives its number and the cause.</exception>
     internal static List<TreeFile> Parse(ReadOnlyMemory<byte> input)
     {
         ReadOnlySpan<byte> text = InputText.Read(input).Span;
@@ -55,7 +55,9 @@ internal static class TreeText
                 : null;
             ByteString value = ByteString.Empty;
             problem ??= space < 0 ? null : DumpFormat.Unescape(line[(space + 1)..], out value);
-            problem ??= end < 0 && number > 1 ? "the final newline is missing, so the input may be truncated; if it is complete, add the newline" : null;
+            problem ??= end < 0 && number > 1
+                ? "the final newline is missing, so the input may be truncated; if it is complete, add the newline"
+                : null;
             if (problem is not null)
             {
                 throw new CommandException($"line {number}: {problem}; nothing was written; see 'doozer help load'");

@@ -1,6 +1,8 @@
 namespace Doozer.Cli.Copies;
 
-/// <summary>A file that appears under its name only when all of it is on the disk. An older one of that name stays until then.</summary>
+/// <summary>
+/// Writes a local file atomically: it gets its name only when it is complete and flushed. An existing file is kept until then.
+/// </summary>
 internal sealed class WholeFile : IDisposable
 {
     private readonly string path;
@@ -17,19 +19,26 @@ internal sealed class WholeFile : IDisposable
             throw new IOException("it is a directory; name a file");
         }
 
-        var options = new FileStreamOptions { Mode = FileMode.Create, Access = FileAccess.Write, Share = FileShare.None, BufferSize = 0 };
+        var options = new FileStreamOptions
+        {
+            Mode = FileMode.Create,
+            Access = FileAccess.Write,
+            Share = FileShare.None,
+            BufferSize = 0,
+        };
         if (!OperatingSystem.IsWindows())
         {
-            // There may be passwords in it.
+            // The file may contain passwords.
             options.UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite;
         }
 
         stream = new FileStream(partial, options);
     }
 
-    internal ValueTask WriteAsync(ReadOnlyMemory<byte> bytes, CancellationToken cancellationToken) => stream.WriteAsync(bytes, cancellationToken);
+    internal ValueTask WriteAsync(ReadOnlyMemory<byte> bytes, CancellationToken cancellationToken) =>
+        stream.WriteAsync(bytes, cancellationToken);
 
-    /// <summary>Gives it its name.</summary>
+    /// <summary>Flushes the file to disk and renames it into place.</summary>
     internal void Complete()
     {
         stream.Flush(flushToDisk: true);
@@ -38,7 +47,7 @@ internal sealed class WholeFile : IDisposable
         isWhole = true;
     }
 
-    /// <summary>Leaves nothing behind unless it is whole.</summary>
+    /// <summary>Deletes the partial file unless it was completed.</summary>
     public void Dispose()
     {
         if (!isWhole)

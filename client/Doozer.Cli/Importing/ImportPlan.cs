@@ -91,10 +91,13 @@ internal sealed class ImportPlan
         || (path.StartsWith(directory, StringComparison.Ordinal) && path.AsSpan(directory.Length) is ['/', ..]);
 
     /// <summary>Returns the path for a key of etcd or Consul, or null if a part of the key is empty.</summary>
-    private static string? ExportedPathOf(string prefix, string key) =>
-        (key.StartsWith('/') ? key[1..] : key).Split('/') is var names && !names.Contains("")
-            ? DoozerPath.Combine(prefix, string.Join('/', names.Select(name => DoozerPath.Escape(name))))
-            : null;
+    private static string? ExportedPathOf(string prefix, string key)
+    {
+        string[] names = (key.StartsWith('/') ? key[1..] : key).Split('/');
+        return names.Contains("")
+            ? null
+            : DoozerPath.Combine(prefix, string.Join('/', names.Select(name => DoozerPath.Escape(name))));
+    }
 
     private void PlaceEntries(int valueBytesMax)
     {

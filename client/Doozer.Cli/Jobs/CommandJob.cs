@@ -5,11 +5,14 @@ using Orleans.Doozer;
 
 namespace Doozer.Cli.Jobs;
 
-/// <summary>Runs a command each time that it is due and no other machine has it: by the rules of .NET clients (<see cref="JobBoard"/>).</summary>
+/// <summary>
+/// Runs a command each time it is due, unless another machine has claimed the run. It follows the same rules as .NET clients
+/// (<see cref="JobBoard"/>).
+/// </summary>
 internal sealed class CommandJob(
     VerbContext context, LockClient locks, string name, JobPlan plan, TimeSpan leaseTime, CommandSignals signals)
 {
-    // So long a machine may sleep without being noticed.
+    // This bounds how long it takes to notice that the machine was suspended.
     private static readonly TimeSpan LongestRest = TimeSpan.FromSeconds(30);
     private static readonly TimeSpan Instant = TimeSpan.FromMilliseconds(1);
     private const string Application = "doozer job";
@@ -18,9 +21,9 @@ internal sealed class CommandJob(
     private bool isSharedTold;
     private JobPlan? toldPlan;
 
-    /// <summary>Goes on until somebody interrupts it.</summary>
-    /// <returns>The status of the command that ran then.</returns>
-    /// <exception cref="OperationCanceledException">None ran.</exception>
+    /// <summary>Runs the job on its schedule until interrupted.</summary>
+    /// <returns>The exit code of the command that was running at the interrupt.</returns>
+    /// <exception cref="OperationCanceledException">No command was running at the interrupt.</exception>
     internal async Task<int> RunAsync(CancellationToken interrupted)
     {
         var clock = new StoreClock(doozer.GetTimeAsync, context.Console.Time);
@@ -40,8 +43,8 @@ internal sealed class CommandJob(
                 if (save.RewoundFrom is { } ahead)
                 {
                     context.Console.WriteError(
-                        $"doozer: the cluster's clock was set back, so the job is next due at {save.State.Next:u} instead of {ahead:u}; "
-                        + "due times that ran early run again");
+                        $"doozer: the cluster's clock was set back, so the job is next due at {save.State.Next:u} "
+                        + $"instead of {ahead:u}; due times that ran early run again");
                 }
             }
             else if (step is JobStep.Run run && await RunAsync(run, clock, interrupted) is { } status)
@@ -80,7 +83,7 @@ internal sealed class CommandJob(
         }
     }
 
-    /// <summary>What is to be done; nothing when the files have changed before.</summary>
+    /// <summary>Waits for the next step. It returns an idle step if the job's files change first.</summary>
     private async Task<JobStep> DecideAsync(JobBoard board, StoreClock clock, Task changing, CancellationToken interrupted)
     {
         while (true)
@@ -99,7 +102,8 @@ internal sealed class CommandJob(
             }
 
             TimeSpan time = rest.Until is { } due && due - now < LongestRest ? due - now + Instant : LongestRest;
-            await changing.WaitAsync(time, context.Console.Time, interrupted).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await changing.WaitAsync(time, context.Console.Time, interrupted)
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             interrupted.ThrowIfCancellationRequested();
         }
     }
@@ -112,15 +116,16 @@ internal sealed class CommandJob(
         }
         catch (DoozerTooLateException)
         {
-            // The connection broke after a wait longer than the history, or another store is there: look again.
+            // The connection broke after a wait longer than the history, or the store was replaced. The caller rereads the job.
         }
     }
 
-    /// <summary>Runs the command, if no other machine was faster.</summary>
-    /// <returns>Its status if it was interrupted; otherwise null.</returns>
+    /// <summary>Runs the command, unless another machine claims the run first.</summary>
+    /// <returns>The command's exit code if it was interrupted; otherwise null.</returns>
     private async Task<int?> RunAsync(JobStep.Run step, StoreClock clock, CancellationToken interrupted)
     {
-        await using JobClaim? claim = await JobClaim.TryTakeAsync(doozer, step, clock.Now, leaseTime, context.Owner, context.Console.Time, CancellationToken.None);
+        await using JobClaim? claim = await JobClaim.TryTakeAsync(
+            doozer, step, clock.Now, leaseTime, context.Owner, context.Console.Time, CancellationToken.None);
         if (claim is null)
         {
             return null;
@@ -139,7 +144,7 @@ internal sealed class CommandJob(
             context, signals, claim.Token, JobFiles.ClaimOf(name), variables, () => leaseTime / 10, lost.Token, interrupted);
         signals.Receiver = null;
 
-        // Not later: an interrupt after its end did not meet the command.
+        // Read this now: an interrupt that arrives after the command has exited did not affect it.
         bool wasInterrupted = interrupted.IsCancellationRequested;
         if (status is null)
         {
@@ -147,9 +152,10 @@ internal sealed class CommandJob(
                 + "terminated; another machine will retry it");
         }
         else if ((status == 0 || !wasInterrupted)
-            && !await claim.TryEndAsync(new JobEnd(turn, began, clock.Now, claim.Owner, status == 0 ? null : $"exit code {status}")))
+            && !await claim.TryEndAsync(
+                new JobEnd(turn, began, clock.Now, claim.Owner, status == 0 ? null : $"exit code {status}")))
         {
-            // Without that another machine does it again, as after an interrupt.
+            // Without a recorded completion, another machine repeats the run, as it does after an interrupt.
             context.Console.WriteError("doozer: the run was lost before its completion was recorded, so another machine may "
                 + "run it again");
         }

@@ -4,34 +4,37 @@ using System.Runtime.InteropServices;
 
 namespace Doozer.Cli.Locks;
 
-/// <summary>A command that Linux kills together with this program: after a 'kill -9' nobody would end it when its lock is lost. Only a process itself
-/// can ask for that. So doozer starts itself once more; that one asks, and becomes the command.</summary>
+/// <summary>
+/// Makes Linux kill the child command when this process dies. Otherwise, after a 'kill -9', the command would outlive its lock.
+/// A process can request a parent-death signal only for itself, so doozer starts a second doozer, which makes the request and
+/// then executes the command in its place.
+/// </summary>
 internal static class BoundCommand
 {
-    /// <summary>The first argument of a doozer that is to become a command; the process id of the one that started it and the command follow.</summary>
+    /// <summary>The first argument of the second doozer. The parent's process id and the command follow it.</summary>
     internal const string Word = "--become";
 
-    /// <summary>It looks for a command where a shell would, and has a shell's statuses.</summary>
+    /// <summary>The launcher, which searches for a command as a shell does and returns the same exit codes.</summary>
     internal const string Finder = "/usr/bin/env";
 
     private const int SignalAtParentsDeath = 1;
     private const int Kill = 9;
     private const int BrokenPipe = 13;
 
-    /// <summary>How to start it. Linux takes the thread that does so for the parent: that must not end before the command.</summary>
-    /// <param name="self">How to start the program that runs here.</param>
+    /// <summary>Creates the start info. Linux treats the starting thread as the parent, so it must outlive the command.</summary>
+    /// <param name="self">The command line that starts this program.</param>
     /// <param name="command">The command and its arguments.</param>
     internal static ProcessStartInfo Describe(IReadOnlyList<string> self, IEnumerable<string> command) =>
         new(self[0], [.. self.Skip(1), Word, Environment.ProcessId.ToString(CultureInfo.InvariantCulture), .. command]);
 
-    /// <summary>Becomes the command.</summary>
+    /// <summary>Replaces this process with the command.</summary>
     /// <returns>The exit code if that fails.</returns>
     internal static int Become(string[] arguments, CliConsole console)
     {
         _ = SetProcess(SignalAtParentsDeath, Kill, 0, 0, 0);
         if (GetParent().ToString(CultureInfo.InvariantCulture) != arguments[1])
         {
-            // It was killed before that.
+            // The parent died before the parent-death signal was set.
             return ExitCode.LockLost;
         }
 

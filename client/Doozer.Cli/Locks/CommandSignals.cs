@@ -2,8 +2,10 @@ using System.Runtime.InteropServices;
 
 namespace Doozer.Cli.Locks;
 
-/// <summary>The signals that doozer gets while it is there for another command. They are meant for that one: doozer must not die of them,
-/// for its lock would stay taken until the lease ends.</summary>
+/// <summary>
+/// Intercepts signals and forwards them to the child command. They must not kill doozer, because its lock would then stay held
+/// until the lease expires.
+/// </summary>
 internal sealed class CommandSignals : IDisposable
 {
     private const int HangUp = 1;
@@ -13,7 +15,7 @@ internal sealed class CommandSignals : IDisposable
     // SIGHUP, SIGINT, SIGQUIT, SIGALRM, SIGTERM, SIGVTALRM, SIGPROF and SIGWINCH have these numbers everywhere.
     private static readonly int[] Everywhere = [HangUp, Interrupt, Quit, 14, 15, 26, 27, 28];
 
-    // SIGUSR1, SIGUSR2, SIGSTKFLT, SIGCONT, SIGIO, SIGPWR, and the real-time signals but those that C libraries and the runtime use themselves.
+    // SIGUSR1, SIGUSR2, SIGSTKFLT, SIGCONT, SIGIO, SIGPWR, and the real-time signals that C libraries and the runtime do not use.
     private static readonly int[] OfLinux = [10, 12, 16, 18, 29, 30, .. Enumerable.Range(36, 29)];
 
     // SIGCONT, SIGIO, SIGINFO, SIGUSR1 and SIGUSR2.
@@ -21,7 +23,7 @@ internal sealed class CommandSignals : IDisposable
 
     private readonly List<PosixSignalRegistration> registrations = [];
 
-    /// <summary>Takes them from now on.</summary>
+    /// <summary>Starts intercepting the signals.</summary>
     internal CommandSignals()
     {
         PosixSignal[] signals = OperatingSystem.IsWindows()
@@ -33,7 +35,7 @@ internal sealed class CommandSignals : IDisposable
         }
     }
 
-    /// <summary>Passes a signal on to the command, once there is one.</summary>
+    /// <summary>Forwards a signal to the command; null while there is no command.</summary>
     internal Action<int>? Receiver { get; set; }
 
     /// <inheritdoc/>
@@ -44,7 +46,7 @@ internal sealed class CommandSignals : IDisposable
         context.Cancel = true;
         if (Receiver is null)
         {
-            // Those that always end doozer do so now too (StopSignals). For the others there is no command yet.
+            // There is no command yet. SIGHUP stops doozer, as do the signals that StopSignals handles; the rest are ignored.
             if (signal is HangUp or (int)PosixSignal.SIGHUP)
             {
                 StopSignals.Stop();
@@ -52,7 +54,8 @@ internal sealed class CommandSignals : IDisposable
         }
         else if (!ReachesCommandDirectly(signal))
         {
-            // Ctrl-C reaches the command by itself, as it is in the same group: twice would mean something else to many programs.
+            // Ctrl-C is not forwarded, because the command is in the same process group and already receives it. Many programs
+            // treat a second one differently.
             Receiver(signal);
         }
     }

@@ -48,7 +48,7 @@ internal sealed class LockClient : IAsyncDisposable
         await session.RequireTransactionsAsync(use, cancellationToken);
 
         // An attempt must time out before the lease's renewal is abandoned, at a quarter of the TTL, so that the client moves
-        // to another node. The connection detects a paused node by itself, so silence needs no shorter timeout.
+        // to another node. The connection already detects a paused node, so silence needs no shorter timeout.
         options.AttemptTimeout = TimeSpan.FromTicks(Math.Min(options.AttemptTimeout.Ticks, options.LeaseTime.Ticks / 5));
         options.SilenceTimeout = options.AttemptTimeout;
         options.FrontDoors = 1;

@@ -4,15 +4,15 @@ using Orleans.Doozer.Protocol;
 
 namespace Doozer.Cli.Locks;
 
-/// <summary>Who has a lock or waits for it.</summary>
+/// <summary>A holder of a lock, or a waiter for it.</summary>
 internal sealed record LockEntry(string Name, string State, string Since, string Owner, string Path);
 
-/// <summary>Tells from the files of locks and semaphores who holds and who waits.</summary>
+/// <summary>Derives the holders and waiters from the files of locks and semaphores.</summary>
 internal static class LockList
 {
     internal const string Waits = "waits";
 
-    /// <summary>All of them, those of one lock together, the next first.</summary>
+    /// <summary>Lists all holders and waiters, grouped by lock and in queue order.</summary>
     /// <param name="listAsync">Lists the files that match a glob.</param>
     internal static async Task<IReadOnlyList<LockEntry>> ReadAsync(Func<string, Task<List<Response>>> listAsync)
     {
@@ -27,7 +27,7 @@ internal static class LockList
         ];
     }
 
-    /// <summary>What a lock's or a lease's file holds: a word and the owner.</summary>
+    /// <summary>Splits the value of a lock or lease file into its first word and the owner.</summary>
     internal static (string First, string Owner) Split(ByteString content)
     {
         string[] parts = content.ToStringUtf8().Split(' ', 2);

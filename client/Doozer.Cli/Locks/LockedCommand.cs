@@ -7,8 +7,10 @@ using Orleans.Doozer.Protocol.Wire;
 
 namespace Doozer.Cli.Locks;
 
-/// <summary>The command that runs while a lock is held. It has this program's standard streams, and gets its signals (<see
-/// cref="CommandSignals"/>).</summary>
+/// <summary>
+/// The child process that runs while a lock is held. It inherits this program's standard streams, and receives its signals
+/// (<see cref="CommandSignals"/>).
+/// </summary>
 internal sealed class LockedCommand : IDisposable
 {
     internal const int Terminate = 15;
@@ -19,24 +21,31 @@ internal sealed class LockedCommand : IDisposable
 
     private LockedCommand(Process process, Task<int> ended) => (this.process, this.ended) = (process, ended);
 
-    /// <summary>Runs it while a lock is held.</summary>
-    /// <param name="context">The command, and how to start it.</param>
-    /// <param name="signals">Passed on to it.</param>
-    /// <param name="token">The lock's token.</param>
-    /// <param name="file">Its file.</param>
-    /// <param name="variables">What the command is told beside these.</param>
-    /// <param name="grace">How long it may take to end by itself when the lock is lost.</param>
-    /// <param name="lost">Cancelled then.</param>
-    /// <param name="interrupted">A signal that ends doozer has come.</param>
-    /// <returns>Its status; null when the lock was lost before.</returns>
+    /// <summary>Runs the command while a lock is held.</summary>
+    /// <param name="context">Provides the command, and the command line that starts this program.</param>
+    /// <param name="signals">The signals to forward to the command.</param>
+    /// <param name="token">The fencing token.</param>
+    /// <param name="file">The path of the lock's file.</param>
+    /// <param name="variables">Additional environment variables.</param>
+    /// <param name="grace">Returns the time between SIGTERM and SIGKILL after the lock is lost.</param>
+    /// <param name="lost">Canceled when the lock is lost.</param>
+    /// <param name="interrupted">Canceled when doozer receives a stop signal.</param>
+    /// <returns>The exit code, or null if the lock was lost first.</returns>
     internal static async Task<int?> RunAsync(
-        VerbContext context, CommandSignals signals, Revision token, string file, Dictionary<string, string> variables, Func<TimeSpan> grace, CancellationToken lost,
+        VerbContext context,
+        CommandSignals signals,
+        Revision token,
+        string file,
+        Dictionary<string, string> variables,
+        Func<TimeSpan> grace,
+        CancellationToken lost,
         CancellationToken interrupted)
     {
         variables["DOOZER_LOCK_TOKEN"] = $"{token}";
         variables["DOOZER_LOCK_FILE"] = file;
 
-        // The command may run, and be sent signals, before its start is known here. Those that end doozer cancel the token.
+        // The command may already be running before StartAsync returns, so signals are queued until then. Stop signals are
+        // not queued, because they cancel the token.
         var started = new TaskCompletionSource<LockedCommand>();
         signals.Receiver = signal =>
         {
@@ -56,10 +65,10 @@ internal sealed class LockedCommand : IDisposable
         return await command.WaitAsync(grace, lost);
     }
 
-    /// <summary>Starts it.</summary>
-    /// <param name="self">How to start this program.</param>
+    /// <summary>Starts the command.</summary>
+    /// <param name="self">The command line that starts this program.</param>
     /// <param name="command">The program to run and its arguments.</param>
-    /// <param name="variables">What its environment has beside this program's.</param>
+    /// <param name="variables">The variables to add to the inherited environment.</param>
     internal static async Task<LockedCommand> StartAsync(
         IReadOnlyList<string> self, IReadOnlyList<string> command, IReadOnlyDictionary<string, string> variables)
     {
@@ -82,10 +91,10 @@ internal sealed class LockedCommand : IDisposable
         }
     }
 
-    /// <summary>Waits for its end, and brings that about when the lock is lost.</summary>
-    /// <param name="grace">Tells then how long it may take to end by itself.</param>
-    /// <param name="lost">The lock is lost.</param>
-    /// <returns>Its status; null when the lock was lost before.</returns>
+    /// <summary>Waits for the command to exit, and terminates it if the lock is lost.</summary>
+    /// <param name="grace">Returns the time between SIGTERM and SIGKILL.</param>
+    /// <param name="lost">Canceled when the lock is lost.</param>
+    /// <returns>The exit code, or null if the lock was lost first.</returns>
     internal async Task<int?> WaitAsync(Func<TimeSpan> grace, CancellationToken lost)
     {
         await ((Task)ended).WaitAsync(lost).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
@@ -94,7 +103,7 @@ internal sealed class LockedCommand : IDisposable
             return await ended;
         }
 
-        // A shell that is ended leaves its own commands running.
+        // A terminated shell leaves its children running, so the whole process tree is signaled.
         int[] tree = ProcessTree.Of(process.Id);
         Array.ForEach(tree, member => Send(member, Terminate));
         await ((Task)ended).WaitAsync(grace(), CancellationToken.None).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
@@ -103,16 +112,16 @@ internal sealed class LockedCommand : IDisposable
         return null;
     }
 
-    /// <summary>Passes a signal on that came before the command could get it.</summary>
+    /// <summary>Sends SIGTERM, for a stop signal that arrived before the command could receive it.</summary>
     internal void Stop() => Send(Terminate);
 
-    /// <summary>Passes a signal on.</summary>
+    /// <summary>Forwards a signal to the command.</summary>
     internal void Send(int signal) => Send(process.Id, signal);
 
     /// <inheritdoc/>
     public void Dispose() => process.Dispose();
 
-    /// <summary>Starts it on a thread of its own, which waits for its end (<see cref="BoundCommand.Describe"/>).</summary>
+    /// <summary>Starts the process on a dedicated thread that waits for its exit (<see cref="BoundCommand.Describe"/>).</summary>
     private static Task<LockedCommand> StartAsync(ProcessStartInfo start)
     {
         var started = new TaskCompletionSource<LockedCommand>(TaskCreationOptions.RunContinuationsAsynchronously);

@@ -57,7 +57,8 @@ internal sealed class AccessCommand : Verb
 
     internal override int ArgumentsMax => 2;
 
-    internal override IEnumerable<Option> OptionsOf(Options options) => [options.Services, options.Reads, options.Writes, options.Operates];
+    internal override IEnumerable<Option> OptionsOf(Options options) =>
+        [options.Services, options.Reads, options.Writes, options.Operates];
 
     internal override async Task<int> RunAsync(VerbContext context, CancellationToken cancellationToken)
     {
@@ -71,8 +72,10 @@ internal sealed class AccessCommand : Verb
         bool takesRights = action is "add" or "change";
         if (takesRights != rights.Rights.Length > 0)
         {
-            throw new UsageException(
-                takesRights ? $"{Name}: specify its permissions: --for NAME, --read GLOB, --write GLOB or --operate" : $"{Name}: permissions apply only to 'add' and 'change'", Name);
+            string message = takesRights
+                ? $"{Name}: specify its permissions: --for NAME, --read GLOB, --write GLOB or --operate"
+                : $"{Name}: permissions apply only to 'add' and 'change'";
+            throw new UsageException(message, Name);
         }
 
         DoozerUri uri = await context.FindClusterAsync(cancellationToken);
@@ -116,25 +119,31 @@ internal sealed class AccessCommand : Verb
     {
         AccessToken token = Create(name, cluster);
         await CheckAsync(session, rights, cancellationToken);
-        if (!await TryCommitAsync(session, [new(AccessEntry.PathOf(name), DoozerRevision.Missing, rights with { Key = token.Key })], Remember(token), cancellationToken))
+        var creation = new Change(AccessEntry.PathOf(name), DoozerRevision.Missing, rights with { Key = token.Key });
+        if (!await TryCommitAsync(session, [creation], Remember(token), cancellationToken))
         {
-            throw new CommandException("an access token with this name already exists; use another name, 'change', 'renew' or 'remove'", ExitCode.RevisionMismatch);
+            throw new CommandException(
+                "an access token with this name already exists; use another name, 'change', 'renew' or 'remove'",
+                ExitCode.RevisionMismatch);
         }
 
         return token;
     }
 
-    /// <summary>The newest token of a name takes the place of the one before it, and a new one comes behind it.</summary>
-    private static async Task<AccessToken> RenewAsync(Session session, ClusterIdentity? cluster, string name, CancellationToken cancellationToken)
+    /// <summary>Issues a new token for a name. The newest existing token stays valid, and replaces any older one.</summary>
+    private static async Task<AccessToken> RenewAsync(
+        Session session, ClusterIdentity? cluster, string name, CancellationToken cancellationToken)
     {
         List<Change> files = await FindAsync(session, name, cancellationToken);
         AccessToken token = Create(name, cluster);
         Change newest = files[^1];
         AccessEntry entry = newest.Entry ?? throw NotUnderstood(name);
         string path = AccessEntry.RenewedPathOf(name);
+        AccessEntry renewed = entry with { Key = token.Key };
+        long olderRevision = files.Count > 1 ? files[0].Expected : DoozerRevision.Missing;
         List<Change> changes = newest.Path != path
-            ? [new(path, DoozerRevision.Missing, entry with { Key = token.Key })]
-            : [newest with { Entry = entry with { Key = token.Key } }, new(AccessEntry.PathOf(name), files.Count > 1 ? files[0].Expected : DoozerRevision.Missing, entry)];
+            ? [new(path, DoozerRevision.Missing, renewed)]
+            : [newest with { Entry = renewed }, new(AccessEntry.PathOf(name), olderRevision, entry)];
         return await TryCommitAsync(session, changes, Remember(token), cancellationToken) ? token : throw ChangedMeanwhile();
     }
 
@@ -142,7 +151,8 @@ internal sealed class AccessCommand : Verb
     {
         if (cluster is null)
         {
-            throw new CommandException("this cluster has no secret, so every client has full access; set a secret first: 'doozer help secret'");
+            throw new CommandException(
+                "this cluster has no secret, so every client has full access; set a secret first: 'doozer help secret'");
         }
 
         try
@@ -155,8 +165,9 @@ internal sealed class AccessCommand : Verb
         }
     }
 
-    /// <summary>Writes all entries of a name anew, or takes them back.</summary>
-    private static async Task ChangeAsync(Session session, string name, Func<AccessEntry, AccessEntry>? change, CancellationToken cancellationToken)
+    /// <summary>Rewrites all entries of a name, or deletes them if <paramref name="change"/> is null.</summary>
+    private static async Task ChangeAsync(
+        Session session, string name, Func<AccessEntry, AccessEntry>? change, CancellationToken cancellationToken)
     {
         List<Change> files = await FindAsync(session, name, cancellationToken);
         if (change is not null && files.Exists(file => file.Entry is null))
@@ -166,7 +177,8 @@ internal sealed class AccessCommand : Verb
 
         IEnumerable<TransactionWrite> forgotten = change is not null ? [] : files.Select(file => file.Entry?.Key).OfType<string>()
             .Select(key => new TransactionWrite { Kind = (int)WriteKind.Delete, Path = KnownKeys.PathOf(key) });
-        if (!await TryCommitAsync(session, files.ConvertAll(file => file with { Entry = change?.Invoke(file.Entry!) }), forgotten, cancellationToken))
+        List<Change> changes = files.ConvertAll(file => file with { Entry = change?.Invoke(file.Entry!) });
+        if (!await TryCommitAsync(session, changes, forgotten, cancellationToken))
         {
             throw ChangedMeanwhile();
         }
@@ -179,7 +191,9 @@ internal sealed class AccessCommand : Verb
         {
             foreach (Response file in await session.ListAsync($"{AccessEntry.Directory}/*", cancellationToken))
             {
-                table.Add(file.Path[(AccessEntry.Directory.Length + 1)..], AccessEntry.Parse(file.Value.ToStringUtf8())?.Rights ?? "nothing: the entry is not understood");
+                table.Add(
+                    file.Path[(AccessEntry.Directory.Length + 1)..],
+                    AccessEntry.Parse(file.Value.ToStringUtf8())?.Rights ?? "nothing: the entry is not understood");
             }
         }
         catch (ServerErrorException exception) when (exception.IsFinal)
@@ -195,16 +209,17 @@ internal sealed class AccessCommand : Verb
         return table.ToString();
     }
 
-    // A pattern that is none would allow nothing, and nobody would know why. The node knows the rules.
+    // An invalid glob would silently grant nothing. The node knows the syntax, so it validates each one.
     private static async Task CheckAsync(Session session, AccessEntry rights, CancellationToken cancellationToken)
     {
         foreach (string glob in rights.Reads.Concat(rights.Writes))
         {
-            await session.ReadAsync(new Request { Verb = DoozerVerb.Walk, Path = glob, Offset = 0 }, cancellationToken, ServerError.Range);
+            var walk = new Request { Verb = DoozerVerb.Walk, Path = glob, Offset = 0 };
+            await session.ReadAsync(walk, cancellationToken, ServerError.Range);
         }
     }
 
-    /// <summary>The entries of a name, the older one first.</summary>
+    /// <summary>Returns the entries of a name, the older one first.</summary>
     private static async Task<List<Change>> FindAsync(Session session, string name, CancellationToken cancellationToken)
     {
         var found = new List<Change>();
@@ -217,35 +232,44 @@ internal sealed class AccessCommand : Verb
             }
         }
 
-        return found.Count > 0 ? found : throw new CommandException($"there is no access token '{name}'; 'doozer access' lists them");
+        return found.Count > 0
+            ? found
+            : throw new CommandException($"there is no access token '{name}'; 'doozer access' lists them");
     }
 
-    /// <summary>Writes entries, all or none of them; false when one has another revision.</summary>
+    /// <summary>Writes the entries atomically; returns false if one does not have its expected revision.</summary>
     private static async Task<bool> TryCommitAsync(
         Session session, IEnumerable<Change> changes, IEnumerable<TransactionWrite> others, CancellationToken cancellationToken)
     {
         var call = new TransactionCall { Then = { others } };
         foreach (Change change in changes)
         {
-            call.Compares.Add(new TransactionCompare { Path = change.Path, Kind = (int)CompareKind.At, Revision = change.Expected });
+            call.Compares.Add(
+                new TransactionCompare { Path = change.Path, Kind = (int)CompareKind.At, Revision = change.Expected });
             call.Then.Add(change.Entry is null
                 ? new TransactionWrite { Kind = (int)WriteKind.Delete, Path = change.Path }
-                : new TransactionWrite { Kind = (int)WriteKind.Set, Path = change.Path, Value = ByteString.CopyFromUtf8(change.Entry.ToString()) });
+                : SetText(change.Path, change.Entry.ToString()));
         }
 
         return (await session.CommitAsync(call, null, cancellationToken, "access tokens")).Succeeded;
     }
 
-    /// <summary>Writes down by which secrets the token's holder knows the cluster; none where an authority vouches for it.</summary>
-    private static TransactionWrite[] Remember(AccessToken token) => token.Nodes.Count == 0 ? [] :
-        [new TransactionWrite { Kind = (int)WriteKind.Set, Path = KnownKeys.PathOf(token.Key), Value = ByteString.CopyFromUtf8(KnownKeys.Format(token)) }];
+    /// <summary>
+    /// Returns the write that records which secrets the token uses to authenticate the cluster; none if it relies on a CA.
+    /// </summary>
+    private static TransactionWrite[] Remember(AccessToken token) =>
+        token.Nodes.Count == 0 ? [] : [SetText(KnownKeys.PathOf(token.Key), KnownKeys.Format(token))];
 
-    private static CommandException NotUnderstood(string name) =>
-        new($"{AccessEntry.PathOf(name)} is not a valid token entry, or was written by a newer version; remove the token and add it again");
+    private static TransactionWrite SetText(string path, string text) =>
+        new() { Kind = (int)WriteKind.Set, Path = path, Value = ByteString.CopyFromUtf8(text) };
+
+    private static CommandException NotUnderstood(string name) => new(
+        $"{AccessEntry.PathOf(name)} is not a valid token entry, or was written by a newer version; "
+        + "remove the token and add it again");
 
     private static CommandException ChangedMeanwhile() =>
         new("the token was changed concurrently; check 'doozer access' and try again", ExitCode.RevisionMismatch);
 
-    /// <summary>What becomes of an entry, which has this revision now; null takes it back.</summary>
+    /// <summary>A conditional write of an entry at its expected revision. A null entry deletes the file.</summary>
     private sealed record Change(string Path, long Expected, AccessEntry? Entry);
 }

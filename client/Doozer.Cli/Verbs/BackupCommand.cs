@@ -101,11 +101,13 @@ internal sealed class BackupCommand : Verb
             if (context.Console.Time.GetElapsedTime(shown) >= ProgressInterval)
             {
                 shown = context.Console.Time.GetTimestamp();
-                context.Console.WriteError(string.Create(CultureInfo.InvariantCulture, $"{bytes >> 20} of about {copy.Header.SizeBytes >> 20} MiB"));
+                context.Console.WriteError(
+                    string.Create(CultureInfo.InvariantCulture, $"{bytes >> 20} of about {copy.Header.SizeBytes >> 20} MiB"));
             }
         }
     }
 
     private static string Describe(SnapshotReader copy) => string.Create(
-        CultureInfo.InvariantCulture, $"revision {copy.Header.Revision}: {copy.Header.Files} files, {(copy.Header.SizeBytes + 1023) >> 10} KiB");
+        CultureInfo.InvariantCulture,
+        $"revision {copy.Header.Revision}: {copy.Header.Files} files, {(copy.Header.SizeBytes + 1023) >> 10} KiB");
 }

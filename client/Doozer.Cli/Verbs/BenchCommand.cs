@@ -55,14 +55,18 @@ internal sealed class BenchCommand : Verb
         Func<SessionPool, IProgressView, Task<LoadResult>> workload = context.Arguments[0] switch
         {
             "put" => (sessions, view) => new LoadRun(load, sessions, new PlainMetering(), view).PutAsync(cancellationToken),
-            "range" => (sessions, view) => new LoadRun(load, sessions, new PlainMetering(), view).RangeAsync(null, true, cancellationToken),
+            "range" => (sessions, view) =>
+                new LoadRun(load, sessions, new PlainMetering(), view).RangeAsync(null, true, cancellationToken),
             "watch" => (sessions, view) => Watch(sessions, view, new WatchSettings()).ThroughputAsync(cancellationToken),
-            "watch-latency" => (sessions, view) => Watch(sessions, view, WatchSettings.ForLatency).LatencyAsync(cancellationToken),
-            var other => throw new UsageException($"bench: unknown workload \"{other}\"; use put, range, watch or watch-latency", Name),
+            "watch-latency" => (sessions, view) =>
+                Watch(sessions, view, WatchSettings.ForLatency).LatencyAsync(cancellationToken),
+            var other => throw new UsageException(
+                $"bench: unknown workload \"{other}\"; use put, range, watch or watch-latency", Name),
         };
 
         DoozerUri uri = await context.FindClusterAsync(cancellationToken);
-        await using SessionPool sessions = await SessionPool.OpenAsync(load.Connections, index => OpenAsync(uri, index, context.Console.Time, cancellationToken));
+        await using SessionPool sessions = await SessionPool.OpenAsync(
+            load.Connections, index => OpenAsync(uri, index, context.Console.Time, cancellationToken));
         LoadResult result = await workload(sessions, new PlainProgress(context.Console.WriteError, ProgressInterval));
         context.Output.Write(context.Options.Json ? LoadReport.ToJson(result) + "\n" : LoadReport.ToText(result));
         return result.Operations > 0 ? ExitCode.Success : ExitCode.Failure;
@@ -71,19 +75,22 @@ internal sealed class BenchCommand : Verb
             new(load, readWatches(defaults), pool, new PlainMetering(), view);
     }
 
-    private static async Task<ISession> OpenAsync(DoozerUri uri, int index, TimeProvider time, CancellationToken cancellationToken)
+    private static async Task<ISession> OpenAsync(
+        DoozerUri uri, int index, TimeProvider time, CancellationToken cancellationToken)
     {
         var address = uri.Addresses[index % uri.Addresses.Count];
-        using var patience = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        patience.CancelAfter(ConnectTimeout);
+        using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        deadline.CancelAfter(ConnectTimeout);
         try
         {
-            return new TcpSession(await WireConnection.OpenAsync(uri, address, patience.Token, time));
+            return new TcpSession(await WireConnection.OpenAsync(uri, address, deadline.Token, time));
         }
         catch (Exception exception) when (exception is not CommandException && !cancellationToken.IsCancellationRequested)
         {
-            throw new CommandException(
-                $"cannot connect to {address}: {(patience.IsCancellationRequested ? $"no answer within {ConnectTimeout.TotalSeconds:0} s" : exception.Message)}");
+            string reason = deadline.IsCancellationRequested
+                ? $"no answer within {ConnectTimeout.TotalSeconds:0} s"
+                : exception.Message;
+            throw new CommandException($"cannot connect to {address}: {reason}");
         }
     }
 }

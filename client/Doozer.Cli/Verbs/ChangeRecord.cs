@@ -27,7 +27,7 @@ internal sealed record ChangeRecord(string Path, long Revision, DoozerEventKind 
 
         """ + StampText.Help;
 
-    /// <summary>The first change of a matching file at the revision or after it.</summary>
+    /// <summary>Waits for the first change to a matching file at or after the revision.</summary>
     internal static async Task<ChangeRecord> NextAsync(
         Session session, string glob, long revision, CancellationToken cancellationToken)
     {
@@ -42,7 +42,8 @@ internal sealed record ChangeRecord(string Path, long Revision, DoozerEventKind 
     internal void WriteTo(OutputWriter output, bool isLong)
     {
         string kind = Kind == DoozerEventKind.Set ? "set" : Kind == DoozerEventKind.Delete ? "del" : "";
-        output.Write(string.Create(CultureInfo.InvariantCulture, $"{Path} {Revision} {kind} {Body.Length}{(isLong ? $" {StampText.Time(TimeMs)} {StampText.Author(Author)}" : "")}\n"));
+        string stamp = isLong ? $" {StampText.Time(TimeMs)} {StampText.Author(Author)}" : "";
+        output.Write(string.Create(CultureInfo.InvariantCulture, $"{Path} {Revision} {kind} {Body.Length}{stamp}\n"));
         output.Write(Body.Span);
         output.Write("\n");
     }

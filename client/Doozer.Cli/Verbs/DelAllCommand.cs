@@ -47,9 +47,12 @@ internal sealed class DelAllCommand : Verb
             throw new CommandException("files below /ctl are reserved for the cluster; 'doozer del' deletes one of them");
         }
 
-        if (context.Options is { Force: false, DryRun: false } && context.Path.Contains('*', StringComparison.Ordinal) && !context.Path.Any(char.IsAsciiLetterOrDigit))
+        if (context.Options is { Force: false, DryRun: false }
+            && context.Path.Contains('*', StringComparison.Ordinal)
+            && !context.Path.Any(char.IsAsciiLetterOrDigit))
         {
-            throw new UsageException($"{Name}: {context.Path} matches every application's files; to delete them all, add --force", Name);
+            throw new UsageException(
+                $"{Name}: {context.Path} matches every application's files; to delete them all, add --force", Name);
         }
 
         using Session session = await context.OpenSessionAsync(cancellationToken);
@@ -74,23 +77,29 @@ internal sealed class DelAllCommand : Verb
             }
             catch (CommandException exception) when (exception is not OutcomeUnknownException)
             {
-                throw new CommandException($"{exception.Message}; {deleted} of {files.Count} files were already deleted", exception.ExitCode);
+                throw new CommandException(
+                    $"{exception.Message}; {deleted} of {files.Count} files were already deleted", exception.ExitCode);
             }
         }
 
-        string others = $"{(deleted < files.Count ? $"; {files.Count - deleted} were gone just before, perhaps by an attempt whose answer was lost" : "")}"
-            + $"{(bound > 0 ? $"; {bound} stay, because they vanish with a lease ('doozer lease')" : "")}";
-        context.Output.Write(string.Create(CultureInfo.InvariantCulture, $"deleted {deleted} file{(deleted == 1 ? "" : "s")}{others}\n"));
+        string gone = deleted < files.Count
+            ? $"; {files.Count - deleted} were gone just before, perhaps by an attempt whose answer was lost"
+            : "";
+        string kept = bound > 0 ? $"; {bound} stay, because they vanish with a lease ('doozer lease')" : "";
+        string plural = deleted == 1 ? "" : "s";
+        context.Output.Write(string.Create(CultureInfo.InvariantCulture, $"deleted {deleted} file{plural}{gone}{kept}\n"));
         if (files.Count > 0)
         {
-            context.Console.WriteError(string.Create(CultureInfo.InvariantCulture, $"to restore them: doozer -r {revision} dump '{context.Path}' | doozer load"));
+            context.Console.WriteError(string.Create(
+                CultureInfo.InvariantCulture, $"to restore them: doozer -r {revision} dump '{context.Path}' | doozer load"));
         }
 
         return ExitCode.Success;
     }
 
-    /// <summary>The files to delete, without their contents, how many others are bound to a lease, and when that was.</summary>
-    private static async Task<(List<SnapshotFile> Files, int Bound, long Revision)> FindAsync(Session session, string glob, CancellationToken cancellationToken)
+    /// <summary>Returns the files to delete (without values), the number of ephemeral matches, and the revision read.</summary>
+    private static async Task<(List<SnapshotFile> Files, int Bound, long Revision)> FindAsync(
+        Session session, string glob, CancellationToken cancellationToken)
     {
         var files = new List<SnapshotFile>();
         int bound = 0;
@@ -110,15 +119,21 @@ internal sealed class DelAllCommand : Verb
         return (files, bound, snapshot.Header.Revision);
     }
 
-    /// <summary>Deletes all of them or none. What an attempt before this one was still deleting is gone meanwhile, and that was wanted.</summary>
-    /// <returns>How many were still there.</returns>
+    /// <summary>
+    /// Deletes the files atomically. A file that is already gone is not an error, because an earlier attempt may have deleted it.
+    /// </summary>
+    /// <returns>The number of files that still existed.</returns>
     private static async Task<int> DeleteAsync(Session session, SnapshotFile[] files, CancellationToken cancellationToken)
     {
         while (files.Length > 0)
         {
             var call = new TransactionCall
             {
-                Compares = { files.Select(file => new TransactionCompare { Path = file.Path, Kind = (int)CompareKind.At, Revision = file.Revision }) },
+                Compares =
+                {
+                    files.Select(file =>
+                        new TransactionCompare { Path = file.Path, Kind = (int)CompareKind.At, Revision = file.Revision }),
+                },
                 Then = { files.Select(file => new TransactionWrite { Path = file.Path, Kind = (int)WriteKind.Delete }) },
             };
             TransactionAnswer answer = await session.CommitAsync(call, null, cancellationToken);
@@ -127,13 +142,19 @@ internal sealed class DelAllCommand : Verb
                 break;
             }
 
-            Response[] found = await Task.WhenAll(files.Select(
-                file => session.ReadAsync(new Request { Verb = DoozerVerb.Stat, Path = file.Path, Rev = answer.Revision }, cancellationToken)));
-            SnapshotFile[] left = [.. files.Zip(found).Where(file => file.Second.Rev != DoozerRevision.Missing).Select(file => file.First)];
-            if (left.Length == files.Length || files.Zip(found).Any(file => file.Second.Rev != DoozerRevision.Missing && file.Second.Rev != file.First.Revision))
+            Response[] found = await Task.WhenAll(files.Select(file => session.ReadAsync(
+                new Request { Verb = DoozerVerb.Stat, Path = file.Path, Rev = answer.Revision }, cancellationToken)));
+            IEnumerable<(SnapshotFile File, Response Now)> pairs = files.Zip(found);
+            SnapshotFile[] left = [.. pairs.Where(pair => pair.Now.Rev != DoozerRevision.Missing).Select(pair => pair.File)];
+            if (left.Length == files.Length
+                || pairs.Any(pair => pair.Now.Rev != DoozerRevision.Missing && pair.Now.Rev != pair.File.Revision))
             {
-                string changed = files.Zip(found).Where(file => file.Second.Rev != file.First.Revision).Select(file => file.First.Path).FirstOrDefault(files[0].Path);
-                throw new CommandException($"{changed} was modified concurrently; run the command again", ExitCode.RevisionMismatch);
+                string changed = pairs
+                    .Where(pair => pair.Now.Rev != pair.File.Revision)
+                    .Select(pair => pair.File.Path)
+                    .FirstOrDefault(files[0].Path);
+                throw new CommandException(
+                    $"{changed} was modified concurrently; run the command again", ExitCode.RevisionMismatch);
             }
 
             files = left;

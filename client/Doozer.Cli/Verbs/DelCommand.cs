@@ -33,7 +33,8 @@ internal sealed class DelCommand : Verb
         }
         catch (ServerErrorException exception) when (exception.Code == ServerError.IsDirectory)
         {
-            throw new CommandException($"{context.Path} is a directory; to delete the files in it: doozer delall '{context.Path}/**'");
+            throw new CommandException(
+                $"{context.Path} is a directory; to delete the files in it: doozer delall '{context.Path}/**'");
         }
     }
 }

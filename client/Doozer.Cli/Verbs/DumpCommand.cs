@@ -38,28 +38,31 @@ internal sealed class DumpCommand : Verb
         bool isEmpty;
         try
         {
-            isEmpty = await PrintAsync(context, new SnapshotReader(session, context.Path, context.Options.Revision).ReadFilesAsync(cancellationToken), cancellationToken);
+            var snapshot = new SnapshotReader(session, context.Path, context.Options.Revision);
+            isEmpty = await PrintAsync(context, snapshot.ReadFilesAsync(cancellationToken), cancellationToken);
         }
         catch (ServerErrorException exception) when (exception.Code == ServerError.UnknownVerb)
         {
-            // The first versions send no copies. Their data cannot be read by later ones, so this is how their files move on.
+            // The earliest versions have no snapshots. Later versions cannot read their data, so a dump is the migration path.
             List<Response> files = await FileList.ReadAsync(
                 session.AskAsync, context.Path, await context.GetRevisionAsync(session, cancellationToken), cancellationToken);
-            isEmpty = await PrintAsync(
-                context, files.Select(file => new SnapshotFile { Path = file.Path, Value = file.Value }).ToAsyncEnumerable(), cancellationToken);
+            IEnumerable<SnapshotFile> listed = files.Select(file => new SnapshotFile { Path = file.Path, Value = file.Value });
+            isEmpty = await PrintAsync(context, listed.ToAsyncEnumerable(), cancellationToken);
         }
 
         if (isEmpty)
         {
-            context.Console.WriteError(await context.FindDirectoryAsync(session, cancellationToken) ?? $"No file to dump matches {context.Path}");
+            string? hint = await context.FindDirectoryAsync(session, cancellationToken);
+            context.Console.WriteError(hint ?? $"No file to dump matches {context.Path}");
             return ExitCode.NoFile;
         }
 
         return ExitCode.Success;
     }
 
-    /// <summary>Whether there was nothing to print.</summary>
-    private static async Task<bool> PrintAsync(VerbContext context, IAsyncEnumerable<SnapshotFile> files, CancellationToken cancellationToken)
+    /// <summary>Prints the files; returns true if there was nothing to print.</summary>
+    private static async Task<bool> PrintAsync(
+        VerbContext context, IAsyncEnumerable<SnapshotFile> files, CancellationToken cancellationToken)
     {
         bool isEmpty = true;
         await foreach (SnapshotFile file in files)

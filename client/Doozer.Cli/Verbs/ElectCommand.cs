@@ -39,6 +39,7 @@ internal sealed class ElectCommand : LockingVerb
     protected override async Task<bool> TryPublishAsync(VerbContext context, IDoozerLock held)
     {
         byte[] value = Encoding.UTF8.GetBytes(context.Options.LeaderValue ?? Environment.MachineName);
-        return (await held.Transaction().Set(LockFile.LeaderPathOf(context.Arguments[0]), value, held.Lease).CommitAsync()).Succeeded;
+        var transaction = held.Transaction().Set(LockFile.LeaderPathOf(context.Arguments[0]), value, held.Lease);
+        return (await transaction.CommitAsync()).Succeeded;
     }
 }

@@ -6,19 +6,18 @@ using Orleans.Doozer.Protocol.Wire;
 
 namespace Doozer.Cli.Verbs;
 
-/// <summary>Changes one file, only if it is exactly as expected; if not, the error says what is there.</summary>
+/// <summary>Changes one file if it has exactly the expected revision. Otherwise, the error describes its actual state.</summary>
 internal sealed class FileWriter(Session session)
 {
-    /// <summary>Writes it.</summary>
-    /// <param name="path">The file.</param>
-    /// <param name="value">The whole new content.</param>
-    /// <param name="expected">Its revision, <see cref="DoozerRevision.Missing"/> or <see cref="DoozerRevision.Any"/>.</param>
-    /// <param name="cancellationToken">Leaves the outcome unknown.</param>
+    /// <summary>Writes a file. After a cancellation, the outcome is unknown.</summary>
+    /// <remarks>
+    /// <paramref name="expected"/> is a revision, <see cref="DoozerRevision.Missing"/> or <see cref="DoozerRevision.Any"/>.
+    /// </remarks>
     /// <returns>The new revision.</returns>
     internal Task<long> SetAsync(string path, ByteString value, long expected, CancellationToken cancellationToken) =>
         WriteAsync(new TransactionWrite { Kind = (int)WriteKind.Set, Path = path, Value = value }, expected, cancellationToken);
 
-    /// <summary>Deletes it.</summary>
+    /// <summary>Deletes a file.</summary>
     internal Task DeleteAsync(string path, long expected, CancellationToken cancellationToken) =>
         WriteAsync(new TransactionWrite { Kind = (int)WriteKind.Delete, Path = path }, expected, cancellationToken);
 
@@ -30,16 +29,23 @@ internal sealed class FileWriter(Session session)
             call.Compares.Add(new TransactionCompare { Path = write.Path, Kind = (int)CompareKind.At, Revision = expected });
         }
 
-        return await session.TryCommitAsync(call, write.Path, cancellationToken) is not { } answer
-            ? await WriteToOldNodeAsync(write, expected, cancellationToken)
-            : answer.Succeeded ? answer.Revision
-            : throw await ExplainAsync(write, expected, answer.Revision, cancellationToken);
+        if (await session.TryCommitAsync(call, write.Path, cancellationToken) is not { } answer)
+        {
+            return await WriteToOldNodeAsync(write, expected, cancellationToken);
+        }
+
+        return answer.Succeeded ? answer.Revision : throw await ExplainAsync(write, expected, answer.Revision, cancellationToken);
     }
 
-    /// <summary>doozerd 0.9 knows one rule: the file is not newer than expected.</summary>
+    /// <summary>Writes without a transaction. doozerd 0.9 checks only that the file is not newer than expected.</summary>
     private async Task<long> WriteToOldNodeAsync(TransactionWrite write, long expected, CancellationToken cancellationToken)
     {
-        var request = new Request { Verb = write.Kind == (int)WriteKind.Set ? DoozerVerb.Set : DoozerVerb.Delete, Path = write.Path, Rev = expected };
+        var request = new Request
+        {
+            Verb = write.Kind == (int)WriteKind.Set ? DoozerVerb.Set : DoozerVerb.Delete,
+            Path = write.Path,
+            Rev = expected,
+        };
         if (write.HasValue)
         {
             request.Value = write.Value;
@@ -56,8 +62,9 @@ internal sealed class FileWriter(Session session)
         }
     }
 
-    /// <summary>Why it was refused, by what was at the path then.</summary>
-    private async Task<CommandException> ExplainAsync(TransactionWrite write, long expected, long revision, CancellationToken cancellationToken)
+    /// <summary>Creates the error for a rejected write from the state of the path at that revision.</summary>
+    private async Task<CommandException> ExplainAsync(
+        TransactionWrite write, long expected, long revision, CancellationToken cancellationToken)
     {
         var request = new Request { Verb = DoozerVerb.Stat, Path = write.Path, Rev = revision };
         long found = (await session.ReadAsync(request, cancellationToken)).Rev;

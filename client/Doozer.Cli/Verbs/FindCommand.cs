@@ -27,7 +27,9 @@ internal sealed class FindCommand : Verb
         TreeEntry? root = await walk.StatAsync(context.Path, cancellationToken);
         if (root is null)
         {
-            string hint = context.Path.Contains('*', StringComparison.Ordinal) ? "; 'find' takes the path of a directory, and lists all below it" : ServerError.DescribeBeginning(context.Path);
+            string hint = context.Path.Contains('*', StringComparison.Ordinal)
+                ? "; 'find' takes the path of a directory, and lists all below it"
+                : ServerError.DescribeBeginning(context.Path);
             context.Console.WriteError($"No such file or directory: {context.Path}{hint}");
             return ExitCode.Failure;
         }

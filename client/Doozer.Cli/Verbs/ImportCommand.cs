@@ -15,6 +15,7 @@ namespace Doozer.Cli.Verbs;
 internal sealed class ImportCommand : Verb
 {
     private const string StandardInput = "-";
+    private const int OverwritesMax = DoozerTransaction.MaxParts;
 
     internal override string Name => "import";
 
@@ -47,7 +48,7 @@ internal sealed class ImportCommand : Verb
         that a path cannot contain are percent-encoded: 'My Key' becomes My%20Key.
 
         The whole file is checked first, and every problem is listed. An import never
-        deletes. Up to {{BatchWriter.FilesMax}} changes ({{DoozerTransaction.MaxParts}} with --overwrite) that total at most the cluster's
+        deletes. Up to {{BatchWriter.FilesMax}} changes ({{OverwritesMax}} with --overwrite) that total at most the cluster's
         value limit (1 MiB by default), paths included, are one transaction. A larger import
         takes several; if it is interrupted, run it again.
 

@@ -66,7 +66,8 @@ internal sealed class JobCommand : Verb
         string name = context.Arguments[0];
         var plan = new JobPlan(context.Arguments[1], JobZone.Normalize(context.Options.Zone ?? "UTC"));
         TimeSpan leaseTime = context.Options.LeaseTime ?? DefaultLease;
-        if (leaseTime < TimeSpan.FromSeconds(1) || leaseTime > TimeSpan.FromHours(24) || name.Length == 0 || DoozerPath.Escape(name).Length > JobFiles.LongestName)
+        if (leaseTime < TimeSpan.FromSeconds(1) || leaseTime > TimeSpan.FromHours(24)
+            || name.Length == 0 || DoozerPath.Escape(name).Length > JobFiles.LongestName)
         {
             throw new UsageException($"the name must have 1 to {JobFiles.LongestName} characters, and --lease must be from 1s "
                 + "to 24h", Name);
@@ -99,11 +100,13 @@ internal sealed class JobCommand : Verb
             };
             await using LockClient store =
                 await LockClient.OpenAsync(session, context.Console, options, "jobs", cancellationToken);
-            return await new CommandJob(context, store, DoozerPath.Escape(name), plan, leaseTime, signals).RunAsync(cancellationToken);
+            var job = new CommandJob(context, store, DoozerPath.Escape(name), plan, leaseTime, signals);
+            return await job.RunAsync(cancellationToken);
         }
-        catch (Exception exception) when (exception is OperationCanceledException or DoozerOutcomeUnknownException && cancellationToken.IsCancellationRequested)
+        catch (Exception exception) when (
+            exception is OperationCanceledException or DoozerOutcomeUnknownException && cancellationToken.IsCancellationRequested)
         {
-            // No command ran: an interrupt is how this ends, not how it fails.
+            // No command was running, and an interrupt is the normal way to stop a job runner.
             return ExitCode.Success;
         }
         catch (Exception exception) when (exception is CommandException { ExitCode: < ExitCode.LockLost } or DoozerException)

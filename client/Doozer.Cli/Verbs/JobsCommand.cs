@@ -46,7 +46,8 @@ internal sealed class JobsCommand : Verb
 
     internal override async Task<int> RunAsync(VerbContext context, CancellationToken cancellationToken)
     {
-        if (context.Arguments.Count == 1 || (context.Arguments.Count == 2 && context.Arguments[0] is not ("run" or "pause" or "resume" or "forget")))
+        if (context.Arguments.Count == 1
+            || (context.Arguments.Count == 2 && context.Arguments[0] is not ("run" or "pause" or "resume" or "forget")))
         {
             throw new UsageException($"{Name}: wrong arguments, usage: doozer {Usage}", Name);
         }
@@ -78,7 +79,8 @@ internal sealed class JobsCommand : Verb
         return ExitCode.Success;
     }
 
-    private static async Task<bool> HasStartedAsync(JobStore jobs, string name, CliConsole console, CancellationToken cancellationToken)
+    private static async Task<bool> HasStartedAsync(
+        JobStore jobs, string name, CliConsole console, CancellationToken cancellationToken)
     {
         try
         {
@@ -112,13 +114,14 @@ internal sealed class JobsCommand : Verb
     }
 
     private static CommandException Busy(string name, JobEntry job) => new(
-        job.Owner is { } owner ? $"the job {name} is already running: {owner}" : $"the job {name} already has a pending "
-            + "run", ExitCode.RevisionMismatch);
+        job.Owner is { } owner ? $"the job {name} is already running: {owner}" : $"the job {name} already has a pending run",
+        ExitCode.RevisionMismatch);
 
     private static async Task<string> ListAsync(OwnToken token, CliConsole console, CancellationToken cancellationToken)
     {
         var table = new TextTable("JOB", "DUE", "NEXT", "NOW", "LAST", "ENDED");
-        var files = (await token.ListAsync($"{JobFiles.Directory}/**", cancellationToken)).ToDictionary(file => file.Path, file => file.Value);
+        var files = (await token.ListAsync($"{JobFiles.Directory}/**", cancellationToken))
+            .ToDictionary(file => file.Path, file => file.Value);
         foreach ((string path, Google.Protobuf.ByteString content) in files)
         {
             if (JobFiles.Find(path) is not var (name, isState) || !isState || JobState.Parse(content.Span) is not { } job)
@@ -126,7 +129,8 @@ internal sealed class JobsCommand : Verb
                 continue;
             }
 
-            string now = files.TryGetValue(JobFiles.ClaimOf(name), out Google.Protobuf.ByteString? claim) ? $"runs: {LockList.Split(claim).Owner}"
+            Google.Protobuf.ByteString? claim = files.GetValueOrDefault(JobFiles.ClaimOf(name));
+            string now = claim is not null ? $"runs: {LockList.Split(claim).Owner}"
                 : job.IsPaused ? "paused"
                 : job.Turn is not null ? "begins"
                 : "waits";
@@ -139,9 +143,16 @@ internal sealed class JobsCommand : Verb
             {
                 null => "",
                 { Error: { } error } => $"failed: {error}",
-                { } last => string.Create(CultureInfo.InvariantCulture, $"well, after {(last.Ended - last.Began).TotalSeconds:0.0} s"),
+                { } last => string.Create(
+                    CultureInfo.InvariantCulture, $"well, after {(last.Ended - last.Began).TotalSeconds:0.0} s"),
             };
-            table.Add(Uri.UnescapeDataString(name), $"{job.Plan.Cron} {job.Plan.Zone}", job.IsPaused ? "" : Format(job.Next), now, Format(job.Last?.Turn.Due), ended);
+            table.Add(
+                Uri.UnescapeDataString(name),
+                $"{job.Plan.Cron} {job.Plan.Zone}",
+                job.IsPaused ? "" : Format(job.Next),
+                now,
+                Format(job.Last?.Turn.Due),
+                ended);
         }
 
         return table.ToString();

@@ -60,7 +60,8 @@ internal sealed class LeaderCommand : Verb
         return ExitCode.Success;
     }
 
-    private static async Task<int> WatchAsync(VerbContext context, Session session, string path, CancellationToken cancellationToken)
+    private static async Task<int> WatchAsync(
+        VerbContext context, Session session, string path, CancellationToken cancellationToken)
     {
         try
         {
@@ -72,7 +73,8 @@ internal sealed class LeaderCommand : Verb
                 Response leader = await session.ReadAsync(get, cancellationToken);
                 if ((leader.Rev, leader.Value) != last)
                 {
-                    await PrintAsync(leader.Rev == DoozerRevision.Missing ? revision : leader.Rev, leader.Rev == DoozerRevision.Missing ? null : leader.Value);
+                    bool isVacant = leader.Rev == DoozerRevision.Missing;
+                    await PrintAsync(isVacant ? revision : leader.Rev, isVacant ? null : leader.Value);
                 }
 
                 try
@@ -81,19 +83,20 @@ internal sealed class LeaderCommand : Verb
                     {
                         ChangeRecord change = await ChangeRecord.NextAsync(session, path, revision + 1, cancellationToken);
                         bool leads = change.Kind != DoozerEventKind.Delete;
-                        (revision, last) = (change.Revision, leads ? (change.Revision, change.Body) : (DoozerRevision.Missing, ByteString.Empty));
+                        revision = change.Revision;
+                        last = leads ? (change.Revision, change.Body) : (DoozerRevision.Missing, ByteString.Empty);
                         await PrintAsync(revision, leads ? change.Body : null);
                     }
                 }
                 catch (ServerErrorException exception) when (exception.Code == ServerError.TooLate)
                 {
-                    // The connection broke after a wait longer than the history, or another store is there: look again.
+                    // The connection broke after a wait longer than the history, or the store was replaced. Reread the leader.
                 }
             }
         }
         catch (OperationCanceledException) when (cancellationToken.IsCancellationRequested)
         {
-            // An interrupt is how a watch ends, not how it fails.
+            // An interrupt is the normal way to stop a watch.
             return ExitCode.Success;
         }
 

@@ -56,7 +56,9 @@ internal sealed class LeaseCommand : Verb
         TextTable table = new TextTable("LEASE", "LEFT", "OF", "OWNER").Numeric("LEFT", "OF");
         string[] ids = [.. files.Select(file => file.Path[(LeaseId.Directory.Length + 1)..])];
         IReadOnlyList<int> left = await session.AskLeasesAsync(
-            ids.Select(id => long.Parse(id, NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture)), prolong: false, cancellationToken);
+            ids.Select(id => long.Parse(id, NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture)),
+            prolong: false,
+            cancellationToken);
         for (int index = 0; index < ids.Length; index++)
         {
             (string time, string owner) = LockList.Split(files[index].Value);

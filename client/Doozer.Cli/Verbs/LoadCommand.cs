@@ -43,27 +43,34 @@ internal sealed class LoadCommand : Verb
             context.Console.WriteError(space);
         }
 
-        if (files.Find(file => file.Value.Span is [>= (byte)'A' and <= (byte)'Z', (byte)':', (byte)'\t' or (byte)'\n' or (byte)'\r', ..]) is { } windows)
+        if (files.Find(LooksLikeUnescapedWindowsPath) is { } windows)
         {
-            context.Console.WriteError($@"doozer: {windows.Path} looks like a Windows path, but its escapes are read as a tab or newline; if it is a path, write each backslash as \\");
+            context.Console.WriteError(
+                $"doozer: {windows.Path} looks like a Windows path, but its escapes are read as a tab or newline; "
+                + @"if it is a path, write each backslash as \\");
         }
 
         using Session session = await context.OpenSessionAsync(cancellationToken);
         int bytesMax = await session.GetBytesMaxAsync(cancellationToken);
         if (files.Find(file => file.Value.Length > bytesMax) is { } large)
         {
-            throw new CommandException($"{large.Path}: {Session.DescribeLimit(large.Value.Length, bytesMax)}; nothing was written");
+            throw new CommandException(
+                $"{large.Path}: {Session.DescribeLimit(large.Value.Length, bytesMax)}; nothing was written");
         }
 
         List<TreeFile> missing = await FindAsync(session, files, context.Options.Overwrite, cancellationToken);
-        await new BatchWriter(session, bytesMax, context.Console).WriteAsync(missing, context.Options.Overwrite, cancellationToken);
+        var writer = new BatchWriter(session, bytesMax, context.Console);
+        await writer.WriteAsync(missing, context.Options.Overwrite, cancellationToken);
         int written = missing.Count;
         string others = files.Count > written ? $"; {files.Count - written} had the same content already" : "";
         context.Output.Write(string.Create(CultureInfo.InvariantCulture, $"wrote {written} files{others}\n"));
         return ExitCode.Success;
     }
 
-    /// <summary>The files that are not there as they should be.</summary>
+    private static bool LooksLikeUnescapedWindowsPath(TreeFile file) =>
+        file.Value.Span is [>= (byte)'A' and <= (byte)'Z', (byte)':', (byte)'\t' or (byte)'\n' or (byte)'\r', ..];
+
+    /// <summary>Returns the files that are missing from the store or have a different value there.</summary>
     private static async Task<List<TreeFile>> FindAsync(
         Session session, List<TreeFile> files, bool overwrite, CancellationToken cancellationToken)
     {
@@ -71,8 +78,8 @@ internal sealed class LoadCommand : Verb
         var others = new List<string>();
         foreach (TreeFile[] page in files.Chunk(BatchWriter.FilesMax))
         {
-            Response[] found = await Task.WhenAll(
-                page.Select(file => session.ReadAsync(new Request { Verb = DoozerVerb.Get, Path = file.Path }, cancellationToken)));
+            Response[] found = await Task.WhenAll(page.Select(
+                file => session.ReadAsync(new Request { Verb = DoozerVerb.Get, Path = file.Path }, cancellationToken)));
             foreach ((TreeFile file, Response there) in page.Zip(found))
             {
                 if (there.Rev == DoozerRevision.Missing || there.Value != file.Value)
@@ -88,7 +95,8 @@ internal sealed class LoadCommand : Verb
         }
 
         return others.Count == 0 || overwrite ? missing : throw new CommandException(
-            $"{others.Count} of {files.Count} files exist with a different value, the first is {others[0]}; nothing was written; --overwrite replaces them",
+            $"{others.Count} of {files.Count} files exist with a different value, the first is {others[0]}; "
+            + "nothing was written; --overwrite replaces them",
             ExitCode.RevisionMismatch);
     }
 }

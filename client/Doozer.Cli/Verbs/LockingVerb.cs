@@ -7,7 +7,7 @@ using Orleans.Doozer.Protocol.Wire;
 
 namespace Doozer.Cli.Verbs;
 
-/// <summary>What <c>lock</c> and <c>elect</c> have in common: a command runs while a lock is held.</summary>
+/// <summary>The base of <c>lock</c> and <c>elect</c>, which run a command while holding a lock.</summary>
 internal abstract class LockingVerb : Verb
 {
     protected const string CommonHelp = """
@@ -73,20 +73,21 @@ internal abstract class LockingVerb : Verb
         }
         catch (OperationCanceledException) when (cancellationToken.IsCancellationRequested)
         {
-            throw new CommandException($"interrupted while waiting for {Prize(context.Arguments[0])}", ExitCode.LockFailure);
+            throw new CommandException(
+                $"interrupted while waiting for {Prize(context.Arguments[0])}", ExitCode.LockFailure);
         }
     }
 
-    /// <summary>What there is to get, for messages.</summary>
+    /// <summary>Describes the lock or leadership for messages.</summary>
     protected abstract string Prize(string name);
 
-    /// <summary>What to do for who did not get it.</summary>
+    /// <summary>Returns the hint that explains how to find the holder after a timeout.</summary>
     protected abstract string WhereToLook(string name);
 
-    /// <summary>The lock of that name.</summary>
+    /// <summary>Returns the name of the lock for the verb's name argument.</summary>
     protected virtual string LockOf(string name) => name;
 
-    /// <summary>Tells the others who has it; false when it is lost already.</summary>
+    /// <summary>Publishes the holder to other clients; returns false if the lock is already lost.</summary>
     protected virtual Task<bool> TryPublishAsync(VerbContext context, IDoozerLock held) => Task.FromResult(true);
 
     private async Task<int> RunAsync(VerbContext context, TimeSpan leaseTime, CancellationToken cancellationToken)
@@ -119,8 +120,8 @@ internal abstract class LockingVerb : Verb
         using var lost = CancellationTokenSource.CreateLinkedTokenSource(held.Lost, client.Refused);
         int? status = await LockedCommand.RunAsync(context, signals, held.Token, file, [], Grace, lost.Token, cancellationToken);
         string reason = client.Refusal is { } refusal ? $": {refusal}" : "";
-        return status
-            ?? throw new CommandException($"{Prize(name)} was lost, so the command was terminated{reason}", ExitCode.LockLost);
+        return status ?? throw new CommandException(
+            $"{Prize(name)} was lost, so the command was terminated{reason}", ExitCode.LockLost);
 
         TimeSpan Grace() => (client.HasTimeLeft && leaseTime > DefaultLease ? DefaultLease : leaseTime) / 10;
     }
@@ -173,8 +174,10 @@ internal abstract class LockingVerb : Verb
         }
     }
 
-    /// <summary>Fewer rights may still allow to prolong a lease, and to watch. So it asks for what a holder must be able to do: to take its own file away. That
-    /// does not happen, because the file is there.</summary>
+    /// <summary>
+    /// Checks that the access token still permits deleting the lock's file, as a holder must be able to. Reduced permissions may
+    /// still allow renewing the lease and watching. The delete is in the else branch, so it does not run while the file exists.
+    /// </summary>
     private static async Task ConfirmAsync(IDoozerLock held, string file)
     {
         try

@@ -44,7 +44,9 @@ internal sealed class LogCommand : Verb
             HistoryAnswer answer = await AskAsync(session, request, cancellationToken);
             foreach (HistoryChange change in answer.Changes)
             {
-                string kind = (change.Flags & DoozerFlag.Delete) != 0 ? "del" : (change.Flags & DoozerFlag.Set) != 0 ? "set" : "nop";
+                string kind = (change.Flags & DoozerFlag.Delete) != 0 ? "del"
+                    : (change.Flags & DoozerFlag.Set) != 0 ? "set"
+                    : "nop";
                 Print(context.Output, change.Rev, kind, change.Len, change.Path, change.TimeMs, change.Author);
                 printed.Add(change.Rev);
                 request.Rev = change.Rev - 1;
@@ -57,18 +59,21 @@ internal sealed class LogCommand : Verb
         await PrintOlderAsync(context, session, newest, printed, cancellationToken);
         if (printed.Count == 0)
         {
-            context.Console.WriteError(await context.FindDirectoryAsync(session, cancellationToken) ?? $"No changes to {context.Path} in the history");
+            string? hint = await context.FindDirectoryAsync(session, cancellationToken);
+            context.Console.WriteError(hint ?? $"No changes to {context.Path} in the history");
             return ExitCode.NoFile;
         }
 
         return ExitCode.Success;
     }
 
-    /// <summary>The last changes that are no longer in the history: the files have them.</summary>
-    private static async Task PrintOlderAsync(VerbContext context, Session session, long newest, HashSet<long> printed, CancellationToken cancellationToken)
+    /// <summary>Prints each file's last change if it is older than the history, using the file's metadata.</summary>
+    private static async Task PrintOlderAsync(
+        VerbContext context, Session session, long newest, HashSet<long> printed, CancellationToken cancellationToken)
     {
         var older = new List<(long Revision, int Length, string Path, long TimeMs, string Author)>();
-        await foreach (SnapshotFile file in new SnapshotReader(session, context.Path, DoozerRevision.Current).ReadFilesAsync(cancellationToken))
+        var snapshot = new SnapshotReader(session, context.Path, DoozerRevision.Current);
+        await foreach (SnapshotFile file in snapshot.ReadFilesAsync(cancellationToken))
         {
             if (file.Revision <= newest && printed.Add(file.Revision))
             {
@@ -76,7 +81,7 @@ internal sealed class LogCommand : Verb
             }
         }
 
-        foreach ((long revision, int length, string path, long timeMs, string author) in older.OrderByDescending(file => file.Revision))
+        foreach (var (revision, length, path, timeMs, author) in older.OrderByDescending(file => file.Revision))
         {
             Print(context.Output, revision, "set", length, path, timeMs, author);
         }
@@ -85,9 +90,14 @@ internal sealed class LogCommand : Verb
     private static async Task<HistoryAnswer> AskAsync(Session session, Request request, CancellationToken cancellationToken)
     {
         Response response = await session.ReadAsync(request, cancellationToken, ServerError.UnknownVerb);
-        return response.HasErrCode ? throw new CommandException("the node is too old to report its history; update doozerd") : HistoryAnswer.Parser.ParseFrom(response.Value);
+        return response.HasErrCode
+            ? throw new CommandException("the node is too old to report its history; update doozerd")
+            : HistoryAnswer.Parser.ParseFrom(response.Value);
     }
 
-    private static void Print(OutputWriter output, long revision, string kind, int length, string path, long timeMs, string author) =>
-        output.Write(string.Create(CultureInfo.InvariantCulture, $"{StampText.Time(timeMs)} {revision} {kind} {length} {path} {StampText.Author(author)}\n"));
+    private static void Print(
+        OutputWriter output, long revision, string kind, int length, string path, long timeMs, string author) =>
+        output.Write(string.Create(
+            CultureInfo.InvariantCulture,
+            $"{StampText.Time(timeMs)} {revision} {kind} {length} {path} {StampText.Author(author)}\n"));
 }

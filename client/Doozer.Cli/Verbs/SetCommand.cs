@@ -36,14 +36,15 @@ internal sealed class SetCommand : Verb
 
     internal override int? TextPlace => 2;
 
-    // Without the revision a value stands in its place: it is not repeated.
+    // If the user omitted the revision, this argument is the value, so the error does not echo it.
     internal override Task<int> RunAsync(VerbContext context, CancellationToken cancellationToken) =>
         long.TryParse(context.Arguments[1], NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out long revision)
             ? WriteAsync(context, revision, context.Arguments.ElementAtOrDefault(2), cancellationToken)
             : throw new UsageException("bad revision: give a whole number after the path", Name);
 
-    // The body is complete before the connection opens: nobody keeps a server waiting while typing.
-    internal static async Task<int> WriteAsync(VerbContext context, long revision, string? value, CancellationToken cancellationToken)
+    // The value is read completely before connecting, so that no connection stays open while the user types.
+    internal static async Task<int> WriteAsync(
+        VerbContext context, long revision, string? value, CancellationToken cancellationToken)
     {
         ByteString body = value is null ? await context.ReadBodyAsync(cancellationToken) : ByteString.CopyFromUtf8(value);
         using Session session = await context.OpenSessionAsync(cancellationToken);

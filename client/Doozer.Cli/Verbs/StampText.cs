@@ -2,7 +2,7 @@ using System.Globalization;
 
 namespace Doozer.Cli.Verbs;
 
-/// <summary>When a change was made and by whom, as the commands print it.</summary>
+/// <summary>Formats the time and author of a change.</summary>
 internal static class StampText
 {
     internal const string Help = """
@@ -14,11 +14,12 @@ internal static class StampText
 
     private const string Unknown = "-";
 
-    /// <summary>What this program says of itself.</summary>
+    /// <summary>The author name that this program reports.</summary>
     internal static string Self { get; } = $"{Environment.UserName}@{Environment.MachineName}";
 
-    internal static string Time(long timeMs) =>
-        timeMs == 0 ? Unknown : DateTimeOffset.FromUnixTimeMilliseconds(timeMs).ToString("yyyy-MM-dd'T'HH:mm:ss.fff'Z'", CultureInfo.InvariantCulture);
+    internal static string Time(long timeMs) => timeMs == 0
+        ? Unknown
+        : DateTimeOffset.FromUnixTimeMilliseconds(timeMs).ToString("yyyy-MM-dd'T'HH:mm:ss.fff'Z'", CultureInfo.InvariantCulture);
 
     internal static string Author(string author) => author.Length == 0 ? Unknown : author;
 }

@@ -75,8 +75,9 @@ internal sealed class StatusCommand : Verb
         }
     }
 
-    /// <summary>Null when they cannot be counted: that says nothing about the nodes.</summary>
-    private static async Task<LockCounts?> CountLocksAsync(VerbContext context, ClusterSurvey survey, CancellationToken cancellationToken)
+    /// <summary>Counts the locks, or returns null if that fails. The failure does not affect the health of the nodes.</summary>
+    private static async Task<LockCounts?> CountLocksAsync(
+        VerbContext context, ClusterSurvey survey, CancellationToken cancellationToken)
     {
         try
         {

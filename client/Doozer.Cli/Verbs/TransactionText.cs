@@ -9,7 +9,7 @@ using Orleans.Doozer.Protocol.Wire;
 
 namespace Doozer.Cli.Verbs;
 
-/// <summary>Reads a transaction as <c>txn</c> takes it: a line for each condition, change and read.</summary>
+/// <summary>Parses the input of <c>txn</c>, which has one line for each condition, change and read.</summary>
 internal static class TransactionText
 {
     internal static TransactionCall Parse(ByteString text)
@@ -19,7 +19,7 @@ internal static class TransactionText
         string[] lines = Encoding.UTF8.GetString(InputText.Read(text.Memory).Span).Split('\n');
         for (int index = 0; index < lines.Length; index++)
         {
-            // One \r belongs to the line end of Windows.
+            // One trailing \r is part of a Windows line ending.
             string line = lines[index].TrimStart(' ', '\t');
             (string word, string rest) = Cut(line.EndsWith('\r') ? line[..^1] : line);
             if (word.Length == 0 || word[0] == '#')
@@ -46,9 +46,10 @@ internal static class TransactionText
             };
             if (!isKnown)
             {
-                // The line may be a part of a value, and that a password: it is not repeated.
+                // The line may be part of a password, so the error does not echo it.
                 throw new CommandException(
-                    $"line {index + 1} is not a valid transaction statement; nothing was changed; a multi-line value needs set-file; see 'doozer help txn'");
+                    $"line {index + 1} is not a valid transaction statement; nothing was changed; "
+                    + "a multi-line value needs set-file; see 'doozer help txn'");
             }
         }
 
@@ -82,7 +83,8 @@ internal static class TransactionText
         return true;
     }
 
-    private static TransactionWrite Write(WriteKind kind, string path, ByteString value) => new() { Kind = (int)kind, Path = path, Value = value };
+    private static TransactionWrite Write(WriteKind kind, string path, ByteString value) =>
+        new() { Kind = (int)kind, Path = path, Value = value };
 
     private static ByteString ReadFile(string name)
     {
@@ -96,7 +98,7 @@ internal static class TransactionText
         }
     }
 
-    /// <summary>A word and what follows the blank behind it, every byte of it.</summary>
+    /// <summary>Splits text at its first space. The remainder is kept verbatim.</summary>
     private static (string Word, string Remainder) Cut(string text)
     {
         int space = text.IndexOf(' ', StringComparison.Ordinal);

@@ -4,7 +4,7 @@ using Orleans.Doozer.Protocol.Wire;
 
 namespace Doozer.Cli.Verbs;
 
-/// <summary>A file or directory that a walk met; a directory's entries are loaded once, ahead of the visit.</summary>
+/// <summary>A file or directory found by a walk. A directory's entries are prefetched once.</summary>
 internal sealed class TreeEntry(string path, bool isDirectory, int length)
 {
     internal string Path => path;
@@ -18,12 +18,12 @@ internal sealed class TreeEntry(string path, bool isDirectory, int length)
 }
 
 /// <summary>
-/// Walks a tree at one fixed revision, each directory before its entries. The protocol tells one entry per request, so that
-/// speed is a matter of how many requests are under way: those of one directory all at once, and of the next directories ahead.
+/// Walks a tree in pre-order at a fixed revision. The protocol returns one entry per request, so speed depends on pipelining:
+/// the walk requests a directory's entries concurrently, and prefetches the next directories.
 /// </summary>
 internal sealed class TreeWalk(Session session, long revision) : IDisposable
 {
-    /// <summary>Requests under way at once: many round trips deep, few enough not to be refused as a flood.</summary>
+    /// <summary>The maximum number of requests in flight: enough to hide latency, too few to be rejected as a flood.</summary>
     private const int RequestsMax = 128;
 
     /// <summary>Directories loaded ahead of the one being visited.</summary>
@@ -31,7 +31,7 @@ internal sealed class TreeWalk(Session session, long revision) : IDisposable
 
     private readonly SemaphoreSlim requests = new(RequestsMax, RequestsMax);
 
-    /// <summary>What is at the path, or null for nothing.</summary>
+    /// <summary>Returns the entry at a path, or null if it does not exist.</summary>
     internal async Task<TreeEntry?> StatAsync(string path, CancellationToken cancellationToken)
     {
         var request = new Request { Verb = DoozerVerb.Stat, Path = path, Rev = revision };
@@ -42,7 +42,8 @@ internal sealed class TreeWalk(Session session, long revision) : IDisposable
     }
 
     /// <summary>Returns the entries of a directory, sorted by name.</summary>
-    internal Task<List<TreeEntry>> ListAsync(TreeEntry directory, CancellationToken cancellationToken) => Load(directory, cancellationToken);
+    internal Task<List<TreeEntry>> ListAsync(TreeEntry directory, CancellationToken cancellationToken) =>
+        Load(directory, cancellationToken);
 
     internal async Task VisitAsync(TreeEntry entry, Func<string, Task> visitAsync, CancellationToken cancellationToken)
     {
@@ -82,7 +83,7 @@ internal sealed class TreeWalk(Session session, long revision) : IDisposable
         bool isPastEnd = false;
         while (!isPastEnd && found.Count < directory.Length)
         {
-            // A page at a time: how long the directory is, a server only claims.
+            // Load one page at a time, because the directory length that the server reported is not trusted.
             IEnumerable<int> page = Enumerable.Range(found.Count, Math.Min(RequestsMax, directory.Length - found.Count));
             TreeEntry?[] entries = await Task.WhenAll(page.Select(LoadEntryAsync));
             found.AddRange(entries.OfType<TreeEntry>());
@@ -97,7 +98,13 @@ internal sealed class TreeWalk(Session session, long revision) : IDisposable
             try
             {
                 string? name = await session.GetDirectoryEntryAsync(directory.Path, revision, offset, cancellationToken);
-                return name is null ? null : await StatAsync(prefix + name, cancellationToken) ?? new TreeEntry(prefix + name, isDirectory: false, length: 0);
+                if (name is null)
+                {
+                    return null;
+                }
+
+                string path = prefix + name;
+                return await StatAsync(path, cancellationToken) ?? new TreeEntry(path, isDirectory: false, length: 0);
             }
             finally
             {

@@ -57,7 +57,8 @@ internal sealed class TxnCommand : Verb
         TransactionCall call = TransactionText.Parse(body);
         using Session session = await context.OpenSessionAsync(cancellationToken);
         TransactionAnswer answer = await session.CommitAsync(call, null, cancellationToken);
-        context.Output.Write(string.Create(CultureInfo.InvariantCulture, $"{(answer.Succeeded ? "then" : "else")} {answer.Revision}\n"));
+        string branch = answer.Succeeded ? "then" : "else";
+        context.Output.Write(string.Create(CultureInfo.InvariantCulture, $"{branch} {answer.Revision}\n"));
         for (int index = 0; index < answer.Found.Count; index++)
         {
             Print(call.Reads[index], answer.Found[index]);

@@ -32,25 +32,27 @@ internal abstract class Verb
     /// <summary>What other tools call this command. Typing one of these names suggests this command.</summary>
     internal virtual IEnumerable<string> Synonyms => [];
 
-    /// <summary>The words that the first argument can be, for completion. By default they come from <see cref="Arguments"/>.</summary>
-    internal virtual IEnumerable<string> Choices => Arguments.Split(' ')[0] is ['[', .. var words] && !words.EndsWith(']') && words[0] != '-'
-        ? words.Split('|')
-        : [];
+    /// <summary>The values of the first argument, for completion. By default they come from <see cref="Arguments"/>.</summary>
+    internal virtual IEnumerable<string> Choices =>
+        Arguments.Split(' ')[0] is ['[', .. var words] && !words.EndsWith(']') && words[0] != '-' ? words.Split('|') : [];
 
     internal virtual int ArgumentsMin => Arguments.Count(character => character == '<');
 
     internal virtual int ArgumentsMax => Arguments.Count(character => character == '<');
 
-    /// <summary>Which of its arguments, counted from 0, is free text; null for none. It is taken as it is, whatever it looks like, and never printed.</summary>
+    /// <summary>
+    /// The zero-based index of the free-text argument, or null. That argument is taken literally even if it looks like an option,
+    /// and is never echoed.
+    /// </summary>
     internal virtual int? TextPlace => null;
 
-    /// <summary>Whether it runs another program, given behind "--".</summary>
+    /// <summary>Whether the verb runs another program, which follows "--".</summary>
     internal virtual bool TakesCommand => false;
 
-    /// <summary>Whether -t limits a part of what it does, as its page says; else it limits all that the cluster does for it.</summary>
+    /// <summary>Whether the verb applies -t itself, as its help describes. Otherwise, -t covers all of its requests.</summary>
     internal virtual bool HasOwnLimit => false;
 
-    /// <summary>The options that this verb has beside those of all.</summary>
+    /// <summary>Returns the options that this verb accepts in addition to the global ones.</summary>
     internal virtual IEnumerable<Option> OptionsOf(Options options) => [];
 
     internal string Usage => Arguments.Length == 0 ? Name : $"{Name} {Arguments}";

@@ -7,36 +7,38 @@ using Orleans.Doozer.Protocol.Wire;
 
 namespace Doozer.Cli.Verbs;
 
-/// <summary>What one run of a verb works with.</summary>
+/// <summary>The arguments, options and streams of one invocation of a verb.</summary>
 internal sealed record VerbContext(IReadOnlyList<string> Arguments, OptionValues Options, CliConsole Console, OutputWriter Output)
 {
-    /// <summary>The first argument of most verbs. The server judges it: what a path may be is its decision.</summary>
+    /// <summary>The first argument, which is a path for most verbs. The server validates it.</summary>
     internal string Path => Arguments[0];
 
-    /// <summary>The program behind "--" and its arguments, for a verb that runs one.</summary>
+    /// <summary>The program after "--" and its arguments, for a verb that runs one.</summary>
     internal IReadOnlyList<string> Command { get; init; } = [];
 
-    /// <summary>Whose a lock is that the program runs under, for people.</summary>
+    /// <summary>The human-readable owner of the lock under which the program runs.</summary>
     internal string Owner => $"{Environment.MachineName} {Command[0]} (process {Environment.ProcessId})";
 
-    /// <summary>The time limit of the command begins. It leaves out the time for typing or making the input.</summary>
+    /// <summary>Starts the command's timeout, which excludes the time spent waiting for input.</summary>
     internal Action StartClock { get; init; } = () => { };
 
     internal async Task<Session> OpenSessionAsync(CancellationToken cancellationToken) =>
         new(await FindClusterAsync(cancellationToken), Console, Options.Timeout);
 
-    /// <summary>Where the cluster is; there is at least one address.</summary>
+    /// <summary>Starts the timeout and resolves the cluster's addresses. The result has at least one.</summary>
     internal Task<DoozerUri> FindClusterAsync(CancellationToken cancellationToken)
     {
         StartClock();
         return new SessionFactory(Console).FindAsync(Options.Uri, Options.BootUri, cancellationToken);
     }
 
-    /// <summary>The revision to read at: the one given with -r, or the store's current one.</summary>
+    /// <summary>Returns the revision to read at: the one given with -r, or the store's current one.</summary>
     internal async Task<long> GetRevisionAsync(Session session, CancellationToken cancellationToken) =>
         Options.Revision == DoozerRevision.Current ? await session.GetRevisionAsync(cancellationToken) : Options.Revision;
 
-    /// <summary>What to write instead, when the pattern is the path of a directory: only files match, so nothing ever would. Null when it is none.</summary>
+    /// <summary>
+    /// Returns a hint if the glob is the path of a directory, or else null. Only files match a glob, so it would match nothing.
+    /// </summary>
     internal async Task<string?> FindDirectoryAsync(Session session, CancellationToken cancellationToken)
     {
         if (Path.AsSpan().ContainsAny('*', '?'))
@@ -47,11 +49,13 @@ internal sealed record VerbContext(IReadOnlyList<string> Arguments, OptionValues
         try
         {
             Response found = await session.ReadAsync(new Request { Verb = DoozerVerb.Stat, Path = Path }, cancellationToken);
-            return found.Rev == DoozerRevision.Directory ? $"{Path} is a directory; for the files in it write '{Path.TrimEnd('/')}/**'" : null;
+            return found.Rev == DoozerRevision.Directory
+                ? $"{Path} is a directory; for the files in it write '{Path.TrimEnd('/')}/**'"
+                : null;
         }
         catch (ServerErrorException)
         {
-            // The command itself gets the same answer, or a better one.
+            // The command's own request gets the same error, or a more specific one.
             return null;
         }
     }
@@ -60,17 +64,21 @@ internal sealed record VerbContext(IReadOnlyList<string> Arguments, OptionValues
     internal static string DirectoryOf(string text, string verb)
     {
         string path = text is [_, .., '/'] ? text[..^1] : text;
-        return DoozerPath.Describe(path) is { } problem ? throw new UsageException($"{verb}: {ServerError.Printable(problem)}", verb) : path;
+        return DoozerPath.Describe(path) is { } problem
+            ? throw new UsageException($"{verb}: {ServerError.Printable(problem)}", verb)
+            : path;
     }
 
-    /// <summary>All of standard input, byte for byte.</summary>
-    internal async Task<ByteString> ReadBodyAsync(CancellationToken cancellationToken, int bytesMax = FrameReader.FrameBytesMax) =>
+    /// <summary>Reads all of standard input, byte for byte.</summary>
+    internal async Task<ByteString> ReadBodyAsync(
+        CancellationToken cancellationToken, int bytesMax = FrameReader.FrameBytesMax) =>
         await ReadAllAsync(() => Console.Input, "standard input", bytesMax, cancellationToken) ?? throw new CommandException(
             $"standard input is longer than {bytesMax >> 20} MiB; a value may have at most {Session.UsualBytesMax} bytes");
 
     /// <summary>Reads a stream to its end; returns null if it is longer than the limit.</summary>
-    internal static Task<ByteString?> ReadAllAsync(Func<Stream> open, string name, int bytesMax, CancellationToken cancellationToken) =>
-        // A terminal's read cannot be cancelled; it is left behind so that Ctrl-C still ends the command.
+    internal static Task<ByteString?> ReadAllAsync(
+        Func<Stream> open, string name, int bytesMax, CancellationToken cancellationToken) =>
+        // A read from a terminal cannot be canceled, so it is abandoned. Ctrl-C then still stops the command.
         Task.Run(() => ReadAll(open, name, bytesMax), cancellationToken).WaitAsync(cancellationToken);
 
     private static ByteString? ReadAll(Func<Stream> open, string name, int bytesMax)

@@ -35,7 +35,7 @@ internal sealed class WaitCommand : Verb
         await session.ConnectAsync(cancellationToken);
         long revision = await context.GetRevisionAsync(session, cancellationToken);
 
-        // The limit covers the wait alone: that nobody is there at all is told as such.
+        // The timeout covers only the wait, so that an unreachable cluster is reported as such.
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         if (context.Options.Timeout > TimeSpan.Zero)
         {

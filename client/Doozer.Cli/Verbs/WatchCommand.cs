@@ -53,7 +53,7 @@ internal sealed class WatchCommand : Verb
         }
         catch (OperationCanceledException) when (cancellationToken.IsCancellationRequested)
         {
-            // An interrupt is how a watch ends, not how it fails.
+            // An interrupt is the normal way to stop a watch.
             return ExitCode.Success;
         }
     }
