@@ -42,7 +42,7 @@ internal sealed class DelAllCommand : Verb
 
     internal override async Task<int> RunAsync(VerbContext context, CancellationToken cancellationToken)
     {
-        if (context.Path.StartsWith("/ctl/", StringComparison.Ordinal))
+        if (ControlPaths.Contains(context.Path))
         {
             throw new CommandException("files below /ctl are reserved for the cluster; 'doozer del' deletes one of them");
         }
