@@ -21,7 +21,7 @@ internal sealed record CliConsole(Stream Input, Stream Output, Stream Error)
     /// The command line that starts this program again. On Linux, it names the running executable even if an upgrade has replaced
     /// the file. If that executable is <c>dotnet</c>, the assembly to run follows.
     /// </summary>
-    internal IReadOnlyList<string> Self { get; init; } = Path.GetFileName(Environment.ProcessPath) == "dotnet"
+    internal IReadOnlyList<string> SelfCommandLine { get; init; } = Path.GetFileName(Environment.ProcessPath) == "dotnet"
         ? ["/proc/self/exe", Environment.GetCommandLineArgs()[0]]
         : ["/proc/self/exe"];
 

@@ -9,8 +9,8 @@ namespace Doozer.Cli;
 /// <summary>The command <c>doozer</c>.</summary>
 internal static class Program
 {
-    internal static Task<int> Main(string[] args) => args is [BoundCommand.Word, _, _, ..]
-        ? Task.FromResult(BoundCommand.Become(args, CliConsole.OfProcess()))
+    internal static Task<int> Main(string[] args) => args is [BoundCommand.Argument, _, _, ..]
+        ? Task.FromResult(BoundCommand.Exec(args, CliConsole.OfProcess()))
         : RunAsync(args, CliConsole.OfProcess(), StopSignals.Listen());
 
     /// <summary>Runs one command; every failure becomes one line on standard error and an exit code.</summary>
@@ -18,7 +18,7 @@ internal static class Program
     {
         try
         {
-            return args is [Completer.Word]
+            return args is [Completer.CommandName]
                 ? await Completer.RunAsync(console, cancellationToken)
                 : await new CommandTree(console).RunAsync(args, cancellationToken);
         }

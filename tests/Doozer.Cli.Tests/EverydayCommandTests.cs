@@ -67,7 +67,7 @@ public sealed class EverydayCommandTests : GatewayTest
             Environment = { [Completer.LineVariable] = line.Replace("URI", Uri, StringComparison.Ordinal) },
         };
 
-        CommandResult result = await run.RunAsync([Completer.Word], []);
+        CommandResult result = await run.RunAsync([Completer.CommandName], []);
 
         Assert.Equal((0, expected, ""), (result.ExitCode, result.Output.Replace('\n', ' ').TrimEnd(), result.Error));
     }

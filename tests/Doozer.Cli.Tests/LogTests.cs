@@ -29,10 +29,10 @@ public sealed class LogTests : IAsyncLifetime
 
         CommandResult result = await RunAsync("log", "/config/**");
         Assert.Equal(
-            $"{Noon} 11 del 0 /config/db {StampText.Self}\n{Noon} 9 set 1 /config/db {StampText.Self}\n"
-            + $"{Noon} 8 set 3 /config/old {StampText.Self}\n- 7 set 1 /config/older -\n",
+            $"{Noon} 11 del 0 /config/db {StampText.CurrentAuthor}\n{Noon} 9 set 1 /config/db {StampText.CurrentAuthor}\n"
+            + $"{Noon} 8 set 3 /config/old {StampText.CurrentAuthor}\n- 7 set 1 /config/older -\n",
             result.Output);
-        Assert.Equal($"{Noon} 8 set 3 /config/old {StampText.Self}\n- 7 set 1 /config/older -\n", (await RunAsync("-r", "8", "log", "/config/old*")).Output);
+        Assert.Equal($"{Noon} 8 set 3 /config/old {StampText.CurrentAuthor}\n- 7 set 1 /config/older -\n", (await RunAsync("-r", "8", "log", "/config/old*")).Output);
     }
 
     [Fact]
@@ -50,10 +50,10 @@ public sealed class LogTests : IAsyncLifetime
     {
         await RunAsync("set", "/a", "0", "1");
 
-        Assert.Equal($"8 1 {Noon} {StampText.Self}\n", (await RunAsync("stat", "--long", "/a")).Output);
+        Assert.Equal($"8 1 {Noon} {StampText.CurrentAuthor}\n", (await RunAsync("stat", "--long", "/a")).Output);
         Assert.Equal("8 1\n", (await RunAsync("stat", "/a")).Output);
         Assert.Equal("7 1 - -\n", (await RunAsync("stat", "/config/older", "--long")).Output);
-        Assert.Equal($"/a 8 set 1 {Noon} {StampText.Self}\n1\n", (await RunAsync("wait", "/a", "--long")).Output);
+        Assert.Equal($"/a 8 set 1 {Noon} {StampText.CurrentAuthor}\n1\n", (await RunAsync("wait", "/a", "--long")).Output);
     }
 
     private Task<CommandResult> RunAsync(params string[] args) => CommandRun.OfAsync(["-a", $"doozer:?ca={_host.Address}", .. args]);

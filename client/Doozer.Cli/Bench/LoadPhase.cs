@@ -9,7 +9,7 @@ namespace Doozer.Cli.Bench;
 internal sealed class LoadPhase(LoadSettings settings, Func<int, long, Task> operation, Recorder recorder)
 {
     // This delay keeps a client whose requests fail immediately from spinning.
-    private static readonly TimeSpan AfterError = TimeSpan.FromMilliseconds(10);
+    private static readonly TimeSpan ErrorDelay = TimeSpan.FromMilliseconds(10);
     private long _issued;
     private long _start;
     private volatile bool _stop;
@@ -57,12 +57,12 @@ internal sealed class LoadPhase(LoadSettings settings, Func<int, long, Task> ope
             try
             {
                 await operation(client, request);
-                recorder.Answered(since);
+                recorder.RecordSuccess(since);
             }
             catch (Exception exception) when (exception is not OutOfMemoryException)
             {
-                recorder.Failed(exception);
-                await Task.Delay(AfterError, CancellationToken.None);
+                recorder.RecordFailure(exception);
+                await Task.Delay(ErrorDelay, CancellationToken.None);
             }
         }
     }

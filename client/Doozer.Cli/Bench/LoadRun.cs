@@ -3,7 +3,7 @@ using Orleans.Doozer.Protocol.Wire;
 namespace Doozer.Cli.Bench;
 
 /// <summary>Runs one workload: prepares it, warms up, measures.</summary>
-internal sealed class LoadRun(LoadSettings settings, SessionPool sessions, IMetering metering, IProgressView view)
+internal sealed class LoadRun(LoadSettings settings, SessionPool sessions, IMeasurementFactory metering, IProgressView view)
 {
     // The number of concurrent writes that populate the key space.
     private const int FillClients = 256;
@@ -35,7 +35,7 @@ internal sealed class LoadRun(LoadSettings settings, SessionPool sessions, IMete
     /// <summary>Writes every file of the key space once.</summary>
     public async Task FillAsync(CancellationToken cancellationToken)
     {
-        var recorder = new Recorder(sessions.KindOf);
+        var recorder = new Recorder(sessions.ClassifyError);
         var phase = new LoadPhase(
             settings with { Clients = (int)Math.Min(FillClients, _keys.Size), Rate = 0 },
             (client, request) => sessions[client].PutAsync(_keys[request], _value),
@@ -53,12 +53,12 @@ internal sealed class LoadRun(LoadSettings settings, SessionPool sessions, IMete
     {
         if (settings.WarmUp > TimeSpan.Zero)
         {
-            var ignored = new Recorder(sessions.KindOf);
+            var ignored = new Recorder(sessions.ClassifyError);
             var warmUp = new LoadPhase(settings, operation, ignored);
             await view.FollowAsync("warming up", ignored, warmUp.RunAsync(null, settings.WarmUp, cancellationToken));
         }
 
-        var recorder = new Recorder(sessions.KindOf);
+        var recorder = new Recorder(sessions.ClassifyError);
         var meter = metering.Start();
         var total = settings.Duration is null ? settings.Total : (long?)null;
         var phase = new LoadPhase(settings, operation, recorder);

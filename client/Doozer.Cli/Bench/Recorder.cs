@@ -6,12 +6,12 @@ using Orleans.Doozer.Protocol.Wire;
 namespace Doozer.Cli.Bench;
 
 /// <summary>Records the latencies and errors of one phase. It is thread-safe.</summary>
-/// <param name="kindOf">Classifies the failures of another protocol; returns null for a failure it does not recognize.</param>
-internal sealed class Recorder(Func<Exception, string?>? kindOf = null)
+/// <param name="classifyError">Classifies the failures of another protocol; returns null for a failure it does not recognize.</param>
+internal sealed class Recorder(Func<Exception, string?>? classifyError = null)
 {
-    private const long LongestMicroseconds = 120_000_000;
+    private const long MaxMicroseconds = 120_000_000;
     private const int SignificantDigits = 3;
-    private readonly LongConcurrentHistogram _histogram = new(1, LongestMicroseconds, SignificantDigits);
+    private readonly LongConcurrentHistogram _histogram = new(1, MaxMicroseconds, SignificantDigits);
     private readonly ConcurrentDictionary<string, long> _errors = new(StringComparer.Ordinal);
     private long _count;
 
@@ -25,17 +25,17 @@ internal sealed class Recorder(Func<Exception, string?>? kindOf = null)
     public string? LastError { get; private set; }
 
     /// <summary>Records a successful request that started at the given timestamp.</summary>
-    public void Answered(long since)
+    public void RecordSuccess(long since)
     {
         var microseconds = (long)Stopwatch.GetElapsedTime(since).TotalMicroseconds;
-        _histogram.RecordValue(Math.Clamp(microseconds, 1, LongestMicroseconds));
+        _histogram.RecordValue(Math.Clamp(microseconds, 1, MaxMicroseconds));
         Interlocked.Increment(ref _count);
     }
 
     /// <summary>Records a failed request.</summary>
-    public void Failed(Exception exception)
+    public void RecordFailure(Exception exception)
     {
-        _errors.AddOrUpdate(KindOf(exception), 1, static (_, count) => count + 1);
+        _errors.AddOrUpdate(ErrorKindOf(exception), 1, static (_, count) => count + 1);
         LastError = exception.Message;
     }
 
@@ -51,9 +51,9 @@ internal sealed class Recorder(Func<Exception, string?>? kindOf = null)
 
     private static double Milliseconds(long microseconds) => microseconds / 1000.0;
 
-    private string KindOf(Exception exception) => exception is ServerErrorException error
+    private string ErrorKindOf(Exception exception) => exception is ServerErrorException error
         ? ServerError.Name(error.Code)
-        : kindOf?.Invoke(exception) ?? exception.GetType().Name;
+        : classifyError?.Invoke(exception) ?? exception.GetType().Name;
 }
 
 /// <summary>Percentiles in milliseconds.</summary>

@@ -5,14 +5,14 @@ namespace Doozer.Cli.Bench;
 
 /// <summary>The watch workloads.</summary>
 internal sealed class WatchRun(
-    LoadSettings settings, WatchSettings watches, SessionPool sessions, IMetering metering, IProgressView view)
+    LoadSettings settings, WatchSettings watches, SessionPool sessions, IMeasurementFactory metering, IProgressView view)
 {
     private const int HoldBatch = 500;
 
     // How many files share a directory.
     private const int WatchesPerDirectory = 100;
 
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan DeliveryTimeout = TimeSpan.FromSeconds(60);
     private readonly KeySpace _keys = new(settings);
     private readonly byte[] _value = new byte[settings.ValueSize];
 
@@ -23,21 +23,21 @@ internal sealed class WatchRun(
     public async Task<LoadResult> LatencyAsync(CancellationToken cancellationToken)
     {
         var began = 0L;
-        var each = new Recorder(sessions.KindOf);
-        var last = new Recorder(sessions.KindOf);
+        var each = new Recorder(sessions.ClassifyError);
+        var last = new Recorder(sessions.ClassifyError);
         var isCounted = false;
         var from = await sessions[0].RevisionAsync() + 1;
         await using var watchers = new Watchers(sessions, watches.Watches, _ => _keys[0], from, () =>
         {
             if (Volatile.Read(ref isCounted))
             {
-                each.Answered(Volatile.Read(ref began));
+                each.RecordSuccess(Volatile.Read(ref began));
             }
         });
 
         // The first write confirms that all watches are established, and serves as the warm-up.
         await sessions[0].PutAsync(_keys[0], _value);
-        await watchers.WaitAsync(watches.Watches, Patience, cancellationToken);
+        await watchers.WaitAsync(watches.Watches, DeliveryTimeout, cancellationToken);
         Volatile.Write(ref isCounted, true);
         var meter = metering.Start();
         var started = Stopwatch.GetTimestamp();
@@ -46,7 +46,7 @@ internal sealed class WatchRun(
         return meter.Stop("watch-latency", settings, sessions, elapsed, last.Count, each) with
         {
             LastWatcher = last.Latency,
-            Events = watchers.Told - watches.Watches,
+            Events = watchers.Received - watches.Watches,
         };
 
         async Task<TimeSpan> WriteAsync()
@@ -58,10 +58,10 @@ internal sealed class WatchRun(
                     : TimeSpan.Zero;
                 await Task.Delay(due > TimeSpan.Zero ? due : TimeSpan.Zero, cancellationToken);
                 Volatile.Write(ref began, Stopwatch.GetTimestamp());
-                var seen = watchers.WaitAsync(watches.Watches * (put + 1L), Patience, cancellationToken);
+                var seen = watchers.WaitAsync(watches.Watches * (put + 1L), DeliveryTimeout, cancellationToken);
                 await sessions[0].PutAsync(_keys[0], _value);
                 await seen;
-                last.Answered(Volatile.Read(ref began));
+                last.RecordSuccess(Volatile.Read(ref began));
             }
 
             return Stopwatch.GetElapsedTime(started);
@@ -86,8 +86,8 @@ internal sealed class WatchRun(
             expected += watchesOf[key];
         }
 
-        await watchers.WaitAsync(expected, Patience, cancellationToken);
-        var recorder = new Recorder(sessions.KindOf);
+        await watchers.WaitAsync(expected, DeliveryTimeout, cancellationToken);
+        var recorder = new Recorder(sessions.ClassifyError);
         var meter = metering.Start();
         var phase = new LoadPhase(settings with { Rate = watches.PutRate }, PutAsync, recorder);
         var started = Stopwatch.GetTimestamp();
@@ -103,7 +103,7 @@ internal sealed class WatchRun(
             expected += watchesOf[put % watchesOf.Length];
         }
 
-        await watchers.WaitAsync(expected, Patience, cancellationToken);
+        await watchers.WaitAsync(expected, DeliveryTimeout, cancellationToken);
         var result = meter.Stop("watch", settings, sessions, Stopwatch.GetElapsedTime(started), recorder.Count, recorder);
         return result with { Events = expected - before };
 
@@ -139,14 +139,14 @@ internal sealed class WatchRun(
         string PathOf(long watch) => string.Create(
             CultureInfo.InvariantCulture, $"/idle/{watch / WatchesPerDirectory:000000}/{watch % WatchesPerDirectory:000000}");
         var from = await sessions[0].RevisionAsync() + 1;
-        var recorder = new Recorder(sessions.KindOf);
+        var recorder = new Recorder(sessions.ClassifyError);
         var phase = new LoadPhase(
             settings with { Clients = count, Rate = 0 },
             (client, request) => sessions[client].PutAsync(PathOf(first + request), _value),
             recorder);
         await phase.RunAsync(count, null, CancellationToken.None);
         var watchers = new Watchers(sessions, count, watch => PathOf(first + watch), from);
-        await watchers.WaitAsync(count, Patience, CancellationToken.None);
+        await watchers.WaitAsync(count, DeliveryTimeout, CancellationToken.None);
         return watchers;
     }
 }

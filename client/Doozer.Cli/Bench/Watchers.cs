@@ -10,7 +10,7 @@ internal sealed class Watchers : IAsyncDisposable
     private readonly Task[] _watches;
     private readonly Lock _lock = new();
     private TaskCompletionSource _reached = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private long _told;
+    private long _received;
     private long _target = long.MaxValue;
 
     /// <summary>Opens the watches at the given revision. <paramref name="pathOf"/> returns the file of the n-th watch.</summary>
@@ -26,36 +26,36 @@ internal sealed class Watchers : IAsyncDisposable
     }
 
     /// <summary>The total number of changes that the watches have received.</summary>
-    public long Told => Interlocked.Read(ref _told);
+    public long Received => Interlocked.Read(ref _received);
 
     /// <summary>Waits until the watches have received the given total of changes.</summary>
     /// <exception cref="InvalidOperationException">The wait timed out, a watch failed, or too many changes arrived.</exception>
-    public async Task WaitAsync(long told, TimeSpan patience, CancellationToken cancellationToken)
+    public async Task WaitAsync(long expected, TimeSpan timeout, CancellationToken cancellationToken)
     {
         Task reached;
         lock (_lock)
         {
-            _target = told;
+            _target = expected;
             _reached = new(TaskCreationOptions.RunContinuationsAsynchronously);
             reached = _reached.Task;
         }
 
-        Check();
+        CheckTarget();
         try
         {
-            await reached.WaitAsync(patience, cancellationToken);
+            await reached.WaitAsync(timeout, cancellationToken);
         }
         catch (TimeoutException)
         {
             throw new InvalidOperationException(
-                $"the watches received only {Told} of {told} changes within {patience.TotalSeconds:0} s");
+                $"the watches received only {Received} of {expected} changes within {timeout.TotalSeconds:0} s");
         }
 
-        if (!_failures.IsEmpty || Told > told)
+        if (!_failures.IsEmpty || Received > expected)
         {
             throw new InvalidOperationException(_failures.TryPeek(out var failure)
                 ? $"a watch ended: {failure.Message}"
-                : $"the watches received {Told} changes instead of {told}");
+                : $"the watches received {Received} changes instead of {expected}");
         }
     }
 
@@ -73,8 +73,8 @@ internal sealed class Watchers : IAsyncDisposable
             await foreach (var _ in session.WatchAsync(path, from, _stop.Token))
             {
                 onChange?.Invoke();
-                Interlocked.Increment(ref _told);
-                Check();
+                Interlocked.Increment(ref _received);
+                CheckTarget();
             }
         }
         catch (OperationCanceledException) when (_stop.IsCancellationRequested)
@@ -84,17 +84,17 @@ internal sealed class Watchers : IAsyncDisposable
         catch (Exception exception) when (exception is not OutOfMemoryException)
         {
             _failures.Enqueue(exception);
-            Check();
+            CheckTarget();
         }
     }
 
-    private void Check()
+    private void CheckTarget()
     {
-        if (Told >= Interlocked.Read(ref _target) || !_failures.IsEmpty)
+        if (Received >= Interlocked.Read(ref _target) || !_failures.IsEmpty)
         {
             lock (_lock)
             {
-                if (Told >= _target || !_failures.IsEmpty)
+                if (Received >= _target || !_failures.IsEmpty)
                 {
                     _reached.TrySetResult();
                 }

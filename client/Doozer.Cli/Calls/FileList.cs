@@ -14,9 +14,9 @@ internal static class FileList
     private const int FilesMax = 20_000;
 
     /// <summary>Lists the matching files at a revision, or with a linearizable read if the revision is null.</summary>
-    /// <remarks><paramref name="askAsync"/> sends a request, and returns a server error as a response.</remarks>
+    /// <remarks><paramref name="sendAsync"/> sends a request, and returns a server error as a response.</remarks>
     internal static async Task<List<Response>> ReadAsync(
-        Func<Request, CancellationToken, Task<Response>> askAsync,
+        Func<Request, CancellationToken, Task<Response>> sendAsync,
         string glob,
         long? revision,
         CancellationToken cancellationToken)
@@ -37,10 +37,10 @@ internal static class FileList
                 request.Rev = call.Revision;
             }
 
-            Response response = await askAsync(request, cancellationToken);
+            Response response = await sendAsync(request, cancellationToken);
             if (response.ErrCode == ServerError.UnknownVerb)
             {
-                response = await OriginalVerbs.ReadAsync(askAsync, call, cancellationToken);
+                response = await OriginalVerbs.ReadAsync(sendAsync, call, cancellationToken);
             }
 
             if (response.HasErrCode)

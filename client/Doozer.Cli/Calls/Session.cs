@@ -14,7 +14,7 @@ namespace Doozer.Cli.Calls;
 internal sealed class Session : IDisposable
 {
     /// <summary>The nodes' default limit for the size of a value, in bytes.</summary>
-    internal const int UsualBytesMax = 1 << 20;
+    internal const int DefaultMaxValueBytes = 1 << 20;
 
     private static readonly TimeSpan DefaultOutageTimeout = TimeSpan.FromSeconds(30);
     private readonly CliConsole console;
@@ -58,8 +58,8 @@ internal sealed class Session : IDisposable
         Task.WhenAny(Transport.Accepted, Transport.ConnectAsync([])).Unwrap().WaitAsync(cancellationToken);
 
     /// <summary>Connects, and fails if the node is too old for a feature that needs transactions.</summary>
-    internal async Task RequireTransactionsAsync(string use, CancellationToken cancellationToken) =>
-        _ = await TryGetReportAsync(cancellationToken) ?? throw TooOld(use);
+    internal async Task RequireTransactionsAsync(string feature, CancellationToken cancellationToken) =>
+        _ = await TryGetReportAsync(cancellationToken) ?? throw TooOld(feature);
 
     /// <summary>
     /// Moves to another node if this one is partitioned. Such a node still answers long polls, with no changes, but it fails a
@@ -68,7 +68,7 @@ internal sealed class Session : IDisposable
     internal Task LeavePartitionedNodeAsync(CancellationToken cancellationToken)
     {
         var read = new Request { Verb = DoozerVerb.Read, Value = new ReadCall { Kind = ReadKind.Position }.ToByteString() };
-        return Transport.CanFailOver ? AskAsync(read, cancellationToken) : Task.CompletedTask;
+        return Transport.CanFailOver ? SendAsync(read, cancellationToken) : Task.CompletedTask;
     }
 
     /// <summary>Sends a read-only request, and retries it unchanged on other nodes until one responds.</summary>
@@ -77,33 +77,33 @@ internal sealed class Session : IDisposable
     /// </remarks>
     internal async Task<Response> ReadAsync(Request request, CancellationToken cancellationToken, int expected = 0)
     {
-        Response response = await AskAsync(request, cancellationToken);
+        Response response = await SendAsync(request, cancellationToken);
         return response.HasErrCode && response.ErrCode != expected ? throw ServerError.From(request, response) : response;
     }
 
     /// <summary>Sends a request like <see cref="ReadAsync"/>, but returns every server error as a response.</summary>
-    internal Task<Response> AskAsync(Request request, CancellationToken cancellationToken) =>
+    internal Task<Response> SendAsync(Request request, CancellationToken cancellationToken) =>
         caller.CallAsync(request, cancellationToken);
 
     /// <summary>Lists the files that match a glob at the current revision.</summary>
     internal async Task<List<Response>> ListAsync(string glob, CancellationToken cancellationToken) =>
-        await FileList.ReadAsync(AskAsync, glob, await GetRevisionAsync(cancellationToken), cancellationToken);
+        await FileList.ReadAsync(SendAsync, glob, await GetRevisionAsync(cancellationToken), cancellationToken);
 
     /// <summary>Sends a write under this user's name. Only a transaction is repeated after a lost connection.</summary>
     internal Task<Response> WriteAsync(Request request, CancellationToken cancellationToken)
     {
-        request.Author = StampText.Self;
+        request.Author = StampText.CurrentAuthor;
         return ReadAsync(request, cancellationToken, expected: -1);
     }
 
     /// <summary>Commits a transaction, and fetches the values that its response omitted.</summary>
     /// <remarks>
-    /// See <see cref="TryCommitAsync"/>. <paramref name="use"/> is the feature to name if the node is too old.
+    /// See <see cref="TryCommitAsync"/>. <paramref name="feature"/> is the feature to name if the node is too old.
     /// </remarks>
     internal async Task<TransactionAnswer> CommitAsync(
-        TransactionCall call, string? path, CancellationToken cancellationToken, string use = "transactions")
+        TransactionCall call, string? path, CancellationToken cancellationToken, string feature = "transactions")
     {
-        TransactionAnswer answer = await TryCommitAsync(call, path, cancellationToken) ?? throw TooOld(use);
+        TransactionAnswer answer = await TryCommitAsync(call, path, cancellationToken) ?? throw TooOld(feature);
         var omitted = call.Reads.Zip(answer.Found).Where(read => read.Second is { Rev: > 0, HasValue: false });
         foreach ((string read, TransactionFound found) in omitted)
         {
@@ -158,10 +158,10 @@ internal sealed class Session : IDisposable
     }
 
     /// <summary>Returns each lease's remaining milliseconds, optionally after renewing it; -1 if it no longer exists.</summary>
-    internal async Task<IReadOnlyList<int>> AskLeasesAsync(
-        IEnumerable<long> leases, bool prolong, CancellationToken cancellationToken)
+    internal async Task<IReadOnlyList<int>> QueryLeasesAsync(
+        IEnumerable<long> leases, bool renew, CancellationToken cancellationToken)
     {
-        var call = new LeaseCall { Leases = { leases }, Prolong = prolong };
+        var call = new LeaseCall { Leases = { leases }, Prolong = renew };
         var request = new Request { Verb = DoozerVerb.Lease, Value = call.ToByteString() };
         Response response = await ReadAsync(request, cancellationToken);
         return LeaseAnswer.Parser.ParseFrom(response.Value).RemainingMs;
@@ -208,10 +208,10 @@ internal sealed class Session : IDisposable
         caller.Dispose();
     }
 
-    private static ServerErrorException TooOld(string use) =>
-        new(ServerError.UnknownVerb, $"the node is too old for {use}; update doozerd");
+    private static ServerErrorException TooOld(string feature) =>
+        new(ServerError.UnknownVerb, $"the node is too old for {feature}; update doozerd");
 
-    private static int BytesMaxOf(StatusReport report) => report.HasMaxValueBytes ? report.MaxValueBytes : UsualBytesMax;
+    private static int BytesMaxOf(StatusReport report) => report.HasMaxValueBytes ? report.MaxValueBytes : DefaultMaxValueBytes;
 
     /// <summary>Returns the node's status report, which is empty if the node is too old to send one.</summary>
     private async Task<StatusReport> GetStatusAsync(CancellationToken cancellationToken)

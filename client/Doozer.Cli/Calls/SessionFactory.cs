@@ -28,7 +28,7 @@ internal sealed class SessionFactory(CliConsole console)
     {
         try
         {
-            return MachineAuthorities.Without(() => IdentitySettings.FromEnvironment(console.Variable).Open(acceptsToken: true));
+            return SystemCaStore.Without(() => IdentitySettings.FromEnvironment(console.Variable).Open(acceptsToken: true));
         }
         catch (FormatException exception)
         {

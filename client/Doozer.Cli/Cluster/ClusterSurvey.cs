@@ -32,36 +32,36 @@ internal sealed class ClusterSurvey(DoozerUri uri, TimeSpan timeout) : IDisposab
 
     /// <summary>Discovers and queries all nodes.</summary>
     /// <exception cref="CommandException">No address of the URI responds, or they belong to different clusters.</exception>
-    internal async Task<ClusterState> LookAsync(CancellationToken cancellationToken)
+    internal async Task<ClusterState> SurveyAsync(CancellationToken cancellationToken)
     {
-        await AskNewAsync(uri.Addresses, cancellationToken);
+        await QueryNewAsync(uri.Addresses, cancellationToken);
         RequireOneCluster();
         for (int round = 0; round < RoundsMax; round++)
         {
             if (!await ReadControlFilesAsync(cancellationToken)
-                || !await AskNewAsync(control.Nodes.Where(IsMissing).SelectMany(AddressOf), cancellationToken))
+                || !await QueryNewAsync(control.Nodes.Where(IsMissing).SelectMany(AddressOf), cancellationToken))
             {
                 break;
             }
         }
 
-        return await EvaluateAsync(await AskAgainAsync(cancellationToken), cancellationToken);
+        return await EvaluateAsync(await RequeryAsync(cancellationToken), cancellationToken);
     }
 
     /// <summary>Counts leases and locks on the most up-to-date node; returns null if no node has joined.</summary>
     /// <exception cref="CommandException">That node fails during the count, or there are too many files.</exception>
     internal async Task<LockCounts?> CountLocksAsync(CancellationToken cancellationToken)
     {
-        NodeProbe? furthest = probes.Values
-            .Where(probe => Judge(probe).Report is { Joined: true, Revision: > 0 })
+        NodeProbe? mostRecent = probes.Values
+            .Where(probe => AnswerOf(probe).Report is { Joined: true, Revision: > 0 })
             .MaxBy(probe => probe.Report!.AppliedSlot);
-        return furthest is null ? null : await furthest.CountLocksAsync(furthest.Report!.Revision, cancellationToken);
+        return mostRecent is null ? null : await mostRecent.CountLocksAsync(mostRecent.Report!.Revision, cancellationToken);
     }
 
     /// <summary>Queries the nodes that have responded again, and rereads the membership files.</summary>
-    internal async Task<ClusterState> LookAgainAsync(CancellationToken cancellationToken)
+    internal async Task<ClusterState> RefreshAsync(CancellationToken cancellationToken)
     {
-        long reference = await AskAgainAsync(cancellationToken);
+        long reference = await RequeryAsync(cancellationToken);
         await ReadControlFilesAsync(cancellationToken);
         return await EvaluateAsync(reference, cancellationToken);
     }
@@ -81,26 +81,26 @@ internal sealed class ClusterSurvey(DoozerUri uri, TimeSpan timeout) : IDisposab
     private Task<ClusterState> EvaluateAsync(long reference, CancellationToken cancellationToken)
     {
         NodeProbe? witness =
-            probes.Values.FirstOrDefault(probe => Judge(probe).Report is { Joined: true, Leader.Length: > 0 });
+            probes.Values.FirstOrDefault(probe => AnswerOf(probe).Report is { Joined: true, Leader.Length: > 0 });
         return ClusterState.EvaluateAsync(control, Answers(), reference, witness, cancellationToken);
     }
 
     // Lag is measured against the highest revision known before this query, so that the nodes of a busy store do not seem behind.
-    private async Task<long> AskAgainAsync(CancellationToken cancellationToken)
+    private async Task<long> RequeryAsync(CancellationToken cancellationToken)
     {
         long reference = Reports().Select(report => report.Revision).DefaultIfEmpty().Max();
-        await Task.WhenAll(probes.Values.Where(probe => probe.HasAnswered).Select(probe => probe.AskAsync(cancellationToken)));
+        await Task.WhenAll(probes.Values.Where(probe => probe.HasAnswered).Select(probe => probe.QueryAsync(cancellationToken)));
         return reference;
     }
 
-    private List<NodeAnswer> Answers() => [.. probes.Values.Select(Judge)];
+    private List<NodeAnswer> Answers() => [.. probes.Values.Select(AnswerOf)];
 
     private IEnumerable<StatusReport> Reports() => Answers().Select(answer => answer.Report).OfType<StatusReport>();
 
     private bool IsMissing(NodeEntry node) => Reports().All(report => report.Node != node.Id);
 
     // Returns false if there was no new address to query.
-    private async Task<bool> AskNewAsync(IEnumerable<ServerAddress> addresses, CancellationToken cancellationToken)
+    private async Task<bool> QueryNewAsync(IEnumerable<ServerAddress> addresses, CancellationToken cancellationToken)
     {
         List<NodeProbe> asked =
         [
@@ -108,7 +108,7 @@ internal sealed class ClusterSurvey(DoozerUri uri, TimeSpan timeout) : IDisposab
                 .Select(address => new NodeProbe(uri, address, timeout)),
         ];
         asked.ForEach(probe => probes.Add(probe.Address, probe));
-        await Task.WhenAll(asked.Select(probe => probe.AskAsync(cancellationToken)));
+        await Task.WhenAll(asked.Select(probe => probe.QueryAsync(cancellationToken)));
         return asked.Count > 0;
     }
 
@@ -117,16 +117,16 @@ internal sealed class ClusterSurvey(DoozerUri uri, TimeSpan timeout) : IDisposab
         List<NodeProbe> answered = [.. probes.Values.Where(probe => probe.Report is not null)];
         if (answered.Count == 0)
         {
-            throw probes.Values.Select(probe => probe.Refusal).OfType<NotAdmittedException>().FirstOrDefault() as CommandException
+            throw probes.Values.Select(probe => probe.Rejection).OfType<NotAdmittedException>().FirstOrDefault() as CommandException
                 ?? new CannotConnectException(
                     [.. probes.Values.Select(probe => new ConnectFailure(probe.Address, probe.Reason))]);
         }
 
         List<NodeProbe> members = [.. answered.Where(probe => probe.Report!.ClusterId.Length > 0)];
         clusterId = members.Count > 0 ? members[0].Report!.ClusterId : "";
-        if (members.Find(probe => probe.Report!.ClusterId != clusterId) is { } stranger)
+        if (members.Find(probe => probe.Report!.ClusterId != clusterId) is { } foreign)
         {
-            throw new OtherStoreException(members[0].Address, clusterId, stranger.Address, stranger.Report!.ClusterId);
+            throw new OtherStoreException(members[0].Address, clusterId, foreign.Address, foreign.Report!.ClusterId);
         }
     }
 
@@ -134,7 +134,7 @@ internal sealed class ClusterSurvey(DoozerUri uri, TimeSpan timeout) : IDisposab
     private async Task<bool> ReadControlFilesAsync(CancellationToken cancellationToken)
     {
         IEnumerable<NodeProbe> candidates = probes.Values
-            .Where(probe => Judge(probe).Report is { Joined: true, Revision: > 0 } report && report.Revision > control.Revision)
+            .Where(probe => AnswerOf(probe).Report is { Joined: true, Revision: > 0 } report && report.Revision > control.Revision)
             .OrderByDescending(probe => probe.Report!.AppliedSlot).ToList();
         CommandException? failure = null;
         foreach (NodeProbe probe in candidates)
@@ -154,7 +154,7 @@ internal sealed class ClusterSurvey(DoozerUri uri, TimeSpan timeout) : IDisposab
     }
 
     // A node of another cluster may now use the address of a former member.
-    private NodeAnswer Judge(NodeProbe probe) =>
+    private NodeAnswer AnswerOf(NodeProbe probe) =>
         probe.Report is { ClusterId: { Length: > 0 } other } && clusterId.Length > 0 && other != clusterId
             ? NodeAnswer.OfOther(probe.Address, other)
             : probe.Answer;

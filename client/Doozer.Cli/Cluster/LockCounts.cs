@@ -9,15 +9,15 @@ namespace Doozer.Cli.Cluster;
 internal sealed record LockCounts(int Leases, int Locks, int Waiting)
 {
     /// <summary>Counts them at a revision that the node has, which needs no quorum.</summary>
-    /// <remarks><paramref name="askAsync"/> sends a request, and returns a server error as a response.</remarks>
+    /// <remarks><paramref name="sendAsync"/> sends a request, and returns a server error as a response.</remarks>
     internal static async Task<LockCounts> ReadAsync(
-        Func<Request, CancellationToken, Task<Response>> askAsync, long revision, CancellationToken cancellationToken)
+        Func<Request, CancellationToken, Task<Response>> sendAsync, long revision, CancellationToken cancellationToken)
     {
         List<Response> leases = await ListAsync($"{LeaseId.Directory}/*");
         IReadOnlyList<LockEntry> entries = await LockList.ReadAsync(ListAsync);
         int locks = entries.Select(entry => string.Join('/', entry.Path.Split('/').Take(3))).Distinct().Count();
         return new LockCounts(leases.Count, locks, entries.Count(entry => entry.State == LockList.Waits));
 
-        Task<List<Response>> ListAsync(string glob) => FileList.ReadAsync(askAsync, glob, revision, cancellationToken);
+        Task<List<Response>> ListAsync(string glob) => FileList.ReadAsync(sendAsync, glob, revision, cancellationToken);
     }
 }

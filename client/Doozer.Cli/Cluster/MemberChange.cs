@@ -17,9 +17,9 @@ internal sealed record MemberChange(
 
     /// <summary>Validates and plans the promotion of a node to voter.</summary>
     /// <exception cref="CommandException">The change is rejected. The message gives the cause and the remedy.</exception>
-    internal static MemberChange Add(ClusterState state, string who, int? number, bool force)
+    internal static MemberChange Add(ClusterState state, string nodeName, int? number, bool force)
     {
-        NodeState node = NodeFinder.Find(state, who);
+        NodeState node = NodeFinder.Find(state, nodeName);
         string shortId = state.Short(node.Id);
         if (state.Slots.FirstOrDefault(slot => slot.Holder == node.Id) is { } held)
         {
@@ -46,9 +46,9 @@ internal sealed record MemberChange(
 
     /// <summary>Validates and plans the demotion of a voter.</summary>
     /// <exception cref="CommandException">The change is rejected. The message gives the cause and the remedy.</exception>
-    internal static MemberChange Remove(ClusterState state, string who, bool force)
+    internal static MemberChange Remove(ClusterState state, string nodeName, bool force)
     {
-        NodeState node = NodeFinder.Find(state, who);
+        NodeState node = NodeFinder.Find(state, nodeName);
         string shortId = state.Short(node.Id);
         List<VoteSlot> held = [.. state.Slots.Where(slot => slot.Holder == node.Id)];
         if (held.Count == 0)
@@ -134,14 +134,14 @@ internal sealed record MemberChange(
         }
     }
 
-    private static void RequireQuorum(ClusterState state, List<string> voters, string how, string shortId, bool force)
+    private static void RequireQuorum(ClusterState state, List<string> voters, string preposition, string shortId, bool force)
     {
         int able = voters.Count(state.CanVote);
         if (!force && able < (voters.Count / 2) + 1)
         {
             string qualifier = able < voters.Count(state.IsReachable) ? " and able to vote" : "";
             throw new CommandException(
-                $"{how} node {shortId} only {able} of {voters.Count} voters would be reachable{qualifier}: "
+                $"{preposition} node {shortId} only {able} of {voters.Count} voters would be reachable{qualifier}: "
                 + "without a majority no client could write; start the other voters first, or use --force to do it anyway");
         }
     }

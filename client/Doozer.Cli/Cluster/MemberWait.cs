@@ -10,7 +10,7 @@ internal sealed class MemberWait(ClusterSurvey survey, CliConsole console, TimeS
     private static readonly TimeSpan NoticeInterval = TimeSpan.FromSeconds(2);
 
     private readonly long started = console.Time.GetTimestamp();
-    private TimeSpan noticed;
+    private TimeSpan lastReported;
 
     private TimeSpan Elapsed => console.Time.GetElapsedTime(started);
 
@@ -22,7 +22,7 @@ internal sealed class MemberWait(ClusterSurvey survey, CliConsole console, TimeS
         {
             while (true)
             {
-                ClusterState state = await survey.LookAgainAsync(cancellationToken);
+                ClusterState state = await survey.RefreshAsync(cancellationToken);
                 bool isUndone = state.SlotsRevision >= revision && state.Slots.Any(slot => slot.Holder == id) != votes;
                 if (isUndone)
                 {
@@ -45,7 +45,7 @@ internal sealed class MemberWait(ClusterSurvey survey, CliConsole console, TimeS
                             + $"check 'doozer status'"));
                 }
 
-                Tell(state);
+                ReportProgress(state);
                 await console.DelayAsync(Interval, cancellationToken);
             }
         }
@@ -55,11 +55,11 @@ internal sealed class MemberWait(ClusterSurvey survey, CliConsole console, TimeS
         }
     }
 
-    private void Tell(ClusterState state)
+    private void ReportProgress(ClusterState state)
     {
-        if (Elapsed - noticed >= NoticeInterval)
+        if (Elapsed - lastReported >= NoticeInterval)
         {
-            noticed = Elapsed;
+            lastReported = Elapsed;
             console.WriteError($"doozer: waiting for the change to take effect; voters now: "
                 + $"{string.Join(", ", state.Voters.Select(state.Short))}; {state.Summary}");
         }

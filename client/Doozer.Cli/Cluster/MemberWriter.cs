@@ -32,7 +32,7 @@ internal sealed class MemberWriter(Session session)
         catch (ServerErrorException exception) when (exception.Code == ServerError.RevisionMismatch)
         {
             // The cluster may have just promoted the node.
-            return HeldBy(change, await ReadSlotsAsync(cancellationToken))?.Revision ?? throw Contested();
+            return HeldBy(change, await ReadSlotsAsync(cancellationToken))?.Revision ?? throw ConcurrentChange();
         }
     }
 
@@ -58,7 +58,7 @@ internal sealed class MemberWriter(Session session)
 
     /// <summary>Reads the slots with a linearizable read.</summary>
     private Task<IReadOnlyList<VoteSlot>> ReadSlotsAsync(CancellationToken cancellationToken) =>
-        new ControlReader(session.AskAsync).ReadSlotsAsync(revision: null, cancellationToken);
+        new ControlReader(session.SendAsync).ReadSlotsAsync(revision: null, cancellationToken);
 
     private static VoteSlot? HeldBy(MemberChange change, IReadOnlyList<VoteSlot> slots) =>
         slots.FirstOrDefault(slot => slot.Holder == change.Node.Id);
@@ -68,11 +68,11 @@ internal sealed class MemberWriter(Session session)
     {
         if (!change.Seen.SequenceEqual(now))
         {
-            throw Contested();
+            throw ConcurrentChange();
         }
     }
 
-    private static CommandException Contested() => new(
+    private static CommandException ConcurrentChange() => new(
         "the voters were changed concurrently; check 'doozer members' and try again", ExitCode.RevisionMismatch);
 
     private async Task<long> WriteAsync(Request request, CancellationToken cancellationToken)
@@ -83,7 +83,7 @@ internal sealed class MemberWriter(Session session)
         }
         catch (ServerErrorException exception) when (exception.Code == ServerError.RevisionMismatch)
         {
-            throw Contested();
+            throw ConcurrentChange();
         }
     }
 

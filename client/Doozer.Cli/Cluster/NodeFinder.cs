@@ -6,17 +6,17 @@ namespace Doozer.Cli.Cluster;
 internal static class NodeFinder
 {
     /// <exception cref="CommandException">No node matches, or several do.</exception>
-    internal static NodeState Find(ClusterState state, string who)
+    internal static NodeState Find(ClusterState state, string nodeName)
     {
         List<NodeState> known = [.. state.Nodes.Where(node => node.Id.Length > 0)];
-        if (known.Find(node => node.Id == who) is { } exact)
+        if (known.Find(node => node.Id == nodeName) is { } exact)
         {
             return exact;
         }
 
         List<NodeState> found = known.FindAll(
-            node => who.Length > 0 && node.Id.StartsWith(who, StringComparison.OrdinalIgnoreCase));
-        if (found.Count == 0 && ServerAddress.TryParse(who, out ServerAddress address))
+            node => nodeName.Length > 0 && node.Id.StartsWith(nodeName, StringComparison.OrdinalIgnoreCase));
+        if (found.Count == 0 && ServerAddress.TryParse(nodeName, out ServerAddress address))
         {
             found = known.FindAll(node => node.IsAt(address));
 
@@ -29,9 +29,9 @@ internal static class NodeFinder
         {
             1 => found[0],
             0 => throw new CommandException(
-                $"the cluster has no node \"{ServerError.Printable(who)}\"; 'doozer members' lists the nodes"),
+                $"the cluster has no node \"{ServerError.Printable(nodeName)}\"; 'doozer members' lists the nodes"),
             _ => throw new CommandException(
-                $"\"{who}\" matches several nodes: {string.Join(", ", found.Select(node => state.Short(node.Id)))}; "
+                $"\"{nodeName}\" matches several nodes: {string.Join(", ", found.Select(node => state.Short(node.Id)))}; "
                 + "give more characters of the id"),
         };
     }

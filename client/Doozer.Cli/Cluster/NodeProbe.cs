@@ -23,21 +23,21 @@ internal sealed class NodeProbe(DoozerUri uri, ServerAddress address, TimeSpan t
     internal string Reason { get; private set; } = "it was not asked";
 
     /// <summary>The node's rejection of the credentials; null if it accepted them or did not respond.</summary>
-    internal NotAdmittedException? Refusal { get; private set; }
+    internal NotAdmittedException? Rejection { get; private set; }
 
     /// <summary>The outcome of the last query, as plain data.</summary>
-    internal NodeAnswer Answer => new(address, Report, Reason) { IsRefusal = Refusal is not null };
+    internal NodeAnswer Answer => new(address, Report, Reason) { IsRefusal = Rejection is not null };
 
     /// <summary>
     /// Queries the node's status, reusing the previous connection if it is open. A failure of the node is recorded in
     /// <see cref="Reason"/> instead of being thrown.
     /// </summary>
-    internal async Task AskAsync(CancellationToken cancellationToken)
+    internal async Task QueryAsync(CancellationToken cancellationToken)
     {
         Report = null;
         try
         {
-            Response response = await WithinAsync(ConnectAndAskAsync, cancellationToken);
+            Response response = await WithTimeoutAsync(ConnectAndQueryAsync, cancellationToken);
             if (response.ErrCode == ServerError.UnknownVerb)
             {
                 Reason = "its version does not support 'doozer status'; upgrade it";
@@ -58,8 +58,8 @@ internal sealed class NodeProbe(DoozerUri uri, ServerAddress address, TimeSpan t
         {
             // The next request would stall on this connection too.
             connection?.Dispose();
-            Refusal = exception as NotAdmittedException;
-            Reason = Refusal?.Reason ?? exception.Message;
+            Rejection = exception as NotAdmittedException;
+            Reason = Rejection?.Reason ?? exception.Message;
         }
     }
 
@@ -77,7 +77,7 @@ internal sealed class NodeProbe(DoozerUri uri, ServerAddress address, TimeSpan t
         try
         {
             // This request may never be answered, so it uses a separate connection. The main one is still needed.
-            Response response = await WithinAsync(
+            Response response = await WithTimeoutAsync(
                 async deadline =>
                 {
                     using WireConnection own = await WireConnection.OpenAsync(uri, address, deadline);
@@ -98,10 +98,10 @@ internal sealed class NodeProbe(DoozerUri uri, ServerAddress address, TimeSpan t
     private Task<Response> SendAsync(Request request, CancellationToken cancellationToken)
     {
         WireConnection asked = connection ?? throw new InvalidOperationException("the node has not answered");
-        return WithinAsync(deadline => asked.CallAsync(request, deadline), cancellationToken);
+        return WithTimeoutAsync(deadline => asked.CallAsync(request, deadline), cancellationToken);
     }
 
-    private async Task<Response> ConnectAndAskAsync(CancellationToken cancellationToken)
+    private async Task<Response> ConnectAndQueryAsync(CancellationToken cancellationToken)
     {
         if (connection is not { IsOpen: true })
         {
@@ -112,14 +112,14 @@ internal sealed class NodeProbe(DoozerUri uri, ServerAddress address, TimeSpan t
         return await connection.CallAsync(new Request { Verb = DoozerVerb.Status }, cancellationToken);
     }
 
-    private async Task<Response> WithinAsync(
-        Func<CancellationToken, Task<Response>> askAsync, CancellationToken cancellationToken)
+    private async Task<Response> WithTimeoutAsync(
+        Func<CancellationToken, Task<Response>> sendAsync, CancellationToken cancellationToken)
     {
         using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         deadline.CancelAfter(timeout);
         try
         {
-            return await askAsync(deadline.Token);
+            return await sendAsync(deadline.Token);
         }
         catch (SocketException exception)
         {

@@ -65,19 +65,19 @@ internal sealed record StatusDocument(
         HealthSummary summary = HealthSummary.Of(state);
         VoterReserve reserve = state.IsHealthy ? state.Reserve : new VoterReserve(false, state.Summary, []);
         return new StatusDocument(
-            Known(state.Name),
-            Known(state.ClusterId),
+            NullIfEmpty(state.Name),
+            NullIfEmpty(state.ClusterId),
             state.TakesWrites,
             state.Summary,
             state.ClusterId.Length > 0 ? state.Revision : null,
-            Known(state.Leader),
+            NullIfEmpty(state.Leader),
             state.LeaderAnswers,
             state.Voters,
             state.VotersReachable,
             state.Quorum,
             state.HasQuorum,
             state.RegisterKeepers,
-            [.. state.Slots.Select(slot => new SlotDocument(slot.Name, Known(slot.Holder)))],
+            [.. state.Slots.Select(slot => new SlotDocument(slot.Name, NullIfEmpty(slot.Holder)))],
             [.. state.Nodes.Select(node => Of(node, state))],
             locks?.Leases,
             locks?.Locks,
@@ -85,25 +85,25 @@ internal sealed record StatusDocument(
             [.. state.Notices])
         {
             VoterMayFail = reserve.MayFail,
-            VoterMayFailReason = Known(reserve.Reason),
+            VoterMayFailReason = NullIfEmpty(reserve.Reason),
             ZonesNeeded = reserve.Zones,
             Standing = summary.StatusName,
             Sentence = summary.Description,
-            NextStep = Known(summary.Remedy),
+            NextStep = NullIfEmpty(summary.Remedy),
         };
     }
 
     private static NodeDocument Of(NodeState node, ClusterState state) => new(
-        Known(node.Id),
-        Known(node.Address),
-        Known(node.HostName),
+        NullIfEmpty(node.Id),
+        NullIfEmpty(node.Address),
+        NullIfEmpty(node.HostName),
         StatusText.RoleOf(node),
         node.Votes,
         state.Slots.FirstOrDefault(slot => node.Id.Length > 0 && slot.Holder == node.Id)?.Name,
         node.Entry?.IsStandby ?? false,
         node.HealthName,
         node.Reason.Length > 0 ? node.Reason : null,
-        Known(node.Version),
+        NullIfEmpty(node.Version),
         node.Report?.UptimeMs,
         node.Report?.Journal)
     {
@@ -113,13 +113,13 @@ internal sealed record StatusDocument(
         AppliedSlot = node.Report?.AppliedSlot,
         AcceptedSlot = node.Report?.AcceptedSlot,
         BallotRound = node.Report?.BallotRound,
-        LeaderSeen = Known(node.Report?.Leader ?? ""),
+        LeaderSeen = NullIfEmpty(node.Report?.Leader ?? ""),
         Files = node.Report?.Files,
         Bytes = node.Report?.Bytes,
-        Zone = Known(node.Zone),
+        Zone = NullIfEmpty(node.Zone),
     };
 
-    private static string? Known(string text) => text.Length > 0 ? text : null;
+    private static string? NullIfEmpty(string text) => text.Length > 0 ? text : null;
 }
 
 /// <summary>A voter slot and the id of its holder.</summary>

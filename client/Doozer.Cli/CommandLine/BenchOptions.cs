@@ -46,15 +46,15 @@ internal sealed class BenchOptions
         return new LoadSettings
         {
             Protocol = WireProtocol.Tcp,
-            Clients = (int)Whole(parsed, clients, defaults.Clients, 1, ClientsMax),
-            Connections = (int)Whole(parsed, connections, defaults.Connections, 1, ConnectionsMax),
-            Total = Whole(parsed, total, defaults.Total, 1, long.MaxValue),
+            Clients = (int)Integer(parsed, clients, defaults.Clients, 1, ClientsMax),
+            Connections = (int)Integer(parsed, connections, defaults.Connections, 1, ConnectionsMax),
+            Total = Integer(parsed, total, defaults.Total, 1, long.MaxValue),
             Duration = Time(parsed, duration),
             WarmUp = Time(parsed, warmUp) ?? defaults.WarmUp,
-            KeySize = (int)Whole(parsed, keySize, defaults.KeySize, 1, KeySizeMax),
-            ValueSize = (int)Whole(parsed, valueSize, defaults.ValueSize, 0, ValueSizeMax),
-            Rate = Whole(parsed, rate, 0, 0, int.MaxValue),
-            KeySpaceSize = Whole(parsed, keySpace, defaults.KeySpaceSize, 1, int.MaxValue),
+            KeySize = (int)Integer(parsed, keySize, defaults.KeySize, 1, KeySizeMax),
+            ValueSize = (int)Integer(parsed, valueSize, defaults.ValueSize, 0, ValueSizeMax),
+            Rate = Integer(parsed, rate, 0, 0, int.MaxValue),
+            KeySpaceSize = Integer(parsed, keySpace, defaults.KeySpaceSize, 1, int.MaxValue),
             SequentialKeys = parsed.GetValue(sequential),
         };
     }
@@ -62,24 +62,24 @@ internal sealed class BenchOptions
     /// <summary>Reads the options of the watch workloads.</summary>
     internal WatchSettings ReadWatches(ParseResult parsed, WatchSettings defaults) => new()
     {
-        Streams = (int)Whole(parsed, streams, defaults.Streams, 1, ConnectionsMax),
-        WatchesPerStream = (int)Whole(parsed, perStream, defaults.WatchesPerStream, 1, ConnectionsMax),
-        WatchedKeyTotal = (int)Whole(parsed, watchedKeys, defaults.WatchedKeyTotal, 1, int.MaxValue),
-        PutTotal = (int)Whole(parsed, puts, defaults.PutTotal, 1, int.MaxValue),
-        PutRate = Whole(parsed, putRate, (long)defaults.PutRate, 0, int.MaxValue),
+        Streams = (int)Integer(parsed, streams, defaults.Streams, 1, ConnectionsMax),
+        WatchesPerStream = (int)Integer(parsed, perStream, defaults.WatchesPerStream, 1, ConnectionsMax),
+        WatchedKeyTotal = (int)Integer(parsed, watchedKeys, defaults.WatchedKeyTotal, 1, int.MaxValue),
+        PutTotal = (int)Integer(parsed, puts, defaults.PutTotal, 1, int.MaxValue),
+        PutRate = Integer(parsed, putRate, (long)defaults.PutRate, 0, int.MaxValue),
     };
 
-    private static long Whole(ParseResult parsed, Option<string?> option, long otherwise, long least, long most)
+    private static long Integer(ParseResult parsed, Option<string?> option, long fallback, long min, long max)
     {
         if (parsed.GetValue(option) is not { } text)
         {
-            return otherwise;
+            return fallback;
         }
 
         bool isNumber = long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out long number);
-        return isNumber && number >= least && number <= most
+        return isNumber && number >= min && number <= max
             ? number
-            : throw new UsageException($"{option.Name}: \"{text}\" is not a whole number from {least} to {most}", Verb);
+            : throw new UsageException($"{option.Name}: \"{text}\" is not a whole number from {min} to {max}", Verb);
     }
 
     private static TimeSpan? Time(ParseResult parsed, Option<string?> option) =>

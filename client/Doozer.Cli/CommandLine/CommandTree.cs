@@ -8,7 +8,7 @@ namespace Doozer.Cli.CommandLine;
 /// <summary>Builds the command-line parser from the verbs, and reports each usage error as one line.</summary>
 internal sealed class CommandTree
 {
-    internal const string Late = "no response within the timeout (-t)";
+    internal const string TimeoutMessage = "no response within the timeout (-t)";
 
     private readonly Options options = new();
     private readonly Argument<string[]> arguments = new("arguments") { Arity = ArgumentArity.ZeroOrMore };
@@ -58,9 +58,9 @@ internal sealed class CommandTree
 
         // Arguments after "--" are not options, and may belong to another program.
         int dashes = Array.IndexOf(args, "--");
-        int behind = dashes < 0 ? 0 : args.Length - dashes - 1;
-        commandLength = verb is { TakesCommand: true } ? behind : 0;
-        Reject(parsed, verb, behind);
+        int trailingCount = dashes < 0 ? 0 : args.Length - dashes - 1;
+        commandLength = verb is { TakesCommand: true } ? trailingCount : 0;
+        Validate(parsed, verb, trailingCount);
 
         // Program handles signals. The library's handler would abort a write without reporting that its outcome is unknown.
         var invocation = new InvocationConfiguration { EnableDefaultExceptionHandler = false, ProcessTerminationTimeout = null };
@@ -83,10 +83,10 @@ internal sealed class CommandTree
     /// <remarks>The library also makes suggestions, but only when it prints the errors itself.</remarks>
     internal static UsageException UnknownCommand(string name)
     {
-        string? meant = name == "version" ? "--version"
+        string? suggestion = name == "version" ? "--version"
             : Verb.All.FirstOrDefault(verb => verb.Synonyms.Contains(name, StringComparer.OrdinalIgnoreCase))?.Name
             ?? Spelling.FindNearest(name, Verb.All.Select(verb => verb.Name));
-        return new($"unknown command: {name}{Suggest(meant)}");
+        return new($"unknown command: {name}{Suggest(suggestion)}");
     }
 
     private static string Suggest(string option, IEnumerable<Option> known)
@@ -99,28 +99,28 @@ internal sealed class CommandTree
         return Suggest(name.Length > 2 ? Spelling.FindNearest(name, longNames) : null);
     }
 
-    private static string Suggest(string? meant) => meant is null ? "" : $" (did you mean {meant}?)";
+    private static string Suggest(string? suggestion) => suggestion is null ? "" : $" (did you mean {suggestion}?)";
 
-    private void Reject(ParseResult parsed, Verb? verb, int behind)
+    private void Validate(ParseResult parsed, Verb? verb, int trailingCount)
     {
-        if (verb is null && !parsed.Errors.Any(IsOfOption))
+        if (verb is null && !parsed.Errors.Any(IsOptionError))
         {
             throw new UsageException("missing command");
         }
 
         if (verb is null || parsed.Errors.Count > 0)
         {
-            throw Misuse(parsed, verb);
+            throw UsageErrorOf(parsed, verb);
         }
 
         string[] given = parsed.GetValue(arguments) ?? [];
-        if (given[..^behind].FirstOrDefault(FreeText.IsOption) is { } option)
+        if (given[..^trailingCount].FirstOrDefault(FreeText.IsOption) is { } option)
         {
             // If the verb takes free text, the argument may be a misplaced password, so the message does not echo it.
-            string meant = Suggest(option, verb.OptionsOf(options).Concat(options.All));
-            string detail = verb.TextPlace is null
-                ? $": {option}{meant}"
-                : $"{meant}; write -- before a value that begins with a dash";
+            string suggestion = Suggest(option, verb.OptionsOf(options).Concat(options.All));
+            string detail = verb.FreeTextIndex is null
+                ? $": {option}{suggestion}"
+                : $"{suggestion}; write -- before a value that begins with a dash";
             throw new UsageException($"{verb.Name}: unknown option{detail}", verb.Name);
         }
 
@@ -138,25 +138,25 @@ internal sealed class CommandTree
         OptionValues values = options.Read(parsed, console, verb.Name);
         var output = new OutputWriter(console.Output);
         string[] given = parsed.GetValue(arguments) ?? [];
-        using var late = new CancellationTokenSource();
-        using var either = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, late.Token);
+        using var deadline = new CancellationTokenSource();
+        using var linked = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, deadline.Token);
         var context = new VerbContext(given[..^commandLength], values, console, output)
         {
             Command = given[^commandLength..],
-            StartClock = () => late.CancelAfter(
-                values.Timeout > TimeSpan.Zero && !verb.HasOwnLimit ? values.Timeout : Timeout.InfiniteTimeSpan),
+            StartTimeout = () => deadline.CancelAfter(
+                values.Timeout > TimeSpan.Zero && !verb.HandlesTimeout ? values.Timeout : Timeout.InfiniteTimeSpan),
         };
         try
         {
-            return await verb.RunAsync(context, either.Token);
+            return await verb.RunAsync(context, linked.Token);
         }
-        catch (OutcomeUnknownException) when (late.IsCancellationRequested)
+        catch (OutcomeUnknownException) when (deadline.IsCancellationRequested)
         {
-            throw new OutcomeUnknownException(Late);
+            throw new OutcomeUnknownException(TimeoutMessage);
         }
-        catch (OperationCanceledException) when (late.IsCancellationRequested && !cancellationToken.IsCancellationRequested)
+        catch (OperationCanceledException) when (deadline.IsCancellationRequested && !cancellationToken.IsCancellationRequested)
         {
-            throw new CommandException(Late);
+            throw new CommandException(TimeoutMessage);
         }
         finally
         {
@@ -173,11 +173,11 @@ internal sealed class CommandTree
         return ExitCode.Success;
     }
 
-    private static bool IsOfOption(ParseError error) => error.SymbolResult is OptionResult;
+    private static bool IsOptionError(ParseError error) => error.SymbolResult is OptionResult;
 
-    private static UsageException Misuse(ParseResult parsed, Verb? verb)
+    private static UsageException UsageErrorOf(ParseResult parsed, Verb? verb)
     {
-        ParseError error = parsed.Errors.FirstOrDefault(IsOfOption) ?? parsed.Errors[0];
+        ParseError error = parsed.Errors.FirstOrDefault(IsOptionError) ?? parsed.Errors[0];
         string message = error.SymbolResult is OptionResult option
             ? $"the option {option.Option.Name} needs a value"
             : error.Message;

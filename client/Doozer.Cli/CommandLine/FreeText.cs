@@ -13,42 +13,42 @@ internal sealed class FreeText(IEnumerable<Option> common, IEnumerable<Option> t
     internal static readonly char[] Separators = ['=', ':'];
 
     private readonly HashSet<string> withValue = NamesOf(common.Where(option => option.Arity.MaximumNumberOfValues > 0));
-    private readonly HashSet<string> ofText = NamesOf(texts);
+    private readonly HashSet<string> textOptions = NamesOf(texts);
 
     /// <summary>Returns the command line with the verb's free-text argument moved after "--".</summary>
     /// <exception cref="UsageException">The argument in that position could be either the text or an option.</exception>
     internal string[] Protect(string[] args)
     {
         Verb? verb = null;
-        int place = 0;
+        int position = 0;
         for (int index = 0; index < args.Length; index++)
         {
             string arg = args[index];
             string[] rest = args[(index + 1)..];
-            if (verb is not null && verb.TextPlace == place)
+            if (verb is not null && verb.FreeTextIndex == position)
             {
-                if (!IsOptionThere(verb, arg, rest))
+                if (!IsOptionInTextPosition(verb, arg, rest))
                 {
                     return arg == Dashes ? args : [.. args[..index], .. rest, Dashes, arg];
                 }
 
-                index += IsAlone(arg) ? 1 : 0;
+                index += TakesNextArgument(arg) ? 1 : 0;
             }
             else if (arg == Dashes)
             {
                 return args;
             }
-            else if (ofText.Contains(arg) && rest is [['-', _, ..] text, ..] && text != Dashes)
+            else if (textOptions.Contains(arg) && rest is [['-', _, ..] text, ..] && text != Dashes)
             {
                 return Protect([.. args[..index], $"{arg}={text}", .. rest[1..]]);
             }
             else if (IsOption(arg))
             {
-                index += IsAlone(arg) ? 1 : 0;
+                index += TakesNextArgument(arg) ? 1 : 0;
             }
             else if (verb is not null)
             {
-                place++;
+                position++;
             }
             else
             {
@@ -67,19 +67,19 @@ internal sealed class FreeText(IEnumerable<Option> common, IEnumerable<Option> t
     /// Determines whether the argument in the position of the free text is an option. It is only if the text follows later, or
     /// certainly comes from standard input.
     /// </summary>
-    private bool IsOptionThere(Verb verb, string arg, string[] rest)
+    private bool IsOptionInTextPosition(Verb verb, string arg, string[] rest)
     {
         if (arg == Dashes ? rest.Length > 0 : !withValue.Contains(arg.Split(Separators)[0]))
         {
             return false;
         }
 
-        if (IsAlone(arg))
+        if (TakesNextArgument(arg))
         {
             return rest.Length > 0 && !IsOption(rest[0]);
         }
 
-        for (int index = 0; index < rest.Length; index += IsAlone(rest[index]) ? 2 : 1)
+        for (int index = 0; index < rest.Length; index += TakesNextArgument(rest[index]) ? 2 : 1)
         {
             if (rest[index] == Dashes || !IsOption(rest[index]))
             {
@@ -94,7 +94,7 @@ internal sealed class FreeText(IEnumerable<Option> common, IEnumerable<Option> t
     }
 
     /// <summary>Determines whether an argument names an option whose value is the next argument.</summary>
-    private bool IsAlone(string arg) => withValue.Contains(arg);
+    private bool TakesNextArgument(string arg) => withValue.Contains(arg);
 
     private static HashSet<string> NamesOf(IEnumerable<Option> options) =>
         [.. options.SelectMany(option => option.Aliases.Append(option.Name))];

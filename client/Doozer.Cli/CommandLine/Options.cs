@@ -84,7 +84,7 @@ internal sealed class Options
         Recursive = parsed.GetValue(Recursive),
         Long = parsed.GetValue(Long),
         Slot = parsed.GetValue(Slot) is { } slot ? ParseSlot(slot, verb) : null,
-        Access = TeamRights.Add(
+        Access = ServicePermissions.Add(
             new("", parsed.GetValue(Reads) ?? [], parsed.GetValue(Writes) ?? [], parsed.GetValue(Operates)),
             parsed.GetValue(Services) ?? [],
             verb),

@@ -11,7 +11,7 @@ namespace Doozer.Cli.Completion;
 internal static class Completer
 {
     /// <summary>The hidden command.</summary>
-    internal const string Word = "__complete";
+    internal const string CommandName = "__complete";
 
     /// <summary>The environment variable with the command line up to the cursor.</summary>
     internal const string LineVariable = "DOOZER_COMPLETE_LINE";
@@ -39,7 +39,7 @@ internal static class Completer
         List<string> cluster = [];
         Verb? verb = null;
         Option? pending = null;
-        int place = 0;
+        int position = 0;
         foreach (string word in before)
         {
             if (word == "--")
@@ -62,7 +62,7 @@ internal static class Completer
 
             if (verb is not null)
             {
-                place++;
+                position++;
             }
             else if ((verb = Verb.All.FirstOrDefault(verb => verb.Name == word)) is not null)
             {
@@ -76,7 +76,7 @@ internal static class Completer
         }
 
         bool isPath = pending is null
-            ? place == 0 && verb is not null
+            ? position == 0 && verb is not null
                 && (verb.Arguments.Contains("path", StringComparison.Ordinal) || verb.Arguments == "<glob>")
             : pending == options.Prefix || pending == options.Reads || pending == options.Writes;
         if (isPath)
@@ -94,7 +94,7 @@ internal static class Completer
             return Verb.All.Select(verb => verb.Name);
         }
 
-        return place == 0 ? verb.Choices : [];
+        return position == 0 ? verb.Choices : [];
 
         static bool IsDocumented(string name) => name is ['-', _] or ['-', '-', ..];
     }

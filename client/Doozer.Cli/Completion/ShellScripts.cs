@@ -15,7 +15,7 @@ internal static class ShellScripts
             COMPREPLY=()
             while IFS= read -r candidate; do
                 COMPREPLY+=("${candidate#"$typed"}")
-            done < <({{Completer.LineVariable}}=$line "$1" {{Completer.Word}} 2>/dev/null)
+            done < <({{Completer.LineVariable}}=$line "$1" {{Completer.CommandName}} 2>/dev/null)
             if [[ ${COMPREPLY[0]-} == */ ]]; then
                 compopt -o nospace 2>/dev/null
             fi
@@ -29,7 +29,7 @@ internal static class ShellScripts
         _doozer() {
             local -a candidates
             local line="${words[1,CURRENT-1]} $PREFIX"
-            candidates=(${(f)"$({{Completer.LineVariable}}=$line ${(Q)words[1]} {{Completer.Word}} 2>/dev/null)"})
+            candidates=(${(f)"$({{Completer.LineVariable}}=$line ${(Q)words[1]} {{Completer.CommandName}} 2>/dev/null)"})
             if (( ! $#candidates )); then
                 _files
                 return
@@ -49,7 +49,7 @@ internal static class ShellScripts
             $length = $cursorPosition - $commandAst.Extent.StartOffset
             $env:{{Completer.LineVariable}} = $commandAst.Extent.Text.PadRight($length).Substring(0, $length)
             try {
-                & $commandAst.GetCommandName() {{Completer.Word}} 2>$null | ForEach-Object {
+                & $commandAst.GetCommandName() {{Completer.CommandName}} 2>$null | ForEach-Object {
                     [System.Management.Automation.CompletionResult]::new($_, $_, 'ParameterValue', $_)
                 }
             }

@@ -25,7 +25,7 @@ internal sealed class SnapshotReader(Session session, string glob, long revision
         bool isLast = false;
         for (int number = 0; !isLast; number++)
         {
-            Response response = await AskAsync(number, at, cancellationToken);
+            Response response = await FetchChunkAsync(number, at, cancellationToken);
             at = response.Rev;
             if (ChunkFrame.Check(response.Value.Span, number, checksum, out checksum, out isLast) is { } problem)
             {
@@ -36,7 +36,7 @@ internal sealed class SnapshotReader(Session session, string glob, long revision
             if (number == 0)
             {
                 int start = ChunkFrame.HeadBytes;
-                Header = SnapshotHeader.Parser.ParseFrom(CutRecord(response.Value.Span, ref start));
+                Header = SnapshotHeader.Parser.ParseFrom(ReadRecord(response.Value.Span, ref start));
             }
 
             yield return response.Value;
@@ -54,7 +54,7 @@ internal sealed class SnapshotReader(Session session, string glob, long revision
             int start = 0;
             while (HasRecord(rest, start))
             {
-                ReadOnlySpan<byte> record = CutRecord(rest, ref start);
+                ReadOnlySpan<byte> record = ReadRecord(rest, ref start);
                 SnapshotFile? file = isHeader ? null : SnapshotFile.Parser.ParseFrom(record);
                 isHeader = false;
                 if (file is not null)
@@ -67,7 +67,7 @@ internal sealed class SnapshotReader(Session session, string glob, long revision
         }
     }
 
-    private async Task<Response> AskAsync(int number, long at, CancellationToken cancellationToken)
+    private async Task<Response> FetchChunkAsync(int number, long at, CancellationToken cancellationToken)
     {
         var request = new Request { Verb = DoozerVerb.Snapshot, Path = glob, Offset = number };
         if (at != DoozerRevision.Current)
@@ -90,7 +90,7 @@ internal sealed class SnapshotReader(Session session, string glob, long revision
         bytes.Length - start >= sizeof(int)
         && bytes.Length - start - sizeof(int) >= BinaryPrimitives.ReadInt32LittleEndian(bytes.AsSpan(start));
 
-    private static ReadOnlySpan<byte> CutRecord(ReadOnlySpan<byte> bytes, ref int start)
+    private static ReadOnlySpan<byte> ReadRecord(ReadOnlySpan<byte> bytes, ref int start)
     {
         int length = BinaryPrimitives.ReadInt32LittleEndian(bytes[start..]);
         ReadOnlySpan<byte> record = bytes.Slice(start + sizeof(int), length);

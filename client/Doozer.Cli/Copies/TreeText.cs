@@ -20,7 +20,7 @@ internal sealed record TreeFile(string Path, ByteString Value)
         """;
 
     /// <summary>Determines whether a file is meaningful only in its own cluster: a control file or an ephemeral file.</summary>
-    internal static bool IsOfCluster(SnapshotFile file) => file.Lease != 0 || IsControl(file.Path);
+    internal static bool IsClusterLocal(SnapshotFile file) => file.Lease != 0 || IsControl(file.Path);
 
     /// <summary>Determines whether a path is /ctl or below it.</summary>
     internal static bool IsControl(string path) => path == ControlPaths.Root || ControlPaths.Contains(path);

@@ -13,13 +13,13 @@ internal sealed class CommandJob(
     VerbContext context, LockClient locks, string name, JobPlan plan, TimeSpan leaseTime, CommandSignals signals)
 {
     // This bounds how long it takes to notice that the machine was suspended.
-    private static readonly TimeSpan LongestRest = TimeSpan.FromSeconds(30);
-    private static readonly TimeSpan Instant = TimeSpan.FromMilliseconds(1);
+    private static readonly TimeSpan MaxIdleTime = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan TimerMargin = TimeSpan.FromMilliseconds(1);
     private const string Application = "doozer job";
     private readonly DoozerClient doozer = locks.Client;
     private readonly JobStore store = new(locks.Client);
-    private bool isSharedTold;
-    private JobPlan? toldPlan;
+    private bool isSharingReported;
+    private JobPlan? reportedPlan;
 
     /// <summary>Runs the job on its schedule until interrupted.</summary>
     /// <returns>The exit code of the command that was running at the interrupt.</returns>
@@ -27,19 +27,19 @@ internal sealed class CommandJob(
     internal async Task<int> RunAsync(CancellationToken interrupted)
     {
         var clock = new StoreClock(doozer.GetTimeAsync, context.Console.Time);
-        var board = new JobBoard(new Dictionary<string, JobPlan> { [name] = plan }, context.Console.Random, Application);
+        var scheduler = new JobBoard(new Dictionary<string, JobPlan> { [name] = plan }, context.Console.Random, Application);
         while (true)
         {
             JobEntry job = await store.ReadAsync(name, interrupted);
-            Show(board, job);
+            UpdateScheduler(scheduler, job);
             using var stop = CancellationTokenSource.CreateLinkedTokenSource(interrupted);
             Task changing = WaitForChangeAsync(job.Seen, stop.Token);
-            JobStep step = await DecideAsync(board, clock, changing, interrupted);
+            JobStep step = await DecideAsync(scheduler, clock, changing, interrupted);
             await stop.CancelAsync();
             await changing.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             if (step is JobStep.Save save && await store.TrySaveAsync(name, new(save.Revision), save.State, interrupted))
             {
-                board.Saved(save, 0, clock.Now);
+                scheduler.Saved(save, 0, clock.Now);
                 if (save.RewoundFrom is { } ahead)
                 {
                     context.Console.WriteError(
@@ -54,42 +54,42 @@ internal sealed class CommandJob(
         }
     }
 
-    private void Show(JobBoard board, JobEntry job)
+    private void UpdateScheduler(JobBoard scheduler, JobEntry job)
     {
-        board.Forget(name);
-        if (job.State is not null && board.See(JobFiles.StateOf(name), job.State.Format(), job.Revision.Value) is { } problem)
+        scheduler.Forget(name);
+        if (job.State is not null && scheduler.See(JobFiles.StateOf(name), job.State.Format(), job.Revision.Value) is { } problem)
         {
             context.Console.WriteError($"doozer: cannot read the schedule that another process stored, so only other processes "
                 + $"run this job: {problem}");
         }
 
-        if (!isSharedTold && board.FindShared().FirstOrDefault().Application is { } other)
+        if (!isSharingReported && scheduler.FindShared().FirstOrDefault().Application is { } other)
         {
-            isSharedTold = true;
+            isSharingReported = true;
             context.Console.WriteError($"doozer: the application {other} has a job of this name too, so each run happens in "
                 + "only one of them; choose another name, unless both do the same work");
         }
 
-        if (board.FindReplanned().FirstOrDefault().Plan is { } replanned && replanned != toldPlan)
+        if (scheduler.FindReplanned().FirstOrDefault().Plan is { } replanned && replanned != reportedPlan)
         {
-            toldPlan = replanned;
+            reportedPlan = replanned;
             context.Console.WriteError($"doozer: a process that started later changed the schedule to {replanned}; the change "
                 + "outlives that process, so restart this command to revert it");
         }
 
         if (job.Owner is not null)
         {
-            board.See(JobFiles.ClaimOf(name), [], job.Seen.Value);
+            scheduler.See(JobFiles.ClaimOf(name), [], job.Seen.Value);
         }
     }
 
     /// <summary>Waits for the next step. It returns an idle step if the job's files change first.</summary>
-    private async Task<JobStep> DecideAsync(JobBoard board, StoreClock clock, Task changing, CancellationToken interrupted)
+    private async Task<JobStep> DecideAsync(JobBoard scheduler, StoreClock clock, Task changing, CancellationToken interrupted)
     {
         while (true)
         {
             DateTimeOffset now = clock.Now;
-            JobStep step = board.Next(now, hasPlace: true);
+            JobStep step = scheduler.Next(now, hasPlace: true);
             if (clock.IsTooOldFor(step))
             {
                 await clock.AskAsync(interrupted);
@@ -101,7 +101,7 @@ internal sealed class CommandJob(
                 return step;
             }
 
-            TimeSpan time = rest.Until is { } due && due - now < LongestRest ? due - now + Instant : LongestRest;
+            TimeSpan time = rest.Until is { } due && due - now < MaxIdleTime ? due - now + TimerMargin : MaxIdleTime;
             await changing.WaitAsync(time, context.Console.Time, interrupted)
                 .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             interrupted.ThrowIfCancellationRequested();

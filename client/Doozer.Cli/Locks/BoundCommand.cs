@@ -12,26 +12,26 @@ namespace Doozer.Cli.Locks;
 internal static class BoundCommand
 {
     /// <summary>The first argument of the second doozer. The parent's process id and the command follow it.</summary>
-    internal const string Word = "--become";
+    internal const string Argument = "--become";
 
     /// <summary>The launcher, which searches for a command as a shell does and returns the same exit codes.</summary>
-    internal const string Finder = "/usr/bin/env";
+    internal const string Launcher = "/usr/bin/env";
 
-    private const int SignalAtParentsDeath = 1;
+    private const int SetParentDeathSignal = 1;
     private const int Kill = 9;
     private const int BrokenPipe = 13;
 
     /// <summary>Creates the start info. Linux treats the starting thread as the parent, so it must outlive the command.</summary>
     /// <param name="self">The command line that starts this program.</param>
     /// <param name="command">The command and its arguments.</param>
-    internal static ProcessStartInfo Describe(IReadOnlyList<string> self, IEnumerable<string> command) =>
-        new(self[0], [.. self.Skip(1), Word, Environment.ProcessId.ToString(CultureInfo.InvariantCulture), .. command]);
+    internal static ProcessStartInfo CreateStartInfo(IReadOnlyList<string> self, IEnumerable<string> command) =>
+        new(self[0], [.. self.Skip(1), Argument, Environment.ProcessId.ToString(CultureInfo.InvariantCulture), .. command]);
 
     /// <summary>Replaces this process with the command.</summary>
     /// <returns>The exit code if that fails.</returns>
-    internal static int Become(string[] arguments, CliConsole console)
+    internal static int Exec(string[] arguments, CliConsole console)
     {
-        _ = SetProcess(SignalAtParentsDeath, Kill, 0, 0, 0);
+        _ = SetProcess(SetParentDeathSignal, Kill, 0, 0, 0);
         if (GetParent().ToString(CultureInfo.InvariantCulture) != arguments[1])
         {
             // The parent died before the parent-death signal was set.
@@ -40,9 +40,9 @@ internal static class BoundCommand
 
         // The runtime ignores this signal, and the command would inherit that.
         _ = SetSignal(BrokenPipe, 0);
-        nint[] words = [.. arguments[2..].Prepend(Finder).Select(Marshal.StringToCoTaskMemUTF8), 0];
-        _ = Execute(words[0], words);
-        console.WriteError($"Error: cannot run {arguments[2]}: there is no {Finder}");
+        nint[] argv = [.. arguments[2..].Prepend(Launcher).Select(Marshal.StringToCoTaskMemUTF8), 0];
+        _ = Execute(argv[0], argv);
+        console.WriteError($"Error: cannot run {arguments[2]}: there is no {Launcher}");
         return ExitCode.CannotRun;
     }
 
@@ -56,5 +56,5 @@ internal static class BoundCommand
     private static extern nint SetSignal(int signal, nint handler);
 
     [DllImport("libc", EntryPoint = "execv")]
-    private static extern int Execute(nint program, nint[] words);
+    private static extern int Execute(nint program, nint[] argv);
 }

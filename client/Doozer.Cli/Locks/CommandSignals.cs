@@ -13,13 +13,13 @@ internal sealed class CommandSignals : IDisposable
     internal const int Quit = 3;
 
     // SIGHUP, SIGINT, SIGQUIT, SIGALRM, SIGTERM, SIGVTALRM, SIGPROF and SIGWINCH have these numbers everywhere.
-    private static readonly int[] Everywhere = [HangUp, Interrupt, Quit, 14, 15, 26, 27, 28];
+    private static readonly int[] CommonSignals = [HangUp, Interrupt, Quit, 14, 15, 26, 27, 28];
 
     // SIGUSR1, SIGUSR2, SIGSTKFLT, SIGCONT, SIGIO, SIGPWR, and the real-time signals that C libraries and the runtime do not use.
-    private static readonly int[] OfLinux = [10, 12, 16, 18, 29, 30, .. Enumerable.Range(36, 29)];
+    private static readonly int[] LinuxSignals = [10, 12, 16, 18, 29, 30, .. Enumerable.Range(36, 29)];
 
     // SIGCONT, SIGIO, SIGINFO, SIGUSR1 and SIGUSR2.
-    private static readonly int[] OfMac = [19, 23, 29, 30, 31];
+    private static readonly int[] MacSignals = [19, 23, 29, 30, 31];
 
     private readonly List<PosixSignalRegistration> registrations = [];
 
@@ -28,7 +28,7 @@ internal sealed class CommandSignals : IDisposable
     {
         PosixSignal[] signals = OperatingSystem.IsWindows()
             ? [PosixSignal.SIGHUP, PosixSignal.SIGINT, PosixSignal.SIGQUIT, PosixSignal.SIGTERM]
-            : [.. Everywhere.Concat(OperatingSystem.IsLinux() ? OfLinux : OfMac).Select(number => (PosixSignal)number)];
+            : [.. CommonSignals.Concat(OperatingSystem.IsLinux() ? LinuxSignals : MacSignals).Select(number => (PosixSignal)number)];
         foreach (PosixSignal signal in signals)
         {
             registrations.Add(PosixSignalRegistration.Create(signal, context => Handle(context, (int)signal)));

@@ -31,7 +31,7 @@ internal sealed class LockClient : IAsyncDisposable
     internal CancellationToken Refused => refused.Token;
 
     /// <summary>Gets the reason for <see cref="Refused"/>, or null.</summary>
-    internal string? Refusal => denial ?? (connection.Refused.IsCompleted ? connection.Problem : null);
+    internal string? RejectionReason => denial ?? (connection.Refused.IsCompleted ? connection.Problem : null);
 
     /// <summary>Gets whether the lease has most of its TTL left. A lock that is lost then may have a new holder.</summary>
     internal bool HasTimeLeft => Client.RenewedAt is { } renewed && console.Time.GetElapsedTime(renewed) < leaseTime / 2;
@@ -40,19 +40,19 @@ internal sealed class LockClient : IAsyncDisposable
     /// <param name="session">The session, which must outlive the client.</param>
     /// <param name="console">Provides the clock and standard error.</param>
     /// <param name="options">The lease's TTL and owner, and the request timeout. The other options are set here.</param>
-    /// <param name="use">The feature to name if the node is too old.</param>
+    /// <param name="feature">The feature to name if the node is too old.</param>
     /// <param name="cancellationToken">Cancels connecting.</param>
     internal static async Task<LockClient> OpenAsync(
-        Session session, CliConsole console, DoozerClientOptions options, string use, CancellationToken cancellationToken)
+        Session session, CliConsole console, DoozerClientOptions options, string feature, CancellationToken cancellationToken)
     {
-        await session.RequireTransactionsAsync(use, cancellationToken);
+        await session.RequireTransactionsAsync(feature, cancellationToken);
 
         // An attempt must time out before the lease's renewal is abandoned, at a quarter of the TTL, so that the client moves
         // to another node. The connection already detects a paused node, so silence needs no shorter timeout.
         options.AttemptTimeout = TimeSpan.FromTicks(Math.Min(options.AttemptTimeout.Ticks, options.LeaseTime.Ticks / 5));
         options.SilenceTimeout = options.AttemptTimeout;
         options.FrontDoors = 1;
-        options.Author = AuthorName.Claimed(StampText.Self);
+        options.Author = AuthorName.Claimed(StampText.CurrentAuthor);
         return new LockClient(session.Transport, console, options);
     }
 

@@ -17,9 +17,9 @@ internal sealed class LockedCommand : IDisposable
     private const int Kill = 9;
 
     private readonly Process process;
-    private readonly Task<int> ended;
+    private readonly Task<int> exited;
 
-    private LockedCommand(Process process, Task<int> ended) => (this.process, this.ended) = (process, ended);
+    private LockedCommand(Process process, Task<int> exited) => (this.process, this.exited) = (process, exited);
 
     /// <summary>Runs the command while a lock is held.</summary>
     /// <param name="context">Provides the command, and the command line that starts this program.</param>
@@ -54,7 +54,7 @@ internal sealed class LockedCommand : IDisposable
                 _ = started.Task.ContinueWith(task => task.Result.Send(signal), TaskScheduler.Default);
             }
         };
-        using LockedCommand command = await StartAsync(context.Console.Self, context.Command, variables);
+        using LockedCommand command = await StartAsync(context.Console.SelfCommandLine, context.Command, variables);
         signals.Receiver = command.Send;
         started.SetResult(command);
         if (interrupted.IsCancellationRequested)
@@ -73,9 +73,9 @@ internal sealed class LockedCommand : IDisposable
         IReadOnlyList<string> self, IReadOnlyList<string> command, IReadOnlyDictionary<string, string> variables)
     {
         // The runtime would look for a program beside doozer and in the current directory first.
-        ProcessStartInfo start = OperatingSystem.IsLinux() ? BoundCommand.Describe(self, command)
+        ProcessStartInfo start = OperatingSystem.IsLinux() ? BoundCommand.CreateStartInfo(self, command)
             : OperatingSystem.IsWindows() ? new(command[0], command.Skip(1))
-            : new(BoundCommand.Finder, command);
+            : new(BoundCommand.Launcher, command);
         foreach ((string name, string value) in variables)
         {
             start.Environment[name] = value;
@@ -97,18 +97,18 @@ internal sealed class LockedCommand : IDisposable
     /// <returns>The exit code, or null if the lock was lost first.</returns>
     internal async Task<int?> WaitAsync(Func<TimeSpan> grace, CancellationToken lost)
     {
-        await ((Task)ended).WaitAsync(lost).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        if (ended.IsCompleted)
+        await ((Task)exited).WaitAsync(lost).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (exited.IsCompleted)
         {
-            return await ended;
+            return await exited;
         }
 
         // A terminated shell leaves its children running, so the whole process tree is signaled.
         int[] tree = ProcessTree.Of(process.Id);
         Array.ForEach(tree, member => Send(member, Terminate));
-        await ((Task)ended).WaitAsync(grace(), CancellationToken.None).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        Array.ForEach(ended.IsCompleted ? tree[1..] : tree, member => Send(member, Kill));
-        await ended;
+        await ((Task)exited).WaitAsync(grace(), CancellationToken.None).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        Array.ForEach(exited.IsCompleted ? tree[1..] : tree, member => Send(member, Kill));
+        await exited;
         return null;
     }
 
@@ -121,7 +121,7 @@ internal sealed class LockedCommand : IDisposable
     /// <inheritdoc/>
     public void Dispose() => process.Dispose();
 
-    /// <summary>Starts the process on a dedicated thread that waits for its exit (<see cref="BoundCommand.Describe"/>).</summary>
+    /// <summary>Starts the process on a dedicated thread that waits for its exit (<see cref="BoundCommand.CreateStartInfo"/>).</summary>
     private static Task<LockedCommand> StartAsync(ProcessStartInfo start)
     {
         var started = new TaskCompletionSource<LockedCommand>(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -132,11 +132,11 @@ internal sealed class LockedCommand : IDisposable
         {
             try
             {
-                var ended = new TaskCompletionSource<int>(TaskCreationOptions.RunContinuationsAsynchronously);
+                var exited = new TaskCompletionSource<int>(TaskCreationOptions.RunContinuationsAsynchronously);
                 Process process = Process.Start(start)!;
-                started.SetResult(new LockedCommand(process, ended.Task));
+                started.SetResult(new LockedCommand(process, exited.Task));
                 process.WaitForExit();
-                ended.SetResult(process.ExitCode);
+                exited.SetResult(process.ExitCode);
             }
             catch (Win32Exception exception)
             {

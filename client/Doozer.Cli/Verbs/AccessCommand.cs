@@ -92,21 +92,21 @@ internal sealed class AccessCommand : Verb
                 break;
             case "renew":
                 context.Output.Write(await RenewAsync(session, uri.Identity, name, cancellationToken) + "\n");
-                await TellNoticesAsync(session, context.Console, cancellationToken);
+                await PrintNoticesAsync(session, context.Console, cancellationToken);
                 break;
             case "remove":
                 await ChangeAsync(session, name, null, cancellationToken);
                 break;
             default:
                 context.Output.Write(await ListAsync(session, context.Console, cancellationToken));
-                await TellNoticesAsync(session, context.Console, cancellationToken);
+                await PrintNoticesAsync(session, context.Console, cancellationToken);
                 break;
         }
 
         return ExitCode.Success;
     }
 
-    private static async Task TellNoticesAsync(Session session, CliConsole console, CancellationToken cancellationToken)
+    private static async Task PrintNoticesAsync(Session session, CliConsole console, CancellationToken cancellationToken)
     {
         foreach (string notice in await session.GetNoticesAsync(cancellationToken))
         {
@@ -120,7 +120,7 @@ internal sealed class AccessCommand : Verb
         AccessToken token = Create(name, cluster);
         await CheckAsync(session, rights, cancellationToken);
         var creation = new Change(AccessEntry.PathOf(name), DoozerRevision.Missing, rights with { Key = token.Key });
-        if (!await TryCommitAsync(session, [creation], Remember(token), cancellationToken))
+        if (!await TryCommitAsync(session, [creation], KnownKeyWrites(token), cancellationToken))
         {
             throw new CommandException(
                 "an access token with this name already exists; use another name, 'change', 'renew' or 'remove'",
@@ -137,14 +137,14 @@ internal sealed class AccessCommand : Verb
         List<Change> files = await FindAsync(session, name, cancellationToken);
         AccessToken token = Create(name, cluster);
         Change newest = files[^1];
-        AccessEntry entry = newest.Entry ?? throw NotUnderstood(name);
+        AccessEntry entry = newest.Entry ?? throw InvalidEntry(name);
         string path = AccessEntry.RenewedPathOf(name);
         AccessEntry renewed = entry with { Key = token.Key };
         long olderRevision = files.Count > 1 ? files[0].Expected : DoozerRevision.Missing;
         List<Change> changes = newest.Path != path
             ? [new(path, DoozerRevision.Missing, renewed)]
             : [newest with { Entry = renewed }, new(AccessEntry.PathOf(name), olderRevision, entry)];
-        return await TryCommitAsync(session, changes, Remember(token), cancellationToken) ? token : throw ChangedMeanwhile();
+        return await TryCommitAsync(session, changes, KnownKeyWrites(token), cancellationToken) ? token : throw ConcurrentChange();
     }
 
     private static AccessToken Create(string name, ClusterIdentity? cluster)
@@ -172,7 +172,7 @@ internal sealed class AccessCommand : Verb
         List<Change> files = await FindAsync(session, name, cancellationToken);
         if (change is not null && files.Exists(file => file.Entry is null))
         {
-            throw NotUnderstood(name);
+            throw InvalidEntry(name);
         }
 
         IEnumerable<TransactionWrite> forgotten = change is not null ? [] : files.Select(file => file.Entry?.Key).OfType<string>()
@@ -180,7 +180,7 @@ internal sealed class AccessCommand : Verb
         List<Change> changes = files.ConvertAll(file => file with { Entry = change?.Invoke(file.Entry!) });
         if (!await TryCommitAsync(session, changes, forgotten, cancellationToken))
         {
-            throw ChangedMeanwhile();
+            throw ConcurrentChange();
         }
     }
 
@@ -198,7 +198,7 @@ internal sealed class AccessCommand : Verb
         }
         catch (ServerErrorException exception) when (exception.IsFinal)
         {
-            if (await new OwnToken(session, console).FindAsync(cancellationToken) is not { } own)
+            if (await new CurrentToken(session, console).FindAsync(cancellationToken) is not { } own)
             {
                 throw;
             }
@@ -257,17 +257,17 @@ internal sealed class AccessCommand : Verb
     /// <summary>
     /// Returns the write that records which secrets the token uses to authenticate the cluster; none if it relies on a CA.
     /// </summary>
-    private static TransactionWrite[] Remember(AccessToken token) =>
+    private static TransactionWrite[] KnownKeyWrites(AccessToken token) =>
         token.Nodes.Count == 0 ? [] : [SetText(KnownKeys.PathOf(token.Key), KnownKeys.Format(token))];
 
     private static TransactionWrite SetText(string path, string text) =>
         new() { Kind = (int)WriteKind.Set, Path = path, Value = ByteString.CopyFromUtf8(text) };
 
-    private static CommandException NotUnderstood(string name) => new(
+    private static CommandException InvalidEntry(string name) => new(
         $"{AccessEntry.PathOf(name)} is not a valid token entry, or was written by a newer version; "
         + "remove the token and add it again");
 
-    private static CommandException ChangedMeanwhile() =>
+    private static CommandException ConcurrentChange() =>
         new("the token was changed concurrently; check 'doozer access' and try again", ExitCode.RevisionMismatch);
 
     /// <summary>A conditional write of an entry at its expected revision. A null entry deletes the file.</summary>

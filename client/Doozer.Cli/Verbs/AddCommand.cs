@@ -22,7 +22,7 @@ internal sealed class AddCommand : Verb
 
     internal override int ArgumentsMax => 2;
 
-    internal override int? TextPlace => 1;
+    internal override int? FreeTextIndex => 1;
 
     internal override Task<int> RunAsync(VerbContext context, CancellationToken cancellationToken) =>
         SetCommand.WriteAsync(context, DoozerRevision.Missing, context.Arguments.ElementAtOrDefault(1), cancellationToken);

@@ -76,7 +76,7 @@ internal sealed class BackupCommand : Verb
 
         try
         {
-            using var file = new WholeFile(context.Path);
+            using var file = new AtomicLocalFile(context.Path);
             await CopyAsync(context, copy, bytes => file.WriteAsync(bytes.Memory, cancellationToken).AsTask(), cancellationToken);
             file.Complete();
         }

@@ -56,8 +56,8 @@ internal sealed class DelAllCommand : Verb
         }
 
         using Session session = await context.OpenSessionAsync(cancellationToken);
-        (List<SnapshotFile> files, int bound, long revision) = await FindAsync(session, context.Path, cancellationToken);
-        if (files.Count + bound == 0 && await context.FindDirectoryAsync(session, cancellationToken) is { } hint)
+        (List<SnapshotFile> files, int ephemeral, long revision) = await FindAsync(session, context.Path, cancellationToken);
+        if (files.Count + ephemeral == 0 && await context.GetDirectoryHintAsync(session, cancellationToken) is { } hint)
         {
             throw new CommandException(hint);
         }
@@ -85,7 +85,7 @@ internal sealed class DelAllCommand : Verb
         string gone = deleted < files.Count
             ? $"; {files.Count - deleted} were gone just before, perhaps by an attempt whose answer was lost"
             : "";
-        string kept = bound > 0 ? $"; {bound} stay, because they vanish with a lease ('doozer lease')" : "";
+        string kept = ephemeral > 0 ? $"; {ephemeral} stay, because they vanish with a lease ('doozer lease')" : "";
         string plural = deleted == 1 ? "" : "s";
         context.Output.Write(string.Create(CultureInfo.InvariantCulture, $"deleted {deleted} file{plural}{gone}{kept}\n"));
         if (files.Count > 0)
@@ -102,13 +102,13 @@ internal sealed class DelAllCommand : Verb
         Session session, string glob, CancellationToken cancellationToken)
     {
         var files = new List<SnapshotFile>();
-        int bound = 0;
+        int ephemeral = 0;
         var snapshot = new SnapshotReader(session, glob, DoozerRevision.Current);
         await foreach (SnapshotFile file in snapshot.ReadFilesAsync(cancellationToken))
         {
-            if (TreeFile.IsOfCluster(file))
+            if (TreeFile.IsClusterLocal(file))
             {
-                bound += file.Lease != 0 ? 1 : 0;
+                ephemeral += file.Lease != 0 ? 1 : 0;
                 continue;
             }
 
@@ -116,7 +116,7 @@ internal sealed class DelAllCommand : Verb
             files.Add(file);
         }
 
-        return (files, bound, snapshot.Header.Revision);
+        return (files, ephemeral, snapshot.Header.Revision);
     }
 
     /// <summary>

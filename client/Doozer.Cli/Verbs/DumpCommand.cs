@@ -45,14 +45,14 @@ internal sealed class DumpCommand : Verb
         {
             // The earliest versions have no snapshots. Later versions cannot read their data, so a dump is the migration path.
             List<Response> files = await FileList.ReadAsync(
-                session.AskAsync, context.Path, await context.GetRevisionAsync(session, cancellationToken), cancellationToken);
+                session.SendAsync, context.Path, await context.GetRevisionAsync(session, cancellationToken), cancellationToken);
             IEnumerable<SnapshotFile> listed = files.Select(file => new SnapshotFile { Path = file.Path, Value = file.Value });
             isEmpty = await PrintAsync(context, listed.ToAsyncEnumerable(), cancellationToken);
         }
 
         if (isEmpty)
         {
-            string? hint = await context.FindDirectoryAsync(session, cancellationToken);
+            string? hint = await context.GetDirectoryHintAsync(session, cancellationToken);
             context.Console.WriteError(hint ?? $"No file to dump matches {context.Path}");
             return ExitCode.NoFile;
         }
@@ -67,7 +67,7 @@ internal sealed class DumpCommand : Verb
         bool isEmpty = true;
         await foreach (SnapshotFile file in files)
         {
-            if (TreeFile.IsOfCluster(file))
+            if (TreeFile.IsClusterLocal(file))
             {
                 continue;
             }

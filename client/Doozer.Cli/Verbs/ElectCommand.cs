@@ -30,9 +30,9 @@ internal sealed class ElectCommand : LockingVerb
 
     internal override IEnumerable<Option> OptionsOf(Options options) => [options.LeaderValue, .. base.OptionsOf(options)];
 
-    protected override string Prize(string name) => $"the leadership of {name}";
+    protected override string DescribeTarget(string name) => $"the leadership of {name}";
 
-    protected override string WhereToLook(string name) => $"'doozer leader {name}' shows the leader";
+    protected override string HolderHint(string name) => $"'doozer leader {name}' shows the leader";
 
     protected override string LockOf(string name) => LockQueueFiles.ElectionPrefix + name;
 

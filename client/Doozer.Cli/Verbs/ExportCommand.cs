@@ -37,7 +37,7 @@ internal sealed class ExportCommand : Verb
         var snapshot = new SnapshotReader(session, DoozerPath.Combine(directory, "**"), context.Options.Revision);
         await foreach (SnapshotFile file in snapshot.ReadFilesAsync(cancellationToken))
         {
-            if (!TreeFile.IsOfCluster(file))
+            if (!TreeFile.IsClusterLocal(file))
             {
                 files.Add(new(file.Path, file.Value));
             }

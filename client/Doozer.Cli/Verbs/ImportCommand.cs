@@ -133,7 +133,7 @@ internal sealed class ImportCommand : Verb
         {
             // An access token may not cover an ancestor. If that one is a file, the first transaction fails instead.
             var stat = new Request { Verb = DoozerVerb.Stat, Path = path };
-            if (await session.AskAsync(stat, cancellationToken) is { HasErrCode: false, Rev: > 0 })
+            if (await session.SendAsync(stat, cancellationToken) is { HasErrCode: false, Rev: > 0 })
             {
                 files.Add(new(path, ByteString.Empty));
             }

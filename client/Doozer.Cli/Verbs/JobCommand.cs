@@ -57,7 +57,7 @@ internal sealed class JobCommand : Verb
 
     internal override bool TakesCommand => true;
 
-    internal override bool HasOwnLimit => true;
+    internal override bool HandlesTimeout => true;
 
     internal override IEnumerable<Option> OptionsOf(Options options) => [options.LeaseTime, options.Zone];
 

@@ -55,7 +55,7 @@ internal sealed class JobsCommand : Verb
         using Session session = await context.OpenSessionAsync(cancellationToken);
         if (context.Arguments.Count == 0)
         {
-            context.Output.Write(await ListAsync(new OwnToken(session, context.Console), context.Console, cancellationToken));
+            context.Output.Write(await ListAsync(new CurrentToken(session, context.Console), context.Console, cancellationToken));
             return ExitCode.Success;
         }
 
@@ -117,7 +117,7 @@ internal sealed class JobsCommand : Verb
         job.Owner is { } owner ? $"the job {name} is already running: {owner}" : $"the job {name} already has a pending run",
         ExitCode.RevisionMismatch);
 
-    private static async Task<string> ListAsync(OwnToken token, CliConsole console, CancellationToken cancellationToken)
+    private static async Task<string> ListAsync(CurrentToken token, CliConsole console, CancellationToken cancellationToken)
     {
         var table = new TextTable("JOB", "DUE", "NEXT", "NOW", "LAST", "ENDED");
         var files = (await token.ListAsync($"{JobFiles.Directory}/**", cancellationToken))

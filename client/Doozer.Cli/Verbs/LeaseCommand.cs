@@ -43,7 +43,7 @@ internal sealed class LeaseCommand : Verb
         using Session session = await context.OpenSessionAsync(cancellationToken);
         if (context.Arguments.Count == 2)
         {
-            await EndAsync(session, context.Arguments[1], cancellationToken);
+            await RevokeAsync(session, context.Arguments[1], cancellationToken);
             return ExitCode.Success;
         }
 
@@ -55,9 +55,9 @@ internal sealed class LeaseCommand : Verb
 
         TextTable table = new TextTable("LEASE", "LEFT", "OF", "OWNER").Numeric("LEFT", "OF");
         string[] ids = [.. files.Select(file => file.Path[(LeaseId.Directory.Length + 1)..])];
-        IReadOnlyList<int> left = await session.AskLeasesAsync(
+        IReadOnlyList<int> left = await session.QueryLeasesAsync(
             ids.Select(id => long.Parse(id, NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture)),
-            prolong: false,
+            renew: false,
             cancellationToken);
         for (int index = 0; index < ids.Length; index++)
         {
@@ -72,7 +72,7 @@ internal sealed class LeaseCommand : Verb
         return ExitCode.Success;
     }
 
-    private static async Task EndAsync(Session session, string id, CancellationToken cancellationToken)
+    private static async Task RevokeAsync(Session session, string id, CancellationToken cancellationToken)
     {
         string path = $"{LeaseId.Directory}/{id}";
         var call = new TransactionCall

@@ -21,7 +21,7 @@ internal sealed class LockCommand : LockingVerb
         {CommonHelp}
         """;
 
-    protected override string Prize(string name) => $"the lock {name}";
+    protected override string DescribeTarget(string name) => $"the lock {name}";
 
-    protected override string WhereToLook(string name) => "'doozer locks' shows the holder";
+    protected override string HolderHint(string name) => "'doozer locks' shows the holder";
 }

@@ -43,7 +43,7 @@ internal abstract class LockingVerb : Verb
     private static readonly TimeSpan DefaultLease = TimeSpan.FromSeconds(20);
 
     // A very short -t limits the wait for another holder, and still leaves time to connect.
-    private static readonly TimeSpan ShortestConnectTimeout = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan MinConnectTimeout = TimeSpan.FromSeconds(1);
 
     internal override int ArgumentsMin => 1;
 
@@ -51,7 +51,7 @@ internal abstract class LockingVerb : Verb
 
     internal override bool TakesCommand => true;
 
-    internal override bool HasOwnLimit => true;
+    internal override bool HandlesTimeout => true;
 
     internal override IEnumerable<Option> OptionsOf(Options options) => [options.LeaseTime];
 
@@ -74,15 +74,15 @@ internal abstract class LockingVerb : Verb
         catch (OperationCanceledException) when (cancellationToken.IsCancellationRequested)
         {
             throw new CommandException(
-                $"interrupted while waiting for {Prize(context.Arguments[0])}", ExitCode.LockFailure);
+                $"interrupted while waiting for {DescribeTarget(context.Arguments[0])}", ExitCode.LockFailure);
         }
     }
 
     /// <summary>Describes the lock or leadership for messages.</summary>
-    protected abstract string Prize(string name);
+    protected abstract string DescribeTarget(string name);
 
     /// <summary>Returns the hint that explains how to find the holder after a timeout.</summary>
-    protected abstract string WhereToLook(string name);
+    protected abstract string HolderHint(string name);
 
     /// <summary>Returns the name of the lock for the verb's name argument.</summary>
     protected virtual string LockOf(string name) => name;
@@ -101,13 +101,13 @@ internal abstract class LockingVerb : Verb
         IDoozerLock held;
         try
         {
-            held = await TakeAsync(context, client.Client, started, cancellationToken) ?? throw new CommandException(
-                $"{Prize(name)} was not acquired within the timeout; {WhereToLook(name)}", ExitCode.LockTimeout);
+            held = await AcquireAsync(context, client.Client, started, cancellationToken) ?? throw new CommandException(
+                $"{DescribeTarget(name)} was not acquired within the timeout; {HolderHint(name)}", ExitCode.LockTimeout);
         }
         catch (DoozerException exception) when (exception is DoozerUnavailableException or DoozerOutcomeUnknownException)
         {
             throw NotAcquired(leaseTime, context.Options.Timeout > TimeSpan.Zero
-                ? CommandTree.Late
+                ? CommandTree.TimeoutMessage
                 : $"connection lost: no answer for {session.OutageTimeout.TotalSeconds:0} s; {exception.Message}");
         }
 
@@ -119,9 +119,9 @@ internal abstract class LockingVerb : Verb
 
         using var lost = CancellationTokenSource.CreateLinkedTokenSource(held.Lost, client.Refused);
         int? status = await LockedCommand.RunAsync(context, signals, held.Token, file, [], Grace, lost.Token, cancellationToken);
-        string reason = client.Refusal is { } refusal ? $": {refusal}" : "";
+        string reason = client.RejectionReason is { } refusal ? $": {refusal}" : "";
         return status ?? throw new CommandException(
-            $"{Prize(name)} was lost, so the command was terminated{reason}", ExitCode.LockLost);
+            $"{DescribeTarget(name)} was lost, so the command was terminated{reason}", ExitCode.LockLost);
 
         TimeSpan Grace() => (client.HasTimeLeft && leaseTime > DefaultLease ? DefaultLease : leaseTime) / 10;
     }
@@ -130,10 +130,10 @@ internal abstract class LockingVerb : Verb
         VerbContext context, Session session, TimeSpan leaseTime, CancellationToken cancellationToken)
     {
         TimeSpan timeout = context.Options.Timeout > TimeSpan.Zero
-            ? Clamp(context.Options.Timeout, ShortestConnectTimeout)
+            ? Clamp(context.Options.Timeout, MinConnectTimeout)
             : Timeout.InfiniteTimeSpan;
-        using var late = new CancellationTokenSource(timeout, context.Console.Time);
-        using var either = CancellationTokenSource.CreateLinkedTokenSource(late.Token, cancellationToken);
+        using var deadline = new CancellationTokenSource(timeout, context.Console.Time);
+        using var linked = CancellationTokenSource.CreateLinkedTokenSource(deadline.Token, cancellationToken);
         var options = new DoozerClientOptions
         {
             LeaseTime = leaseTime,
@@ -142,22 +142,22 @@ internal abstract class LockingVerb : Verb
         };
         try
         {
-            return await LockClient.OpenAsync(session, context.Console, options, "locks", either.Token);
+            return await LockClient.OpenAsync(session, context.Console, options, "locks", linked.Token);
         }
         catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
         {
-            throw NotAcquired(leaseTime, CommandTree.Late);
+            throw NotAcquired(leaseTime, CommandTree.TimeoutMessage);
         }
     }
 
-    private static TimeSpan Clamp(TimeSpan timeout, TimeSpan least) =>
-        new(Math.Clamp(timeout.Ticks, least.Ticks, TimeLimit.Longest.Ticks));
+    private static TimeSpan Clamp(TimeSpan timeout, TimeSpan min) =>
+        new(Math.Clamp(timeout.Ticks, min.Ticks, TimeLimit.Longest.Ticks));
 
     private static CommandException NotAcquired(TimeSpan leaseTime, string reason) => new(
         $"{reason}; the lock was not acquired, and any queue entry expires with its lease within {leaseTime.TotalSeconds:0.#} s",
         ExitCode.LockFailure);
 
-    private async Task<IDoozerLock?> TakeAsync(
+    private async Task<IDoozerLock?> AcquireAsync(
         VerbContext context, DoozerClient client, long started, CancellationToken cancellationToken)
     {
         while (true)

@@ -28,7 +28,7 @@ internal sealed class LocksCommand : Verb
     internal override async Task<int> RunAsync(VerbContext context, CancellationToken cancellationToken)
     {
         using Session session = await context.OpenSessionAsync(cancellationToken);
-        var token = new OwnToken(session, context.Console);
+        var token = new CurrentToken(session, context.Console);
         var table = new TextTable("LOCK", "STATE", "ASKED", "OWNER", "FILE");
         IReadOnlyList<LockEntry> entries = await LockList.ReadAsync(glob => token.ListAsync(glob, cancellationToken));
         foreach (LockEntry entry in entries)

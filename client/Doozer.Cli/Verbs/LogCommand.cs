@@ -41,7 +41,7 @@ internal sealed class LogCommand : Verb
         var request = new Request { Verb = DoozerVerb.History, Path = context.Path, Offset = PageChanges, Rev = newest };
         for (bool more = true; more;)
         {
-            HistoryAnswer answer = await AskAsync(session, request, cancellationToken);
+            HistoryAnswer answer = await FetchPageAsync(session, request, cancellationToken);
             foreach (HistoryChange change in answer.Changes)
             {
                 string kind = (change.Flags & DoozerFlag.Delete) != 0 ? "del"
@@ -59,7 +59,7 @@ internal sealed class LogCommand : Verb
         await PrintOlderAsync(context, session, newest, printed, cancellationToken);
         if (printed.Count == 0)
         {
-            string? hint = await context.FindDirectoryAsync(session, cancellationToken);
+            string? hint = await context.GetDirectoryHintAsync(session, cancellationToken);
             context.Console.WriteError(hint ?? $"No changes to {context.Path} in the history");
             return ExitCode.NoFile;
         }
@@ -87,7 +87,7 @@ internal sealed class LogCommand : Verb
         }
     }
 
-    private static async Task<HistoryAnswer> AskAsync(Session session, Request request, CancellationToken cancellationToken)
+    private static async Task<HistoryAnswer> FetchPageAsync(Session session, Request request, CancellationToken cancellationToken)
     {
         Response response = await session.ReadAsync(request, cancellationToken, ServerError.UnknownVerb);
         return response.HasErrCode

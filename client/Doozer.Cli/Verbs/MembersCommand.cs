@@ -17,7 +17,7 @@ internal sealed class MembersCommand : Verb
 
     internal override string Summary => "list, add or remove voters";
 
-    internal override bool HasOwnLimit => true;
+    internal override bool HandlesTimeout => true;
 
     internal override string Details => """
         Without arguments, lists the voters and then the non-voters. Each voter has a slot:
@@ -48,9 +48,9 @@ internal sealed class MembersCommand : Verb
 
     internal override async Task<int> RunAsync(VerbContext context, CancellationToken cancellationToken)
     {
-        (string action, string who) = Read(context);
+        (string action, string nodeName) = Read(context);
         using var survey = new ClusterSurvey(await context.FindClusterAsync(cancellationToken), StatusCommand.AnswerTimeout);
-        ClusterState state = await survey.LookAsync(cancellationToken);
+        ClusterState state = await survey.SurveyAsync(cancellationToken);
         if (action.Length == 0)
         {
             context.Output.Write(context.Options.Json ? StatusDocument.Of(state) : StatusText.MembersOf(state));
@@ -58,8 +58,8 @@ internal sealed class MembersCommand : Verb
         }
 
         MemberChange change = action == "add"
-            ? MemberChange.Add(state, who, context.Options.Slot, context.Options.Force)
-            : MemberChange.Remove(state, who, context.Options.Force);
+            ? MemberChange.Add(state, nodeName, context.Options.Slot, context.Options.Force)
+            : MemberChange.Remove(state, nodeName, context.Options.Force);
         if (change.Warning is not null)
         {
             context.Console.WriteError($"Warning: {change.Warning}");

@@ -27,7 +27,7 @@ internal sealed class PutCommand : Verb
 
     internal override int ArgumentsMax => 2;
 
-    internal override int? TextPlace => 1;
+    internal override int? FreeTextIndex => 1;
 
     internal override Task<int> RunAsync(VerbContext context, CancellationToken cancellationToken) =>
         SetCommand.WriteAsync(context, DoozerRevision.Any, context.Arguments.ElementAtOrDefault(1), cancellationToken);

@@ -34,7 +34,7 @@ internal sealed class SetCommand : Verb
 
     internal override int ArgumentsMax => 3;
 
-    internal override int? TextPlace => 2;
+    internal override int? FreeTextIndex => 2;
 
     // If the user omitted the revision, this argument is the value, so the error does not echo it.
     internal override Task<int> RunAsync(VerbContext context, CancellationToken cancellationToken) =>

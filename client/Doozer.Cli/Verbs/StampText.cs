@@ -15,7 +15,7 @@ internal static class StampText
     private const string Unknown = "-";
 
     /// <summary>The author name that this program reports.</summary>
-    internal static string Self { get; } = $"{Environment.UserName}@{Environment.MachineName}";
+    internal static string CurrentAuthor { get; } = $"{Environment.UserName}@{Environment.MachineName}";
 
     internal static string Time(long timeMs) => timeMs == 0
         ? Unknown

@@ -15,7 +15,7 @@ internal sealed class StatusCommand : Verb
 
     internal override string Summary => "show each node's role, health and replication progress";
 
-    internal override bool HasOwnLimit => true;
+    internal override bool HandlesTimeout => true;
 
     internal override IEnumerable<string> Synonyms => ["health", "endpoint", "info"];
 
@@ -59,7 +59,7 @@ internal sealed class StatusCommand : Verb
         try
         {
             survey = new ClusterSurvey(await context.FindClusterAsync(cancellationToken), timeout);
-            ClusterState state = await survey.LookAsync(cancellationToken);
+            ClusterState state = await survey.SurveyAsync(cancellationToken);
             LockCounts? locks = await CountLocksAsync(context, survey, cancellationToken);
             context.Output.Write(context.Options.Json ? StatusDocument.Of(state, locks) : StatusText.Of(state, locks));
             return state.TakesWrites ? ExitCode.Success : ExitCode.Failure;

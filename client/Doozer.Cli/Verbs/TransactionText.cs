@@ -21,7 +21,7 @@ internal static class TransactionText
         {
             // One trailing \r is part of a Windows line ending.
             string line = lines[index].TrimStart(' ', '\t');
-            (string word, string rest) = Cut(line.EndsWith('\r') ? line[..^1] : line);
+            (string word, string rest) = SplitFirstWord(line.EndsWith('\r') ? line[..^1] : line);
             if (word.Length == 0 || word[0] == '#')
             {
                 continue;
@@ -33,7 +33,7 @@ internal static class TransactionText
                 continue;
             }
 
-            (string path, string value) = Cut(rest);
+            (string path, string value) = SplitFirstWord(rest);
             bool isKnown = path.Length > 0 && word switch
             {
                 "if" => TryAdd(call.Compares, path, value),
@@ -58,7 +58,7 @@ internal static class TransactionText
 
     private static bool TryAdd(RepeatedField<TransactionCompare> compares, string path, string condition)
     {
-        (string word, string rest) = Cut(condition);
+        (string word, string rest) = SplitFirstWord(condition);
         TransactionCompare? compare = (word, rest) switch
         {
             ("exists", "") => new() { Kind = (int)CompareKind.Exists },
@@ -99,7 +99,7 @@ internal static class TransactionText
     }
 
     /// <summary>Splits text at its first space. The remainder is kept verbatim.</summary>
-    private static (string Word, string Remainder) Cut(string text)
+    private static (string Word, string Remainder) SplitFirstWord(string text)
     {
         int space = text.IndexOf(' ', StringComparison.Ordinal);
         return space < 0 ? (text, "") : (text[..space], text[(space + 1)..]);

@@ -44,13 +44,13 @@ internal abstract class Verb
     /// The zero-based index of the free-text argument, or null. That argument is taken literally even if it looks like an option,
     /// and is never echoed.
     /// </summary>
-    internal virtual int? TextPlace => null;
+    internal virtual int? FreeTextIndex => null;
 
     /// <summary>Whether the verb runs another program, which follows "--".</summary>
     internal virtual bool TakesCommand => false;
 
     /// <summary>Whether the verb applies -t itself, as its help describes. Otherwise, -t covers all of its requests.</summary>
-    internal virtual bool HasOwnLimit => false;
+    internal virtual bool HandlesTimeout => false;
 
     /// <summary>Returns the options that this verb accepts in addition to the global ones.</summary>
     internal virtual IEnumerable<Option> OptionsOf(Options options) => [];

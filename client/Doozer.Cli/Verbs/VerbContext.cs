@@ -20,7 +20,7 @@ internal sealed record VerbContext(IReadOnlyList<string> Arguments, OptionValues
     internal string Owner => $"{Environment.MachineName} {Command[0]} (process {Environment.ProcessId})";
 
     /// <summary>Starts the command's timeout, which excludes the time spent waiting for input.</summary>
-    internal Action StartClock { get; init; } = () => { };
+    internal Action StartTimeout { get; init; } = () => { };
 
     internal async Task<Session> OpenSessionAsync(CancellationToken cancellationToken) =>
         new(await FindClusterAsync(cancellationToken), Console, Options.Timeout);
@@ -28,7 +28,7 @@ internal sealed record VerbContext(IReadOnlyList<string> Arguments, OptionValues
     /// <summary>Starts the timeout and resolves the cluster's addresses. The result has at least one.</summary>
     internal Task<DoozerUri> FindClusterAsync(CancellationToken cancellationToken)
     {
-        StartClock();
+        StartTimeout();
         return new SessionFactory(Console).FindAsync(Options.Uri, Options.BootUri, cancellationToken);
     }
 
@@ -39,7 +39,7 @@ internal sealed record VerbContext(IReadOnlyList<string> Arguments, OptionValues
     /// <summary>
     /// Returns a hint if the glob is the path of a directory, or else null. Only files match a glob, so it would match nothing.
     /// </summary>
-    internal async Task<string?> FindDirectoryAsync(Session session, CancellationToken cancellationToken)
+    internal async Task<string?> GetDirectoryHintAsync(Session session, CancellationToken cancellationToken)
     {
         if (Path.AsSpan().ContainsAny('*', '?'))
         {
@@ -73,7 +73,7 @@ internal sealed record VerbContext(IReadOnlyList<string> Arguments, OptionValues
     internal async Task<ByteString> ReadBodyAsync(
         CancellationToken cancellationToken, int bytesMax = FrameReader.FrameBytesMax) =>
         await ReadAllAsync(() => Console.Input, "standard input", bytesMax, cancellationToken) ?? throw new CommandException(
-            $"standard input is longer than {bytesMax >> 20} MiB; a value may have at most {Session.UsualBytesMax} bytes");
+            $"standard input is longer than {bytesMax >> 20} MiB; a value may have at most {Session.DefaultMaxValueBytes} bytes");
 
     /// <summary>Reads a stream to its end; returns null if it is longer than the limit.</summary>
     internal static Task<ByteString?> ReadAllAsync(

@@ -14,7 +14,7 @@ internal sealed class WaitCommand : Verb
 
     internal override string Summary => "print the next change";
 
-    internal override bool HasOwnLimit => true;
+    internal override bool HandlesTimeout => true;
 
     internal override string Details => $"""
         Waits for a change to a file that matches <glob>, prints it, and exits.
@@ -44,7 +44,7 @@ internal sealed class WaitCommand : Verb
 
         try
         {
-            if (await context.FindDirectoryAsync(session, limit.Token) is { } hint)
+            if (await context.GetDirectoryHintAsync(session, limit.Token) is { } hint)
             {
                 context.Console.WriteError(hint);
             }

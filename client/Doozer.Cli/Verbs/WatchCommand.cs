@@ -11,9 +11,9 @@ namespace Doozer.Cli.Verbs;
 /// <summary><c>doozer watch</c></summary>
 internal sealed class WatchCommand : Verb
 {
-    private const int AnswerMax = 1_000;
+    private const int MaxChangesPerPoll = 1_000;
 
-    private static readonly TimeSpan LongestWait = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan LongPollTimeout = TimeSpan.FromSeconds(5);
 
     internal override string Name => "watch";
 
@@ -41,7 +41,7 @@ internal sealed class WatchCommand : Verb
         try
         {
             long revision = await context.GetRevisionAsync(session, cancellationToken);
-            if (await context.FindDirectoryAsync(session, cancellationToken) is { } hint)
+            if (await context.GetDirectoryHintAsync(session, cancellationToken) is { } hint)
             {
                 context.Console.WriteError(hint);
             }
@@ -65,8 +65,8 @@ internal sealed class WatchCommand : Verb
         var call = new FollowCall
         {
             Alone = new() { Glob = context.Path, From = revision },
-            WaitMs = (int)LongestWait.TotalMilliseconds,
-            Limit = AnswerMax,
+            WaitMs = (int)LongPollTimeout.TotalMilliseconds,
+            Limit = MaxChangesPerPoll,
         };
         var request = new Request { Verb = DoozerVerb.Follow, Rev = revision, Value = call.ToByteString() };
         FollowAnswer answer = FollowAnswer.Parser.ParseFrom((await session.ReadAsync(request, cancellationToken)).Value);

@@ -4,11 +4,11 @@ using Orleans.Doozer.Benchmarks.Servers;
 namespace Orleans.Doozer.Benchmarks.Load;
 
 /// <summary>Takes the CPU and memory of servers and load around a measurement.</summary>
-internal sealed class Metering(IReadOnlyList<(string Name, int ProcessId)> servers) : IMetering
+internal sealed class Metering(IReadOnlyList<(string Name, int ProcessId)> servers) : IMeasurementFactory
 {
-    public IMeter Start() => new Meter(new UsageMeter(servers), new UsageMeter([("load", Environment.ProcessId)]), new MachineMeter());
+    public IMeasurement Start() => new Meter(new UsageMeter(servers), new UsageMeter([("load", Environment.ProcessId)]), new MachineMeter());
 
-    private sealed class Meter(UsageMeter servers, UsageMeter load, MachineMeter machine) : IMeter
+    private sealed class Meter(UsageMeter servers, UsageMeter load, MachineMeter machine) : IMeasurement
     {
         private readonly long _started = Stopwatch.GetTimestamp();
 

@@ -23,7 +23,7 @@ internal sealed class CommandRun
             Variable = name => Environment.GetValueOrDefault(name),
             Random = new FirstRandom(),
             Time = Time,
-            Self = [Path.Combine(AppContext.BaseDirectory, "doozer")],
+            SelfCommandLine = [Path.Combine(AppContext.BaseDirectory, "doozer")],
             DelayAsync = PauseAsync,
         };
 

@@ -75,7 +75,7 @@ public sealed class AccessTokenTests(PrivateNode shared)
     [Fact]
     public async Task Client_WithTheTokenOfAService_UsesWhatIsItsOwnAndNothingElse()
     {
-        var token = await AddAsync(TeamRights.Add(new("", [], [], false), ["shop"], "access"));
+        var token = await AddAsync(ServicePermissions.Add(new("", [], [], false), ["shop"], "access"));
         await using var client = DoozerClient.Connect(shared.Node.Uri, new() { Identity = new() { Token = token.ToString() } });
 
         Assert.Null(await client.GetAsync("/config/shop/colour"));
@@ -103,7 +103,7 @@ public sealed class AccessTokenTests(PrivateNode shared)
     [Fact]
     public async Task Job_OfAServiceWithItsToken_Runs()
     {
-        var token = await AddAsync(TeamRights.Add(new("", [], [], false), ["shop"], "access"));
+        var token = await AddAsync(ServicePermissions.Add(new("", [], [], false), ["shop"], "access"));
         var ran = new TaskCompletionSource();
         var builder = Host.CreateApplicationBuilder();
         builder.Services.AddDoozerClient(shared.Node.Uri, client => client.Identity = new() { Token = token.ToString() })
@@ -135,7 +135,7 @@ public sealed class AccessTokenTests(PrivateNode shared)
     [Fact]
     public async Task Client_TokenIsTakenBack_LosesItsLockAndIsToldWhy()
     {
-        var token = await AddAsync(TeamRights.Add(new("", [], [], false), ["shop"], "access"));
+        var token = await AddAsync(ServicePermissions.Add(new("", [], [], false), ["shop"], "access"));
         await using var client = DoozerClient.Connect(shared.Node.Uri, new() { Identity = new() { Token = token.ToString() }, LeaseTime = TimeSpan.FromSeconds(1) });
         await using var held = await client.AcquireLockAsync("shop/taken");
 

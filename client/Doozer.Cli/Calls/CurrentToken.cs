@@ -7,7 +7,7 @@ namespace Doozer.Cli.Calls;
 /// <summary>
 /// The access token that this program uses. Its holder may read the token's permissions, and the permitted part of a listing.
 /// </summary>
-internal sealed class OwnToken(Session session, CliConsole console)
+internal sealed class CurrentToken(Session session, CliConsole console)
 {
     private readonly AccessToken? token = IdentitySettings.FromEnvironment(console.Variable).ReadToken();
 

@@ -3,14 +3,14 @@ namespace Doozer.Cli.Copies;
 /// <summary>
 /// Writes a local file atomically: it gets its name only when it is complete and flushed. An existing file is kept until then.
 /// </summary>
-internal sealed class WholeFile : IDisposable
+internal sealed class AtomicLocalFile : IDisposable
 {
     private readonly string path;
     private readonly string partial;
     private readonly FileStream stream;
-    private bool isWhole;
+    private bool isComplete;
 
-    internal WholeFile(string path)
+    internal AtomicLocalFile(string path)
     {
         this.path = path;
         partial = path + ".partial";
@@ -44,13 +44,13 @@ internal sealed class WholeFile : IDisposable
         stream.Flush(flushToDisk: true);
         stream.Dispose();
         File.Move(partial, path, overwrite: true);
-        isWhole = true;
+        isComplete = true;
     }
 
     /// <summary>Deletes the partial file unless it was completed.</summary>
     public void Dispose()
     {
-        if (!isWhole)
+        if (!isComplete)
         {
             stream.Dispose();
             File.Delete(partial);

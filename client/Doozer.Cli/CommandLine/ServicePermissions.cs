@@ -6,7 +6,7 @@ namespace Doozer.Cli.CommandLine;
 
 /// <summary>The permissions that a service needs for the locks, elections, jobs, settings, endpoints and Data Protection keys
 /// that carry its name.</summary>
-internal static class TeamRights
+internal static class ServicePermissions
 {
     /// <summary>The client's escape for a slash within a name.</summary>
     private const string Slash = "%2F";

@@ -1,14 +1,14 @@
 namespace Doozer.Cli.Bench;
 
 /// <summary>Produces the result of a measurement, including any machine metrics that the implementation collects.</summary>
-internal interface IMetering
+internal interface IMeasurementFactory
 {
     /// <summary>Starts a measurement.</summary>
-    IMeter Start();
+    IMeasurement Start();
 }
 
 /// <summary>A measurement in progress.</summary>
-internal interface IMeter
+internal interface IMeasurement
 {
     /// <summary>Stops the measurement and returns its result.</summary>
     LoadResult Stop(
@@ -16,9 +16,9 @@ internal interface IMeter
 }
 
 /// <summary>Collects no machine metrics. It suits a load generator that does not share a machine with the servers.</summary>
-internal sealed class PlainMetering : IMetering, IMeter
+internal sealed class PlainMetering : IMeasurementFactory, IMeasurement
 {
-    public IMeter Start() => this;
+    public IMeasurement Start() => this;
 
     public LoadResult Stop(
         string workload, LoadSettings settings, SessionPool sessions, TimeSpan elapsed, long operations, Recorder recorder) =>

@@ -6,9 +6,9 @@ namespace Doozer.Cli.Calls;
 /// Hides the system's trusted CAs. .NET loads all of them, hundreds of files, before it first presents a certificate, although
 /// this program does not use them. That took half the time of a command on a cluster with a secret (60 of 117 ms).
 /// </summary>
-internal static class MachineAuthorities
+internal static class SystemCaStore
 {
-    private const string Nothing = "/dev/null";
+    private const string NullDevice = "/dev/null";
     private static readonly string[] Variables = ["SSL_CERT_FILE", "SSL_CERT_DIR"];
 
     /// <summary>Runs an action with the CAs hidden, then restores the environment for child processes.</summary>
@@ -21,7 +21,7 @@ internal static class MachineAuthorities
 
         foreach (string variable in Variables)
         {
-            _ = Set(variable, Nothing, 1);
+            _ = Set(variable, NullDevice, 1);
         }
 
         try
