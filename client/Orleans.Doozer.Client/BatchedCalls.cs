@@ -6,8 +6,8 @@ namespace Orleans.Doozer;
 /// <param name="reply">Completes with the reply or the call's exception.</param>
 internal class Attempt<TReply>(Task<TReply> reply)
 {
-    /// <summary>Gets or sets the channel's index, which is <see cref="FrontDoors.None"/> until the request is sent.</summary>
-    public int Door { get; set; } = FrontDoors.None;
+    /// <summary>Gets or sets the channel's index, which is <see cref="ChannelPool.None"/> until the request is sent.</summary>
+    public int Channel { get; set; } = ChannelPool.None;
 
     public Task<TReply> Reply => reply;
 }
@@ -16,32 +16,32 @@ internal class Attempt<TReply>(Task<TReply> reply)
 internal sealed class BatchedCalls<TRequest, TReply>
     where TReply : class
 {
-    private readonly FrontDoors _doors;
+    private readonly ChannelPool _channels;
     private readonly ClusterConnection _connection;
-    private readonly Func<int> _choose;
-    private readonly Func<IStoreDoor, TRequest, Task<TReply>> _one;
-    private readonly Func<IStoreDoor, TRequest[], Task<TReply?[]>> _many;
-    private readonly Gathering<Call> _gathering;
+    private readonly Func<int> _selectChannel;
+    private readonly Func<IStoreChannel, TRequest, Task<TReply>> _sendOne;
+    private readonly Func<IStoreChannel, TRequest[], Task<TReply?[]>> _sendBatch;
+    private readonly Gathering<Call> _batcher;
 
-    /// <param name="doors">The channels.</param>
+    /// <param name="channels">The channels.</param>
     /// <param name="connection">Fails pending calls when a gateway is lost.</param>
     /// <param name="time">Measures how long requests wait for a batch.</param>
-    /// <param name="choose">Selects the channel for a call.</param>
-    /// <param name="one">Sends one request.</param>
-    /// <param name="many">Sends a batch. A null reply means that its request must be resent alone.</param>
+    /// <param name="selectChannel">Selects the channel for a call.</param>
+    /// <param name="sendOne">Sends one request.</param>
+    /// <param name="sendBatch">Sends a batch. A null reply means that its request must be resent alone.</param>
     /// <param name="sizeOf">Estimates the size of a request in bytes.</param>
     public BatchedCalls(
-        FrontDoors doors,
+        ChannelPool channels,
         ClusterConnection connection,
         TimeProvider time,
-        Func<int> choose,
-        Func<IStoreDoor, TRequest, Task<TReply>> one,
-        Func<IStoreDoor, TRequest[], Task<TReply?[]>> many,
+        Func<int> selectChannel,
+        Func<IStoreChannel, TRequest, Task<TReply>> sendOne,
+        Func<IStoreChannel, TRequest[], Task<TReply?[]>> sendBatch,
         Func<TRequest, int> sizeOf)
     {
-        (_doors, _connection) = (doors, connection);
-        (_choose, _one, _many) = (choose, one, many);
-        _gathering = new(
+        (_channels, _connection) = (channels, connection);
+        (_selectChannel, _sendOne, _sendBatch) = (selectChannel, sendOne, sendBatch);
+        _batcher = new(
             StoreBatches.MaxRequests, StoreBatches.FullBytes, call => sizeOf(call.Request), calls => _ = SendAsync(calls), time);
     }
 
@@ -49,20 +49,20 @@ internal sealed class BatchedCalls<TRequest, TReply>
     public Attempt<TReply> Send(TRequest request)
     {
         var call = new Call(request, new(TaskCreationOptions.RunContinuationsAsynchronously));
-        _gathering.Add(call);
+        _batcher.Add(call);
         return call;
     }
 
     private async Task SendAsync(List<Call> calls)
     {
-        var door = _choose();
-        calls.ForEach(call => call.Door = door);
+        var channel = _selectChannel();
+        calls.ForEach(call => call.Channel = channel);
         TReply?[] replies;
         try
         {
             replies = calls.Count == 1
-                ? [await _connection.WaitAsync(_one(_doors[door], calls[0].Request)).ConfigureAwait(false)]
-                : await _connection.WaitAsync(_many(_doors[door], [.. calls.Select(call => call.Request)]))
+                ? [await _connection.WaitAsync(_sendOne(_channels[channel], calls[0].Request)).ConfigureAwait(false)]
+                : await _connection.WaitAsync(_sendBatch(_channels[channel], [.. calls.Select(call => call.Request)]))
                     .ConfigureAwait(false);
             if (replies.Length != calls.Count)
             {
@@ -72,12 +72,12 @@ internal sealed class BatchedCalls<TRequest, TReply>
         catch (Exception exception)
         {
             // Each caller decides separately whether to retry.
-            _gathering.Answered(calls.Count);
+            _batcher.Answered(calls.Count);
             calls.ForEach(call => call.Completion.SetException(exception));
             return;
         }
 
-        _gathering.Answered(replies.Count(reply => reply is not null));
+        _batcher.Answered(replies.Count(reply => reply is not null));
         for (var i = 0; i < calls.Count; i++)
         {
             if (replies[i] is { } reply)

@@ -18,7 +18,7 @@ internal sealed record ClientRegistration(string? Uri, Func<IServiceProvider, Do
     /// application if it uses that address. If the application has no client yet, this one becomes its default client.
     /// </summary>
     /// <returns>A function that resolves the client.</returns>
-    public static Func<IServiceProvider, IDoozer> Share(IServiceCollection services, string uri)
+    public static Func<IServiceProvider, IDoozer> RegisterShared(IServiceCollection services, string uri)
     {
         ClusterAddress.Require(uri);
         var key = $"Orleans.Doozer {uri}";
@@ -52,5 +52,5 @@ internal sealed record ClientRegistration(string? Uri, Func<IServiceProvider, Do
     }
 
     private static void AddLog(IServiceCollection services) =>
-        services.TryAddEnumerable(ServiceDescriptor.Singleton<IHostedService, ApplicationLog>());
+        services.TryAddEnumerable(ServiceDescriptor.Singleton<IHostedService, ConfigurationLogBinder>());
 }

@@ -18,14 +18,14 @@ public sealed class DoozerClient : IDoozer, ILockStore, IAsyncDisposable, IDispo
 {
     private readonly DoozerClientOptions _options;
     private readonly StoreCaller _caller;
-    private readonly WatchStarts _starts;
+    private readonly WatchStartResolver _starts;
     private readonly Watches _watches;
-    private readonly KnownStore _known;
+    private readonly KnownStore _storeState;
     private readonly TimeProvider _time;
-    private readonly Farewell _farewell;
+    private readonly ReleaseTimeout _releaseTimeout;
     private readonly SharedLease _lease;
     private readonly LockQueue _locks;
-    private readonly IAsyncDisposable? _own;
+    private readonly IAsyncDisposable? _ownedResource;
     private readonly ClusterConnection _connection;
     private readonly Guid _client = Guid.NewGuid();
     private long _sequence;
@@ -43,7 +43,7 @@ public sealed class DoozerClient : IDoozer, ILockStore, IAsyncDisposable, IDispo
             options,
             new ClusterConnection
             {
-                DescribeEnd = OwnHost.Watch((grains as IClusterClient)?.ServiceProvider),
+                GetShutdownReason = ApplicationHostState.ObserveShutdown((grains as IClusterClient)?.ServiceProvider),
             },
             time,
             loggers: (grains as IClusterClient)?.ServiceProvider.GetService<ILoggerFactory>()) =>
@@ -51,8 +51,8 @@ public sealed class DoozerClient : IDoozer, ILockStore, IAsyncDisposable, IDispo
 
     internal DoozerClient(
         Func<IGrainFactory> grains, DoozerClientOptions? options, ClusterConnection connection, TimeProvider? time,
-        IAsyncDisposable? own = null, ILoggerFactory? loggers = null)
-        : this(checkedOptions => new OrleansDoors(grains, checkedOptions), options, connection, time, own, loggers)
+        IAsyncDisposable? ownedResource = null, ILoggerFactory? loggers = null)
+        : this(checkedOptions => new OrleansTransport(grains, checkedOptions), options, connection, time, ownedResource, loggers)
     {
     }
 
@@ -60,28 +60,28 @@ public sealed class DoozerClient : IDoozer, ILockStore, IAsyncDisposable, IDispo
     /// <param name="options">The options, or null for the defaults.</param>
     /// <param name="connection">The transport's connection state.</param>
     /// <param name="time">The clock, or null for the system clock.</param>
-    /// <param name="own">A resource that is disposed with this client.</param>
+    /// <param name="ownedResource">A resource that is disposed with this client.</param>
     /// <param name="loggers">Receives warnings about locks. Null discards them.</param>
     internal DoozerClient(
-        Func<DoozerClientOptions, IStoreDoors> open, DoozerClientOptions? options, ClusterConnection connection,
-        TimeProvider? time, IAsyncDisposable? own, ILoggerFactory? loggers)
+        Func<DoozerClientOptions, IStoreTransport> open, DoozerClientOptions? options, ClusterConnection connection,
+        TimeProvider? time, IAsyncDisposable? ownedResource, ILoggerFactory? loggers)
     {
-        (_own, _connection) = (own, connection);
-        _options = Checked(options);
-        var ways = open(_options);
-        _starts = new WatchStarts(
-            connection.Opened, () => AskStatusAsync(DoozerRead.Linearizable, connection.Opened, CancellationToken.None));
+        (_ownedResource, _connection) = (ownedResource, connection);
+        _options = Validate(options);
+        var transport = open(_options);
+        _starts = new WatchStartResolver(
+            connection.Opened, () => ReadStatusAsync(DoozerRead.Linearizable, connection.Opened, CancellationToken.None));
         _time = time ?? TimeProvider.System;
-        _known = new KnownStore(_time);
-        connection.Reached = () => _known.Revision;
-        connection.Decides = DecidesAsync;
-        var attempts = new Attempts(_options, connection, _time);
-        _caller = new StoreCaller(ways, _options, connection, attempts, _starts, _known, _time);
-        _watches = new Watches(_options, attempts, new NodePicker(ways, _caller, attempts))
+        _storeState = new KnownStore(_time);
+        connection.GetLatestRevision = () => _storeState.Revision;
+        connection.CheckQuorum = CheckQuorumAsync;
+        var retryPolicy = new RetryPolicy(_options, connection, _time);
+        _caller = new StoreCaller(transport, _options, connection, retryPolicy, _starts, _storeState, _time);
+        _watches = new Watches(_options, retryPolicy, new NodePicker(transport, _caller, retryPolicy))
         {
             UsesStream = !connection.IsOnDemand,
         };
-        _lease = new SharedLease(TakeSharedLeaseAsync, _farewell = new(_time));
+        _lease = new SharedLease(TakeSharedLeaseAsync, _releaseTimeout = new(_time));
         var logger = (loggers ?? NullLoggerFactory.Instance).CreateLogger<DoozerClient>();
         _locks = new LockQueue(this, _lease, _options.Owner, _time)
         {
@@ -91,7 +91,7 @@ public sealed class DoozerClient : IDoozer, ILockStore, IAsyncDisposable, IDispo
                 if (Volatile.Read(ref _isDisposed) == 0)
                 {
                     logger.LockLost(name, "this process was partitioned from the cluster, paused or starved of threads, or the "
-                        + $"lock was broken ({TimeLimit.ThreadPoolState})");
+                        + $"lock was broken ({CallDeadline.ThreadPoolState})");
                 }
             },
         };
@@ -112,18 +112,18 @@ public sealed class DoozerClient : IDoozer, ILockStore, IAsyncDisposable, IDispo
     public static DoozerClient Connect(
         string uri, DoozerClientOptions? options = null, ILoggerFactory? loggers = null, TimeProvider? time = null)
     {
-        options = Checked(options);
+        options = Validate(options);
         loggers ??= ErrorStreamLoggers.Instance;
 
         // The first condition is a constant under NativeAOT, which lets the compiler trim Orleans.
         if (!RuntimeFeature.IsDynamicCodeSupported || options.SinglePort || options.Identity.IsToken)
         {
-            var doors = new TcpDoors(uri, options, loggers, time);
-            return new DoozerClient(_ => doors, options, doors.Connection, time, doors, loggers);
+            var transport = new TcpTransport(uri, options, loggers, time);
+            return new DoozerClient(_ => transport, options, transport.Connection, time, transport, loggers);
         }
 
-        var own = new DedicatedClient(uri, options, loggers, time);
-        return new DoozerClient(() => own.Grains, options, own.Connection, time, own, loggers);
+        var ownedResource = new DedicatedClient(uri, options, loggers, time);
+        return new DoozerClient(() => ownedResource.Grains, options, ownedResource.Connection, time, ownedResource, loggers);
     }
 
     /// <inheritdoc/>
@@ -142,7 +142,7 @@ public sealed class DoozerClient : IDoozer, ILockStore, IAsyncDisposable, IDispo
     {
         ArgumentNullException.ThrowIfNull(path);
         return (await _caller.ReadAsync(
-            new PathRequest(path, read), read, static (door, request, token) => door.Stat(request, token),
+            new PathRequest(path, read), read, static (channel, request, token) => channel.Stat(request, token),
             static reply => reply.Status, cancellationToken).ConfigureAwait(false)).Stat;
     }
 
@@ -152,13 +152,13 @@ public sealed class DoozerClient : IDoozer, ILockStore, IAsyncDisposable, IDispo
     {
         ArgumentNullException.ThrowIfNull(path);
         var request = new PathRequest(path, read, null, _options.PageSize);
-        var limit = _caller.Begin();
+        var limit = _caller.CreateDeadline();
         List<string>? names = null;
         while (true)
         {
             var reply = await _caller.ReadAsync(
-                request, request.Read, static (door, page, token) => door.List(page, token), static page => page.Status,
-                cancellationToken, limit: limit).ConfigureAwait(false);
+                request, request.Read, static (channel, page, token) => channel.List(page, token), static page => page.Status,
+                cancellationToken, deadline: limit).ConfigureAwait(false);
             if (!reply.More && names is null)
             {
                 return reply.Names;
@@ -186,7 +186,7 @@ public sealed class DoozerClient : IDoozer, ILockStore, IAsyncDisposable, IDispo
         while (true)
         {
             var reply = await _caller.ReadAsync(
-                request, request.Read, static (door, page, token) => door.Walk(page, token), static page => page.Status,
+                request, request.Read, static (channel, page, token) => channel.Walk(page, token), static page => page.Status,
                 cancellationToken).ConfigureAwait(false);
             foreach (var entry in reply.Entries)
             {
@@ -205,7 +205,7 @@ public sealed class DoozerClient : IDoozer, ILockStore, IAsyncDisposable, IDispo
 
     /// <inheritdoc/>
     public async Task<Revision> RevisionAsync(DoozerRead read = default, CancellationToken cancellationToken = default) =>
-        (await AskStatusAsync(read, null, cancellationToken).ConfigureAwait(false)).Revision;
+        (await ReadStatusAsync(read, null, cancellationToken).ConfigureAwait(false)).Revision;
 
     /// <inheritdoc/>
     public Task<Revision> SetAsync(
@@ -243,7 +243,7 @@ public sealed class DoozerClient : IDoozer, ILockStore, IAsyncDisposable, IDispo
             .ConfigureAwait(false);
         if (reply.Error is not (DoozerErrorCode.None or DoozerErrorCode.RevisionMismatch))
         {
-            throw Refusals.Of(reply.Error, reply.Detail, transaction.Then is [var only] ? only.Path : null);
+            throw ErrorMessages.CreateException(reply.Error, reply.Detail, transaction.Then is [var only] ? only.Path : null);
         }
 
         return read is { Count: > 0 } && reply.Found is null
@@ -261,7 +261,7 @@ public sealed class DoozerClient : IDoozer, ILockStore, IAsyncDisposable, IDispo
     public Task<IDoozerLock?> TryAcquireLockAsync(
         LockTarget target, TimeSpan timeout, CancellationToken cancellationToken = default)
     {
-        TimeLimit.Require(timeout);
+        CallDeadline.ValidateTimeout(timeout);
         return AcquireAsync(target, timeout, cancellationToken);
     }
 
@@ -273,10 +273,10 @@ public sealed class DoozerClient : IDoozer, ILockStore, IAsyncDisposable, IDispo
             throw new ArgumentOutOfRangeException(nameof(time), time, "the TTL of a lease must be between 1 s and 24 h");
         }
 
-        return await AnswerAsync(
-            token => Lease.TakeAsync(this, time, _options.Owner, _time, token),
+        return await RunOperationAsync(
+            token => Lease.AcquireAsync(this, time, _options.Owner, _time, token),
             isLimited: true,
-            () => new($"the cluster did not grant a lease: {Trouble}"),
+            () => new($"the cluster did not grant a lease: {UnavailableReason}"),
             cancellationToken).ConfigureAwait(false);
     }
 
@@ -293,10 +293,10 @@ public sealed class DoozerClient : IDoozer, ILockStore, IAsyncDisposable, IDispo
 
         // Releasing the locks needs the connection, so the connection is closed afterwards.
         await _lease.DisposeAsync().ConfigureAwait(false);
-        _connection.End();
-        if (_own is not null)
+        _connection.Close();
+        if (_ownedResource is not null)
         {
-            await _own.DisposeAsync().ConfigureAwait(false);
+            await _ownedResource.DisposeAsync().ConfigureAwait(false);
         }
     }
 
@@ -307,20 +307,20 @@ public sealed class DoozerClient : IDoozer, ILockStore, IAsyncDisposable, IDispo
     internal long? RenewedAt => Volatile.Read(ref _renewedAt) is not long.MinValue and var sent ? sent : null;
 
     /// <summary>Gets the likely reason why the cluster does not answer, as a clause for error messages.</summary>
-    internal string Trouble => _connection.Unstarted
-        ?? _connection.Away
+    internal string UnavailableReason => _connection.UnstartedReason
+        ?? _connection.OutageReason
         ?? (_connection.Opened.IsCompleted
-            ? $"no majority of its nodes answers ({TimeLimit.ThreadPoolState})"
+            ? $"no majority of its nodes answers ({CallDeadline.ThreadPoolState})"
             : _connection.Problem);
 
     /// <summary>Stops renewing the shared lease until a lock needs one again.</summary>
-    internal Task EndIdleLeaseAsync() => _lease.EndIdleAsync();
+    internal Task EndIdleLeaseAsync() => _lease.RevokeIfIdleAsync();
 
     /// <summary>
     /// Disposes the client synchronously. It blocks for at most 2 s; if the cluster is unreachable, cleanup continues in the
     /// background.
     /// </summary>
-    public void Dispose() => Task.WaitAny([Task.Run(() => DisposeAsync().AsTask())], Farewell.Patience);
+    public void Dispose() => Task.WaitAny([Task.Run(() => DisposeAsync().AsTask())], ReleaseTimeout.Duration);
 
     /// <inheritdoc/>
     public async Task<IReadOnlyList<TimeSpan?>> AskLeasesAsync(
@@ -331,7 +331,7 @@ public sealed class DoozerClient : IDoozer, ILockStore, IAsyncDisposable, IDispo
         var reply = await _caller.ReadAsync(
             new LeaseRequest([.. leases], prolong),
             DoozerRead.Local,
-            static (door, request, _) => door.Leases(request),
+            static (channel, request, _) => channel.Leases(request),
             static reply => reply.Status,
             cancellationToken).ConfigureAwait(false);
         if (prolong)
@@ -358,37 +358,37 @@ public sealed class DoozerClient : IDoozer, ILockStore, IAsyncDisposable, IDispo
         string glob, Revision? from = null, CancellationToken cancellationToken = default)
     {
         // This is not an iterator, so that an invalid pattern throws immediately and the watch starts with this call.
-        if (_connection.IsEnded)
+        if (_connection.IsClosed)
         {
             throw new ObjectDisposedException(nameof(DoozerClient), _connection.Problem);
         }
 
         var parsed = Glob.Parse(glob);
         return from is { } revision
-            ? WatchFromAsync(parsed, revision, _known.Cluster, cancellationToken)
-            : WatchAfterAsync(parsed, _starts.AskAsync(), cancellationToken);
+            ? WatchFromAsync(parsed, revision, _storeState.Cluster, cancellationToken)
+            : WatchAfterAsync(parsed, _starts.ResolveAsync(), cancellationToken);
     }
 
-    private static DoozerClientOptions Checked(DoozerClientOptions? options)
+    private static DoozerClientOptions Validate(DoozerClientOptions? options)
     {
         options ??= new();
         return options.Describe() is { } problem ? throw new ArgumentException(problem, nameof(options)) : options;
     }
 
     /// <inheritdoc/>
-    Farewell ILockStore.Farewell => _farewell;
+    ReleaseTimeout ILockStore.ReleaseTimeout => _releaseTimeout;
 
     /// <summary>Gets whether locks wait out an outage. A cluster that was never reached may have a wrong address.</summary>
     /// <remarks>A command must not hang in a script, so it waits out an outage only after it was granted a lease.</remarks>
-    bool ILockStore.OutlastsOutages =>
+    bool ILockStore.WaitsThroughOutages =>
         _connection.IsOnDemand ? RenewedAt is not null : _connection.Opened.IsCompletedSuccessfully;
 
     /// <summary>Gets the timeout for learning whether a lock is free. An on-demand client is connected already.</summary>
-    TimeSpan ILockStore.AnswerPatience => TimeSpan.FromSeconds(_connection.IsOnDemand ? 1 : 3);
+    TimeSpan ILockStore.LockResponseTimeout => TimeSpan.FromSeconds(_connection.IsOnDemand ? 1 : 3);
 
     /// <inheritdoc/>
-    DoozerUnavailableException ILockStore.Unanswered(LockTarget target) =>
-        new($"the cluster did not report whether the lock '{target.Name}' is free: {Trouble}");
+    DoozerUnavailableException ILockStore.CreateNoResponseException(LockTarget target) =>
+        new($"the cluster did not report whether the lock '{target.Name}' is free: {UnavailableReason}");
 
     /// <inheritdoc/>
     async Task<(IReadOnlyList<string> Names, Revision Revision)> ILockStore.ListBeforeAsync(
@@ -396,17 +396,17 @@ public sealed class DoozerClient : IDoozer, ILockStore, IAsyncDisposable, IDispo
     {
         var request = new PathRequest(path, DoozerRead.AtLeast(from), null, limit, name);
         var reply = await _caller.ReadAsync(
-            request, request.Read, static (door, page, token) => door.List(page, token), static page => page.Status,
+            request, request.Read, static (channel, page, token) => channel.List(page, token), static page => page.Status,
             cancellationToken).ConfigureAwait(false);
         return (reply.Names, reply.Status.Revision);
     }
 
     /// <summary>Acquires a lock. Non-blocking attempts are limited by the request timeout; others only by their own.</summary>
     private Task<IDoozerLock?> AcquireAsync(LockTarget target, TimeSpan timeout, CancellationToken cancellationToken) =>
-        AnswerAsync(
+        RunOperationAsync(
             token => _locks.AcquireAsync(target, timeout, token),
             isLimited: timeout == TimeSpan.Zero,
-            () => ((ILockStore)this).Unanswered(target),
+            () => ((ILockStore)this).CreateNoResponseException(target),
             cancellationToken);
 
     /// <summary>
@@ -415,22 +415,22 @@ public sealed class DoozerClient : IDoozer, ILockStore, IAsyncDisposable, IDispo
     /// </summary>
     /// <param name="call">The operation, which cleans up after itself when it is canceled.</param>
     /// <param name="isLimited">Whether the request timeout applies to all its requests together.</param>
-    /// <param name="unanswered">Creates the exception for an outage.</param>
+    /// <param name="createUnavailable">Creates the exception for an outage.</param>
     /// <param name="cancellationToken">Cancels the operation.</param>
-    private async Task<T> AnswerAsync<T>(
-        Func<CancellationToken, Task<T>> call, bool isLimited, Func<DoozerUnavailableException> unanswered,
+    private async Task<T> RunOperationAsync<T>(
+        Func<CancellationToken, Task<T>> call, bool isLimited, Func<DoozerUnavailableException> createUnavailable,
         CancellationToken cancellationToken)
     {
-        using var end = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        using var cancellation = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         try
         {
-            var answer = call(end.Token);
+            var answer = call(cancellation.Token);
             if (isLimited)
             {
-                await _caller.WaitAsync(answer, _caller.Begin(), CancellationToken.None).ConfigureAwait(false);
+                await _caller.WaitAsync(answer, _caller.CreateDeadline(), CancellationToken.None).ConfigureAwait(false);
                 if (!answer.IsCompleted)
                 {
-                    await end.CancelAsync().ConfigureAwait(false);
+                    await cancellation.CancelAsync().ConfigureAwait(false);
                 }
             }
 
@@ -438,16 +438,16 @@ public sealed class DoozerClient : IDoozer, ILockStore, IAsyncDisposable, IDispo
         }
         catch (Exception exception) when (exception is DoozerUnavailableException or DoozerOutcomeUnknownException
             || (exception is OperationCanceledException
-                && end.IsCancellationRequested && !cancellationToken.IsCancellationRequested))
+                && cancellation.IsCancellationRequested && !cancellationToken.IsCancellationRequested))
         {
-            throw unanswered();
+            throw createUnavailable();
         }
     }
 
     private async IAsyncEnumerable<DoozerEvent> WatchAfterAsync(
         Glob glob, Task<ReadStatus> start, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
-        var last = await _caller.ShareAsync(start, _caller.Begin(), cancellationToken).ConfigureAwait(false);
+        var last = await _caller.WaitSharedAsync(start, _caller.CreateDeadline(), cancellationToken).ConfigureAwait(false);
         var changes = _watches.ReadAsync(glob, last.Revision.Next, last.Cluster, cancellationToken);
         await foreach (var change in changes.ConfigureAwait(false))
         {
@@ -462,11 +462,11 @@ public sealed class DoozerClient : IDoozer, ILockStore, IAsyncDisposable, IDispo
     private async IAsyncEnumerable<DoozerEvent> WatchFromAsync(
         Glob glob, Revision from, string? cluster, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
-        while (cluster is null || from > _known.Revision.Next)
+        while (cluster is null || from > _storeState.Revision.Next)
         {
             try
             {
-                var reached = await AskStatusAsync(DoozerRead.AtLeast(new(from.Value - 1)), null, cancellationToken)
+                var reached = await ReadStatusAsync(DoozerRead.AtLeast(new(from.Value - 1)), null, cancellationToken)
                     .ConfigureAwait(false);
                 cluster ??= reached.Cluster;
                 break;
@@ -486,17 +486,17 @@ public sealed class DoozerClient : IDoozer, ILockStore, IAsyncDisposable, IDispo
     private async Task<Lease> TakeSharedLeaseAsync()
     {
         var sent = _time.GetTimestamp();
-        var lease = await Lease.TakeAsync(this, _options.LeaseTime, _options.Owner, _time, CancellationToken.None)
+        var lease = await Lease.AcquireAsync(this, _options.LeaseTime, _options.Owner, _time, CancellationToken.None)
             .ConfigureAwait(false);
         Volatile.Write(ref _renewedAt, sent);
         return lease;
     }
 
-    private async Task<bool> DecidesAsync()
+    private async Task<bool> CheckQuorumAsync()
     {
         try
         {
-            await AskStatusAsync(DoozerRead.Linearizable, _connection.Opened, CancellationToken.None).ConfigureAwait(false);
+            await ReadStatusAsync(DoozerRead.Linearizable, _connection.Opened, CancellationToken.None).ConfigureAwait(false);
             return true;
         }
         catch (DoozerException exception)
@@ -510,9 +510,9 @@ public sealed class DoozerClient : IDoozer, ILockStore, IAsyncDisposable, IDispo
         }
     }
 
-    private Task<ReadStatus> AskStatusAsync(DoozerRead read, Task? before, CancellationToken cancellationToken) =>
+    private Task<ReadStatus> ReadStatusAsync(DoozerRead read, Task? before, CancellationToken cancellationToken) =>
         _caller.ReadAsync(
-            read, read, static (door, request, token) => door.Position(request, token), static status => status,
+            read, read, static (channel, request, token) => channel.Position(request, token), static status => status,
             cancellationToken, before, operation: nameof(RevisionAsync));
 
     private async Task<Revision> WriteAsync(
@@ -522,12 +522,12 @@ public sealed class DoozerClient : IDoozer, ILockStore, IAsyncDisposable, IDispo
         var reply = await WriteAsync(transaction, null, cancellationToken).ConfigureAwait(false);
         return reply.Error == DoozerErrorCode.None
             ? reply.Revision
-            : throw Refusals.Of(reply.Error, reply.Detail, kind == WriteKind.Nop ? null : path, expected);
+            : throw ErrorMessages.CreateException(reply.Error, reply.Detail, kind == WriteKind.Nop ? null : path, expected);
     }
 
     private async Task<WriteReply> WriteAsync(DoozerTransaction transaction, string[]? read, CancellationToken cancellationToken)
     {
-        var limit = _caller.Begin();
+        var limit = _caller.CreateDeadline();
         var since = await _caller.GetPositionAsync(limit, cancellationToken).ConfigureAwait(false);
         var id = new RequestId(_client, Interlocked.Increment(ref _sequence), since);
         var by = transaction.TouchesControl ? $"Orleans client {_options.Owner}" : null;

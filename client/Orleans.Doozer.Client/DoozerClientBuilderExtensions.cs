@@ -35,9 +35,9 @@ public static class DoozerClientBuilderExtensions
     public static IClientBuilder UseDoozerClustering(
         this IClientBuilder builder, string uri, string clusterName = "local", ClusterIdentity? identity = null) =>
         builder.FindGateways(
-            Checked(() => ClusterAddress.RegistersOf(ClusterAddress.Parse(uri))),
+            ParseSetting(() => ClusterAddress.RegistersOf(ClusterAddress.Parse(uri))),
             clusterName,
-            identity ?? Checked(() => IdentitySettings.FromEnvironment().Open()));
+            identity ?? ParseSetting(() => IdentitySettings.FromEnvironment().Open()));
 
     /// <summary>Finds the gateways of an application's own cluster whose silos use <c>UseDoozerClustering</c>.</summary>
     /// <param name="builder">The client.</param>
@@ -86,13 +86,13 @@ public static class DoozerClientBuilderExtensions
 
             if (connection.ApplicationServices.GetRequiredService<IGatewayListProvider>() is GatewayFinder gateways)
             {
-                connection.Require(
-                    context => gateways.RequireOwnAsync(context.RemoteEndPoint, context.ConnectionClosed));
+                connection.UseGuard(
+                    context => gateways.VerifyGatewayAsync(context.RemoteEndPoint, context.ConnectionClosed));
             }
         }));
     }
 
-    internal static T Checked<T>(Func<T> parse)
+    internal static T ParseSetting<T>(Func<T> parse)
     {
         try
         {

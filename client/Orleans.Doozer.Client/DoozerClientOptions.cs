@@ -75,12 +75,12 @@ public sealed class DoozerClientOptions
     {
         _ when string.IsNullOrEmpty(Store) || Store.AsSpan().ContainsAny('#', '/') =>
             $"the store's name '{Store}' is not valid: it must not be empty or contain '/' or '#'",
-        _ when !IsTime(RequestTimeout) =>
-            $"RequestTimeout must be more than zero and at most {TimeLimit.Longest.Days} days",
-        _ when !IsTime(AttemptTimeout) =>
-            $"AttemptTimeout must be more than zero and at most {TimeLimit.Longest.Days} days",
-        _ when !IsTime(SilenceTimeout) =>
-            $"SilenceTimeout must be more than zero and at most {TimeLimit.Longest.Days} days",
+        _ when !IsValidTimeout(RequestTimeout) =>
+            $"RequestTimeout must be more than zero and at most {CallDeadline.MaxTimeout.Days} days",
+        _ when !IsValidTimeout(AttemptTimeout) =>
+            $"AttemptTimeout must be more than zero and at most {CallDeadline.MaxTimeout.Days} days",
+        _ when !IsValidTimeout(SilenceTimeout) =>
+            $"SilenceTimeout must be more than zero and at most {CallDeadline.MaxTimeout.Days} days",
         { FrontDoors: < 1 or > 1024 } => "FrontDoors must be between 1 and 1024",
         { WatchWait.Ticks: <= 0 or > 5 * TimeSpan.TicksPerSecond } => "WatchWait must be more than zero and at most 5 s",
         _ when LeaseTime.TotalMilliseconds is < LeaseFile.ShortestMs or > LeaseFile.LongestMs =>
@@ -93,5 +93,5 @@ public sealed class DoozerClientOptions
         _ => null,
     };
 
-    private static bool IsTime(TimeSpan time) => time > TimeSpan.Zero && time <= TimeLimit.Longest;
+    private static bool IsValidTimeout(TimeSpan time) => time > TimeSpan.Zero && time <= CallDeadline.MaxTimeout;
 }

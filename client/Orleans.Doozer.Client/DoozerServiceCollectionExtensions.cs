@@ -55,14 +55,14 @@ public static class DoozerServiceCollectionExtensions
     {
         ArgumentNullException.ThrowIfNull(services);
         services.Configure(configure ?? (_ => { }));
-        new ClientRegistration(null, OverOwnGrains).AddTo(services);
+        new ClientRegistration(null, CreateFromGrainFactory).AddTo(services);
         if (services.Any(service => service.ServiceType == typeof(ClusterConnection)))
         {
             return services;
         }
 
-        services.AddSingleton<OwnHostService>()
-            .AddSingleton<IHostedService>(provider => provider.GetRequiredService<OwnHostService>());
+        services.AddSingleton<ApplicationHostMonitor>()
+            .AddSingleton<IHostedService>(provider => provider.GetRequiredService<ApplicationHostMonitor>());
 
         // A silo has these services too, but it is part of the cluster and has no connection to wait for.
         services.AddSingleton(provider => new ClusterConnection(
@@ -70,18 +70,18 @@ public static class DoozerServiceCollectionExtensions
                 ? provider.GetService<IServiceLifecycle>()?.Started.WaitAsync()
                 : null)
         {
-            DescribeEnd = OwnHost.Watch(provider),
-            IsUnstarted = OwnHost.WatchStart(provider),
+            GetShutdownReason = ApplicationHostState.ObserveShutdown(provider),
+            IsUnstarted = ApplicationHostState.ObserveStartup(provider),
         });
 
         // The filter depends on client-only services. A factory keeps service validation from failing in a silo.
         services.AddSingleton<IClientConnectionRetryFilter>(
             provider => ActivatorUtilities.CreateInstance<ConnectionRetry>(provider));
         return services.AddSingleton<GatewayCountChangedHandler>(
-            provider => (_, gateways) => provider.GetRequiredService<ClusterConnection>().Changed(gateways));
+            provider => (_, gateways) => provider.GetRequiredService<ClusterConnection>().OnGatewayCountChanged(gateways));
     }
 
-    private static DoozerClient OverOwnGrains(IServiceProvider provider)
+    private static DoozerClient CreateFromGrainFactory(IServiceProvider provider)
     {
         Prerequisites.RequireGrains(provider);
         return new(

@@ -11,13 +11,13 @@ internal sealed class KnownStore(TimeProvider time)
 {
     // The store remembers 100,000 requests, which is 1.5 s at full speed; an outage does not advance the window. Never refreshing
     // the position would save an infrequent write 1.5 ms, but leave its outcome unknown if its first reply is lost.
-    public static readonly TimeSpan Fresh = TimeSpan.FromSeconds(1);
+    public static readonly TimeSpan MaxPositionAge = TimeSpan.FromSeconds(1);
     private readonly Lock _lock = new();
-    private Task<long>? _learning;
+    private Task<long>? _positionRequest;
     private string? _cluster;
     private long _revision;
     private long _position;
-    private long _learnedAt;
+    private long _updatedAt;
 
     /// <summary>Gets the cluster's id, or null until a reply has reported it.</summary>
     public string? Cluster => Volatile.Read(ref _cluster);
@@ -26,7 +26,7 @@ internal sealed class KnownStore(TimeProvider time)
     public Revision Revision => new(Volatile.Read(ref _revision));
 
     /// <summary>Records the cluster, revision and position of a reply.</summary>
-    public void Learn(ReadStatus status)
+    public void Update(ReadStatus status)
     {
         if (status.Cluster is { } cluster && cluster != Cluster)
         {
@@ -36,18 +36,18 @@ internal sealed class KnownStore(TimeProvider time)
             Volatile.Write(ref _cluster, cluster);
         }
 
-        Learn(status.Revision, status.Position);
+        Update(status.Revision, status.Position);
     }
 
     /// <summary>Records the revision and position of a reply.</summary>
-    public void Learn(Revision revision, long position)
+    public void Update(Revision revision, long position)
     {
         // A lagging node must not refresh the position. Threads may race here, which at worst leaves a slightly older position.
         if (position >= Volatile.Read(ref _position) && position > 0)
         {
             Volatile.Write(ref _revision, revision.Value);
             Volatile.Write(ref _position, position);
-            Volatile.Write(ref _learnedAt, time.GetTimestamp());
+            Volatile.Write(ref _updatedAt, time.GetTimestamp());
         }
     }
 
@@ -57,21 +57,21 @@ internal sealed class KnownStore(TimeProvider time)
         get
         {
             var position = Volatile.Read(ref _position);
-            return position > 0 && time.GetElapsedTime(Volatile.Read(ref _learnedAt)) < Fresh ? position : null;
+            return position > 0 && time.GetElapsedTime(Volatile.Read(ref _updatedAt)) < MaxPositionAge ? position : null;
         }
     }
 
     /// <summary>Requests a fresh position. Concurrent writers share one request.</summary>
-    public Task<long> AskPositionAsync(Func<Task<long>> ask)
+    public Task<long> RefreshPositionAsync(Func<Task<long>> query)
     {
         lock (_lock)
         {
-            if (_learning is null || _learning.IsCompleted)
+            if (_positionRequest is null || _positionRequest.IsCompleted)
             {
-                _learning = ask();
+                _positionRequest = query();
             }
 
-            return _learning;
+            return _positionRequest;
         }
     }
 }

@@ -7,11 +7,11 @@ namespace Orleans.Doozer;
 /// </summary>
 internal static class Prerequisites
 {
-    /// <summary>Resolves the application's client for the feature that <paramref name="verb"/> registered.</summary>
+    /// <summary>Resolves the application's client for the feature that <paramref name="methodName"/> registered.</summary>
     /// <exception cref="InvalidOperationException">The application has no client.</exception>
-    public static IDoozer RequireClient(IServiceProvider services, string verb) =>
+    public static IDoozer RequireClient(IServiceProvider services, string methodName) =>
         services.GetService<IDoozer>() ?? throw new InvalidOperationException(
-            $"{verb} needs a client of the cluster, and this application has none. "
+            $"{methodName} needs a client of the cluster, and this application has none. "
             + "Add services.AddDoozerClient(\"doozer:?ca=host:8046\"), with the address of the cluster.");
 
     /// <exception cref="InvalidOperationException">The application has no Orleans client and is not a silo.</exception>

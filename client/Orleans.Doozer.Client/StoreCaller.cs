@@ -15,116 +15,116 @@ internal sealed class StoreCaller
     private readonly DoozerClientOptions _options;
     private readonly TimeProvider _time;
     private readonly ClusterConnection _connection;
-    private readonly WatchStarts _starts;
-    private readonly KnownStore _known;
-    private readonly Attempts _attempts;
-    private readonly FrontDoors _doors;
+    private readonly WatchStartResolver _starts;
+    private readonly KnownStore _storeState;
+    private readonly RetryPolicy _retryPolicy;
+    private readonly ChannelPool _channels;
     private readonly BatchedCalls<WriteRequest, WriteReply> _writes;
     private readonly BatchedCalls<PathRequest, GetReply> _gets;
-    private string? _failure;       // The latest attempt's error, reported to callers that shared its request.
+    private string? _lastError;       // The latest attempt's error, reported to callers that shared its request.
 
     public StoreCaller(
-        IStoreDoors ways, DoozerClientOptions options, ClusterConnection connection, Attempts attempts,
-        WatchStarts starts, KnownStore known, TimeProvider time)
+        IStoreTransport transport, DoozerClientOptions options, ClusterConnection connection, RetryPolicy retryPolicy,
+        WatchStartResolver starts, KnownStore storeState, TimeProvider time)
     {
-        (_options, _connection, _attempts) = (options, connection, attempts);
-        (_starts, _known, _time) = (starts, known, time);
-        _doors = new FrontDoors(ways, options, time);
+        (_options, _connection, _retryPolicy) = (options, connection, retryPolicy);
+        (_starts, _storeState, _time) = (starts, storeState, time);
+        _channels = new ChannelPool(transport, options, time);
         _writes = new(
-            _doors,
+            _channels,
             connection,
             time,
-            _doors.NextToLeader,
-            static (door, request) => door.Write(request, CancellationToken.None),
-            static async (door, requests) => await door.WriteAll(requests).ConfigureAwait(false),
+            _channels.NextToLeader,
+            static (channel, request) => channel.Write(request, CancellationToken.None),
+            static async (channel, requests) => await channel.WriteAll(requests).ConfigureAwait(false),
             static request => request.Transaction.SizeBytes);
         _gets = new(
-            _doors,
+            _channels,
             connection,
             time,
-            _doors.Next,
-            static (door, request) => door.Get(request, CancellationToken.None),
-            static (door, requests) => door.GetAll(requests),
+            _channels.Next,
+            static (channel, request) => channel.Get(request, CancellationToken.None),
+            static (channel, requests) => channel.GetAll(requests),
             static request => request.Path.Length);
     }
 
     /// <summary>Creates the deadline of a call that starts now.</summary>
-    public TimeLimit Begin() => new(_time, _options.RequestTimeout, _connection);
+    public CallDeadline CreateDeadline() => new(_time, _options.RequestTimeout, _connection);
 
     /// <summary>Waits for a request that several calls share, until this call's own deadline.</summary>
     /// <exception cref="DoozerUnavailableException">The reply did not arrive in time.</exception>
-    public async Task<T> ShareAsync<T>(Task<T> answer, TimeLimit limit, CancellationToken cancellationToken)
+    public async Task<T> WaitSharedAsync<T>(Task<T> answer, CallDeadline deadline, CancellationToken cancellationToken)
     {
-        await WaitAsync(Task.WhenAny(answer, _connection.Refused), limit, cancellationToken).ConfigureAwait(false);
+        await WaitAsync(Task.WhenAny(answer, _connection.Refused), deadline, cancellationToken).ConfigureAwait(false);
         return answer.IsCompleted
             ? await answer.ConfigureAwait(false)
-            : throw Unanswered(limit, _connection.Opened.IsCompleted ? _failure : _connection.Problem);
+            : throw CreateUnavailableException(deadline, _connection.Opened.IsCompleted ? _lastError : _connection.Problem);
     }
 
     /// <summary>Returns a log position for a new write, and requests one if no reply is recent enough.</summary>
-    public async ValueTask<long> GetPositionAsync(TimeLimit limit, CancellationToken cancellationToken)
+    public async ValueTask<long> GetPositionAsync(CallDeadline deadline, CancellationToken cancellationToken)
     {
         while (true)
         {
             try
             {
-                return _known.FreshPosition
-                    ?? await ShareAsync(_known.AskPositionAsync(AskAsync), limit, cancellationToken)
+                return _storeState.FreshPosition
+                    ?? await WaitSharedAsync(_storeState.RefreshPositionAsync(QueryPositionAsync), deadline, cancellationToken)
                         .ConfigureAwait(false);
             }
-            catch (DoozerUnavailableException) when (!limit.IsOver)
+            catch (DoozerUnavailableException) when (!deadline.IsExpired)
             {
                 // The shared request ran under an earlier write's deadline. This write still has time.
             }
         }
 
-        async Task<long> AskAsync() =>
-            (await RouteAsync(CancellationToken.None, limit).ConfigureAwait(false)).Status.Position;
+        async Task<long> QueryPositionAsync() =>
+            (await RouteAsync(CancellationToken.None, deadline).ConfigureAwait(false)).Status.Position;
     }
 
     /// <summary>Reads a file through any channel.</summary>
     /// <exception cref="DoozerException">The store returned an error or did not answer in time.</exception>
     public Task<GetReply> GetAsync(PathRequest request, CancellationToken cancellationToken) => MayWait(request.Read)
         ? ReadAsync(
-            request, request.Read, static (door, each, token) => door.Get(each, token), static reply => reply.Status,
+            request, request.Read, static (channel, each, token) => channel.Get(each, token), static reply => reply.Status,
             cancellationToken)
         : MeasureAsync(nameof(GetAsync), () => ReadAsync(
-            request.Path, request.Read, () => _gets.Send(request), static reply => reply.Status, null, Begin(),
+            request.Path, request.Read, () => _gets.Send(request), static reply => reply.Status, null, CreateDeadline(),
             cancellationToken));
 
     /// <summary>
     /// Reads through any channel once <paramref name="before"/> has completed. If that is null, a read that is not local
-    /// waits until earlier watches have started. Pass <paramref name="limit"/> if the read is part of a larger call.
+    /// waits until earlier watches have started. Pass <paramref name="deadline"/> if the read is part of a larger call.
     /// </summary>
     /// <exception cref="DoozerException">The store returned an error or did not answer in time.</exception>
     public Task<TReply> ReadAsync<TRequest, TReply>(
         TRequest request,
         DoozerRead read,
-        Func<IStoreDoor, TRequest, CancellationToken, Task<TReply>> call,
+        Func<IStoreChannel, TRequest, CancellationToken, Task<TReply>> call,
         Func<TReply, ReadStatus> statusOf,
         CancellationToken cancellationToken,
         Task? before = null,
-        TimeLimit? limit = null,
+        CallDeadline? deadline = null,
         [CallerMemberName] string operation = "")
     {
         return MeasureAsync(operation, () => ReadAsync(
-            (request as PathRequest)?.Path, read, Send, statusOf, before, limit ?? Begin(), cancellationToken));
+            (request as PathRequest)?.Path, read, Send, statusOf, before, deadline ?? CreateDeadline(), cancellationToken));
 
         Attempt<TReply> Send()
         {
-            var door = _doors.Next();
-            return new Attempt<TReply>(CallAsync(door)) { Door = door };
+            var channel = _channels.Next();
+            return new Attempt<TReply>(CallAsync(channel)) { Channel = channel };
         }
 
-        async Task<TReply> CallAsync(int door)
+        async Task<TReply> CallAsync(int channel)
         {
             var token = MayWait(read) ? cancellationToken : CancellationToken.None;
-            return await _connection.WaitAsync(call(_doors[door], request, token)).ConfigureAwait(false);
+            return await _connection.WaitAsync(call(_channels[channel], request, token)).ConfigureAwait(false);
         }
     }
 
     private Task<T> MeasureAsync<T>(string operation, Func<Task<T>> request) =>
-        Telemetry.IsOn ? Telemetry.MeasureAsync(operation, _options.Store, request) : request();
+        Telemetry.IsEnabled ? Telemetry.MeasureAsync(operation, _options.Store, request) : request();
 
     private static bool MayWait(DoozerRead read) => read.Consistency is ReadConsistency.At or ReadConsistency.AtLeast;
 
@@ -134,21 +134,21 @@ internal sealed class StoreCaller
         Func<Attempt<TReply>> send,
         Func<TReply, ReadStatus> statusOf,
         Task? before,
-        TimeLimit limit,
+        CallDeadline deadline,
         CancellationToken cancellationToken)
     {
-        if (_connection.IsEnded)
+        if (_connection.IsClosed)
         {
-            throw Refusal();
+            throw CreateRefusedException();
         }
 
         var waits = MayWait(read);
-        var patience = waits && _options.AttemptTimeout < RevisionWait ? RevisionWait : _options.AttemptTimeout;
+        var timeout = waits && _options.AttemptTimeout < RevisionWait ? RevisionWait : _options.AttemptTimeout;
         before ??= read.Consistency == ReadConsistency.Local ? _connection.Opened : _starts.Latest;
         if (!before.IsCompleted || !_connection.Opened.IsCompleted)
         {
-            await OpenAsync(limit, cancellationToken).ConfigureAwait(false);
-            await FollowAsync(before, limit, cancellationToken).ConfigureAwait(false);
+            await WaitForConnectionAsync(deadline, cancellationToken).ConfigureAwait(false);
+            await WaitForPrerequisiteAsync(before, deadline, cancellationToken).ConfigureAwait(false);
         }
 
         for (var attempt = 0; ; attempt++)
@@ -157,50 +157,50 @@ internal sealed class StoreCaller
             string? failure;
             try
             {
-                var reply = await AttemptAsync(sent, attempt, waits, patience, limit, cancellationToken)
+                var reply = await AttemptAsync(sent, attempt, waits, timeout, deadline, cancellationToken)
                     .ConfigureAwait(false);
                 var status = statusOf(reply);
                 if (status.Error == DoozerErrorCode.None)
                 {
-                    _known.Learn(status);
+                    _storeState.Update(status);
                     return reply;
                 }
 
                 if (status.Error != DoozerErrorCode.Unavailable)
                 {
-                    throw Refusals.Of(status.Error, status.Detail, path);
+                    throw ErrorMessages.CreateException(status.Error, status.Detail, path);
                 }
 
                 failure = status.Detail;
             }
-            catch (Exception exception) when (Attempts.IsLost(exception, cancellationToken))
+            catch (Exception exception) when (RetryPolicy.IsTransient(exception, cancellationToken))
             {
-                failure = Lose(sent.Door, attempt, exception);
+                failure = RecordLostAttempt(sent.Channel, attempt, exception);
             }
 
-            if (!await MayTryAgainAsync(attempt, failure, limit, cancellationToken).ConfigureAwait(false))
+            if (!await PrepareRetryAsync(attempt, failure, deadline, cancellationToken).ConfigureAwait(false))
             {
-                throw Unanswered(limit, failure);
+                throw CreateUnavailableException(deadline, failure);
             }
         }
     }
 
     /// <summary>Waits for the first connection.</summary>
-    private async Task OpenAsync(TimeLimit limit, CancellationToken cancellationToken)
+    private async Task WaitForConnectionAsync(CallDeadline deadline, CancellationToken cancellationToken)
     {
         if (!_connection.Opened.IsCompleted)
         {
-            await FollowAsync(_connection.Opened, limit, cancellationToken).ConfigureAwait(false);
+            await WaitForPrerequisiteAsync(_connection.Opened, deadline, cancellationToken).ConfigureAwait(false);
             _connection.Advance(ConnectionStep.Open, _time.GetTimestamp());
         }
     }
 
     /// <summary>Waits for a task until the call's deadline, which may be extended during the wait.</summary>
-    public async Task WaitAsync(Task first, TimeLimit limit, CancellationToken cancellationToken)
+    public async Task WaitAsync(Task first, CallDeadline deadline, CancellationToken cancellationToken)
     {
-        while (!first.IsCompleted && !limit.IsOver && !cancellationToken.IsCancellationRequested)
+        while (!first.IsCompleted && !deadline.IsExpired && !cancellationToken.IsCancellationRequested)
         {
-            await first.WaitAsync(limit.Left, _time, cancellationToken)
+            await first.WaitAsync(deadline.Remaining, _time, cancellationToken)
                 .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
 
@@ -208,73 +208,73 @@ internal sealed class StoreCaller
     }
 
     /// <summary>Waits for a prerequisite of a call, and throws if the deadline passes or the client is rejected first.</summary>
-    private async Task FollowAsync(Task before, TimeLimit limit, CancellationToken cancellationToken)
+    private async Task WaitForPrerequisiteAsync(Task before, CallDeadline deadline, CancellationToken cancellationToken)
     {
         var first = before.IsCompleted ? before : Task.WhenAny(before, _connection.Refused);
-        await WaitAsync(first, limit, cancellationToken).ConfigureAwait(false);
+        await WaitAsync(first, deadline, cancellationToken).ConfigureAwait(false);
         if (!before.IsCompleted)
         {
             if (first.IsCompleted)
             {
-                throw Refusal();
+                throw CreateRefusedException();
             }
 
-            throw Unanswered(
-                limit,
+            throw CreateUnavailableException(
+                deadline,
                 _connection.Opened.IsCompleted ? "a watch that was called before has not begun yet" : _connection.Problem);
         }
     }
 
     /// <summary>Backs off after a failed attempt. Returns false if the call must not be retried.</summary>
-    private async Task<bool> MayTryAgainAsync(
-        int attempt, string? failure, TimeLimit limit, CancellationToken cancellationToken)
+    private async Task<bool> PrepareRetryAsync(
+        int attempt, string? failure, CallDeadline deadline, CancellationToken cancellationToken)
     {
-        _failure = failure;
-        if (_connection.DescribeEnd() is { } end)
+        _lastError = failure;
+        if (_connection.GetShutdownReason() is { } end)
         {
-            _connection.End(end);
+            _connection.Close(end);
         }
 
         if (!_connection.Refused.IsCompleted)
         {
-            await _attempts.PauseAsync(attempt, cancellationToken, limit.Left).ConfigureAwait(false);
-            if (_connection.Reconnect is { } reconnect && !limit.IsOver && !_connection.IsEnded)
+            await _retryPolicy.BackOffAsync(attempt, cancellationToken, deadline.Remaining).ConfigureAwait(false);
+            if (_connection.Reconnect is { } reconnect && !deadline.IsExpired && !_connection.IsClosed)
             {
-                await WaitAsync(reconnect(), limit, cancellationToken).ConfigureAwait(false);
+                await WaitAsync(reconnect(), deadline, cancellationToken).ConfigureAwait(false);
             }
         }
 
-        return !limit.IsOver && !_connection.Refused.IsCompleted;
+        return !deadline.IsExpired && !_connection.Refused.IsCompleted;
     }
 
     // A rejection is not reported as an outage, because retries cannot succeed until the secret, name or address is corrected.
-    private Exception Refusal() => _connection.IsEnded
+    private Exception CreateRefusedException() => _connection.IsClosed
         ? new ObjectDisposedException(nameof(DoozerClient), _connection.Problem)
         : new DoozerException(DoozerErrorCode.AccessDenied, _connection.Problem);
 
-    private Exception Unanswered(TimeLimit limit, string? failure) =>
+    private Exception CreateUnavailableException(CallDeadline deadline, string? failure) =>
         _connection.Refused.IsCompleted
-            ? Refusal()
-            : new DoozerUnavailableException(Silence(limit, failure));
+            ? CreateRefusedException()
+            : new DoozerUnavailableException(DescribeTimeout(deadline, failure));
 
-    private string Silence(TimeLimit limit, string? failure) =>
-        $"store '{_options.Store}' did not answer within {limit}; "
-        + $"{_connection.Unstarted ?? _connection.Away ?? $"last error: {failure}"} "
-        + $"({TimeLimit.ThreadPoolState})";
+    private string DescribeTimeout(CallDeadline deadline, string? failure) =>
+        $"store '{_options.Store}' did not answer within {deadline}; "
+        + $"{_connection.UnstartedReason ?? _connection.OutageReason ?? $"last error: {failure}"} "
+        + $"({CallDeadline.ThreadPoolState})";
 
     /// <summary>Records a lost attempt.</summary>
     /// <returns>The reason, for error messages.</returns>
     /// <exception cref="DoozerException">No silo hosts the store, so a retry cannot succeed.</exception>
-    private string Lose(int door, int attempt, Exception exception)
+    private string RecordLostAttempt(int channel, int attempt, Exception exception)
     {
-        _doors.Failed(door);
+        _channels.RecordFailure(channel);
         if (exception is TimeoutException)
         {
             _connection.TimedOut();
         }
 
         // Silos may differ, so every channel is tried. If the store has been seen before, retries continue until the deadline.
-        return exception is StoreMissingException && attempt + 1 >= _options.FrontDoors && _known.Revision == default
+        return exception is StoreMissingException && attempt + 1 >= _options.FrontDoors && _storeState.Revision == default
             ? throw new DoozerException(DoozerErrorCode.Other, exception.Message) : DescribeLoss(exception);
     }
 
@@ -283,31 +283,31 @@ internal sealed class StoreCaller
         exception is TimeoutException ? "a node did not answer in time, possibly because it cannot reach a "
             + "majority" : exception.Message;
 
-    private static TimeSpan Shorter(TimeSpan one, TimeSpan other) => one < other ? one : other;
+    private static TimeSpan Min(TimeSpan one, TimeSpan other) => one < other ? one : other;
 
     /// <summary>Returns the node behind a channel that has joined the store, and the list of all nodes.</summary>
-    public Task<RouteReply> RouteAsync(CancellationToken cancellationToken, TimeLimit? limit = null) => ReadAsync(
-        0, DoozerRead.Local, static (door, _, _) => door.Route(), static reply => reply.Status,
-        cancellationToken, limit: limit);
+    public Task<RouteReply> RouteAsync(CancellationToken cancellationToken, CallDeadline? deadline = null) => ReadAsync(
+        0, DoozerRead.Local, static (channel, _, _) => channel.Route(), static reply => reply.Status,
+        cancellationToken, deadline: deadline);
 
     /// <summary>Writes through any channel. A retry has the same request id, so the store applies the write once.</summary>
     /// <returns>The result that the store's log determined.</returns>
     /// <exception cref="DoozerUnavailableException">Nothing was changed.</exception>
     /// <exception cref="DoozerOutcomeUnknownException">The write may have been applied.</exception>
-    public Task<WriteReply> WriteAsync(WriteRequest request, TimeLimit limit, CancellationToken cancellationToken) =>
-        MeasureAsync("CommitAsync", () => CommitAsync(request, limit, cancellationToken));
+    public Task<WriteReply> WriteAsync(WriteRequest request, CallDeadline deadline, CancellationToken cancellationToken) =>
+        MeasureAsync("CommitAsync", () => CommitAsync(request, deadline, cancellationToken));
 
-    private async Task<WriteReply> CommitAsync(WriteRequest request, TimeLimit limit, CancellationToken cancellationToken)
+    private async Task<WriteReply> CommitAsync(WriteRequest request, CallDeadline deadline, CancellationToken cancellationToken)
     {
-        if (_connection.IsEnded)
+        if (_connection.IsClosed)
         {
-            throw Refusal();
+            throw CreateRefusedException();
         }
 
         if (!_starts.Latest.IsCompleted || !_connection.Opened.IsCompleted)
         {
-            await OpenAsync(limit, cancellationToken).ConfigureAwait(false);
-            await FollowAsync(_starts.Latest, limit, cancellationToken).ConfigureAwait(false);
+            await WaitForConnectionAsync(deadline, cancellationToken).ConfigureAwait(false);
+            await WaitForPrerequisiteAsync(_starts.Latest, deadline, cancellationToken).ConfigureAwait(false);
         }
 
         var mayHaveHappened = false;
@@ -317,38 +317,38 @@ internal sealed class StoreCaller
             string? failure;
             try
             {
-                var reply = await AttemptAsync(sent, attempt, waits: false, _options.AttemptTimeout, limit, cancellationToken)
+                var reply = await AttemptAsync(sent, attempt, waits: false, _options.AttemptTimeout, deadline, cancellationToken)
                     .ConfigureAwait(false);
                 if (IsFinal(reply.Error, mayHaveHappened))
                 {
-                    _known.Learn(reply.Revision, reply.Position);
+                    _storeState.Update(reply.Revision, reply.Position);
                     if (reply.Error == DoozerErrorCode.None)
                     {
-                        _doors.Wrote(sent.Door, reply.AtLeader);
+                        _channels.RecordWrite(sent.Channel, reply.AtLeader);
                     }
 
                     return reply;
                 }
 
-                _doors.Wrote(sent.Door, atLeader: false);
+                _channels.RecordWrite(sent.Channel, atLeader: false);
 
                 mayHaveHappened |= reply.Error == DoozerErrorCode.OutcomeUnknown;
                 failure = reply.Detail;
             }
-            catch (Exception exception) when (Attempts.IsLost(exception, cancellationToken))
+            catch (Exception exception) when (RetryPolicy.IsTransient(exception, cancellationToken))
             {
                 mayHaveHappened |= exception is not NotSentException;
-                failure = Lose(sent.Door, attempt, exception);
+                failure = RecordLostAttempt(sent.Channel, attempt, exception);
             }
 
-            if (!await MayTryAgainAsync(attempt, failure, limit, cancellationToken).ConfigureAwait(false))
+            if (!await PrepareRetryAsync(attempt, failure, deadline, cancellationToken).ConfigureAwait(false))
             {
-                if (_connection.IsEnded && !mayHaveHappened)
+                if (_connection.IsClosed && !mayHaveHappened)
                 {
-                    throw Refusal();
+                    throw CreateRefusedException();
                 }
 
-                var detail = _connection.Refused.IsCompleted ? _connection.Problem : Silence(limit, failure);
+                var detail = _connection.Refused.IsCompleted ? _connection.Problem : DescribeTimeout(deadline, failure);
                 if (mayHaveHappened)
                 {
                     throw DoozerException.From(
@@ -363,17 +363,17 @@ internal sealed class StoreCaller
 
     /// <summary>Waits for one attempt, and extends its timeout while its channel has a large transfer in flight.</summary>
     private async Task<T> AttemptAsync<T>(
-        Attempt<T> attempt, int number, bool waits, TimeSpan patience, TimeLimit limit, CancellationToken cancellationToken)
+        Attempt<T> attempt, int number, bool waits, TimeSpan timeout, CallDeadline deadline, CancellationToken cancellationToken)
     {
         while (true)
         {
             try
             {
-                return await AttemptAsync(attempt, number, waits, Shorter(patience, limit.Left), cancellationToken)
+                return await AttemptAsync(attempt, number, waits, Min(timeout, deadline.Remaining), cancellationToken)
                     .ConfigureAwait(false);
             }
             catch (TimeoutException) when (
-                !attempt.Reply.IsCompleted && !limit.IsOver && _doors.IsLoaded(attempt.Door))
+                !attempt.Reply.IsCompleted && !deadline.IsExpired && _channels.HasLargeTransfer(attempt.Channel))
             {
                 // The reply is only delayed. It cannot be lost unless the connection closes.
             }
@@ -386,31 +386,31 @@ internal sealed class StoreCaller
     /// channel is probed instead.
     /// </summary>
     private async Task<T> AttemptAsync<T>(
-        Attempt<T> attempt, int number, bool waits, TimeSpan patience, CancellationToken cancellationToken)
+        Attempt<T> attempt, int number, bool waits, TimeSpan timeout, CancellationToken cancellationToken)
     {
-        var (call, silence) = (attempt.Reply, _attempts.SilenceAllowed(number));
+        var (call, silence) = (attempt.Reply, _retryPolicy.GetSilenceTimeout(number));
         var started = _time.GetTimestamp();
         T reply;
         try
         {
             reply = waits
-                ? await _attempts.WaitAsync(
-                    call, _ => _doors.IsAliveAsync(attempt.Door, silence), silence, patience, cancellationToken)
+                ? await _retryPolicy.WaitAsync(
+                    call, _ => _channels.IsAliveAsync(attempt.Channel, silence), silence, timeout, cancellationToken)
                     .ConfigureAwait(false)
-                : await call.WaitAsync(Shorter(silence, patience), _time, cancellationToken).ConfigureAwait(false);
+                : await call.WaitAsync(Min(silence, timeout), _time, cancellationToken).ConfigureAwait(false);
         }
         catch (TimeoutException) when (!waits
-            && (call.IsCompletedSuccessfully || (silence < patience && _doors.HasAnsweredSince(attempt.Door, started))))
+            && (call.IsCompletedSuccessfully || (silence < timeout && _channels.HasAnsweredSince(attempt.Channel, started))))
         {
-            reply = await _attempts.WaitAsync(call, patience - silence, cancellationToken).ConfigureAwait(false);
+            reply = await _retryPolicy.WaitAsync(call, timeout - silence, cancellationToken).ConfigureAwait(false);
         }
         catch (Exception) when (!call.IsCompleted)
         {
-            Attempts.Abandon(call);
+            RetryPolicy.Abandon(call);
             throw;
         }
 
-        _doors.Answered(attempt.Door);
+        _channels.RecordReply(attempt.Channel);
         return reply;
     }
 

@@ -19,7 +19,7 @@ internal static class Telemetry
         advice: new InstrumentAdvice<double> { HistogramBucketBoundaries = [0.001, 0.005, 0.01, 0.05, 0.1, 0.5, 1, 5, 10] });
 
     /// <summary>Gets whether the metric or the activity source has a listener.</summary>
-    public static bool IsOn => Duration.Enabled || Source.HasListeners();
+    public static bool IsEnabled => Duration.Enabled || Source.HasListeners();
 
     /// <summary>Runs and records a request. <paramref name="operation"/> is the method's name, such as <c>GetAsync</c>.</summary>
     public static async Task<T> MeasureAsync<T>(string operation, string store, Func<Task<T>> request)

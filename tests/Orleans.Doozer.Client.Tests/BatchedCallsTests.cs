@@ -17,7 +17,7 @@ public sealed class BatchedCallsTests
     {
         var options = new DoozerClientOptions();
         _calls = new(
-            new FrontDoors(new OrleansDoors(() => FakeStore.Create().Grains, options), options, _time),
+            new ChannelPool(new OrleansTransport(() => FakeStore.Create().Grains, options), options, _time),
             new ClusterConnection(),
             _time,
             static () => 0,
@@ -31,11 +31,11 @@ public sealed class BatchedCallsTests
     {
         await SendUnansweredAsync();
         var held = _calls.Send("a");
-        Assert.Equal(FrontDoors.None, held.Door);
+        Assert.Equal(ChannelPool.None, held.Channel);
 
         _ = _calls.Send("b");
         Assert.Equal(["a", "b"], (await NextAsync()).Requests);
-        Assert.NotEqual(FrontDoors.None, held.Door);
+        Assert.NotEqual(ChannelPool.None, held.Channel);
     }
 
     [Fact]
@@ -53,7 +53,7 @@ public sealed class BatchedCallsTests
         await SendUnansweredAsync();
         var held = _calls.Send("a");
         _time.Advance(Gathering<string>.LongestWait - TimeSpan.FromTicks(1));
-        Assert.Equal(FrontDoors.None, held.Door);
+        Assert.Equal(ChannelPool.None, held.Channel);
 
         _time.Advance(TimeSpan.FromTicks(1));
         Assert.Equal(["a"], (await NextAsync()).Requests);
@@ -71,7 +71,7 @@ public sealed class BatchedCallsTests
         // The timer of the first hold is not that of the second.
         var held = _calls.Send("c");
         _time.Advance(Gathering<string>.LongestWait / 2);
-        Assert.Equal(FrontDoors.None, held.Door);
+        Assert.Equal(ChannelPool.None, held.Channel);
         _time.Advance(Gathering<string>.LongestWait / 2);
         Assert.Equal(["c"], (await NextAsync()).Requests);
     }
@@ -85,7 +85,7 @@ public sealed class BatchedCallsTests
         Assert.Equal([large], (await NextAsync()).Requests);
 
         // What has left makes no other call full.
-        Assert.Equal(FrontDoors.None, _calls.Send("b").Door);
+        Assert.Equal(ChannelPool.None, _calls.Send("b").Channel);
     }
 
     [Fact]
@@ -105,11 +105,11 @@ public sealed class BatchedCallsTests
         }
 
         var held = Enumerable.Range(1, StoreBatches.MaxRequests - 1).Select(_ => _calls.Send("")).ToList();
-        Assert.All(held, call => Assert.Equal(FrontDoors.None, call.Door));
+        Assert.All(held, call => Assert.Equal(ChannelPool.None, call.Channel));
 
         _ = _calls.Send("the last that it may have");
         Assert.Equal(StoreBatches.MaxRequests, (await NextAsync()).Requests.Length);
-        Assert.All(held, call => Assert.NotEqual(FrontDoors.None, call.Door));
+        Assert.All(held, call => Assert.NotEqual(ChannelPool.None, call.Channel));
     }
 
     /// <summary>So many that the next one is held.</summary>

@@ -232,14 +232,14 @@ public sealed class ClientWatchTests
     [Fact]
     public void Watch_AfterAnEarlierRevisionOfItsPatternWasRefused_RewindsTheStream()
     {
-        var (time, interests) = (new FakeTimeProvider(), new WatchInterests());
+        var (time, interests) = (new FakeTimeProvider(), new WatchGroups());
         var node = new WatchNode("A", () => new HeldChanges(), new(new(), new(), time), TimeSpan.FromSeconds(1));
         var connection = new WatchConnection(node, (_, _, _) => { });
         Subscription Watch(long from) => new(Glob.Parse("/d/*"), new(from), 10);
         var (first, refused, later) = (Watch(50), Watch(1), Watch(40));
         interests.Add(first, null);
         interests.Add(refused, connection);
-        interests.Refuse("/d/*", refused.Change, new("A", DoozerErrorCode.TooLate, null), connection);
+        interests.Refuse("/d/*", refused.UpdateNumber, new("A", DoozerErrorCode.TooLate, null), connection);
 
         // A full batch ensures that the next pattern goes into another change.
         for (var i = 0; i < 2 * WatchStreamChange.MaxGlobs; i++)
@@ -249,7 +249,7 @@ public sealed class ClientWatchTests
 
         interests.Add(later, connection);
 
-        Assert.True(later.Change > refused.Change);
+        Assert.True(later.UpdateNumber > refused.UpdateNumber);
     }
 
     [Fact]
@@ -317,7 +317,7 @@ public sealed class ClientWatchTests
     }
 
     /// <summary>Applies each change at once, but answers only the first by itself.</summary>
-    private sealed class HeldChanges : IWatchDoor
+    private sealed class HeldChanges : IWatchChannel
     {
         private long _changes;
 

@@ -12,11 +12,11 @@ public sealed class ClusterPinTests
     [InlineData("b", "two", nameof(ClusterRelation.Foreign))]
     public void Relate_AfterTheFirstCluster_FollowsLineageAndAddress(string address, string cluster, string expected)
     {
-        Assert.Equal(ClusterRelation.Own, _pin.Relate(address, cluster));
+        Assert.Equal(ClusterRelation.Own, _pin.Classify(address, cluster));
 
         _pin.Accept("a", "one~5");
 
-        Assert.Equal(expected, _pin.Relate(address, cluster).ToString());
+        Assert.Equal(expected, _pin.Classify(address, cluster).ToString());
     }
 
     [Fact]

@@ -74,7 +74,7 @@ public sealed class ConnectionTests
     {
         var limit = new DoozerClientOptions().RequestTimeout;
         var write = _client.NopAsync();
-        _connection.HoldUp(limit);
+        _connection.RecordStall(limit);
         _time.Advance(limit);
         Assert.False(write.IsCompleted);
 
@@ -112,11 +112,11 @@ public sealed class ConnectionTests
         var log = new Lines();
         var retry = new ConnectionRetry(_connection, new Gateways(), log, _time);
 
-        for (var elapsed = TimeSpan.Zero; elapsed < TimeSpan.FromSeconds(20); elapsed += ConnectionRetry.Pause)
+        for (var elapsed = TimeSpan.Zero; elapsed < TimeSpan.FromSeconds(20); elapsed += ConnectionRetry.RetryDelay)
         {
             var again = retry.ShouldRetryConnectionAttempt(new IOException("refused"), CancellationToken.None);
             Assert.False(again.IsCompleted);
-            _time.Advance(ConnectionRetry.Pause);
+            _time.Advance(ConnectionRetry.RetryDelay);
             Assert.True(await again.WaitAsync(Patience));
         }
 
@@ -131,7 +131,7 @@ public sealed class ConnectionTests
         var log = new Lines();
 
         var again = new ConnectionRetry(_connection, new Gateways(), log, _time).ShouldRetryConnectionAttempt(new NodeNotReadyException("it waits"), CancellationToken.None);
-        _time.Advance(ConnectionRetry.Pause);
+        _time.Advance(ConnectionRetry.RetryDelay);
 
         Assert.True(await again.WaitAsync(Patience));
         Assert.Contains("db1. Start those of its nodes that are down; ", Assert.Single(log.Written), StringComparison.Ordinal);
@@ -141,10 +141,10 @@ public sealed class ConnectionTests
     public async Task Connect_ThisMachineIsBusy_SaysThatToo()
     {
         var log = new Lines();
-        _connection.HoldUp(TimeSpan.FromSeconds(7));
+        _connection.RecordStall(TimeSpan.FromSeconds(7));
 
         var again = new ConnectionRetry(_connection, new Gateways(), log, _time).ShouldRetryConnectionAttempt(new IOException("no answer"), CancellationToken.None);
-        _time.Advance(ConnectionRetry.Pause);
+        _time.Advance(ConnectionRetry.RetryDelay);
 
         Assert.True(await again.WaitAsync(Patience));
         Assert.Contains("this program has waited 7 s for one", Assert.Single(log.Written), StringComparison.Ordinal);

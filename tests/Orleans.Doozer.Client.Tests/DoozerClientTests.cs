@@ -311,7 +311,7 @@ public sealed class DoozerClientTests
     public async Task Calls_TheHostHasEnded_SaySoAtOnce()
     {
         var services = new ServiceCollection().AddSingleton<IServiceLifecycle, RunningLifecycle>().BuildServiceProvider();
-        var connection = new ClusterConnection { DescribeEnd = OwnHost.Watch(services) };
+        var connection = new ClusterConnection { GetShutdownReason = ApplicationHostState.ObserveShutdown(services) };
         var client = new DoozerClient(() => _grains, null, connection, _time);
         _store.OnWrite = _ => throw new ObjectDisposedException("OutsideRuntimeClient");
         _store.OnGet = _ => throw new ObjectDisposedException("OutsideRuntimeClient");

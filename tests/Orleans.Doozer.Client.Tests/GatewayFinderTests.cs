@@ -33,7 +33,7 @@ public sealed class GatewayFinderTests : IDisposable
         _answers["c"] = () => Task.FromException<ClusterTable>(new IOException("that node has not joined a cluster yet"));
 
         var found = Finder("a", "b", "c").FindAsync(default);
-        await _time.PassAsync(GatewayFinder.Glance);
+        await _time.PassAsync(GatewayFinder.GracePeriod);
 
         Assert.Equal("one", (await found.WaitAsync(Patience)).ClusterId);
     }
@@ -106,13 +106,13 @@ public sealed class GatewayFinderTests : IDisposable
         var finder = Finder("a", "b");
         await finder.FindAsync(default);
         var gateway = new IPEndPoint(IPAddress.Loopback, 5);
-        await finder.RequireOwnAsync(gateway, default);
+        await finder.VerifyGatewayAsync(gateway, default);
 
         _answers["b"] = () => Task.FromResult(new ClusterTable("two", "local", [new Uri("gwy.tcp://127.0.0.1:5/0")], []));
         _time.Advance(TimeSpan.FromSeconds(2));
 
-        await Assert.ThrowsAsync<IOException>(() => finder.RequireOwnAsync(gateway, default));
-        await finder.RequireOwnAsync(new IPEndPoint(IPAddress.Loopback, 6), default);
+        await Assert.ThrowsAsync<IOException>(() => finder.VerifyGatewayAsync(gateway, default));
+        await finder.VerifyGatewayAsync(new IPEndPoint(IPAddress.Loopback, 6), default);
     }
 
     /// <summary>A program that starts on a busy machine is slow itself, and would never hear an answer if it began anew each time.</summary>
@@ -176,6 +176,6 @@ public sealed class GatewayFinderTests : IDisposable
     private GatewayFinder Finder(bool goesOn, params string[] nodes) => new(
         [.. nodes.Select(node => new NodeAddress(node, node))], Greet, _log.CreateLogger("finder"), _time)
     {
-        GoesOn = (_, _) => Task.FromResult(goesOn),
+        ContinuesRevisions = (_, _) => Task.FromResult(goesOn),
     };
 }

@@ -25,7 +25,7 @@ public sealed class GatewayLossTests
         var write = _client.NopAsync();
         Assert.Single(_store.Writes);
 
-        _connection.Lost();
+        _connection.OnGatewayLost();
 
         Assert.Equal(new Revision(9), await write.WaitAsync(Patience));
         Assert.Equal(2, _store.Writes.Count);
@@ -35,7 +35,7 @@ public sealed class GatewayLossTests
     [Fact]
     public async Task Write_AfterAGatewayWasLost_IsMadeOnce()
     {
-        _connection.Lost();
+        _connection.OnGatewayLost();
         _store.OnWrite = _ => Reply(3);
         Assert.Equal(new Revision(3), await _client.NopAsync().WaitAsync(Patience));
         Assert.Single(_store.Writes);
@@ -60,7 +60,7 @@ public sealed class GatewayLossTests
         var read = _client.GetAsync("/f");
         await asked.WaitAsync(Patience);
 
-        _connection.Lost();
+        _connection.OnGatewayLost();
 
         Assert.Equal(new Revision(5), (await read.WaitAsync(Patience))!.Revision);
         Assert.Equal(2, gets);
@@ -89,7 +89,7 @@ public sealed class GatewayLossTests
         });
         await ClientWatchTests.UntilAsync(() => !_store.Changes.IsEmpty);
 
-        _connection.Lost();
+        _connection.OnGatewayLost();
 
         Assert.True(await again.WaitAsync(Patience));
         await stop.CancelAsync();

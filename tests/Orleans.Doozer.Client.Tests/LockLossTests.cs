@@ -347,7 +347,7 @@ public sealed class LockLossTests : IAsyncDisposable
         _store.OnWrite = _ => new TaskCompletionSource<WriteReply>().Task;
 
         var stopping = StopAsync();
-        await time.PassAsync(Farewell.Patience);
+        await time.PassAsync(ReleaseTimeout.Duration);
 
         await stopping.WaitAsync(Patience);
         Assert.True(lease.Lost.IsCancellationRequested);
@@ -367,7 +367,7 @@ public sealed class LockLossTests : IAsyncDisposable
     {
         var (asked, answers) = (0, new TaskCompletionSource<Lease>[] { new(), new() });
         var leases = new SharedLease(() => answers[asked++].Task, new(_time));
-        var (earlier, later) = (leases.UseAsync(default), leases.UseAsync(default));
+        var (earlier, later) = (leases.RentAsync(default), leases.RentAsync(default));
 
         answers[0].SetException(new DoozerUnavailableException("the first"));
         answers[1].SetException(new DoozerUnavailableException("the second"));
@@ -385,7 +385,7 @@ public sealed class LockLossTests : IAsyncDisposable
         var (answer, deleted) = (_store.OnWrite, new TaskCompletionSource<IEnumerable<string>>());
         _store.OnWrite = _ => throw new TimeoutException("away");
         await _time.PassUntilAsync(leadership.DisposeAsync().AsTask());
-        _time.Advance(Farewell.Patience);
+        _time.Advance(ReleaseTimeout.Duration);
 
         _store.OnWrite = number =>
         {

@@ -26,6 +26,6 @@ public sealed class ServiceAddressTests
         ];
         Assert.Equal(
             ["http://127.0.0.1:34939/", "http://10.0.0.7:8080/", "https://10.0.0.7:8443/", "http://localhost:5000/"],
-            ServiceAddress.ReachableOf(listening, () => IPAddress.Parse("10.0.0.7")).Select(address => address.AbsoluteUri));
+            ServiceAddress.ToReachable(listening, () => IPAddress.Parse("10.0.0.7")).Select(address => address.AbsoluteUri));
     }
 }

@@ -67,14 +67,14 @@ public sealed class SettingFilesTests : IDisposable
     public void Copy_ThatIsDamaged_IsToldAndCountsAsMissing(string content)
     {
         File.WriteAllText(_copy, content);
-        Assert.Null(new SettingsCopy(_copy, _reports.Add).Read());
+        Assert.Null(new SettingsCache(_copy, _reports.Add).Read());
         Assert.Contains("is damaged", Assert.Single(_reports), StringComparison.Ordinal);
     }
 
     [Fact]
     public async Task Copy_ThatCannotBeWritten_StaysTheOneBefore()
     {
-        var copy = new SettingsCopy(_copy, _reports.Add);
+        var copy = new SettingsCache(_copy, _reports.Add);
         await copy.SaveAsync(new() { ["a"] = "1" });
         Directory.CreateDirectory($"{_copy}.{Environment.ProcessId}");
 
@@ -89,7 +89,7 @@ public sealed class SettingFilesTests : IDisposable
     [Fact]
     public async Task Copy_PowerIsCutBeforeItsRename_IsTheOneBeforeAndIsReplacedLater()
     {
-        var copy = new SettingsCopy(_copy, _reports.Add);
+        var copy = new SettingsCache(_copy, _reports.Add);
         await copy.SaveAsync(new() { ["a"] = "1" });
         File.WriteAllText($"{_copy}.{Environment.ProcessId}", "{ \"a\": ");
         Assert.Equal("1", copy.Read()!["a"]);
@@ -169,7 +169,7 @@ public sealed class SettingFilesTests : IDisposable
     [InlineData("NSwag.AspNetCore.Launcher")]
     public void Provider_ABuildWritesItsOpenApiDocument_LeavesTheClusterOut(string tool)
     {
-        var source = new DoozerConfigurationSource("c", "/c", () => throw new NotSupportedException("the cluster is asked")) { Program = tool };
+        var source = new DoozerConfigurationSource("c", "/c", () => throw new NotSupportedException("the cluster is asked")) { EntryAssemblyName = tool };
 
         new ConfigurationBuilder().Add(source).Build();
 
@@ -180,7 +180,7 @@ public sealed class SettingFilesTests : IDisposable
     private static (DoozerClient Client, DoozerConfigurationSource Source) Unanswered(ClusterConnection connection)
     {
         var client = new DoozerClient(() => throw new NotSupportedException(), null, connection, null);
-        return (client, new DoozerConfigurationSource("db1", "/c", () => client) { Notice = TimeSpan.FromMilliseconds(1) });
+        return (client, new DoozerConfigurationSource("db1", "/c", () => client) { SlowStartThreshold = TimeSpan.FromMilliseconds(1) });
     }
 
     private Dictionary<string, string?> Read(params (string Path, byte[] Value)[] files) => SettingFiles.Read(

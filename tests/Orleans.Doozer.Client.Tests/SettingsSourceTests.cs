@@ -7,9 +7,9 @@ public sealed class SettingsSourceTests
     public void Timeout_NotSet_IsShortWhenThereIsACopy()
     {
         var source = new DoozerConfigurationSource("c", "/config", () => throw new NotSupportedException());
-        Assert.Equal(TimeSpan.FromSeconds(30), source.TimeoutWith(hasCopy: false));
-        Assert.Equal(TimeSpan.FromSeconds(5), source.TimeoutWith(hasCopy: true));
+        Assert.Equal(TimeSpan.FromSeconds(30), source.GetStartupTimeout(hasCopy: false));
+        Assert.Equal(TimeSpan.FromSeconds(5), source.GetStartupTimeout(hasCopy: true));
         source.Timeout = TimeSpan.FromSeconds(30);
-        Assert.Equal(TimeSpan.FromSeconds(30), source.TimeoutWith(hasCopy: true));
+        Assert.Equal(TimeSpan.FromSeconds(30), source.GetStartupTimeout(hasCopy: true));
     }
 }

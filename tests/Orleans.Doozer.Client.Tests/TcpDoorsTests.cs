@@ -119,7 +119,7 @@ public sealed class TcpDoorsTests
         for (var i = 0; i < 100; i++)
         {
             var wire = await WireConnection.OpenAsync(address, CancellationToken.None);
-            using var door = new TcpDoor(wire, new() { FrameBytes = 1000 }, _ => throw new NotSupportedException());
+            using var door = new TcpChannel(wire, new() { FrameBytes = 1000 }, _ => throw new NotSupportedException());
 
             var failure = await Record.ExceptionAsync(() => door.Write(request, CancellationToken.None).WaitAsync(Patience));
 

@@ -221,7 +221,7 @@ public sealed class ApplicationTests(SharedCluster shared)
         using var host = Start(services => services.AddDoozerEndpoints());
         var known = host.Services.GetRequiredService<KnownEndpoints>();
         await host.StartAsync();
-        await shared.Cluster.UntilAsync(() => known.IsKnown, "nothing is asked");
+        await shared.Cluster.UntilAsync(() => known.IsLoaded, "nothing is asked");
 
         await ((IAsyncDisposable)host.Services.GetRequiredService<IDoozer>()).DisposeAsync();
 

@@ -68,7 +68,7 @@ public sealed class JobTests(SharedCluster shared) : IAsyncLifetime
         var state = new JobState { Plan = new(Never, "UTC") };
         var created = await shared.Client.CreateAsync(JobFiles.StateOf(_name), state.Format());
         var step = new JobStep.Run(_name, created.Value, state);
-        await using var claim = await JobClaim.TryTakeAsync(
+        await using var claim = await JobClaim.TryAcquireAsync(
             shared.Client, step, DateTimeOffset.UtcNow, TimeSpan.FromSeconds(10), "me", new LateClock(TimeSpan.FromSeconds(seconds)), CancellationToken.None);
 
         Assert.Equal(isKept, claim is not null);
@@ -78,16 +78,16 @@ public sealed class JobTests(SharedCluster shared) : IAsyncLifetime
     [Fact]
     public async Task End_ClaimBelongsToAnotherProcess_FailsWithoutRetrying()
     {
-        var state = JobRules.Ask(new JobState { Plan = new(Never, "UTC") }, DateTimeOffset.UtcNow)!;
+        var state = JobRules.RequestRun(new JobState { Plan = new(Never, "UTC") }, DateTimeOffset.UtcNow)!;
         var created = await shared.Client.CreateAsync(JobFiles.StateOf(_name), state.Format());
         await using var first = await TakeAsync(created);
         await shared.Client.DeleteAsync(JobFiles.ClaimOf(_name), first.Token);
         await using var second = await TakeAsync(first.Revision);
 
-        Assert.False(await first.TryEndAsync(new(state.Turn!, default, default, "first", null)).WaitAsync(Patience));
-        Assert.True(await second.TryEndAsync(new(state.Turn!, default, default, "second", null)));
+        Assert.False(await first.TryCompleteAsync(new(state.Turn!, default, default, "first", null)).WaitAsync(Patience));
+        Assert.True(await second.TryCompleteAsync(new(state.Turn!, default, default, "second", null)));
 
-        async Task<JobClaim> TakeAsync(Revision revision) => (await JobClaim.TryTakeAsync(
+        async Task<JobClaim> TakeAsync(Revision revision) => (await JobClaim.TryAcquireAsync(
             shared.Client, new(_name, revision.Value, state), default, TimeSpan.FromHours(1), "me", TimeProvider.System, default))!;
     }
 
@@ -253,7 +253,7 @@ public sealed class JobTests(SharedCluster shared) : IAsyncLifetime
     {
         var file = await FollowAsync(state => state is not null);
         var now = DateTimeOffset.UtcNow;
-        await shared.Client.SetAsync(file.Path, JobRules.Ask(JobState.Parse(file.Value.Span)!, now)!.Format(), file.Revision);
+        await shared.Client.SetAsync(file.Path, JobRules.RequestRun(JobState.Parse(file.Value.Span)!, now)!.Format(), file.Revision);
         return now;
     }
 

@@ -28,7 +28,7 @@ internal sealed class Session : IDisposable
     internal Session(DoozerUri uri, CliConsole console, TimeSpan timeout = default)
     {
         (this.console, notice) = (console, new(console));
-        OutageTimeout = new(Math.Clamp(timeout.Ticks, DefaultOutageTimeout.Ticks, TimeLimit.Longest.Ticks));
+        OutageTimeout = new(Math.Clamp(timeout.Ticks, DefaultOutageTimeout.Ticks, CallDeadline.MaxTimeout.Ticks));
         UsesToken = uri.Identity is { IsToken: true };
 
         // Every attempt opens a connection, so the pauses are longer than those of an application.
@@ -37,11 +37,11 @@ internal sealed class Session : IDisposable
             Random = console.Random,
             DelayAsync = notice.PauseAsync,
         };
-        Transport = new TcpDoors(uri, retry, console.Time) { Answered = notice.Reset };
+        Transport = new TcpTransport(uri, retry, console.Time) { Answered = notice.Reset };
         caller = new RawCaller(Transport, OutageTimeout, console.Time);
     }
 
-    internal TcpDoors Transport { get; }
+    internal TcpTransport Transport { get; }
 
     /// <summary>Gets how long a request waits while no node answers.</summary>
     internal TimeSpan OutageTimeout { get; }

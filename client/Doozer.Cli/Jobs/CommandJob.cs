@@ -7,7 +7,7 @@ namespace Doozer.Cli.Jobs;
 
 /// <summary>
 /// Runs a command each time it is due, unless another machine has claimed the run. It follows the same rules as .NET clients
-/// (<see cref="JobBoard"/>).
+/// (<see cref="JobScheduler"/>).
 /// </summary>
 internal sealed class CommandJob(
     VerbContext context, LockClient locks, string name, JobPlan plan, TimeSpan leaseTime, CommandSignals signals)
@@ -27,7 +27,7 @@ internal sealed class CommandJob(
     internal async Task<int> RunAsync(CancellationToken interrupted)
     {
         var clock = new StoreClock(doozer.GetTimeAsync, context.Console.Time);
-        var scheduler = new JobBoard(new Dictionary<string, JobPlan> { [name] = plan }, context.Console.Random, Application);
+        var scheduler = new JobScheduler(new Dictionary<string, JobPlan> { [name] = plan }, context.Console.Random, Application);
         while (true)
         {
             JobEntry job = await store.ReadAsync(name, interrupted);
@@ -39,7 +39,7 @@ internal sealed class CommandJob(
             await changing.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             if (step is JobStep.Save save && await store.TrySaveAsync(name, new(save.Revision), save.State, interrupted))
             {
-                scheduler.Saved(save, 0, clock.Now);
+                scheduler.RecordSave(save, 0, clock.Now);
                 if (save.RewoundFrom is { } ahead)
                 {
                     context.Console.WriteError(
@@ -54,10 +54,10 @@ internal sealed class CommandJob(
         }
     }
 
-    private void UpdateScheduler(JobBoard scheduler, JobEntry job)
+    private void UpdateScheduler(JobScheduler scheduler, JobEntry job)
     {
-        scheduler.Forget(name);
-        if (job.State is not null && scheduler.See(JobFiles.StateOf(name), job.State.Format(), job.Revision.Value) is { } problem)
+        scheduler.Reset(name);
+        if (job.State is not null && scheduler.ApplyWrite(JobFiles.StateOf(name), job.State.Format(), job.Revision.Value) is { } problem)
         {
             context.Console.WriteError($"doozer: cannot read the schedule that another process stored, so only other processes "
                 + $"run this job: {problem}");
@@ -79,24 +79,24 @@ internal sealed class CommandJob(
 
         if (job.Owner is not null)
         {
-            scheduler.See(JobFiles.ClaimOf(name), [], job.Seen.Value);
+            scheduler.ApplyWrite(JobFiles.ClaimOf(name), [], job.Seen.Value);
         }
     }
 
     /// <summary>Waits for the next step. It returns an idle step if the job's files change first.</summary>
-    private async Task<JobStep> DecideAsync(JobBoard scheduler, StoreClock clock, Task changing, CancellationToken interrupted)
+    private async Task<JobStep> DecideAsync(JobScheduler scheduler, StoreClock clock, Task changing, CancellationToken interrupted)
     {
         while (true)
         {
             DateTimeOffset now = clock.Now;
-            JobStep step = scheduler.Next(now, hasPlace: true);
+            JobStep step = scheduler.Next(now, hasCapacity: true);
             if (clock.IsTooOldFor(step))
             {
-                await clock.AskAsync(interrupted);
+                await clock.SyncAsync(interrupted);
                 continue;
             }
 
-            if (step is not JobStep.Rest rest || changing.IsCompleted)
+            if (step is not JobStep.Wait rest || changing.IsCompleted)
             {
                 return step;
             }
@@ -124,7 +124,7 @@ internal sealed class CommandJob(
     /// <returns>The command's exit code if it was interrupted; otherwise null.</returns>
     private async Task<int?> RunAsync(JobStep.Run step, StoreClock clock, CancellationToken interrupted)
     {
-        await using JobClaim? claim = await JobClaim.TryTakeAsync(
+        await using JobClaim? claim = await JobClaim.TryAcquireAsync(
             doozer, step, clock.Now, leaseTime, context.Owner, context.Console.Time, CancellationToken.None);
         if (claim is null)
         {
@@ -152,7 +152,7 @@ internal sealed class CommandJob(
                 + "terminated; another machine will retry it");
         }
         else if ((status == 0 || !wasInterrupted)
-            && !await claim.TryEndAsync(
+            && !await claim.TryCompleteAsync(
                 new JobEnd(turn, began, clock.Now, claim.Owner, status == 0 ? null : $"exit code {status}")))
         {
             // Without a recorded completion, another machine repeats the run, as it does after an interrupt.

@@ -13,7 +13,7 @@ internal sealed class LockClient : IAsyncDisposable
     private readonly CancellationTokenSource refused = new();
     private string? denial;
 
-    private LockClient(TcpDoors transport, CliConsole console, DoozerClientOptions options)
+    private LockClient(TcpTransport transport, CliConsole console, DoozerClientOptions options)
     {
         (connection, this.console, leaseTime) = (transport.Connection, console, options.LeaseTime);
         Client = transport.CreateClient(options);
@@ -60,7 +60,7 @@ internal sealed class LockClient : IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         await Client.DisposeAsync();
-        if (Client.RenewedAt is not null && ((ILockStore)Client).Farewell.HasTimedOut)
+        if (Client.RenewedAt is not null && ((ILockStore)Client).ReleaseTimeout.HasTimedOut)
         {
             console.WriteError($"doozer: the cluster does not answer; the lock expires within {leaseTime.TotalSeconds:0.#} s");
         }

@@ -96,7 +96,7 @@ internal sealed class JobCommand : Verb
             {
                 LeaseTime = leaseTime,
                 Owner = context.Owner,
-                RequestTimeout = TimeLimit.Longest,
+                RequestTimeout = CallDeadline.MaxTimeout,
             };
             await using LockClient store =
                 await LockClient.OpenAsync(session, context.Console, options, "jobs", cancellationToken);

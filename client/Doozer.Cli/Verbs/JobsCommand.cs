@@ -66,7 +66,7 @@ internal sealed class JobsCommand : Verb
         string directory = name.Length == 0 ? "%" : DoozerPath.Escape(name);
         await jobs.ChangeAsync(directory, (job, state, now) => context.Arguments[0] switch
         {
-            "run" => JobRules.Ask(state, now) ?? throw Busy(name, job),
+            "run" => JobRules.RequestRun(state, now) ?? throw Busy(name, job),
             "pause" => JobRules.Pause(state),
             "resume" => JobRules.Resume(state, job.Owner is not null),
             _ => job.Owner is null ? null : throw Busy(name, job),

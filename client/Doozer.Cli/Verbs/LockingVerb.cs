@@ -151,7 +151,7 @@ internal abstract class LockingVerb : Verb
     }
 
     private static TimeSpan Clamp(TimeSpan timeout, TimeSpan min) =>
-        new(Math.Clamp(timeout.Ticks, min.Ticks, TimeLimit.Longest.Ticks));
+        new(Math.Clamp(timeout.Ticks, min.Ticks, CallDeadline.MaxTimeout.Ticks));
 
     private static CommandException NotAcquired(TimeSpan leaseTime, string reason) => new(
         $"{reason}; the lock was not acquired, and any queue entry expires with its lease within {leaseTime.TotalSeconds:0.#} s",

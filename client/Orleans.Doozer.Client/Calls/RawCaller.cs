@@ -9,7 +9,7 @@ namespace Orleans.Doozer;
 /// transport. A node's error is returned as a response. As in <see cref="StoreCaller"/>, a lost request is repeated if that is
 /// safe. Because a raw request may wait indefinitely, the timeout limits an outage and not the call.
 /// </summary>
-internal sealed class RawCaller(TcpDoors transport, TimeSpan outageTimeout, TimeProvider time) : IDisposable
+internal sealed class RawCaller(TcpTransport transport, TimeSpan outageTimeout, TimeProvider time) : IDisposable
 {
     // A node without a majority reports that sooner.
     private static readonly TimeSpan AnswerTimeout = TimeSpan.FromSeconds(15);
@@ -140,8 +140,8 @@ internal sealed class RawCaller(TcpDoors transport, TimeSpan outageTimeout, Time
                 if (transport.Current is null && _outage is { } outage && outage.Attempts++ is > 0 and var attempt)
                 {
                     var retry = transport.Connection.Retry;
-                    await retry.PauseAsync(attempt - 1, outage.Limit.Left, time, cancellationToken).ConfigureAwait(false);
-                    if (outage.Limit.IsOver)
+                    await retry.PauseAsync(attempt - 1, outage.Limit.Remaining, time, cancellationToken).ConfigureAwait(false);
+                    if (outage.Limit.IsExpired)
                     {
                         throw new CommandException(
                             $"connection lost: no answer for {outageTimeout.TotalSeconds:0} s; tried {outage.Tried}");
@@ -165,9 +165,9 @@ internal sealed class RawCaller(TcpDoors transport, TimeSpan outageTimeout, Time
     }
 
     /// <summary>The time since the last answer.</summary>
-    private sealed class Outage(TimeLimit limit)
+    private sealed class Outage(CallDeadline limit)
     {
-        public TimeLimit Limit => limit;
+        public CallDeadline Limit => limit;
 
         public int Attempts { get; set; }
 

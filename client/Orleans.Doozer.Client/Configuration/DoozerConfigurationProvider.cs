@@ -7,16 +7,16 @@ namespace Orleans.Doozer;
 internal sealed class DoozerConfigurationProvider(DoozerConfigurationSource source, Func<IDoozer> connect)
     : ConfigurationProvider, IDisposable
 {
-    private static readonly TimeSpan Pause = TimeSpan.FromSeconds(10);
-    private static readonly TimeSpan StartPatience = TimeSpan.FromMilliseconds(500);
+    private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan HostStartTimeout = TimeSpan.FromMilliseconds(500);
 
     // This is the longest timeout that a blocking wait accepts.
-    private static readonly TimeSpan Longest = TimeSpan.FromMilliseconds(int.MaxValue);
+    private static readonly TimeSpan MaxWait = TimeSpan.FromMilliseconds(int.MaxValue);
     private readonly CancellationTokenSource _stop = new();
     private readonly Lock _lock = new();
-    private readonly TaskCompletionSource _first = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private readonly SettingsCopy? _copy = source.LastCopy is { } path ? new(path, source.Say) : null;
-    private readonly HashSet<string> _told = [];
+    private readonly TaskCompletionSource _initialLoad = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly SettingsCache? _cache = source.LastCopy is { } path ? new(path, source.Warn) : null;
+    private readonly HashSet<string> _reportedWarnings = [];
     private bool _isFollowing;
 
     /// <inheritdoc/>
@@ -29,7 +29,7 @@ internal sealed class DoozerConfigurationProvider(DoozerConfigurationSource sour
             return;
         }
 
-        if (DocumentBuild.IsDoneBy(source.Program))
+        if (OpenApiBuildDetector.IsGenerator(source.EntryAssemblyName))
         {
             return;
         }
@@ -39,10 +39,10 @@ internal sealed class DoozerConfigurationProvider(DoozerConfigurationSource sour
         _ = Task.Run(() => FollowAsync(doozer));
 
         // .NET loads configuration synchronously, so the calling thread has to block.
-        var copy = _copy?.Read();
-        var timeout = source.TimeoutWith(copy is not null);
-        var isEarly = IsBeforeItsHost(doozer);
-        if (isEarly && copy is null && !source.Optional)
+        var copy = _cache?.Read();
+        var timeout = source.GetStartupTimeout(copy is not null);
+        var isHostUnstarted = IsHostUnstarted(doozer);
+        if (isHostUnstarted && copy is null && !source.Optional)
         {
             Dispose();
             throw new InvalidOperationException(
@@ -51,26 +51,26 @@ internal sealed class DoozerConfigurationProvider(DoozerConfigurationSource sour
                 + "Add them after 'await app.StartAsync()', or set Optional or LastCopy to load them once the host has started.");
         }
 
-        AwaitFirst(doozer, isEarly ? TimeSpan.Zero : timeout);
+        WaitForInitialLoad(doozer, isHostUnstarted ? TimeSpan.Zero : timeout);
 
         lock (_lock)
         {
             // Completing the task makes later failures go to the report callback, because no caller waits for them.
-            if (!_first.TrySetResult())
+            if (!_initialLoad.TrySetResult())
             {
-                if (_first.Task.IsFaulted)
+                if (_initialLoad.Task.IsFaulted)
                 {
                     Dispose();
                 }
 
-                _first.Task.GetAwaiter().GetResult();
+                _initialLoad.Task.GetAwaiter().GetResult();
                 return;
             }
 
             if (copy is not null)
             {
                 Data = copy;
-                SayUnless(isEarly, $"The cluster at {source.Cluster} does not answer{ReasonOf(doozer)}. Until it does, the "
+                WarnUnless(isHostUnstarted, $"The cluster at {source.Cluster} does not answer{DescribeFailure(doozer)}. Until it does, the "
                     + $"settings below {source.Directory} come from the last copy, {source.LastCopy}.");
                 return;
             }
@@ -78,15 +78,15 @@ internal sealed class DoozerConfigurationProvider(DoozerConfigurationSource sour
 
         if (source.Optional)
         {
-            SayUnless(
-                isEarly,
-                $"The cluster at {source.Cluster} does not answer{ReasonOf(doozer)}. "
+            WarnUnless(
+                isHostUnstarted,
+                $"The cluster at {source.Cluster} does not answer{DescribeFailure(doozer)}. "
                 + $"There are no settings from {source.Directory} until it does.");
             return;
         }
 
         // The reason must be read first, because disposing the client would replace it.
-        var reason = ReasonOf(doozer);
+        var reason = DescribeFailure(doozer);
         Dispose();
         var remedy = source.LastCopy is { } path
             ? $"There is no last copy in {path} to start from. Start the cluster"
@@ -100,50 +100,50 @@ internal sealed class DoozerConfigurationProvider(DoozerConfigurationSource sour
     /// Returns whether the client's host has not started, in which case startup and the settings would wait for each other. The
     /// method waits briefly, because another thread may be about to start the host.
     /// </summary>
-    private static bool IsBeforeItsHost(IDoozer doozer) =>
+    private static bool IsHostUnstarted(IDoozer doozer) =>
         doozer is DoozerClient { Connection: var connection }
-        && !SpinWait.SpinUntil(() => !connection.IsUnstarted(), StartPatience);
+        && !SpinWait.SpinUntil(() => !connection.IsUnstarted(), HostStartTimeout);
 
-    private void SayUnless(bool isExpected, string message)
+    private void WarnUnless(bool isExpected, string message)
     {
         if (!isExpected)
         {
-            source.Say(message);
+            source.Warn(message);
         }
     }
 
     /// <summary>Waits for the initial settings, and reports a wait that is longer than a healthy cluster needs.</summary>
-    private void AwaitFirst(IDoozer doozer, TimeSpan timeout)
+    private void WaitForInitialLoad(IDoozer doozer, TimeSpan timeout)
     {
         // Both deadlines restart when the client makes progress in connecting, and exclude time in which this process is
         // paused, so that a busy machine is not mistaken for an outage.
         var connection = (doozer as DoozerClient)?.Connection ?? new();
-        var end = new TimeLimit(TimeProvider.System, timeout < TimeSpan.Zero ? Longest : timeout, connection);
-        var notice = new TimeLimit(TimeProvider.System, source.Notice, connection);
-        var isTold = false;
-        while (!_first.Task.IsCompleted && !end.IsOver)
+        var deadline = new CallDeadline(TimeProvider.System, timeout < TimeSpan.Zero ? MaxWait : timeout, connection);
+        var warningDeadline = new CallDeadline(TimeProvider.System, source.SlowStartThreshold, connection);
+        var hasWarned = false;
+        while (!_initialLoad.Task.IsCompleted && !deadline.IsExpired)
         {
-            var usual = notice.Left;
-            if (usual == TimeSpan.Zero && !isTold && source.Notice < timeout)
+            var untilWarning = warningDeadline.Remaining;
+            if (untilWarning == TimeSpan.Zero && !hasWarned && source.SlowStartThreshold < timeout)
             {
-                isTold = true;
-                source.Say($"Startup is waiting for the settings below {source.Directory}, for at most {timeout.TotalSeconds:0} "
-                    + $"s. The cluster at {source.Cluster} has not answered yet{ReasonOf(doozer)}.");
+                hasWarned = true;
+                source.Warn($"Startup is waiting for the settings below {source.Directory}, for at most {timeout.TotalSeconds:0} "
+                    + $"s. The cluster at {source.Cluster} has not answered yet{DescribeFailure(doozer)}.");
             }
 
-            Task.WaitAny([_first.Task], usual > TimeSpan.Zero && usual < end.Left ? usual : end.Left);
+            Task.WaitAny([_initialLoad.Task], untilWarning > TimeSpan.Zero && untilWarning < deadline.Remaining ? untilWarning : deadline.Remaining);
         }
 
-        if (isTold && _first.Task.IsCompletedSuccessfully)
+        if (hasWarned && _initialLoad.Task.IsCompletedSuccessfully)
         {
-            source.Say("The settings were loaded.");
+            source.Warn("The settings were loaded.");
         }
     }
 
     /// <summary>Sets the application's logger, or clears it when the host stops.</summary>
-    internal void LogTo(ILogger? logger) => source.Logger = logger;
+    internal void SetLogger(ILogger? logger) => source.Logger = logger;
 
-    private static string ReasonOf(IDoozer doozer) => doozer is DoozerClient client ? $": {client.Trouble}" : "";
+    private static string DescribeFailure(IDoozer doozer) => doozer is DoozerClient client ? $": {client.UnavailableReason}" : "";
 
     public void Dispose()
     {
@@ -161,17 +161,17 @@ internal sealed class DoozerConfigurationProvider(DoozerConfigurationSource sour
             {
                 try
                 {
-                    await TakeAllAsync(doozer).ConfigureAwait(false);
+                    await ApplyChangesAsync(doozer).ConfigureAwait(false);
                 }
                 catch (Exception exception) when (!_stop.IsCancellationRequested)
                 {
                     // Until the initial settings are loaded, an error fails the startup.
-                    if (!_first.TrySetException(exception))
+                    if (!_initialLoad.TrySetException(exception))
                     {
-                        source.Say($"The settings below {source.Directory} may be stale; retrying: {exception.Message}");
+                        source.Warn($"The settings below {source.Directory} may be stale; retrying: {exception.Message}");
                     }
 
-                    await Task.Delay(Pause, _stop.Token).ConfigureAwait(false);
+                    await Task.Delay(RetryDelay, _stop.Token).ConfigureAwait(false);
                 }
             }
         }
@@ -188,34 +188,34 @@ internal sealed class DoozerConfigurationProvider(DoozerConfigurationSource sour
         }
     }
 
-    private async Task TakeAllAsync(IDoozer doozer)
+    private async Task ApplyChangesAsync(IDoozer doozer)
     {
         var glob = DoozerPath.Combine(source.Directory, "**");
         await foreach (var state in doozer.FollowAsync(glob, _stop.Token).ConfigureAwait(false))
         {
-            var settings = SettingFiles.Read(source.Directory, state.Files.Values, TellOnce);
-            if (settings.Count == 0 && !_first.Task.IsCompleted)
+            var settings = SettingFiles.Read(source.Directory, state.Files.Values, WarnOnce);
+            if (settings.Count == 0 && !_initialLoad.Task.IsCompleted)
             {
-                source.Say($"There are no settings below {source.Directory} in the cluster at {source.Cluster}. If that is the "
+                source.Warn($"There are no settings below {source.Directory} in the cluster at {source.Cluster}. If that is the "
                     + "wrong directory, correct it; 'doozer find /' lists all files.");
             }
 
             lock (_lock)
             {
                 Data = settings;
-                _first.TrySetResult();
+                _initialLoad.TrySetResult();
             }
 
-            Tell();
-            await (_copy?.SaveAsync(settings) ?? Task.CompletedTask).ConfigureAwait(false);
+            NotifyListeners();
+            await (_cache?.SaveAsync(settings) ?? Task.CompletedTask).ConfigureAwait(false);
         }
     }
 
-    private void TellOnce(string message)
+    private void WarnOnce(string message)
     {
-        if (_told.Add(message))
+        if (_reportedWarnings.Add(message))
         {
-            source.Say(message);
+            source.Warn(message);
         }
     }
 
@@ -223,7 +223,7 @@ internal sealed class DoozerConfigurationProvider(DoozerConfigurationSource sour
     /// Notifies the change listeners. Rebinding options can throw for a mistyped setting, which must not prevent the next change,
     /// possibly its correction, from being delivered.
     /// </summary>
-    private void Tell()
+    private void NotifyListeners()
     {
         try
         {
@@ -231,7 +231,7 @@ internal sealed class DoozerConfigurationProvider(DoozerConfigurationSource sour
         }
         catch (Exception exception)
         {
-            source.Say($"The settings below {source.Directory} have changed, but a change listener failed: "
+            source.Warn($"The settings below {source.Directory} have changed, but a change listener failed: "
                 + $"{exception.GetBaseException().Message}");
         }
     }

@@ -8,8 +8,8 @@ namespace Orleans.Doozer;
 /// </summary>
 public sealed class DoozerConfigurationSource : IConfigurationSource
 {
-    private static readonly TimeSpan WithoutCopy = TimeSpan.FromSeconds(30);
-    private static readonly TimeSpan WithCopy = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan DefaultTimeout = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan DefaultTimeoutWithCopy = TimeSpan.FromSeconds(5);
     private readonly Func<IDoozer> _connect;
     private TimeSpan? _timeout;
 
@@ -30,7 +30,7 @@ public sealed class DoozerConfigurationSource : IConfigurationSource
     /// </summary>
     public TimeSpan Timeout
     {
-        get => TimeoutWith(hasCopy: false);
+        get => GetStartupTimeout(hasCopy: false);
         set => _timeout = value;
     }
 
@@ -45,16 +45,16 @@ public sealed class DoozerConfigurationSource : IConfigurationSource
     /// change listener. By default, they go to the application's log while its host runs, if it called <c>AddDoozerClient</c>.
     /// Otherwise they go to standard error, because logging is not available while configuration is loaded.
     /// </summary>
-    public Action<string> Report { get; set; } = ToErrorStream;
+    public Action<string> Report { get; set; } = WriteToStandardError;
 
     /// <summary>
     /// Gets how long startup waits before it reports a delay. A healthy, reachable cluster returns the settings within this time,
     /// and by then the client has tried each address and knows why it failed.
     /// </summary>
-    internal TimeSpan Notice { get; init; } = TimeSpan.FromSeconds(5);
+    internal TimeSpan SlowStartThreshold { get; init; } = TimeSpan.FromSeconds(5);
 
     /// <summary>Gets the name of the process's entry assembly.</summary>
-    internal string? Program { get; init; } = DocumentBuild.Program;
+    internal string? EntryAssemblyName { get; init; } = OpenApiBuildDetector.EntryAssemblyName;
 
     /// <summary>Gets or sets the application's logger, which is null while the host is not running.</summary>
     internal ILogger? Logger { get; set; }
@@ -65,9 +65,9 @@ public sealed class DoozerConfigurationSource : IConfigurationSource
     public bool Optional { get; set; }
 
     /// <summary>Sends a warning to a custom callback, or else to the application's log or standard error.</summary>
-    internal void Say(string message)
+    internal void Warn(string message)
     {
-        if (Logger is { } logger && Report == ToErrorStream)
+        if (Logger is { } logger && Report == WriteToStandardError)
         {
             logger.Reported(message);
         }
@@ -78,10 +78,10 @@ public sealed class DoozerConfigurationSource : IConfigurationSource
     }
 
     /// <summary>Returns the startup timeout, whose default depends on whether a local copy exists.</summary>
-    internal TimeSpan TimeoutWith(bool hasCopy) => _timeout ?? (hasCopy ? WithCopy : WithoutCopy);
+    internal TimeSpan GetStartupTimeout(bool hasCopy) => _timeout ?? (hasCopy ? DefaultTimeoutWithCopy : DefaultTimeout);
 
     /// <inheritdoc/>
     public IConfigurationProvider Build(IConfigurationBuilder builder) => new DoozerConfigurationProvider(this, _connect);
 
-    private static void ToErrorStream(string message) => Console.Error.WriteLine(message);
+    private static void WriteToStandardError(string message) => Console.Error.WriteLine(message);
 }

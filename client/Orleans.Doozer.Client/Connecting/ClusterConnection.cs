@@ -14,29 +14,29 @@ namespace Orleans.Doozer;
 /// <param name="opened">Completes on the first connection. Null means that there is nothing to wait for, as in a silo.</param>
 internal sealed class ClusterConnection(Task? opened = null)
 {
-    private static readonly TimeSpan Beat = TimeSpan.FromMilliseconds(100);
-    private static readonly TimeSpan Tolerance = TimeSpan.FromMilliseconds(20);
-    private TaskCompletionSource _next = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private static readonly TimeSpan StallCheckInterval = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan StallTolerance = TimeSpan.FromMilliseconds(20);
+    private TaskCompletionSource _gatewayLost = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private TaskCompletionSource _refused = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private int _step;
     private long _advancedAt;
-    private long _heldUp;
+    private long _stalledTicks;
 
     /// <summary>Gets a task that completes on the first connection.</summary>
     public Task Opened { get; } = opened ?? Task.CompletedTask;
 
     /// <summary>Gets or sets a clause that names the unreachable cluster while no node is connected; otherwise, null.</summary>
-    public string? Away { get; set; }
+    public string? OutageReason { get; set; }
 
     /// <summary>Gets or sets the reason why there is no connection.</summary>
     public string Problem { get; set; } = "the application's Orleans client is not connected to its cluster yet; it connects "
         + "when the host starts";
 
     /// <summary>Gets or sets the function that returns the latest revision that the client has seen.</summary>
-    public Func<Revision> Reached { get; set; } = () => default;
+    public Func<Revision> GetLatestRevision { get; set; } = () => default;
 
     /// <summary>Gets or sets the function that checks whether the cluster answers a request that needs a majority.</summary>
-    public Func<Task<bool>> Decides { get; set; } = () => Task.FromResult(true);
+    public Func<Task<bool>> CheckQuorum { get; set; } = () => Task.FromResult(true);
 
     /// <summary>Gets the pauses between the attempts of a call.</summary>
     public RetrySchedule Retry { get; init; } = RetrySchedule.Default;
@@ -51,13 +51,13 @@ internal sealed class ClusterConnection(Task? opened = null)
     public Action TimedOut { get; init; } = static () => { };
 
     /// <summary>Gets the function that returns why the underlying host can no longer make calls, or null while it can.</summary>
-    public Func<string?> DescribeEnd { get; init; } = () => null;
+    public Func<string?> GetShutdownReason { get; init; } = () => null;
 
     /// <summary>Gets the function that returns whether the host of the silo or Orleans client is yet to be started.</summary>
     public Func<bool> IsUnstarted { get; init; } = () => false;
 
     /// <summary>Gets a clause for error messages if the host has not been started; otherwise, null.</summary>
-    public string? Unstarted => IsUnstarted()
+    public string? UnstartedReason => IsUnstarted()
         ? "this application's host is not started, and calls go through its own silo or Orleans client; "
             + "call after 'await app.StartAsync()'"
         : null;
@@ -69,7 +69,7 @@ internal sealed class ClusterConnection(Task? opened = null)
     public long AdvancedAt => Volatile.Read(ref _advancedAt);
 
     /// <summary>Gets how long the process was starved of CPU before the first connection. Timeouts exclude this time.</summary>
-    public TimeSpan HeldUp => new(Interlocked.Read(ref _heldUp));
+    public TimeSpan StalledTime => new(Interlocked.Read(ref _stalledTicks));
 
     /// <summary>
     /// Gets a task that completes when the cluster rejects this client. Calls then fail without waiting, and
@@ -78,7 +78,7 @@ internal sealed class ClusterConnection(Task? opened = null)
     public Task Refused => Volatile.Read(ref _refused).Task;
 
     /// <summary>Gets whether the client or its host has shut down.</summary>
-    public bool IsEnded { get; private set; }
+    public bool IsClosed { get; private set; }
 
     /// <summary>Records a step of the first connection. Each step counts only once, so no call can wait forever.</summary>
     public void Advance(ConnectionStep step, long now)
@@ -91,29 +91,29 @@ internal sealed class ClusterConnection(Task? opened = null)
     }
 
     /// <summary>Measures CPU starvation until the first connection, by how late a short delay completes.</summary>
-    public async Task CountHeldUpAsync()
+    public async Task MeasureStallsAsync()
     {
-        while (!Opened.IsCompleted && !IsEnded)
+        while (!Opened.IsCompleted && !IsClosed)
         {
             var started = Stopwatch.GetTimestamp();
-            await Task.Delay(Beat).ConfigureAwait(false);
-            var late = Stopwatch.GetElapsedTime(started) - Beat;
-            if (late > Tolerance)
+            await Task.Delay(StallCheckInterval).ConfigureAwait(false);
+            var late = Stopwatch.GetElapsedTime(started) - StallCheckInterval;
+            if (late > StallTolerance)
             {
-                HoldUp(late);
+                RecordStall(late);
             }
         }
     }
 
     /// <summary>Records a period in which this process did not run.</summary>
-    public void HoldUp(TimeSpan time) => Interlocked.Add(ref _heldUp, time.Ticks);
+    public void RecordStall(TimeSpan time) => Interlocked.Add(ref _stalledTicks, time.Ticks);
 
     /// <summary>Closes the connection permanently and fails all pending calls.</summary>
-    public void End(string reason = "the client was disposed of")
+    public void Close(string reason = "the client was disposed of")
     {
-        IsEnded = true;
+        IsClosed = true;
         Refuse(reason);
-        Lost();
+        OnGatewayLost();
     }
 
     /// <summary>Records that the cluster rejects this client.</summary>
@@ -124,34 +124,34 @@ internal sealed class ClusterConnection(Task? opened = null)
     }
 
     /// <summary>Clears the rejection so that calls retry.</summary>
-    public void HopeAgain()
+    public void ClearRefusal()
     {
-        if (_refused.Task.IsCompleted && !IsEnded)
+        if (_refused.Task.IsCompleted && !IsClosed)
         {
             Volatile.Write(ref _refused, new(TaskCreationOptions.RunContinuationsAsynchronously));
         }
     }
 
     /// <summary>Handles a change in the number of gateways that Orleans is connected to.</summary>
-    public void Changed(GatewayCountChangedEventArgs gateways)
+    public void OnGatewayCountChanged(GatewayCountChangedEventArgs gateways)
     {
         if (gateways.NumberOfConnectedGateways < gateways.PreviousNumberOfConnectedGateways)
         {
-            Lost();
+            OnGatewayLost();
         }
     }
 
     /// <summary>Fails the pending calls because a gateway was lost. Later calls use another gateway.</summary>
-    public void Lost() =>
-        Interlocked.Exchange(ref _next, new(TaskCreationOptions.RunContinuationsAsynchronously)).SetResult();
+    public void OnGatewayLost() =>
+        Interlocked.Exchange(ref _gatewayLost, new(TaskCreationOptions.RunContinuationsAsynchronously)).SetResult();
 
     /// <summary>Waits for a call that has just started. A gateway loss before this wait is left to the call's timeouts.</summary>
     /// <exception cref="IOException">A gateway was lost first.</exception>
     public async Task<T> WaitAsync<T>(Task<T> call)
     {
-        if (await Task.WhenAny(call, Volatile.Read(ref _next).Task).ConfigureAwait(false) != call)
+        if (await Task.WhenAny(call, Volatile.Read(ref _gatewayLost).Task).ConfigureAwait(false) != call)
         {
-            Attempts.Abandon(call);
+            RetryPolicy.Abandon(call);
             throw new IOException("the connection to an Orleans gateway closed during the call");
         }
 

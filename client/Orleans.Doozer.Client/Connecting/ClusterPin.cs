@@ -36,7 +36,7 @@ internal sealed class ClusterPin
         _acceptedAt.Where(entry => entry.Value == _cluster).Select(entry => entry.Key).Order(StringComparer.Ordinal);
 
     /// <summary>Classifies the cluster that was found at an address.</summary>
-    public ClusterRelation Relate(string address, string cluster) => _cluster switch
+    public ClusterRelation Classify(string address, string cluster) => _cluster switch
     {
         null => ClusterRelation.Own,
 

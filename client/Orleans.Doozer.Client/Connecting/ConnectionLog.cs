@@ -8,11 +8,11 @@ internal static partial class ConnectionLog
     /// <summary>Logs that the client is still waiting for its first connection.</summary>
     /// <param name="logger">The logger.</param>
     /// <param name="nodes">The nodes that the application specified.</param>
-    /// <param name="isRight">Whether a node has answered, which shows that the address is correct.</param>
+    /// <param name="hasNodeAnswered">Whether a node has answered, which shows that the address is correct.</param>
     /// <param name="reason">Why the last attempt failed.</param>
-    public static void Waiting(this ILogger logger, object nodes, bool isRight, string reason)
+    public static void Waiting(this ILogger logger, object nodes, bool hasNodeAnswered, string reason)
     {
-        var advice = isRight
+        var advice = hasNodeAnswered
             ? "Start those of its nodes that are down"
             : "Start it, or correct the address: its port is that of the node's -l, 8046 by default";
         logger.Waiting(nodes, advice, reason);

@@ -11,13 +11,13 @@ internal sealed class ConnectionRetry(
     ClusterConnection connection, IGatewayListProvider gateways, ILogger<ConnectionRetry> logger, TimeProvider? time = null)
     : IClientConnectionRetryFilter
 {
-    public static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(500);
-    private static readonly TimeSpan SayEvery = TimeSpan.FromSeconds(10);
+    public static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(500);
+    private static readonly TimeSpan LogInterval = TimeSpan.FromSeconds(10);
 
     // A shorter stall of this process cannot make a node appear unresponsive.
-    private static readonly TimeSpan Noticeable = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan StallThreshold = TimeSpan.FromSeconds(1);
     private readonly TimeProvider _time = time ?? TimeProvider.System;
-    private long? _saidAt;
+    private long? _loggedAt;
 
     /// <inheritdoc/>
     public async Task<bool> ShouldRetryConnectionAttempt(Exception exception, CancellationToken cancellationToken)
@@ -28,18 +28,18 @@ internal sealed class ConnectionRetry(
             return false;
         }
 
-        var reason = connection.HeldUp > Noticeable
+        var reason = connection.StalledTime > StallThreshold
             ? $"{cause.Message}; the processors of this machine are busy, "
-                + $"and this program has waited {connection.HeldUp.TotalSeconds:0} s for one"
+                + $"and this program has waited {connection.StalledTime.TotalSeconds:0} s for one"
             : cause.Message;
         connection.Problem = $"there is no connection to the cluster at {gateways}: {reason}";
-        if (_saidAt is not { } saidAt || _time.GetElapsedTime(saidAt) >= SayEvery)
+        if (_loggedAt is not { } loggedAt || _time.GetElapsedTime(loggedAt) >= LogInterval)
         {
-            _saidAt = _time.GetTimestamp();
+            _loggedAt = _time.GetTimestamp();
             logger.Waiting(gateways, cause is NodeNotReadyException, reason);
         }
 
-        await Task.Delay(Pause, _time, cancellationToken).ConfigureAwait(false);
+        await Task.Delay(RetryDelay, _time, cancellationToken).ConfigureAwait(false);
         return true;
     }
 }

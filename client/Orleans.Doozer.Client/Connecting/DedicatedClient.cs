@@ -17,21 +17,21 @@ namespace Orleans.Doozer;
 /// </summary>
 internal sealed class DedicatedClient : IAsyncDisposable
 {
-    private static readonly TimeSpan WrongClusterPause = TimeSpan.FromSeconds(10);
-    private static readonly TimeSpan Introduction = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan WrongClusterDelay = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan ProbeTimeout = TimeSpan.FromSeconds(5);
 
     // All gateways are tried in parallel and one response suffices. The timeout is long because this process may be starved
     // of CPU.
-    private static readonly TimeSpan FirstPatience = TimeSpan.FromSeconds(15);
+    private static readonly TimeSpan InitialConnectTimeout = TimeSpan.FromSeconds(15);
 
     // Orleans waits this long (5 s by default) if the first gateway does not answer. The list may name a node that just failed.
-    private static readonly TimeSpan FirstRest = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan InitialRefreshInterval = TimeSpan.FromMilliseconds(100);
     private readonly IReadOnlyList<NodeAddress> _nodes;
     private readonly DoozerClientOptions _options;
     private readonly ClusterIdentity? _identity;
     private readonly QuietLoggers _loggers;
     private readonly ILogger _logger;
-    private readonly ILogger<ConnectionRetry> _waiting;
+    private readonly ILogger<ConnectionRetry> _retryLogger;
     private readonly TimeProvider _time;
     private readonly GatewayFinder _finder;
     private readonly CancellationTokenSource _stop = new();
@@ -59,15 +59,15 @@ internal sealed class DedicatedClient : IAsyncDisposable
         (_options, _loggers) = (options, new(loggers));
         (_logger, _time) = (loggers.CreateLogger<DoozerClient>(), time ?? TimeProvider.System);
         Connection = new ClusterConnection(_opened.Task) { Problem = $"no node has answered yet at {Nodes}" };
-        _waiting = loggers.CreateLogger<ConnectionRetry>();
+        _retryLogger = loggers.CreateLogger<ConnectionRetry>();
         _finder = new GatewayFinder(
-            _nodes, (node, greeted) => RegisterDoor.AskAsync(node, _identity, greeted), _logger)
+            _nodes, (node, onHello) => MembershipRegisterClient.QueryAsync(node, _identity, onHello), _logger)
         {
             ClusterName = address.ClusterName,
-            GoesOn = GoesOnAsync,
-            Connected = Connected,
+            ContinuesRevisions = ContinuesRevisionsAsync,
+            Connected = OnConnected,
         };
-        _ = Connection.CountHeldUpAsync();
+        _ = Connection.MeasureStallsAsync();
         _opening = Task.Run(OpenAsync);
     }
 
@@ -108,7 +108,7 @@ internal sealed class DedicatedClient : IAsyncDisposable
 
     private async Task OpenAsync()
     {
-        var retry = new ConnectionRetry(Connection, _finder, _waiting, _time);
+        var retry = new ConnectionRetry(Connection, _finder, _retryLogger, _time);
         while (true)
         {
             try
@@ -128,7 +128,7 @@ internal sealed class DedicatedClient : IAsyncDisposable
                     ConnectionOptions.DEFAULT_OPENCONNECTION_TIMEOUT;
                 _services.GetRequiredService<IOptions<TypeManagementOptions>>().Value.TypeMapRefreshInterval =
                     new TypeManagementOptions().TypeMapRefreshInterval;
-                Connection.HopeAgain();
+                Connection.ClearRefusal();
                 Advance(ConnectionStep.Open);
                 _opened.SetResult();
                 return;
@@ -141,11 +141,11 @@ internal sealed class DedicatedClient : IAsyncDisposable
                     // The cluster is the wrong one or has another secret. An operator may fix that, so retries continue.
                     Connection.Refuse(exception.Message);
                     _logger.Refused(exception.Message);
-                    await Task.Delay(WrongClusterPause, _time, _stop.Token).ConfigureAwait(false);
+                    await Task.Delay(WrongClusterDelay, _time, _stop.Token).ConfigureAwait(false);
                 }
                 else
                 {
-                    Connection.HopeAgain();
+                    Connection.ClearRefusal();
                 }
             }
         }
@@ -155,11 +155,11 @@ internal sealed class DedicatedClient : IAsyncDisposable
     /// Determines whether a replacement cluster's revisions continue above all that this client has seen, as they do after a
     /// restore. Otherwise, acknowledged writes are missing there. The check runs before anything is written to that cluster.
     /// </summary>
-    private async Task<bool> GoesOnAsync(NodeAddress node, ClusterTable table)
+    private async Task<bool> ContinuesRevisionsAsync(NodeAddress node, ClusterTable table)
     {
         if (_finder.Pin.HasRejected(table.ClusterId)
-            || (Connection.Away is null && _opened.Task.IsCompleted
-                && await AnswersAsync().ConfigureAwait(false)))
+            || (Connection.OutageReason is null && _opened.Task.IsCompleted
+                && await IsPinnedClusterAliveAsync().ConfigureAwait(false)))
         {
             return false;
         }
@@ -168,7 +168,7 @@ internal sealed class DedicatedClient : IAsyncDisposable
         {
             Store = _options.Store,
             Identity = _options.Identity,
-            RequestTimeout = Introduction,
+            RequestTimeout = ProbeTimeout,
         };
         var uri = $"doozer:?ca={Uri.EscapeDataString(node.Name)}";
         var other = DoozerClient.Connect(uri, options, NullLoggerFactory.Instance, _time);
@@ -177,7 +177,7 @@ internal sealed class DedicatedClient : IAsyncDisposable
             try
             {
                 var revision = await other.RevisionAsync(cancellationToken: _stop.Token).ConfigureAwait(false);
-                if (_finder.Pin.CheckReplacement(node.Name, table.ClusterId, revision, Connection.Reached())
+                if (_finder.Pin.CheckReplacement(node.Name, table.ClusterId, revision, Connection.GetLatestRevision())
                     is not { } problem)
                 {
                     _logger.Replaced(Nodes, table.ClusterId);
@@ -198,10 +198,10 @@ internal sealed class DedicatedClient : IAsyncDisposable
     /// <summary>
     /// Checks whether the pinned cluster still answers. Orleans does not report a lost gateway if its node restarts quickly.
     /// </summary>
-    private async Task<bool> AnswersAsync()
+    private async Task<bool> IsPinnedClusterAliveAsync()
     {
-        var answer = Connection.Decides();
-        var first = await Task.WhenAny(answer, Task.Delay(Introduction, _time, _stop.Token)).ConfigureAwait(false);
+        var answer = Connection.CheckQuorum();
+        var first = await Task.WhenAny(answer, Task.Delay(ProbeTimeout, _time, _stop.Token)).ConfigureAwait(false);
         return first == answer && await answer.ConfigureAwait(false);
     }
 
@@ -210,20 +210,20 @@ internal sealed class DedicatedClient : IAsyncDisposable
         var services = new ServiceCollection();
         services.AddSingleton<ILoggerFactory>(_loggers);
         services.AddOrleansClient(client => client.UseGateways(_ => _finder, clusterName, _identity));
-        services.Configure<ConnectionOptions>(options => options.OpenConnectionTimeout = FirstPatience);
-        services.Configure<TypeManagementOptions>(options => options.TypeMapRefreshInterval = FirstRest);
+        services.Configure<ConnectionOptions>(options => options.OpenConnectionTimeout = InitialConnectTimeout);
+        services.Configure<TypeManagementOptions>(options => options.TypeMapRefreshInterval = InitialRefreshInterval);
         services.AddSingleton<IClientConnectionRetryFilter>(retry);
         services.AddSingleton<GatewayCountChangedHandler>((_, gateways) =>
         {
-            Connection.Changed(gateways);
-            Tell(gateways);
+            Connection.OnGatewayCountChanged(gateways);
+            OnGatewayCountChanged(gateways);
         });
         return services.BuildServiceProvider();
     }
 
     private void Advance(ConnectionStep step) => Connection.Advance(step, _time.GetTimestamp());
 
-    private void Tell(GatewayCountChangedEventArgs gateways)
+    private void OnGatewayCountChanged(GatewayCountChangedEventArgs gateways)
     {
         if (_stop.IsCancellationRequested || gateways.NumberOfConnectedGateways >= gateways.PreviousNumberOfConnectedGateways)
         {
@@ -233,7 +233,7 @@ internal sealed class DedicatedClient : IAsyncDisposable
         // Orleans also counts connections to gateways that turn out to be another cluster's.
         if (gateways.NumberOfConnectedGateways == 0 && Interlocked.Exchange(ref _isConnected, false))
         {
-            _ = LookForOthersAsync();
+            _ = CheckForOutageAsync();
         }
     }
 
@@ -241,32 +241,32 @@ internal sealed class DedicatedClient : IAsyncDisposable
     /// Checks whether the cluster is really unreachable. Orleans connects to gateways on demand, so its last connection may close
     /// while other nodes are healthy, for example after they have restarted.
     /// </summary>
-    private async Task LookForOthersAsync()
+    private async Task CheckForOutageAsync()
     {
-        var isAnyThere = await _finder.IsAnyThereAsync().ConfigureAwait(false);
+        var isReachable = await _finder.IsAnyNodeReachableAsync().ConfigureAwait(false);
         if (Volatile.Read(ref _isConnected) || _stop.IsCancellationRequested)
         {
             return;
         }
 
-        if (isAnyThere)
+        if (isReachable)
         {
             Volatile.Write(ref _isConnected, true);
         }
         else
         {
-            Connection.Away = $"the cluster at {Nodes} is unreachable";
+            Connection.OutageReason = $"the cluster at {Nodes} is unreachable";
             _logger.Lost(Nodes);
         }
     }
 
-    private void Connected()
+    private void OnConnected()
     {
         if (!Interlocked.Exchange(ref _isConnected, true))
         {
             Advance(ConnectionStep.Reached);
-            Connection.Away = null;
-            Connection.HopeAgain();
+            Connection.OutageReason = null;
+            Connection.ClearRefusal();
             _logger.Connected(Nodes);
         }
     }

@@ -7,7 +7,7 @@ namespace Orleans.Doozer;
 /// <summary>Adds TLS to an Orleans client's connections. Orleans' own TLS package would pull in the whole silo.</summary>
 internal static class EncryptedConnection
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan HandshakeTimeout = TimeSpan.FromSeconds(10);
 
     public static void Encrypt(this IConnectionBuilder builder, ClusterIdentity identity) =>
         builder.Use(next => context => RunAsync(context, identity, next));
@@ -15,9 +15,9 @@ internal static class EncryptedConnection
     private static async Task RunAsync(ConnectionContext context, ClusterIdentity identity, ConnectionDelegate next)
     {
         var plain = context.Transport;
-        using var patience = CancellationTokenSource.CreateLinkedTokenSource(context.ConnectionClosed);
-        patience.CancelAfter(Patience);
-        var stream = await Handshake.AsClientAsync(new DuplexStream(plain), identity, "doozer", patience.Token)
+        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(context.ConnectionClosed);
+        timeout.CancelAfter(HandshakeTimeout);
+        var stream = await Handshake.AsClientAsync(new DuplexStream(plain), identity, "doozer", timeout.Token)
             .ConfigureAwait(false);
         await using (stream.ConfigureAwait(false))
         {

@@ -12,38 +12,38 @@ namespace Orleans.Doozer;
 /// registers. All addresses must lead to one cluster; otherwise, writes to one would be invisible to reads from the other.
 /// </summary>
 /// <param name="nodes">The nodes that the user specified, with their registers.</param>
-/// <param name="ask">Queries a node, and invokes the callback after the handshake.</param>
+/// <param name="queryNode">Queries a node, and invokes the callback after the handshake.</param>
 /// <param name="logger">Logs addresses that lead to another cluster.</param>
 /// <param name="time">The clock, or null for the system clock.</param>
 internal sealed partial class GatewayFinder(
-    IReadOnlyList<NodeAddress> nodes, Func<NodeAddress, Action, Task<ClusterTable>> ask, ILogger logger,
+    IReadOnlyList<NodeAddress> nodes, Func<NodeAddress, Action, Task<ClusterTable>> queryNode, ILogger logger,
     TimeProvider? time = null) : IGatewayListProvider
 {
     /// <summary>Replaces a failed gateway within seconds. By default, Orleans caches its list for a minute.</summary>
     public static readonly TimeSpan RefreshPeriod = TimeSpan.FromSeconds(5);
 
     /// <summary>The wait for other nodes after the first response. An unreachable node must not delay startup.</summary>
-    public static readonly TimeSpan Glance = TimeSpan.FromSeconds(0.3);
+    public static readonly TimeSpan GracePeriod = TimeSpan.FromSeconds(0.3);
 
     // A node cannot restart and join another cluster in less time than this.
-    private static readonly TimeSpan Fresh = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan MaxResponseAge = TimeSpan.FromSeconds(1);
 
     // A healthy node answers within milliseconds.
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan QueryTimeout = TimeSpan.FromSeconds(2);
     private readonly TimeProvider _time = time ?? TimeProvider.System;
     private readonly Lock _lock = new();
 
     // The foreign cluster that was last logged for each address.
-    private readonly ConcurrentDictionary<string, string> _told = new(StringComparer.Ordinal);
+    private readonly ConcurrentDictionary<string, string> _loggedClusters = new(StringComparer.Ordinal);
 
     // Queries that timed out, by address. They keep running, because a process that starts on a busy machine might never get a
     // response if it started each query again.
-    private readonly ConcurrentDictionary<string, Question> _late = new(StringComparer.Ordinal);
+    private readonly ConcurrentDictionary<string, RegisterQuery> _lateQueries = new(StringComparer.Ordinal);
     private ClusterTable? _known;
     private int _turn;
     private Task<ClusterTable>? _finding;
-    private Task<List<Answer>>? _look;
-    private long _lookedAt;
+    private Task<List<Answer>>? _survey;
+    private long _surveyedAt;
 
     /// <summary>Gets the required cluster name, or null for any. A silo rejects a wrong name without giving a reason.</summary>
     public string? ClusterName { get; init; }
@@ -54,7 +54,7 @@ internal sealed partial class GatewayFinder(
     /// <summary>
     /// Gets the check whether a cluster that replaced the pinned one continues its revisions, or null if that cannot be checked.
     /// </summary>
-    public Func<NodeAddress, ClusterTable, Task<bool>>? GoesOn { get; init; }
+    public Func<NodeAddress, ClusterTable, Task<bool>>? ContinuesRevisions { get; init; }
 
     /// <summary>Gets the callback for a connection that a gateway of the cluster has accepted.</summary>
     public Action? Connected { get; init; }
@@ -69,7 +69,7 @@ internal sealed partial class GatewayFinder(
     /// <summary>Creates a finder that queries the nodes' membership registers.</summary>
     public static GatewayFinder Create(
         IReadOnlyList<NodeAddress> nodes, ClusterIdentity? identity, string clusterName, ILogger logger) =>
-        new(nodes, (node, onHello) => RegisterDoor.AskAsync(node, identity, onHello), logger)
+        new(nodes, (node, onHello) => MembershipRegisterClient.QueryAsync(node, identity, onHello), logger)
         {
             ClusterName = clusterName,
         };
@@ -91,7 +91,7 @@ internal sealed partial class GatewayFinder(
             if (_finding is null || _finding.IsCompleted)
             {
                 _finding = LocateAsync();
-                Attempts.Abandon(_finding);
+                RetryPolicy.Abandon(_finding);
             }
 
             return _finding.WaitAsync(cancellationToken);
@@ -100,17 +100,17 @@ internal sealed partial class GatewayFinder(
 
     /// <summary>Verifies that a gateway that has answered still belongs to the pinned cluster.</summary>
     /// <exception cref="IOException">The gateway belongs to another cluster, or no cluster is pinned yet.</exception>
-    public async Task RequireOwnAsync(EndPoint? gateway, CancellationToken cancellationToken)
+    public async Task VerifyGatewayAsync(EndPoint? gateway, CancellationToken cancellationToken)
     {
         var known = _known ?? throw new IOException("it is not known yet which cluster this is");
-        var answers = await LookAroundAsync(Fresh).WaitAsync(cancellationToken).ConfigureAwait(false);
-        if (answers.Any(answer => answer.Table is null || IsOther(answer)))
+        var answers = await SurveyAsync(MaxResponseAge).WaitAsync(cancellationToken).ConfigureAwait(false);
+        if (answers.Any(answer => answer.Table is null || IsOtherCluster(answer)))
         {
             // A node that was unreachable or new may have joined a cluster since the cached query.
-            answers = await LookAroundAsync(TimeSpan.Zero).WaitAsync(cancellationToken).ConfigureAwait(false);
+            answers = await SurveyAsync(TimeSpan.Zero).WaitAsync(cancellationToken).ConfigureAwait(false);
         }
 
-        if (answers.FirstOrDefault(answer => IsOther(answer) && answer.Table!.Has(gateway)) is { } other)
+        if (answers.FirstOrDefault(answer => IsOtherCluster(answer) && answer.Table!.ContainsGateway(gateway)) is { } other)
         {
             throw new IOException(
                 $"the gateway at {gateway} belongs to cluster {other.Table?.ClusterId} now, not to {known.ClusterId}");
@@ -120,8 +120,8 @@ internal sealed partial class GatewayFinder(
     }
 
     /// <summary>Checks whether any node of the cluster answers, even without a majority.</summary>
-    public async Task<bool> IsAnyThereAsync() => (await LookAroundAsync(Fresh).ConfigureAwait(false)).Exists(
-        answer => answer.Problem is NodeNotReadyException || Relate(answer) == ClusterRelation.Own);
+    public async Task<bool> IsAnyNodeReachableAsync() => (await SurveyAsync(MaxResponseAge).ConfigureAwait(false)).Exists(
+        answer => answer.Problem is NodeNotReadyException || Classify(answer) == ClusterRelation.Own);
 
     /// <summary>Lists the nodes as the user specified them, for messages.</summary>
     public override string ToString() => string.Join(", ", nodes.Select(node => node.Name));
@@ -138,7 +138,7 @@ internal sealed partial class GatewayFinder(
     /// <summary>Queries all nodes, and requires those that answer to be in the same cluster.</summary>
     private async Task<(NodeAddress Node, ClusterTable Table)> ChooseAsync()
     {
-        var answers = await LookAroundAsync(TimeSpan.Zero).ConfigureAwait(false);
+        var answers = await SurveyAsync(TimeSpan.Zero).ConfigureAwait(false);
 
         // A node that was down while its cluster was recovered reports the old cluster until it learns of the recovery.
         bool IsSuperseded(ClusterTable table) =>
@@ -148,7 +148,7 @@ internal sealed partial class GatewayFinder(
             .Select(answer => (answer.Node, Table: answer.Table!)).ToList();
         if (found.Count == 0)
         {
-            throw Nowhere(answers);
+            throw CreateNotFoundException(answers);
         }
 
         var clusters = found.GroupBy(answer => (answer.Table.ClusterId, answer.Table.ClusterName)).ToList();
@@ -183,11 +183,11 @@ internal sealed partial class GatewayFinder(
         var candidates = nodes.Skip(first).Concat(nodes.Take(first)).Concat(known.Registers);
         foreach (var node in candidates.DistinctBy(node => node.Register, StringComparer.Ordinal))
         {
-            var answer = await AskAsync(node).ConfigureAwait(false);
+            var answer = await QueryAsync(node).ConfigureAwait(false);
             answers.Add(answer);
-            if (answer.Table is { } table && !IsOther(answer))
+            if (answer.Table is { } table && !IsOtherCluster(answer))
             {
-                answers.ForEach(other => Tell(other, table));
+                answers.ForEach(other => LogIfOtherCluster(other, table));
                 return (node, table);
             }
         }
@@ -197,56 +197,56 @@ internal sealed partial class GatewayFinder(
         // accepted.
         foreach (var answer in answers)
         {
-            if (answer.Table is { } table && Relate(answer) == ClusterRelation.Replacement
+            if (answer.Table is { } table && Classify(answer) == ClusterRelation.Replacement
                 && table.ClusterName == known.ClusterName && nodes.Contains(answer.Node)
-                && (GoesOn is null || await GoesOn(answer.Node, table).ConfigureAwait(false)))
+                && (ContinuesRevisions is null || await ContinuesRevisions(answer.Node, table).ConfigureAwait(false)))
             {
                 return (answer.Node, table);
             }
         }
 
-        answers.Where(answer => Relate(answer) == ClusterRelation.Foreign).ToList()
-            .ForEach(other => Tell(other, known));
-        throw Nowhere(answers);
+        answers.Where(answer => Classify(answer) == ClusterRelation.Foreign).ToList()
+            .ForEach(other => LogIfOtherCluster(other, known));
+        throw CreateNotFoundException(answers);
     }
 
     /// <summary>Queries all nodes, or reuses the last query if it is more recent than <paramref name="age"/>.</summary>
-    private Task<List<Answer>> LookAroundAsync(TimeSpan age)
+    private Task<List<Answer>> SurveyAsync(TimeSpan age)
     {
         lock (_lock)
         {
-            if (_look is null || _time.GetElapsedTime(_lookedAt) >= age)
+            if (_survey is null || _time.GetElapsedTime(_surveyedAt) >= age)
             {
-                (_look, _lookedAt) = (AskAllAsync(), _time.GetTimestamp());
+                (_survey, _surveyedAt) = (QueryAllAsync(), _time.GetTimestamp());
             }
 
-            return _look;
+            return _survey;
         }
     }
 
-    private async Task<List<Answer>> AskAllAsync()
+    private async Task<List<Answer>> QueryAllAsync()
     {
-        var questions = nodes.Concat(_known?.Registers ?? []).DistinctBy(node => node.Register, StringComparer.Ordinal)
-            .Select(AskAsync).ToList();
-        await foreach (var question in Task.WhenEach(questions).ConfigureAwait(false))
+        var queries = nodes.Concat(_known?.Registers ?? []).DistinctBy(node => node.Register, StringComparer.Ordinal)
+            .Select(QueryAsync).ToList();
+        await foreach (var query in Task.WhenEach(queries).ConfigureAwait(false))
         {
-            if ((await question.ConfigureAwait(false)).Table is not null)
+            if ((await query.ConfigureAwait(false)).Table is not null)
             {
                 break;
             }
         }
 
-        await ((Task)Task.WhenAll(questions)).WaitAsync(Glance, _time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        return [.. questions.Where(question => question.IsCompletedSuccessfully).Select(question => question.Result)];
+        await ((Task)Task.WhenAll(queries)).WaitAsync(GracePeriod, _time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        return [.. queries.Where(query => query.IsCompletedSuccessfully).Select(query => query.Result)];
     }
 
     /// <summary>Classifies the cluster of a node; returns null if the node did not answer.</summary>
-    private ClusterRelation? Relate(Answer answer) =>
-        answer.Table is { } table ? Pin.Relate(answer.Node.Register, table.ClusterId) : null;
+    private ClusterRelation? Classify(Answer answer) =>
+        answer.Table is { } table ? Pin.Classify(answer.Node.Register, table.ClusterId) : null;
 
-    private bool IsOther(Answer answer) => Relate(answer) is not (null or ClusterRelation.Own);
+    private bool IsOtherCluster(Answer answer) => Classify(answer) is not (null or ClusterRelation.Own);
 
-    private static Exception Nowhere(List<Answer> answers)
+    private static Exception CreateNotFoundException(List<Answer> answers)
     {
         var text = string.Join("; ", answers.Select(
             answer => $"{answer.Node}: {answer.Problem?.Message ?? $"it belongs to cluster {answer.Table?.ClusterId}"}"));
@@ -261,22 +261,22 @@ internal sealed partial class GatewayFinder(
             : new IOException(text);
     }
 
-    private async Task<Answer> AskAsync(NodeAddress node)
+    private async Task<Answer> QueryAsync(NodeAddress node)
     {
-        var question = _late.TryRemove(node.Register, out var earlier) && IsOfUse(earlier.Answer)
+        var query = _lateQueries.TryRemove(node.Register, out var earlier) && IsReusable(earlier.Answer)
             ? earlier
-            : new(ask, node, _time);
+            : new(queryNode, node, _time);
         try
         {
-            return new(node, (await question.Answer.WaitAsync(Patience, _time).ConfigureAwait(false)).Table, null);
+            return new(node, (await query.Answer.WaitAsync(QueryTimeout, _time).ConfigureAwait(false)).Table, null);
         }
         catch (TimeoutException)
         {
-            Attempts.Abandon(question.Answer);
-            _late[node.Register] = question;
-            var problem = question.HasGreeted
-                ? new NodeNotReadyException(NodeNotReadyException.Alone)
-                : new IOException($"no answer within {Patience.TotalSeconds:0} s");
+            RetryPolicy.Abandon(query.Answer);
+            _lateQueries[node.Register] = query;
+            var problem = query.HasHandshaken
+                ? new NodeNotReadyException(NodeNotReadyException.NoMajority)
+                : new IOException($"no answer within {QueryTimeout.TotalSeconds:0} s");
             return new(node, null, problem);
         }
         catch (IOException exception)
@@ -285,15 +285,15 @@ internal sealed partial class GatewayFinder(
         }
     }
 
-    private bool IsOfUse(Task<(ClusterTable Table, long At)> question) =>
-        !question.IsCompleted || (question.IsCompletedSuccessfully && _time.GetElapsedTime(question.Result.At) < Fresh);
+    private bool IsReusable(Task<(ClusterTable Table, long At)> query) =>
+        !query.IsCompleted || (query.IsCompletedSuccessfully && _time.GetElapsedTime(query.Result.At) < MaxResponseAge);
 
-    private void Tell(Answer answer, ClusterTable known)
+    private void LogIfOtherCluster(Answer answer, ClusterTable known)
     {
-        if (answer.Table is { } table && Relate(answer) is ClusterRelation.Foreign or ClusterRelation.Replacement
-            && _told.GetValueOrDefault(answer.Node.Register) != table.ClusterId)
+        if (answer.Table is { } table && Classify(answer) is ClusterRelation.Foreign or ClusterRelation.Replacement
+            && _loggedClusters.GetValueOrDefault(answer.Node.Register) != table.ClusterId)
         {
-            _told[answer.Node.Register] = table.ClusterId;
+            _loggedClusters[answer.Node.Register] = table.ClusterId;
             LogOther(answer.Node.Name, table.ClusterName, table.ClusterId, known.ClusterName, known.ClusterId);
         }
     }
@@ -306,21 +306,21 @@ internal sealed partial class GatewayFinder(
     private sealed record Answer(NodeAddress Node, ClusterTable? Table, IOException? Problem);
 
     /// <summary>A query to one node's membership register.</summary>
-    private sealed class Question
+    private sealed class RegisterQuery
     {
-        private volatile bool _hasGreeted;
+        private volatile bool _hasHandshaken;
 
-        public Question(Func<NodeAddress, Action, Task<ClusterTable>> ask, NodeAddress node, TimeProvider time) =>
-            Answer = AskAsync(ask, node, time);
+        public RegisterQuery(Func<NodeAddress, Action, Task<ClusterTable>> queryNode, NodeAddress node, TimeProvider time) =>
+            Answer = QueryAsync(queryNode, node, time);
 
         /// <summary>Gets the response and the timestamp of its arrival.</summary>
         public Task<(ClusterTable Table, long At)> Answer { get; }
 
         /// <summary>Gets whether the node has completed the handshake, in which it identifies its cluster.</summary>
-        public bool HasGreeted => _hasGreeted;
+        public bool HasHandshaken => _hasHandshaken;
 
-        private async Task<(ClusterTable Table, long At)> AskAsync(
-            Func<NodeAddress, Action, Task<ClusterTable>> ask, NodeAddress node, TimeProvider time) =>
-            (await ask(node, () => _hasGreeted = true).ConfigureAwait(false), time.GetTimestamp());
+        private async Task<(ClusterTable Table, long At)> QueryAsync(
+            Func<NodeAddress, Action, Task<ClusterTable>> queryNode, NodeAddress node, TimeProvider time) =>
+            (await queryNode(node, () => _hasHandshaken = true).ConfigureAwait(false), time.GetTimestamp());
     }
 }

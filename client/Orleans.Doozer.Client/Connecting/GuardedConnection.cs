@@ -10,7 +10,7 @@ namespace Orleans.Doozer;
 /// </summary>
 internal static class GuardedConnection
 {
-    public static void Require(this IConnectionBuilder builder, Func<ConnectionContext, Task> check) =>
+    public static void UseGuard(this IConnectionBuilder builder, Func<ConnectionContext, Task> check) =>
         builder.Use(next => async context =>
         {
             var transport = context.Transport;

@@ -17,7 +17,7 @@ internal sealed partial class EndpointAnnouncer(
     IHostApplicationLifetime? application = null)
     : BackgroundService, IHostedLifecycleService
 {
-    private static readonly TimeSpan Pause = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(5);
     private readonly string _service = announcement.Service;
 
     // The path is reused after a lost lease, so that clients do not discover this process twice.
@@ -25,7 +25,7 @@ internal sealed partial class EndpointAnnouncer(
         DoozerPath.Combine(ServiceFiles.DirectoryOf(announcement.Service), Guid.NewGuid().ToString("N"));
 
     public override Task StartAsync(CancellationToken cancellationToken) =>
-        announcement.Address is null && ServiceAddress.ServerOf(services) is null
+        announcement.Address is null && ServiceAddress.FindServer(services) is null
             ? throw new InvalidOperationException(
                 "This application has no web server whose address could be announced. Specify the address: "
                 + $"AnnounceDoozerEndpoint(\"{_service}\", new Uri(\"http://10.0.0.7:5000\")).")
@@ -51,7 +51,7 @@ internal sealed partial class EndpointAnnouncer(
 
         var addresses = announcement.Address is { } given
             ? [given]
-            : ServiceAddress.ListenedBy(ServiceAddress.ServerOf(services)!);
+            : ServiceAddress.GetServerAddresses(ServiceAddress.FindServer(services)!);
         if (addresses.Count == 0)
         {
             LogWaiting(_service, "its server has no address that clients can call");
@@ -64,7 +64,7 @@ internal sealed partial class EndpointAnnouncer(
             LogWaiting(_service, "the name is not a valid host name; use letters, digits, '-' and '.'");
         }
 
-        string? told = null;
+        string? lastError = null;
         while (!ending.IsCancellationRequested)
         {
             try
@@ -78,12 +78,12 @@ internal sealed partial class EndpointAnnouncer(
             }
             catch (DoozerException exception)
             {
-                if (told != exception.Message)
+                if (lastError != exception.Message)
                 {
-                    LogWaiting(_service, told = exception.Message);
+                    LogWaiting(_service, lastError = exception.Message);
                 }
 
-                await Task.Delay(Pause, ending.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                await Task.Delay(RetryDelay, ending.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             }
             catch (OperationCanceledException) when (ending.IsCancellationRequested)
             {
@@ -107,12 +107,12 @@ internal sealed partial class EndpointAnnouncer(
 
         var announced = await transaction.CommitAsync(stopping).ConfigureAwait(false);
         LogAnnounced(_service, string.Join(", ", addresses));
-        using var end = CancellationTokenSource.CreateLinkedTokenSource(stopping, lease.Lost);
+        using var stoppedOrLost = CancellationTokenSource.CreateLinkedTokenSource(stopping, lease.Lost);
         try
         {
-            await doozer.WaitAsync(_path + "*", announced.Revision.Next, end.Token).ConfigureAwait(false);
+            await doozer.WaitAsync(_path + "*", announced.Revision.Next, stoppedOrLost.Token).ConfigureAwait(false);
         }
-        catch (OperationCanceledException) when (end.IsCancellationRequested)
+        catch (OperationCanceledException) when (stoppedOrLost.IsCancellationRequested)
         {
             // Either the process is stopping, or the lease was lost and the caller retries with a new one.
         }

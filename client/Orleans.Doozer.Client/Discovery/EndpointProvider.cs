@@ -4,11 +4,11 @@ using Microsoft.Extensions.ServiceDiscovery;
 namespace Orleans.Doozer;
 
 /// <summary>Provides the currently known endpoints of one service.</summary>
-/// <param name="known">The addresses of all services.</param>
+/// <param name="cache">The addresses of all services.</param>
 /// <param name="service">The service's name.</param>
 /// <param name="endpoint">The endpoint's name, as in <c>http://_admin.shop</c>, or null for the default endpoint.</param>
 /// <param name="schemes">The schemes that the caller accepts, in order of preference; empty if unspecified.</param>
-internal sealed class EndpointProvider(KnownEndpoints known, string service, string? endpoint, IReadOnlyList<string> schemes)
+internal sealed class EndpointProvider(KnownEndpoints cache, string service, string? endpoint, IReadOnlyList<string> schemes)
     : IServiceEndpointProvider
 {
     public async ValueTask PopulateAsync(IServiceEndpointBuilder endpoints, CancellationToken cancellationToken)
@@ -19,7 +19,7 @@ internal sealed class EndpointProvider(KnownEndpoints known, string service, str
             return;
         }
 
-        var (all, changed) = await known.ReadAsync(cancellationToken).ConfigureAwait(false);
+        var (all, changed) = await cache.ReadAsync(cancellationToken).ConfigureAwait(false);
         endpoints.AddChangeToken(changed);
         var addresses = all[string.IsNullOrEmpty(endpoint) ? service : $"_{endpoint}.{service}"].ToList();
         if (addresses.Count == 0 && !string.IsNullOrEmpty(endpoint))
@@ -30,7 +30,7 @@ internal sealed class EndpointProvider(KnownEndpoints known, string service, str
 
         if (addresses.Count == 0)
         {
-            await known.RequireHostAsync(service, cancellationToken).ConfigureAwait(false);
+            await cache.RequireHostAsync(service, cancellationToken).ConfigureAwait(false);
         }
 
         var scheme = schemes.FirstOrDefault(scheme => addresses.Any(address => address.Scheme == scheme));

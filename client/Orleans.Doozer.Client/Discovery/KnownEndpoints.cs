@@ -21,18 +21,18 @@ internal sealed partial class KnownEndpoints(
     : IServiceEndpointProviderFactory, IDisposable
 {
     // This wait lets an application that starts together with its cluster find its services on the first attempt.
-    private static readonly TimeSpan FirstPatience = TimeSpan.FromSeconds(5);
-    private static readonly TimeSpan Pause = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan InitialLoadTimeout = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(5);
     private readonly CancellationTokenSource _stop = new();
     private readonly Lock _lock = new();
-    private ILookup<string, Uri> _addresses = AddressesIn([]);
+    private ILookup<string, Uri> _addresses = ParseAddresses([]);
     private CancellationTokenSource _changed = new();
-    private Task? _known;
-    private Task? _first;
-    private bool _isKnown;
+    private Task? _loaded;
+    private Task? _initialWait;
+    private bool _isLoaded;
 
     /// <summary>Gets whether the addresses have been loaded from the cluster at least once.</summary>
-    public bool IsKnown => Volatile.Read(ref _isKnown);
+    public bool IsLoaded => Volatile.Read(ref _isLoaded);
 
     public bool TryCreateProvider(ServiceEndpointQuery query, [NotNullWhen(true)] out IServiceEndpointProvider? provider)
     {
@@ -48,7 +48,7 @@ internal sealed partial class KnownEndpoints(
     /// <summary>Returns the addresses by service name, and a token that signals their next change.</summary>
     public async Task<(ILookup<string, Uri> Addresses, IChangeToken Changed)> ReadAsync(CancellationToken cancellationToken)
     {
-        await FirstAsync().WaitAsync(cancellationToken).ConfigureAwait(false);
+        await WaitForInitialLoadAsync().WaitAsync(cancellationToken).ConfigureAwait(false);
         lock (_lock)
         {
             return (_addresses, new CancellationChangeToken(_changed.Token));
@@ -64,10 +64,10 @@ internal sealed partial class KnownEndpoints(
     /// </exception>
     public async Task RequireHostAsync(string service, CancellationToken cancellationToken)
     {
-        if (!IsKnown
+        if (!IsLoaded
             && await (describeHost ?? DescribeHostAsync)(service, cancellationToken).ConfigureAwait(false) is { } problem)
         {
-            var reason = doozer is DoozerClient client ? client.Trouble : "it has not answered yet";
+            var reason = doozer is DoozerClient client ? client.UnavailableReason : "it has not answered yet";
             throw new HttpRequestException(
                 HttpRequestError.NameResolutionError, $"Cannot resolve the service '{service}' through the cluster: {reason}. "
                     + $"There is no host of that name either: {problem}");
@@ -75,18 +75,18 @@ internal sealed partial class KnownEndpoints(
     }
 
     /// <summary>Starts watching the addresses if necessary. The task completes when they are first loaded.</summary>
-    public Task KnownAsync()
+    public Task EnsureLoadedAsync()
     {
         lock (_lock)
         {
-            if (_known is null)
+            if (_loaded is null)
             {
-                var known = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-                _ = Task.Run(() => FollowAsync(known));
-                _known = known.Task;
+                var loaded = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+                _ = Task.Run(() => FollowAsync(loaded));
+                _loaded = loaded.Task;
             }
 
-            return _known;
+            return _loaded;
         }
     }
 
@@ -106,35 +106,35 @@ internal sealed partial class KnownEndpoints(
     }
 
     /// <summary>Waits until the addresses are loaded, up to a timeout that starts with the first lookup.</summary>
-    private Task FirstAsync()
+    private Task WaitForInitialLoadAsync()
     {
         lock (_lock)
         {
-            return _first ??= WaitAsync(KnownAsync());
+            return _initialWait ??= WaitAsync(EnsureLoadedAsync());
         }
     }
 
-    private async Task WaitAsync(Task known)
+    private async Task WaitAsync(Task loaded)
     {
-        var timeout = Task.Delay(FirstPatience, time ?? TimeProvider.System, _stop.Token);
-        if (await Task.WhenAny(known, timeout).ConfigureAwait(false) != known)
+        var timeout = Task.Delay(InitialLoadTimeout, time ?? TimeProvider.System, _stop.Token);
+        if (await Task.WhenAny(loaded, timeout).ConfigureAwait(false) != loaded)
         {
             LogNothingKnown();
         }
     }
 
-    private async Task FollowAsync(TaskCompletionSource known)
+    private async Task FollowAsync(TaskCompletionSource loaded)
     {
-        string? told = null;
+        string? lastError = null;
         while (!_stop.IsCancellationRequested)
         {
             try
             {
                 await foreach (var state in doozer.FollowAsync(ServiceFiles.Root + "/**", _stop.Token).ConfigureAwait(false))
                 {
-                    Take(state);
-                    known.TrySetResult();
-                    told = null;
+                    Apply(state);
+                    loaded.TrySetResult();
+                    lastError = null;
                 }
             }
             catch (OperationCanceledException) when (_stop.IsCancellationRequested)
@@ -143,32 +143,32 @@ internal sealed partial class KnownEndpoints(
             }
             catch (DoozerException exception)
             {
-                if (told != exception.Message)
+                if (lastError != exception.Message)
                 {
-                    LogUnknown(told = exception.Message);
+                    LogUnknown(lastError = exception.Message);
                 }
 
-                await Task.Delay(Pause, time ?? TimeProvider.System, _stop.Token)
+                await Task.Delay(RetryDelay, time ?? TimeProvider.System, _stop.Token)
                     .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             }
         }
     }
 
-    private void Take(DoozerState state)
+    private void Apply(DoozerState state)
     {
-        var addresses = AddressesIn(state.Files.Values);
+        var addresses = ParseAddresses(state.Files.Values);
         CancellationTokenSource changed;
         lock (_lock)
         {
-            (_addresses, _isKnown, changed, _changed) = (addresses, true, _changed, new());
+            (_addresses, _isLoaded, changed, _changed) = (addresses, true, _changed, new());
         }
 
         changed.Cancel();
     }
 
     /// <summary>Groups the addresses by service name, ignoring case because a URI's host is always lowercased.</summary>
-    private static ILookup<string, Uri> AddressesIn(IEnumerable<DoozerEntry> files) => files
-        .Where(file => Uri.TryCreate(file.Text, UriKind.Absolute, out var address) && ServiceAddress.Describe(address) is null)
+    private static ILookup<string, Uri> ParseAddresses(IEnumerable<DoozerEntry> files) => files
+        .Where(file => Uri.TryCreate(file.Text, UriKind.Absolute, out var address) && ServiceAddress.FindProblem(address) is null)
         .ToLookup(file => ServiceFiles.NameOf(file.Path), file => new Uri(file.Text), StringComparer.OrdinalIgnoreCase);
 
     [LoggerMessage(2, LogLevel.Warning,

@@ -14,7 +14,7 @@ internal static class ServiceAddress
         Type.GetType($"{Server}.Features.IServerAddressesFeature, {Server}.Abstractions");
 
     /// <summary>Returns why clients cannot reach an address, or null if they can.</summary>
-    public static string? Describe(Uri address) => address switch
+    public static string? FindProblem(Uri address) => address switch
     {
         { IsAbsoluteUri: false } => "it is relative",
         { Host: "" } => "it has no host",
@@ -24,10 +24,10 @@ internal static class ServiceAddress
     };
 
     /// <summary>Returns the application's web server, or null if it has none.</summary>
-    public static object? ServerOf(IServiceProvider services) => ServerType is null ? null : services.GetService(ServerType);
+    public static object? FindServer(IServiceProvider services) => ServerType is null ? null : services.GetService(ServerType);
 
     /// <summary>Returns the addresses at which clients can reach a server that has started listening.</summary>
-    public static IReadOnlyList<Uri> ListenedBy(object server)
+    public static IReadOnlyList<Uri> GetServerAddresses(object server)
     {
         var features = (IFeatureCollection?)ServerType!.GetProperty("Features")!.GetValue(server);
         var listening = AddressesType is null ? null : features?[AddressesType];
@@ -37,13 +37,13 @@ internal static class ServiceAddress
         }
 
         var addresses = (IEnumerable<string>)AddressesType!.GetProperty("Addresses")!.GetValue(listening)!;
-        return ReachableOf(addresses, FindOwnHost);
+        return ToReachable(addresses, FindOwnHost);
     }
 
     /// <summary>Converts listen addresses to addresses that clients can call, and omits those that have no such form.</summary>
     /// <param name="listening">The addresses as the server reports them, including forms such as <c>http://+:8080</c>.</param>
     /// <param name="ownHost">Returns the address that replaces a wildcard host.</param>
-    public static IReadOnlyList<Uri> ReachableOf(IEnumerable<string> listening, Func<IPAddress> ownHost)
+    public static IReadOnlyList<Uri> ToReachable(IEnumerable<string> listening, Func<IPAddress> ownHost)
     {
         var reachable = new List<Uri>();
         foreach (var text in listening)
@@ -59,7 +59,7 @@ internal static class ServiceAddress
             }
 
             address = IsAnyHost(address) ? new UriBuilder(address) { Host = ownHost().ToString() }.Uri : address;
-            if (Describe(address) is null && !reachable.Contains(address))
+            if (FindProblem(address) is null && !reachable.Contains(address))
             {
                 reachable.Add(address);
             }
@@ -73,10 +73,10 @@ internal static class ServiceAddress
 
     /// <summary>Returns an address of this machine, preferring a network interface that has a gateway.</summary>
     private static IPAddress FindOwnHost() => NetworkInterface.GetAllNetworkInterfaces()
-        .Where(card => card.OperationalStatus == OperationalStatus.Up
-            && card.NetworkInterfaceType != NetworkInterfaceType.Loopback)
-        .Select(card => card.GetIPProperties())
-        .OrderByDescending(card => card.GatewayAddresses.Count)
-        .SelectMany(card => card.UnicastAddresses.Select(own => own.Address).OrderBy(own => own.AddressFamily))
+        .Where(adapter => adapter.OperationalStatus == OperationalStatus.Up
+            && adapter.NetworkInterfaceType != NetworkInterfaceType.Loopback)
+        .Select(adapter => adapter.GetIPProperties())
+        .OrderByDescending(adapter => adapter.GatewayAddresses.Count)
+        .SelectMany(adapter => adapter.UnicastAddresses.Select(own => own.Address).OrderBy(own => own.AddressFamily))
         .FirstOrDefault(own => !own.IsIPv6LinkLocal, IPAddress.Loopback);
 }

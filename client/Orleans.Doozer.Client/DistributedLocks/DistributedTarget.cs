@@ -20,7 +20,7 @@ internal sealed class DistributedTarget(IDoozer doozer, LockTarget target) : IDi
     // DistributedLock throws for an invalid timeout from the call itself and not from the task, so these two are not async.
     public ValueTask<IDistributedSynchronizationHandle?> TryAcquireAsync(TimeSpan timeout, CancellationToken cancellationToken)
     {
-        TimeLimit.Require(timeout);
+        CallDeadline.ValidateTimeout(timeout);
         return WaitAsync();
 
         async ValueTask<IDistributedSynchronizationHandle?> WaitAsync() =>

@@ -39,9 +39,9 @@ internal sealed class CompatibleConnection(WireConnection wire, TimeProvider tim
     /// <summary>Returns the response to a STATUS that is recent enough for the log position of a new transaction.</summary>
     /// <exception cref="NotSentException">The node cannot serve. The connection is closed.</exception>
     public Task<Response> GetStatusAsync(CancellationToken cancellationToken) =>
-        _status is { } status && time.GetElapsedTime(_statusAt) < KnownStore.Fresh
+        _status is { } status && time.GetElapsedTime(_statusAt) < KnownStore.MaxPositionAge
             ? Task.FromResult(status)
-            : AskStatusAsync(cancellationToken);
+            : QueryStatusAsync(cancellationToken);
 
     /// <summary>Sends a request, and returns the response whether or not it is an error.</summary>
     /// <exception cref="TimeoutException">The response did not arrive in time.</exception>
@@ -49,7 +49,7 @@ internal sealed class CompatibleConnection(WireConnection wire, TimeProvider tim
     {
         if (request.Verb == DoozerVerb.Route)
         {
-            var status = await AskStatusAsync(cancellationToken).ConfigureAwait(false);
+            var status = await QueryStatusAsync(cancellationToken).ConfigureAwait(false);
             return status.HasErrCode ? status : new() { Value = Route.ToByteString() };
         }
 
@@ -83,7 +83,7 @@ internal sealed class CompatibleConnection(WireConnection wire, TimeProvider tim
         }
     }
 
-    private async Task<Response> AskStatusAsync(CancellationToken cancellationToken)
+    private async Task<Response> QueryStatusAsync(CancellationToken cancellationToken)
     {
         var request = new Request { Verb = DoozerVerb.Status };
         var status = await wire.CallAsync(request, StatusTimeout, time, cancellationToken).ConfigureAwait(false);

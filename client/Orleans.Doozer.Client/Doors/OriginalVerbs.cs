@@ -21,11 +21,11 @@ internal sealed class OriginalVerbs(WireConnection wire, TimeProvider time)
     private readonly ConcurrentDictionary<string, (long From, Task<Response> Change)> _waits = new(StringComparer.Ordinal);
 
     /// <summary>Answers a READ. The answer is never split into pages.</summary>
-    /// <param name="ask">Sends a request, and returns the response whether or not it is an error.</param>
+    /// <param name="send">Sends a request, and returns the response whether or not it is an error.</param>
     /// <param name="call">The READ.</param>
     /// <param name="cancellationToken">Cancels the read.</param>
     public static async Task<Response> ReadAsync(
-        Func<Request, CancellationToken, Task<Response>> ask, ReadCall call, CancellationToken cancellationToken)
+        Func<Request, CancellationToken, Task<Response>> send, ReadCall call, CancellationToken cancellationToken)
     {
         var answer = new ReadAnswer();
         var isExact = call.Consistency == (int)ReadConsistency.At;
@@ -35,7 +35,7 @@ internal sealed class OriginalVerbs(WireConnection wire, TimeProvider time)
         }
         else if (call.Consistency == (int)ReadConsistency.AtLeast || call.Kind is ReadKind.Position or ReadKind.Names)
         {
-            var current = await ask(new() { Verb = DoozerVerb.Revision }, cancellationToken).ConfigureAwait(false);
+            var current = await send(new() { Verb = DoozerVerb.Revision }, cancellationToken).ConfigureAwait(false);
             if (current.HasErrCode)
             {
                 return current;
@@ -46,8 +46,8 @@ internal sealed class OriginalVerbs(WireConnection wire, TimeProvider time)
 
         var last = call.Kind switch
         {
-            ReadKind.File => Add(await AskAsync(DoozerVerb.Get).ConfigureAwait(false), call.Path),
-            ReadKind.Stat => await AskAsync(DoozerVerb.Stat).ConfigureAwait(false),
+            ReadKind.File => Add(await SendAsync(DoozerVerb.Get).ConfigureAwait(false), call.Path),
+            ReadKind.Stat => await SendAsync(DoozerVerb.Stat).ConfigureAwait(false),
             ReadKind.Files => await ListAsync(DoozerVerb.Walk, file => Add(file, file.Path)).ConfigureAwait(false),
             ReadKind.Names when call.HasBefore => await ListBeforeAsync().ConfigureAwait(false),
             ReadKind.Names => await ListAsync(DoozerVerb.GetDirectory, name => answer.Names.Add(name.Path)).ConfigureAwait(false),
@@ -56,7 +56,7 @@ internal sealed class OriginalVerbs(WireConnection wire, TimeProvider time)
         (answer.Rev, answer.Len) = (last.Rev, last.Len);
         return last.HasErrCode ? last : new() { Rev = answer.Revision, Value = answer.ToByteString() };
 
-        Task<Response> AskAsync(int verb, int? offset = null)
+        Task<Response> SendAsync(int verb, int? offset = null)
         {
             var request = new Request { Verb = verb, Path = call.Path };
             if (answer.HasRevision)
@@ -69,7 +69,7 @@ internal sealed class OriginalVerbs(WireConnection wire, TimeProvider time)
                 request.Offset = index;
             }
 
-            return ask(request, cancellationToken);
+            return send(request, cancellationToken);
         }
 
         Response Add(Response file, string path)
@@ -86,7 +86,7 @@ internal sealed class OriginalVerbs(WireConnection wire, TimeProvider time)
         {
             for (var first = 0; first < MaxEntries; first += Window)
             {
-                var window = Enumerable.Range(first, Window).Select(offset => AskAsync(verb, offset));
+                var window = Enumerable.Range(first, Window).Select(offset => SendAsync(verb, offset));
                 foreach (var entry in await Task.WhenAll(window).ConfigureAwait(false))
                 {
                     if (entry.HasErrCode)
@@ -104,18 +104,18 @@ internal sealed class OriginalVerbs(WireConnection wire, TimeProvider time)
         // A lock's queue may be long, so its position is found by binary search.
         async Task<Response> ListBeforeAsync()
         {
-            var last = await AskAsync(DoozerVerb.Stat).ConfigureAwait(false);
+            var last = await SendAsync(DoozerVerb.Stat).ConfigureAwait(false);
             var (low, high) = (0, last.Len);
             while (!last.HasErrCode && low < high)
             {
                 var middle = (low + high) / 2;
-                last = await AskAsync(DoozerVerb.GetDirectory, middle).ConfigureAwait(false);
+                last = await SendAsync(DoozerVerb.GetDirectory, middle).ConfigureAwait(false);
                 (low, high) = string.CompareOrdinal(last.Path, call.Before) < 0 ? (middle + 1, high) : (low, middle);
             }
 
             while (!last.HasErrCode && answer.Names.Count < Math.Min(call.Limit, low))
             {
-                last = await AskAsync(DoozerVerb.GetDirectory, low - answer.Names.Count - 1).ConfigureAwait(false);
+                last = await SendAsync(DoozerVerb.GetDirectory, low - answer.Names.Count - 1).ConfigureAwait(false);
                 answer.Names.Add(last.Path);
             }
 
@@ -137,7 +137,7 @@ internal sealed class OriginalVerbs(WireConnection wire, TimeProvider time)
         {
             var request = new Request { Verb = DoozerVerb.Wait, Path = pattern.Glob, Rev = pattern.From };
             _waits[pattern.Glob] = wait = (pattern.From, wire.CallAsync(request, CancellationToken.None));
-            Attempts.Abandon(wait.Change);
+            RetryPolicy.Abandon(wait.Change);
         }
 
         await ((Task)wait.Change).WaitAsync(TimeSpan.FromMilliseconds(call.WaitMs), time, cancellationToken)

@@ -66,7 +66,7 @@ public static class DoozerHostingExtensions
     public static IServiceCollection AnnounceDoozerEndpoint(this IServiceCollection services, string service, Uri address)
     {
         ArgumentNullException.ThrowIfNull(address);
-        return ServiceAddress.Describe(address) is { } problem
+        return ServiceAddress.FindProblem(address) is { } problem
             ? throw new ArgumentException(
                 $"Clients cannot reach '{address}': {problem}. Omit the address to announce the server's own, or specify the "
                 + "one that clients use.", nameof(address))
@@ -89,7 +89,7 @@ public static class DoozerHostingExtensions
         .AddSingleton(provider => ActivatorUtilities.CreateInstance<KnownEndpoints>(
             provider, Prerequisites.RequireClient(provider, nameof(AddDoozerEndpoints))))
         .AddSingleton<IServiceEndpointProviderFactory>(provider => provider.GetRequiredService<KnownEndpoints>())
-        .AddWorker(provider => new EndpointFollower(provider));
+        .AddWorker(provider => new EndpointPreloader(provider));
 
     /// <summary>
     /// Adds a health check that verifies that the cluster has a quorum. If the application can run without the cluster for a
@@ -101,7 +101,7 @@ public static class DoozerHostingExtensions
         IEnumerable<string>? tags = null, TimeSpan? timeout = null)
     {
         ArgumentNullException.ThrowIfNull(builder);
-        var limit = timeout ?? DoozerHealthCheck.Patience;
+        var limit = timeout ?? DoozerHealthCheck.DefaultTimeout;
         var check = new HealthCheckRegistration(name, Create, failure, tags, limit)
         {
             Timeout = Timeout.InfiniteTimeSpan,

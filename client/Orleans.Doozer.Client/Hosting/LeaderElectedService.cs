@@ -29,7 +29,7 @@ internal sealed partial class LeaderElectedService<
     : BackgroundService
     where T : class, IHostedService
 {
-    private static readonly TimeSpan Pause = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(5);
 
     public override Task StartAsync(CancellationToken cancellationToken)
     {
@@ -50,20 +50,20 @@ internal sealed partial class LeaderElectedService<
         }
 
         // A stopping application keeps its leadership until this service is stopped, but does not campaign again.
-        using var ending = CancellationTokenSource.CreateLinkedTokenSource(
+        using var shutdown = CancellationTokenSource.CreateLinkedTokenSource(
             stoppingToken, application?.ApplicationStopping ?? default);
-        while (!ending.IsCancellationRequested)
+        while (!shutdown.IsCancellationRequested)
         {
             try
             {
-                if (await TryCampaignAsync(ending.Token).ConfigureAwait(false) is { } leadership)
+                if (await TryCampaignAsync(shutdown.Token).ConfigureAwait(false) is { } leadership)
                 {
                     await using var resigning = leadership.ConfigureAwait(false);
-                    ending.Token.ThrowIfCancellationRequested();
+                    shutdown.Token.ThrowIfCancellationRequested();
                     await RunAsync(leadership, stoppingToken).ConfigureAwait(false);
                 }
             }
-            catch (OperationCanceledException) when (ending.IsCancellationRequested)
+            catch (OperationCanceledException) when (shutdown.IsCancellationRequested)
             {
                 return;
             }
@@ -71,7 +71,7 @@ internal sealed partial class LeaderElectedService<
             {
                 // This process has resigned. The delay lets another process, where the service may work, become the leader.
                 LogFailed(exception, election);
-                await Task.Delay(Pause, time ?? TimeProvider.System, ending.Token)
+                await Task.Delay(RetryDelay, time ?? TimeProvider.System, shutdown.Token)
                     .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             }
         }
@@ -95,7 +95,7 @@ internal sealed partial class LeaderElectedService<
         catch (DoozerException exception)
         {
             LogCannotCampaign(election, exception.Message);
-            await Task.Delay(Pause, time ?? TimeProvider.System, stopping).ConfigureAwait(false);
+            await Task.Delay(RetryDelay, time ?? TimeProvider.System, stopping).ConfigureAwait(false);
             return null;
         }
     }
@@ -103,7 +103,7 @@ internal sealed partial class LeaderElectedService<
     private async Task RunAsync(Leadership leadership, CancellationToken stopping)
     {
         LogLeads(election);
-        using var end = CancellationTokenSource.CreateLinkedTokenSource(leadership.Lost, stopping);
+        using var term = CancellationTokenSource.CreateLinkedTokenSource(leadership.Lost, stopping);
         var scope = services.CreateAsyncScope();
         await using var closing = scope.ConfigureAwait(false);
         scope.ServiceProvider.GetRequiredService<CurrentLeadership>().Value = leadership;
@@ -113,16 +113,16 @@ internal sealed partial class LeaderElectedService<
         {
             // A BackgroundService links its stopping token to this one, so it is canceled as soon as leadership is lost,
             // without waiting for StopAsync.
-            await (lifecycle?.StartingAsync(end.Token) ?? Task.CompletedTask).ConfigureAwait(false);
-            await service.StartAsync(end.Token).ConfigureAwait(false);
-            await (lifecycle?.StartedAsync(end.Token) ?? Task.CompletedTask).ConfigureAwait(false);
-            var ended = Task.Delay(Timeout.Infinite, end.Token);
-            var running = (service as BackgroundService)?.ExecuteTask ?? ended;
-            if (await Task.WhenAny(running, ended).ConfigureAwait(false) == running && !end.IsCancellationRequested)
+            await (lifecycle?.StartingAsync(term.Token) ?? Task.CompletedTask).ConfigureAwait(false);
+            await service.StartAsync(term.Token).ConfigureAwait(false);
+            await (lifecycle?.StartedAsync(term.Token) ?? Task.CompletedTask).ConfigureAwait(false);
+            var termEnded = Task.Delay(Timeout.Infinite, term.Token);
+            var running = (service as BackgroundService)?.ExecuteTask ?? termEnded;
+            if (await Task.WhenAny(running, termEnded).ConfigureAwait(false) == running && !term.IsCancellationRequested)
             {
                 // The service completed or failed. After a success, this process stays the leader so that no other repeats it.
                 await running.ConfigureAwait(false);
-                await ended.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                await termEnded.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             }
         }
         finally

@@ -6,20 +6,20 @@ namespace Orleans.Doozer;
 /// </summary>
 internal sealed class JobClaim : IAsyncDisposable
 {
-    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(500);
+    private static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(500);
     private readonly IDoozer _doozer;
     private readonly Lease _lease;
-    private readonly Holding _holding;
+    private readonly LockOwnership _ownership;
     private readonly TimeProvider _time;
-    private readonly string _state;
-    private readonly string _claim;
+    private readonly string _statePath;
+    private readonly string _claimPath;
 
     private JobClaim(
         IDoozer doozer, JobStep.Run step, TransactionResult taken, Lease lease, string owner, long sent, TimeProvider time)
     {
         (_doozer, _lease, _time, State, Revision, Owner) = (doozer, lease, time, step.State, taken.Revision, owner);
-        (_state, _claim, Token) = (JobFiles.StateOf(step.Name), JobFiles.ClaimOf(step.Name), taken.Found[1].Stat.Revision);
-        _holding = new(doozer, _claim, Token, lease, sent, time);
+        (_statePath, _claimPath, Token) = (JobFiles.StateOf(step.Name), JobFiles.ClaimOf(step.Name), taken.Found[1].Stat.Revision);
+        _ownership = new(doozer, _claimPath, Token, lease, sent, time);
     }
 
     /// <summary>Gets the job's state as this process last wrote it.</summary>
@@ -35,13 +35,13 @@ internal sealed class JobClaim : IAsyncDisposable
     public string Owner { get; }
 
     /// <summary>Gets a token that is canceled when another process may take over the run.</summary>
-    public CancellationToken Lost => _holding.Lost;
+    public CancellationToken Lost => _ownership.Lost;
 
     /// <summary>
     /// Claims a run. Returns null if the job's files changed after the step was decided, or if the response took so long that
     /// half of the lease is used up.
     /// </summary>
-    public static async Task<JobClaim?> TryTakeAsync(
+    public static async Task<JobClaim?> TryAcquireAsync(
         IDoozer doozer, JobStep.Run step, DateTimeOffset now, TimeSpan leaseTime, string owner, TimeProvider time,
         CancellationToken cancellationToken)
     {
@@ -62,24 +62,24 @@ internal sealed class JobClaim : IAsyncDisposable
         }
 
         var granted = new Lease(doozer, lease, taken.Found[0].Stat.Revision, leaseTime, sent, time);
-        var made = new JobClaim(doozer, step, taken, granted, owner, sent, time);
+        var acquired = new JobClaim(doozer, step, taken, granted, owner, sent, time);
         if (time.GetElapsedTime(sent) < leaseTime / 2)
         {
-            return made;
+            return acquired;
         }
 
         // The request was delayed by an outage. The run would start and lose its claim a moment later.
-        await made.DisposeAsync().ConfigureAwait(false);
+        await acquired.DisposeAsync().ConfigureAwait(false);
         return null;
     }
 
     /// <summary>Begins a transaction that applies only while this process holds the claim.</summary>
     public TransactionBuilder Transaction() =>
-        new TransactionCondition(new(_holding.CommitAsync), _claim).IsBoundTo(_lease.Id);
+        new TransactionCondition(new(_ownership.CommitAsync), _claimPath).IsBoundTo(_lease.Id);
 
     /// <summary>Records the run's completion in the store and deletes the claim.</summary>
     /// <returns>False if the claim was lost, so that another process has taken over the run or will do so.</returns>
-    public async Task<bool> TryEndAsync(JobEnd end)
+    public async Task<bool> TryCompleteAsync(JobEnd end)
     {
         // This uses the lease's token, because Lost is canceled as soon as the claim is deleted, even by this method.
         var (revision, lost) = (Revision, _lease.Lost);
@@ -87,10 +87,10 @@ internal sealed class JobClaim : IAsyncDisposable
         {
             try
             {
-                State = JobRules.End(State, end);
-                var result = await _doozer.If(_claim).IsBoundTo(_lease.Id).If(_state).IsAt(revision)
-                    .Set(_state, State.Format()).Delete(_claim)
-                    .Read(_state).Read(_claim).CommitAsync(lost).ConfigureAwait(false);
+                State = JobRules.Complete(State, end);
+                var result = await _doozer.If(_claimPath).IsBoundTo(_lease.Id).If(_statePath).IsAt(revision)
+                    .Set(_statePath, State.Format()).Delete(_claimPath)
+                    .Read(_statePath).Read(_claimPath).CommitAsync(lost).ConfigureAwait(false);
                 if (result.Succeeded)
                 {
                     Revision = result.Revision;
@@ -110,7 +110,7 @@ internal sealed class JobClaim : IAsyncDisposable
             }
             catch (Exception exception) when (exception is DoozerUnavailableException or DoozerOutcomeUnknownException)
             {
-                await Task.Delay(Pause, _time, lost).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                await Task.Delay(RetryDelay, _time, lost).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             }
             catch (Exception exception) when (exception is DoozerException or OperationCanceledException)
             {
@@ -125,7 +125,7 @@ internal sealed class JobClaim : IAsyncDisposable
     /// <summary>Releases the claim, so that another process retries the run unless it was completed.</summary>
     public async ValueTask DisposeAsync()
     {
-        await _holding.DisposeAsync().ConfigureAwait(false);
+        await _ownership.DisposeAsync().ConfigureAwait(false);
         await _lease.DisposeAsync().ConfigureAwait(false);
     }
 }

@@ -19,9 +19,9 @@ internal sealed class JobHealthCheck(IServiceProvider services) : IHealthCheck
             return HealthCheckResult.Healthy("this application has no jobs");
         }
 
-        var cluster = await new DoozerHealthCheck(services.GetRequiredService<IDoozer>, DoozerHealthCheck.Patience)
+        var cluster = await new DoozerHealthCheck(services.GetRequiredService<IDoozer>, DoozerHealthCheck.DefaultTimeout)
             .CheckHealthAsync(context, cancellationToken).ConfigureAwait(false);
-        var (late, failed) = jobs.FindTroubles();
+        var (late, failed) = jobs.FindProblems();
         var problems = new[] { cluster }.Where(result => result.Status != HealthStatus.Healthy)
             .Select(result => $"no job can start: {result.Description}")
             .Concat(jobs.IsStartOverdue ? ["no job can start: the application has not finished starting"] : [])

@@ -29,7 +29,7 @@ internal sealed class JobMeter : IDisposable
     }
 
     /// <summary>Records a finished run. <paramref name="error"/> is the type of its error, or null if it succeeded.</summary>
-    public void Ended(string job, TimeSpan time, string? error)
+    public void RecordRun(string job, TimeSpan time, string? error)
     {
         var tags = new TagList { { Job, job } };
         if (error is not null)

@@ -8,7 +8,7 @@ internal sealed partial class JobRun(
     ScheduledJob job, JobClaim claim, IServiceScopeFactory scopes, StoreClock store, TimeProvider time, JobMeter meter,
     ILogger logger)
 {
-    private const int LongestError = 500;
+    private const int MaxErrorLength = 500;
 
     /// <summary>
     /// Runs the job and records its outcome. A run that is interrupted by a shutdown or a lost claim is left for another process.
@@ -48,9 +48,9 @@ internal sealed partial class JobRun(
 
         // Disposing unlinks the token, so that deleting the claim does not cancel work that the job left running.
         end.Dispose();
-        meter.Ended(job.Name, time.GetElapsedTime(started), type);
-        error = error?.Length > LongestError ? error[..LongestError] : error;
-        if (!await claim.TryEndAsync(new(turn, began, store.Now, claim.Owner, error)).ConfigureAwait(false))
+        meter.RecordRun(job.Name, time.GetElapsedTime(started), type);
+        error = error?.Length > MaxErrorLength ? error[..MaxErrorLength] : error;
+        if (!await claim.TryCompleteAsync(new(turn, began, store.Now, claim.Owner, error)).ConfigureAwait(false))
         {
             LogLate(job.Name, turn.Due);
         }

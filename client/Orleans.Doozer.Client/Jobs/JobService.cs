@@ -6,7 +6,7 @@ using Microsoft.Extensions.Options;
 
 namespace Orleans.Doozer;
 
-/// <summary>Runs this process's jobs: feeds store changes to a <see cref="JobBoard"/> and executes its decisions.</summary>
+/// <summary>Runs this process's jobs: feeds store changes to a <see cref="JobScheduler"/> and executes its decisions.</summary>
 internal sealed partial class JobService(
     IDoozer doozer,
     IServiceScopeFactory scopes,
@@ -19,27 +19,27 @@ internal sealed partial class JobService(
     TimeProvider? clock = null)
     : BackgroundService
 {
-    private static readonly TimeSpan Pause = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(5);
 
     private static readonly TimeSpan StartTolerance = TimeSpan.FromSeconds(30);
 
     // This limits how long it takes to notice that the machine was suspended.
-    private static readonly TimeSpan LongestRest = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan MaxIdleTime = TimeSpan.FromSeconds(30);
     private readonly TimeProvider _clock = clock ?? TimeProvider.System;
     private readonly Dictionary<string, ScheduledJob> _jobs = all.ToDictionary(job => job.Directory);
 
     // These updates are applied to the scheduler before each decision.
-    private readonly Channel<Action> _news = Channel.CreateUnbounded<Action>(new() { SingleReader = true });
+    private readonly Channel<Action> _updates = Channel.CreateUnbounded<Action>(new() { SingleReader = true });
     private readonly HashSet<Task> _runs = [];
 
     // The seed only has to differ between processes. Taking it from the clock makes a run in virtual time repeatable.
-    private readonly JobBoard _board = new(
+    private readonly JobScheduler _scheduler = new(
         all.ToDictionary(job => job.Directory, job => job.Plan),
         new Random((clock ?? TimeProvider.System).GetTimestamp().GetHashCode()),
         environment?.ApplicationName);
-    private readonly StoreClock _time = new(doozer.GetTimeAsync, clock ?? TimeProvider.System);
-    private readonly HashSet<string> _shared = [];
-    private readonly HashSet<(string Name, JobPlan Plan)> _replanned = [];
+    private readonly StoreClock _storeClock = new(doozer.GetTimeAsync, clock ?? TimeProvider.System);
+    private readonly HashSet<string> _loggedShared = [];
+    private readonly HashSet<(string Name, JobPlan Plan)> _loggedReplanned = [];
     private readonly Lock _lock = new();
     private int _running;
     private volatile bool _wasStartOverdue;
@@ -48,13 +48,13 @@ internal sealed partial class JobService(
     public bool IsStartOverdue => _wasStartOverdue && application is { ApplicationStarted.IsCancellationRequested: false };
 
     /// <summary>Returns the jobs that are late, with their delays, and the jobs whose last run failed.</summary>
-    public (IReadOnlyList<(string Job, TimeSpan Delay)> Late, IReadOnlyList<(string Job, string Error)> Failed) FindTroubles()
+    public (IReadOnlyList<(string Job, TimeSpan Delay)> Late, IReadOnlyList<(string Job, string Error)> Failed) FindProblems()
     {
         lock (_lock)
         {
             return (
-                [.. _board.FindLate(_time.Now).Select(late => (_jobs[late.Name].Name, late.Delay))],
-                [.. _board.FindFailed().Select(failed => (_jobs[failed.Name].Name, failed.Error))]);
+                [.. _scheduler.FindLate(_storeClock.Now).Select(late => (_jobs[late.Name].Name, late.Delay))],
+                [.. _scheduler.FindFailed().Select(failed => (_jobs[failed.Name].Name, failed.Error))]);
         }
     }
 
@@ -63,14 +63,14 @@ internal sealed partial class JobService(
     {
         lock (_lock)
         {
-            return [.. _board.FindReplanned().Select(job => (_jobs[job.Name].Name, job.Plan))];
+            return [.. _scheduler.FindReplanned().Select(job => (_jobs[job.Name].Name, job.Plan))];
         }
     }
 
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
         // A stopping application starts no new run.
-        using var ending = CancellationTokenSource.CreateLinkedTokenSource(
+        using var shutdown = CancellationTokenSource.CreateLinkedTokenSource(
             stoppingToken, application?.ApplicationStopping ?? default);
         foreach (var job in _jobs.Values)
         {
@@ -81,29 +81,29 @@ internal sealed partial class JobService(
         }
 
         // A process that is still migrating its database, or that fails to start, must not use up a run or change a schedule.
-        if (!await WaitForStartAsync(ending.Token).ConfigureAwait(false))
+        if (!await WaitForStartAsync(shutdown.Token).ConfigureAwait(false))
         {
             return;
         }
 
-        Tell(_board.Expect);
-        var following = Task.WhenAll(_jobs.Keys.Select(name => FollowAsync(name, ending.Token)));
-        using var meter = new JobMeter(() => FindTroubles().Late);
-        while (!ending.IsCancellationRequested)
+        Post(_scheduler.AwaitInitialState);
+        var following = Task.WhenAll(_jobs.Keys.Select(name => FollowAsync(name, shutdown.Token)));
+        using var meter = new JobMeter(() => FindProblems().Late);
+        while (!shutdown.IsCancellationRequested)
         {
             try
             {
-                await WorkAsync(meter, ending.Token).ConfigureAwait(false);
+                await WorkAsync(meter, shutdown.Token).ConfigureAwait(false);
             }
             catch (Exception exception) when (exception is DoozerUnavailableException or DoozerOutcomeUnknownException
-                || (exception is OperationCanceledException && ending.IsCancellationRequested))
+                || (exception is OperationCanceledException && shutdown.IsCancellationRequested))
             {
                 // The client logs the outage itself.
             }
             catch (DoozerException exception)
             {
                 LogCannotWork(exception.Message);
-                await Task.Delay(Pause, _clock, ending.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                await Task.Delay(RetryDelay, _clock, shutdown.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             }
         }
 
@@ -138,7 +138,7 @@ internal sealed partial class JobService(
                 {
                     var isNew = isFirst;
                     isFirst = false;
-                    Tell(() => See(name, files.Changes, isNew));
+                    Post(() => ApplyChanges(name, files.Changes, isNew));
                 }
             }
             catch (OperationCanceledException) when (stop.IsCancellationRequested)
@@ -148,36 +148,36 @@ internal sealed partial class JobService(
             catch (DoozerException exception)
             {
                 LogCannotWork(exception.Message);
-                await Task.Delay(Pause, _clock, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                await Task.Delay(RetryDelay, _clock, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             }
         }
     }
 
-    private void See(string name, IReadOnlyList<DoozerEvent> changes, bool isNew)
+    private void ApplyChanges(string name, IReadOnlyList<DoozerEvent> changes, bool isNew)
     {
         if (isNew)
         {
-            _board.Forget(name);
+            _scheduler.Reset(name);
         }
 
         foreach (var change in changes)
         {
             if (change.Kind == DoozerEventKind.Delete)
             {
-                _board.SeeDeleted(change.Path, change.Revision.Value);
+                _scheduler.ApplyDelete(change.Path, change.Revision.Value);
             }
-            else if (_board.See(change.Path, change.Value.Span, change.Revision.Value) is { } problem)
+            else if (_scheduler.ApplyWrite(change.Path, change.Value.Span, change.Revision.Value) is { } problem)
             {
                 LogCannotRead(change.Path, problem);
             }
         }
 
-        foreach (var (shared, other) in _board.FindShared().Where(job => _shared.Add(job.Name)))
+        foreach (var (shared, other) in _scheduler.FindShared().Where(job => _loggedShared.Add(job.Name)))
         {
             LogShared(_jobs[shared].Name, environment!.ApplicationName, other);
         }
 
-        foreach (var (job, plan) in _board.FindReplanned().Where(_replanned.Add))
+        foreach (var (job, plan) in _scheduler.FindReplanned().Where(_loggedReplanned.Add))
         {
             LogReplanned(_jobs[job].Name, plan, _jobs[job].Plan);
         }
@@ -189,16 +189,16 @@ internal sealed partial class JobService(
         {
             stop.ThrowIfCancellationRequested();
             var (step, now) = Decide();
-            if (_time.IsTooOldFor(step))
+            if (_storeClock.IsTooOldFor(step))
             {
-                await _time.AskAsync(stop).ConfigureAwait(false);
+                await _storeClock.SyncAsync(stop).ConfigureAwait(false);
                 continue;
             }
 
             if (step is JobStep.Write write)
             {
                 // The write counts as rejected until the response shows that it succeeded.
-                Tell(() => _board.Refused(write.Name, now));
+                Post(() => _scheduler.RecordRejection(write.Name, now));
             }
 
             switch (step)
@@ -207,10 +207,10 @@ internal sealed partial class JobService(
                     await SaveAsync(save, stop).ConfigureAwait(false);
                     break;
                 case JobStep.Run run:
-                    await BeginAsync(run, meter, stop).ConfigureAwait(false);
+                    await ClaimAndRunAsync(run, meter, stop).ConfigureAwait(false);
                     break;
-                case JobStep.Rest { Until: var until }:
-                    await RestAsync(until - now, stop).ConfigureAwait(false);
+                case JobStep.Wait { Until: var until }:
+                    await WaitForUpdateAsync(until - now, stop).ConfigureAwait(false);
                     break;
             }
         }
@@ -220,23 +220,23 @@ internal sealed partial class JobService(
     {
         lock (_lock)
         {
-            while (_news.Reader.TryRead(out var tell))
+            while (_updates.Reader.TryRead(out var update))
             {
-                tell();
+                update();
             }
 
-            var now = _time.Now;
-            return (_board.Next(now, _running < options.Value.RunsAtOnce), now);
+            var now = _storeClock.Now;
+            return (_scheduler.Next(now, _running < options.Value.RunsAtOnce), now);
         }
     }
 
     /// <summary>Waits until an update arrives, for at most <paramref name="time"/>.</summary>
-    private async Task RestAsync(TimeSpan? time, CancellationToken stop)
+    private async Task WaitForUpdateAsync(TimeSpan? time, CancellationToken stop)
     {
-        var delay = time < LongestRest ? TimeSpan.FromMilliseconds(Math.Ceiling(time.Value.TotalMilliseconds)) : LongestRest;
+        var delay = time < MaxIdleTime ? TimeSpan.FromMilliseconds(Math.Ceiling(time.Value.TotalMilliseconds)) : MaxIdleTime;
         using var alarm = new CancellationTokenSource(delay, _clock);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(alarm.Token, stop);
-        await ((Task)_news.Reader.WaitToReadAsync(either.Token).AsTask())
+        await ((Task)_updates.Reader.WaitToReadAsync(either.Token).AsTask())
             .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
@@ -248,7 +248,7 @@ internal sealed partial class JobService(
             .CommitAsync(stop).ConfigureAwait(false);
         if (result.Succeeded)
         {
-            Tell(() => _board.Saved(step, result.Revision.Value, _time.Now));
+            Post(() => _scheduler.RecordSave(step, result.Revision.Value, _storeClock.Now));
             if (step.Replaced is { } old)
             {
                 LogReplaced(_jobs[step.Name].Name, old, step.State.Plan);
@@ -262,16 +262,16 @@ internal sealed partial class JobService(
     }
 
     /// <summary>Claims and starts a run, unless another process has claimed it.</summary>
-    private async Task BeginAsync(JobStep.Run step, JobMeter meter, CancellationToken stop)
+    private async Task ClaimAndRunAsync(JobStep.Run step, JobMeter meter, CancellationToken stop)
     {
         // A shutdown waits briefly for the response, so that the claim can be released. Otherwise the other processes would have
         // to wait for its lease to expire.
         using var timeout = new CancellationTokenSource(Timeout.InfiniteTimeSpan, _clock);
         var registration = stop.UnsafeRegister(
-            static source => ((CancellationTokenSource)source!).CancelAfter(Farewell.Patience), timeout);
+            static source => ((CancellationTokenSource)source!).CancelAfter(ReleaseTimeout.Duration), timeout);
         await using var _ = registration.ConfigureAwait(false);
         var claim = await JobClaim
-            .TryTakeAsync(doozer, step, _time.Now, client.Value.LeaseTime, client.Value.Owner, _clock, timeout.Token)
+            .TryAcquireAsync(doozer, step, _storeClock.Now, client.Value.LeaseTime, client.Value.Owner, _clock, timeout.Token)
             .ConfigureAwait(false);
         if (claim is null)
         {
@@ -279,10 +279,10 @@ internal sealed partial class JobService(
             return;
         }
 
-        Tell(() =>
+        Post(() =>
         {
             _running++;
-            _board.Wrote(step.Name, claim.Revision.Value, _time.Now);
+            _scheduler.RecordWrite(step.Name, claim.Revision.Value, _storeClock.Now);
         });
         _runs.RemoveWhere(run => run.IsCompleted);
         _runs.Add(RunAsync(_jobs[step.Name], claim, meter, stop));
@@ -294,17 +294,17 @@ internal sealed partial class JobService(
         await Task.Yield();
         await using (claim.ConfigureAwait(false))
         {
-            await new JobRun(job, claim, scopes, _time, _clock, meter, logger).RunAsync(stop).ConfigureAwait(false);
+            await new JobRun(job, claim, scopes, _storeClock, _clock, meter, logger).RunAsync(stop).ConfigureAwait(false);
         }
 
-        Tell(() =>
+        Post(() =>
         {
             _running--;
-            _board.Wrote(job.Directory, claim.Revision.Value, _time.Now);
+            _scheduler.RecordWrite(job.Directory, claim.Revision.Value, _storeClock.Now);
         });
     }
 
-    private void Tell(Action news) => _news.Writer.TryWrite(news);
+    private void Post(Action update) => _updates.Writer.TryWrite(update);
 
     [LoggerMessage(1, LogLevel.Warning, "This process cannot run its jobs; retrying: {Reason}")]
     private partial void LogCannotWork(string reason);

@@ -53,7 +53,7 @@ public static class ScheduledJobExtensions
         ArgumentNullException.ThrowIfNull(job);
         var options = new ScheduledJobOptions();
         configure?.Invoke(options);
-        if (options.Describe() is { } problem)
+        if (options.FindProblem() is { } problem)
         {
             throw new ArgumentException($"The job '{name}' is invalid: {problem}.", nameof(configure));
         }

@@ -21,12 +21,12 @@ public sealed class ScheduledJobOptions
     /// </summary>
     public TimeSpan? TimeLimit { get; set; }
 
-    internal string? Describe() => this switch
+    internal string? FindProblem() => this switch
     {
         { TimeZone: null or "" } => $"{nameof(TimeZone)} must be the name of a time zone, such as 'Europe/Berlin'",
         { StartWithin.Ticks: <= 0 } => $"{nameof(StartWithin)} must be more than zero",
-        { TimeLimit: { } limit } when limit <= TimeSpan.Zero || limit > Doozer.TimeLimit.Longest =>
-            $"{nameof(TimeLimit)} must be more than zero and at most {Doozer.TimeLimit.Longest.Days} days",
+        { TimeLimit: { } limit } when limit <= TimeSpan.Zero || limit > Doozer.CallDeadline.MaxTimeout =>
+            $"{nameof(TimeLimit)} must be more than zero and at most {Doozer.CallDeadline.MaxTimeout.Days} days",
         _ => null,
     };
 }

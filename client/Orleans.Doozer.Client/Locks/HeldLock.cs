@@ -3,21 +3,21 @@ namespace Orleans.Doozer;
 /// <summary>The handle of a held lock, whose file is at the head of the lock's queue and is bound to a lease.</summary>
 internal sealed class HeldLock : IDoozerLock
 {
-    private readonly Holding _holding;
+    private readonly LockOwnership _ownership;
     private readonly string _path;
-    private readonly Func<Task> _leave;
+    private readonly Func<Task> _release;
     private int _isReleased;
 
-    public HeldLock(QueueEntry entry, Holding holding, Revision token, Func<Task> leave, Action<string> lost)
+    public HeldLock(QueueEntry entry, LockOwnership ownership, Revision token, Func<Task> release, Action<string> onLost)
     {
-        (Entry, _holding, _path, Token, _leave) = (entry, holding, entry.PathAt(token), token, leave);
-        holding.Lost.UnsafeRegister(
+        (Entry, _ownership, _path, Token, _release) = (entry, ownership, entry.PathAt(token), token, release);
+        ownership.Lost.UnsafeRegister(
             _ =>
             {
                 // Releasing the lock cancels the token too.
                 if (Volatile.Read(ref _isReleased) == 0)
                 {
-                    lost(Name);
+                    onLost(Name);
                 }
             },
             null);
@@ -29,13 +29,13 @@ internal sealed class HeldLock : IDoozerLock
 
     public Revision Token { get; }
 
-    public CancellationToken Lost => _holding.Lost;
+    public CancellationToken Lost => _ownership.Lost;
 
     public LeaseId Lease => Entry.Lease.Id;
 
     // The condition checks the lease, because in a re-bootstrapped store another client's file can have the same revision.
     public TransactionBuilder Transaction() =>
-        new TransactionCondition(new(_holding.CommitAsync), _path).IsBoundTo(Lease);
+        new TransactionCondition(new(_ownership.CommitAsync), _path).IsBoundTo(Lease);
 
     public async ValueTask DisposeAsync()
     {
@@ -43,12 +43,12 @@ internal sealed class HeldLock : IDoozerLock
         {
             try
             {
-                await _holding.DisposeAsync().ConfigureAwait(false);
+                await _ownership.DisposeAsync().ConfigureAwait(false);
             }
             finally
             {
                 // The lock is released even if a callback registered on Lost has thrown.
-                await _leave().ConfigureAwait(false);
+                await _release().ConfigureAwait(false);
             }
         }
     }

@@ -7,13 +7,13 @@ internal interface ILockStore : IDoozer
     /// Gets how long the store may take to report whether a lock is held, which usually takes milliseconds. No response is an
     /// error and not a failed acquisition, because the lock may be free.
     /// </summary>
-    TimeSpan AnswerPatience => TimeSpan.FromSeconds(3);
+    TimeSpan LockResponseTimeout => TimeSpan.FromSeconds(3);
 
     /// <summary>Gets the client's timeout for releasing locks and leases.</summary>
-    Farewell Farewell { get; }
+    ReleaseTimeout ReleaseTimeout { get; }
 
     /// <summary>Gets whether a wait without a timeout continues while the store is unreachable.</summary>
-    bool OutlastsOutages => false;
+    bool WaitsThroughOutages => false;
 
     /// <summary>
     /// Lists the names that precede a name in a directory, nearest first, and returns the revision that was read, which is
@@ -23,9 +23,9 @@ internal interface ILockStore : IDoozer
         string path, string name, int limit, Revision from, CancellationToken cancellationToken);
 
     /// <summary>Creates the exception for a store that did not report in time whether a lock is free.</summary>
-    DoozerUnavailableException Unanswered(LockTarget target);
+    DoozerUnavailableException CreateNoResponseException(LockTarget target);
 
     /// <summary>Returns the store's release timeout, or a new one for an application's own wrapper of a client.</summary>
-    static Farewell FarewellOf(IDoozer doozer, TimeProvider time) =>
-        (doozer as ILockStore)?.Farewell ?? new(time);
+    static ReleaseTimeout ReleaseTimeoutOf(IDoozer doozer, TimeProvider time) =>
+        (doozer as ILockStore)?.ReleaseTimeout ?? new(time);
 }

@@ -6,14 +6,14 @@ namespace Orleans.Doozer;
 /// </summary>
 internal sealed class Lease : IDoozerLease
 {
-    private const double Share = 0.8;
+    private const double UsableTtlFraction = 0.8;
 
     // A lease that was lost in an outage is revoked afterward, provided that the outage is no longer than this.
-    private static readonly TimeSpan LongestOutage = TimeSpan.FromHours(1);
-    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(500);
+    private static readonly TimeSpan RevokeTimeout = TimeSpan.FromHours(1);
+    private static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(500);
     private readonly IDoozer _doozer;
     private readonly TimeProvider _time;
-    private readonly TimeSpan _length;
+    private readonly TimeSpan _ttl;
     private readonly Revision _granted;
     private readonly CancellationTokenSource _lost;
     private readonly CancellationTokenSource _stop = new();
@@ -23,12 +23,12 @@ internal sealed class Lease : IDoozerLease
     /// Starts renewing a granted lease. <paramref name="granted"/> is the revision of its file, and <paramref name="sent"/> is
     /// the timestamp at which it was requested.
     /// </summary>
-    public Lease(IDoozer doozer, LeaseId id, Revision granted, TimeSpan length, long sent, TimeProvider time)
+    public Lease(IDoozer doozer, LeaseId id, Revision granted, TimeSpan ttl, long sent, TimeProvider time)
     {
-        (_doozer, Id, _granted, _length, _time) = (doozer, id, granted, length, time);
+        (_doozer, Id, _granted, _ttl, _time) = (doozer, id, granted, ttl, time);
         _lost = new(Timeout.InfiniteTimeSpan, time);
         Lost = _lost.Token;
-        _lost.CancelAfter(LeftSince(sent));
+        _lost.CancelAfter(RemainingSince(sent));
         _renewing = RenewAsync(sent);
     }
 
@@ -37,39 +37,39 @@ internal sealed class Lease : IDoozerLease
     public CancellationToken Lost { get; }
 
     /// <summary>Gets the renewal interval, which allows three attempts before the lease is lost.</summary>
-    public TimeSpan Interval => _length / 4;
+    public TimeSpan RenewalInterval => _ttl / 4;
 
     /// <summary>Requests a lease. If the wait is canceled, a lease that is granted later is revoked immediately.</summary>
-    public static async Task<Lease> TakeAsync(
-        IDoozer doozer, TimeSpan length, string owner, TimeProvider time, CancellationToken cancellationToken)
+    public static async Task<Lease> AcquireAsync(
+        IDoozer doozer, TimeSpan ttl, string owner, TimeProvider time, CancellationToken cancellationToken)
     {
-        var taking = GrantAsync(doozer, length, owner, time);
+        var pending = GrantAsync(doozer, ttl, owner, time);
         try
         {
-            return await taking.WaitAsync(cancellationToken).ConfigureAwait(false);
+            return await pending.WaitAsync(cancellationToken).ConfigureAwait(false);
         }
         catch (OperationCanceledException)
         {
-            _ = EndAsync(taking);
+            _ = RevokeAsync(pending);
             throw;
         }
     }
 
     /// <summary>Revokes a lease whose grant may still be pending.</summary>
-    public static async Task EndAsync(Task<Lease> taking)
+    public static async Task RevokeAsync(Task<Lease> pending)
     {
-        await ((Task)taking).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        if (taking.IsCompletedSuccessfully)
+        await ((Task)pending).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (pending.IsCompletedSuccessfully)
         {
-            await taking.Result.DisposeAsync().ConfigureAwait(false);
+            await pending.Result.DisposeAsync().ConfigureAwait(false);
         }
     }
 
     /// <summary>Returns how much longer the response to a request sent at the given timestamp can be relied on.</summary>
-    public TimeSpan LeftSince(long sent)
+    public TimeSpan RemainingSince(long sent)
     {
-        var left = (_length * Share) - _time.GetElapsedTime(sent);
-        return left > TimeSpan.Zero ? left : TimeSpan.Zero;
+        var remaining = (_ttl * UsableTtlFraction) - _time.GetElapsedTime(sent);
+        return remaining > TimeSpan.Zero ? remaining : TimeSpan.Zero;
     }
 
     /// <summary>Revokes the lease, which immediately deletes all files that are bound to it.</summary>
@@ -85,12 +85,12 @@ internal sealed class Lease : IDoozerLease
         {
             // Lost is canceled first, because other clients can acquire the lease's locks as soon as the store revokes it.
             var canceling = _lost.CancelAsync();
-            await ILockStore.FarewellOf(_doozer, _time).WaitAsync(DeleteAsync()).ConfigureAwait(false);
+            await ILockStore.ReleaseTimeoutOf(_doozer, _time).WaitAsync(DeleteAsync()).ConfigureAwait(false);
             await canceling.ConfigureAwait(false);
         }
     }
 
-    private static async Task<Lease> GrantAsync(IDoozer doozer, TimeSpan length, string owner, TimeProvider time)
+    private static async Task<Lease> GrantAsync(IDoozer doozer, TimeSpan ttl, string owner, TimeProvider time)
     {
         while (true)
         {
@@ -98,11 +98,11 @@ internal sealed class Lease : IDoozerLease
             var sent = time.GetTimestamp();
             var id = LeaseId.Create();
             var granted = await doozer.If(id.Path).IsMissing()
-                .Set(id.Path, LeaseFile.Format(length, owner))
+                .Set(id.Path, LeaseFile.Format(ttl, owner))
                 .CommitAsync().ConfigureAwait(false);
-            if (granted.Succeeded && time.GetElapsedTime(sent) < length * Share)
+            if (granted.Succeeded && time.GetElapsedTime(sent) < ttl * UsableTtlFraction)
             {
-                return new Lease(doozer, id, granted.Revision, length, sent, time);
+                return new Lease(doozer, id, granted.Revision, ttl, sent, time);
             }
         }
     }
@@ -113,17 +113,17 @@ internal sealed class Lease : IDoozerLease
     /// </summary>
     private async Task DeleteAsync()
     {
-        using var patience = new CancellationTokenSource(LongestOutage, _time);
-        while (!patience.IsCancellationRequested)
+        using var timeout = new CancellationTokenSource(RevokeTimeout, _time);
+        while (!timeout.IsCancellationRequested)
         {
             try
             {
-                await _doozer.DeleteAsync(Id.Path, _granted, patience.Token).ConfigureAwait(false);
+                await _doozer.DeleteAsync(Id.Path, _granted, timeout.Token).ConfigureAwait(false);
                 return;
             }
             catch (Exception exception) when (exception is DoozerUnavailableException or DoozerOutcomeUnknownException)
             {
-                await Task.Delay(Pause, _time, patience.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                await Task.Delay(RetryDelay, _time, timeout.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             }
             catch (Exception exception)
                 when (exception is DoozerException or ObjectDisposedException or OperationCanceledException)
@@ -141,7 +141,7 @@ internal sealed class Lease : IDoozerLease
         while (!Lost.IsCancellationRequested)
         {
             // After a slow response, as in an outage, most of the TTL may be used up, so the renewal is sent immediately.
-            if (Interval - _time.GetElapsedTime(sent) is { Ticks: > 0 } pause)
+            if (RenewalInterval - _time.GetElapsedTime(sent) is { Ticks: > 0 } pause)
             {
                 await Task.Delay(pause, _time, _stop.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             }
@@ -153,17 +153,17 @@ internal sealed class Lease : IDoozerLease
 
             try
             {
-                using var patience = new CancellationTokenSource(Interval, _time);
-                using var either = CancellationTokenSource.CreateLinkedTokenSource(patience.Token, _stop.Token);
+                using var timeout = new CancellationTokenSource(RenewalInterval, _time);
+                using var either = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, _stop.Token);
                 sent = _time.GetTimestamp();
-                var left = await _doozer.AskLeasesAsync([Id], prolong: true, either.Token).ConfigureAwait(false);
-                if (left[0] is null)
+                var remaining = await _doozer.AskLeasesAsync([Id], prolong: true, either.Token).ConfigureAwait(false);
+                if (remaining[0] is null)
                 {
                     await _lost.CancelAsync().ConfigureAwait(false);
                     return true;
                 }
 
-                _lost.CancelAfter(LeftSince(sent));
+                _lost.CancelAfter(RemainingSince(sent));
             }
             catch (DoozerException exception) when (exception.Code == DoozerErrorCode.AccessDenied)
             {

@@ -6,7 +6,7 @@ namespace Orleans.Doozer;
 /// </summary>
 internal sealed class LockQueue(ILockStore doozer, SharedLease leases, string owner, TimeProvider time)
 {
-    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(200);
+    private static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(200);
     private static readonly TimeSpan DeadlockWarningDelay = TimeSpan.FromSeconds(5);
     private readonly QueueEntries _entries = new(doozer, leases, time);
 
@@ -30,13 +30,13 @@ internal sealed class LockQueue(ILockStore doozer, SharedLease leases, string ow
                 return await QueueAsync(target, timeout, cancellationToken).ConfigureAwait(false);
             }
             catch (Exception exception) when (exception is DoozerUnavailableException or DoozerOutcomeUnknownException
-                && timeout == Timeout.InfiniteTimeSpan && doozer.OutlastsOutages && !cancellationToken.IsCancellationRequested)
+                && timeout == Timeout.InfiniteTimeSpan && doozer.WaitsThroughOutages && !cancellationToken.IsCancellationRequested)
             {
                 // A wait without a timeout continues through an outage, which the client logs.
-                await Task.Delay(Pause, time, cancellationToken).ConfigureAwait(false);
+                await Task.Delay(RetryDelay, time, cancellationToken).ConfigureAwait(false);
             }
             catch (DoozerUnavailableException)
-                when (isFirst && timeout > TimeSpan.Zero && time.GetElapsedTime(started) > PatienceWith(timeout) + Pause)
+                when (isFirst && timeout > TimeSpan.Zero && time.GetElapsedTime(started) > ResponseTimeoutFor(timeout) + RetryDelay)
             {
                 // This process was paused, for example at a breakpoint, while the response timeout elapsed. Retry once.
             }
@@ -46,37 +46,37 @@ internal sealed class LockQueue(ILockStore doozer, SharedLease leases, string ow
     private async Task<IDoozerLock?> QueueAsync(LockTarget target, TimeSpan timeout, CancellationToken cancellationToken)
     {
         var mayWait = timeout != TimeSpan.Zero;
-        using var silent = new CancellationTokenSource(
-            mayWait ? PatienceWith(timeout) : Timeout.InfiniteTimeSpan, time);
-        using var late = new CancellationTokenSource(mayWait ? timeout : Timeout.InfiniteTimeSpan, time);
+        using var responseTimeout = new CancellationTokenSource(
+            mayWait ? ResponseTimeoutFor(timeout) : Timeout.InfiniteTimeSpan, time);
+        using var waitTimeout = new CancellationTokenSource(mayWait ? timeout : Timeout.InfiniteTimeSpan, time);
         while (true)
         {
-            if (await UseLeaseAsync(target, silent.Token, cancellationToken).ConfigureAwait(false) is not { } lease)
+            if (await RentLeaseAsync(target, responseTimeout.Token, cancellationToken).ConfigureAwait(false) is not { } lease)
             {
-                throw doozer.Unanswered(target);
+                throw doozer.CreateNoResponseException(target);
             }
 
-            using var ending = CancellationTokenSource.CreateLinkedTokenSource(
-                cancellationToken, silent.Token, lease.Lost);
+            using var joinCancellation = CancellationTokenSource.CreateLinkedTokenSource(
+                cancellationToken, responseTimeout.Token, lease.Lost);
 
             // The response timeout does not apply once the entry is queued: the store has responded, and the lock is taken.
-            using var stop = CancellationTokenSource.CreateLinkedTokenSource(
-                late.Token, cancellationToken, lease.Lost);
+            using var waitCancellation = CancellationTokenSource.CreateLinkedTokenSource(
+                waitTimeout.Token, cancellationToken, lease.Lost);
             var entry = new QueueEntry(target, lease, LockFile.Format(time.GetUtcNow(), owner));
             var joining = JoinAsync(entry, onlyIfFree: !mayWait && target.Directory == target.Path && target.Places == 1);
             try
             {
-                var place = await joining.WaitAsync(ending.Token).ConfigureAwait(false);
-                if (place.Revision != Revision.Missing
-                    && (place.IsFree || await WaitForTurnAsync(target, place, mayWait, stop.Token).ConfigureAwait(false)))
+                var position = await joining.WaitAsync(joinCancellation.Token).ConfigureAwait(false);
+                if (position.Revision != Revision.Missing
+                    && (position.IsFree || await WaitForTurnAsync(target, position, mayWait, waitCancellation.Token).ConfigureAwait(false)))
                 {
-                    var path = DoozerWrite.AppendedPath(target.Directory, place.Revision);
-                    var holding = await HoldAsync(path, place, lease, place.IsFree ? ending.Token : stop.Token)
+                    var path = DoozerWrite.AppendedPath(target.Directory, position.Revision);
+                    var ownership = await HoldAsync(path, position, lease, position.IsFree ? joinCancellation.Token : waitCancellation.Token)
                         .ConfigureAwait(false);
                     entry.WasHolder = true;
                     return new HeldLock(
-                        entry, holding, place.Revision,
-                        () => doozer.Farewell.WaitAsync(_entries.RemoveAsync(entry)), Lost);
+                        entry, ownership, position.Revision,
+                        () => doozer.ReleaseTimeout.WaitAsync(_entries.RemoveAsync(entry)), Lost);
                 }
 
                 await _entries.RemoveAsync(entry).ConfigureAwait(false);
@@ -92,14 +92,14 @@ internal sealed class LockQueue(ILockStore doozer, SharedLease leases, string ow
                     throw;
                 }
 
-                if (late.IsCancellationRequested && joining is { IsCompletedSuccessfully: true, Result.IsFree: false })
+                if (waitTimeout.IsCancellationRequested && joining is { IsCompletedSuccessfully: true, Result.IsFree: false })
                 {
                     return null;
                 }
 
-                if (silent.IsCancellationRequested)
+                if (responseTimeout.IsCancellationRequested)
                 {
-                    throw doozer.Unanswered(target);
+                    throw doozer.CreateNoResponseException(target);
                 }
 
                 // The queue entry was lost, usually with the lease, or the store was replaced and knows neither. Queue again.
@@ -108,20 +108,20 @@ internal sealed class LockQueue(ILockStore doozer, SharedLease leases, string ow
     }
 
     /// <summary>Returns how long the cluster may take to report whether a lock is free.</summary>
-    private TimeSpan PatienceWith(TimeSpan timeout) =>
-        timeout > TimeSpan.Zero && timeout < doozer.AnswerPatience ? doozer.AnswerPatience : timeout;
+    private TimeSpan ResponseTimeoutFor(TimeSpan timeout) =>
+        timeout > TimeSpan.Zero && timeout < doozer.LockResponseTimeout ? doozer.LockResponseTimeout : timeout;
 
     /// <summary>
     /// Removes the client's leftover queue entry, if any, and returns its lease. Returns null if the cluster does not respond in
     /// time.
     /// </summary>
-    private async Task<Lease?> UseLeaseAsync(LockTarget target, CancellationToken timeout, CancellationToken cancellationToken)
+    private async Task<Lease?> RentLeaseAsync(LockTarget target, CancellationToken timeout, CancellationToken cancellationToken)
     {
-        using var stop = CancellationTokenSource.CreateLinkedTokenSource(timeout, cancellationToken);
+        using var waitCancellation = CancellationTokenSource.CreateLinkedTokenSource(timeout, cancellationToken);
         try
         {
-            await _entries.ClearRemnantAsync(target, stop.Token).ConfigureAwait(false);
-            return await leases.UseAsync(stop.Token).ConfigureAwait(false);
+            await _entries.ClearRemnantAsync(target, waitCancellation.Token).ConfigureAwait(false);
+            return await leases.RentAsync(waitCancellation.Token).ConfigureAwait(false);
         }
         catch (OperationCanceledException) when (timeout.IsCancellationRequested && !cancellationToken.IsCancellationRequested)
         {
@@ -130,15 +130,15 @@ internal sealed class LockQueue(ILockStore doozer, SharedLease leases, string ow
     }
 
     /// <summary>Appends the entry's file. This cannot be canceled, because cleanup needs to know the outcome.</summary>
-    private async Task<Place> JoinAsync(QueueEntry entry, bool onlyIfFree)
+    private async Task<QueuePosition> JoinAsync(QueueEntry entry, bool onlyIfFree)
     {
         _entries.Add(entry);
         Revision? appended = null;
         try
         {
-            var place = await AppendAsync(entry.Target, entry.Lease, entry.Content, onlyIfFree).ConfigureAwait(false);
-            appended = place.Revision;
-            return place;
+            var position = await AppendAsync(entry.Target, entry.Lease, entry.Content, onlyIfFree).ConfigureAwait(false);
+            appended = position.Revision;
+            return position;
         }
         catch (DoozerException exception)
             when (exception is not (DoozerOutcomeUnknownException or DoozerTooLateException
@@ -153,7 +153,7 @@ internal sealed class LockQueue(ILockStore doozer, SharedLease leases, string ow
         }
     }
 
-    private async Task<Place> AppendAsync(LockTarget target, Lease lease, byte[] content, bool onlyIfFree)
+    private async Task<QueuePosition> AppendAsync(LockTarget target, Lease lease, byte[] content, bool onlyIfFree)
     {
         var sent = time.GetTimestamp();
         var transaction = onlyIfFree ? doozer.If(target.Path).IsMissing() : doozer.Transaction();
@@ -176,13 +176,13 @@ internal sealed class LockQueue(ILockStore doozer, SharedLease leases, string ow
 
     /// <summary>Waits until no earlier entry blocks this one. Files are appended, so no new entry can get ahead of it.</summary>
     private async Task<bool> WaitForTurnAsync(
-        LockTarget target, Place place, bool mayWait, CancellationToken cancellationToken)
+        LockTarget target, QueuePosition position, bool mayWait, CancellationToken cancellationToken)
     {
         using var warning = !mayWait ? null
             : time.CreateTimer(_ => WarnIfSelfHeld(target), null, DeadlockWarningDelay, Timeout.InfiniteTimeSpan);
-        var name = DoozerWrite.AppendedPath(target.Directory, place.Revision)[(target.Directory.Length + 1)..];
-        var from = place.Revision;
-        foreach (var directory in place.InTheWay)
+        var name = DoozerWrite.AppendedPath(target.Directory, position.Revision)[(target.Directory.Length + 1)..];
+        var from = position.Revision;
+        foreach (var directory in position.BlockingDirectories)
         {
             var isFree = false;
             while (!isFree)
@@ -201,7 +201,7 @@ internal sealed class LockQueue(ILockStore doozer, SharedLease leases, string ow
                     // waits for any entry.
                     var isQueue = target.Places == 1;
                     var glob = DoozerPath.Combine(directory, isQueue ? before[0] : "*");
-                    (from, var wasHolder) = await WaitForEndAsync(glob, read.Next, cancellationToken).ConfigureAwait(false);
+                    (from, var wasHolder) = await WaitForRemovalAsync(glob, read.Next, cancellationToken).ConfigureAwait(false);
                     isFree = isQueue && wasHolder && directory == target.Path;
                 }
             }
@@ -222,25 +222,25 @@ internal sealed class LockQueue(ILockStore doozer, SharedLease leases, string ow
     /// <summary>
     /// Takes ownership of the lock. After a long wait, it first verifies that the entry has not been deleted manually.
     /// </summary>
-    private async Task<Holding> HoldAsync(
-        string path, Place place, Lease lease, CancellationToken cancellationToken)
+    private async Task<LockOwnership> HoldAsync(
+        string path, QueuePosition position, Lease lease, CancellationToken cancellationToken)
     {
-        var seen = place.Sent;
-        if (time.GetElapsedTime(seen) > Holding.IntervalOf(lease))
+        var seen = position.Sent;
+        if (time.GetElapsedTime(seen) > LockOwnership.PollIntervalOf(lease))
         {
             seen = time.GetTimestamp();
             var file = await doozer.GetAsync(path, cancellationToken: cancellationToken).ConfigureAwait(false);
-            if (file?.Revision != place.Revision)
+            if (file?.Revision != position.Revision)
             {
                 throw new DoozerException(
                     DoozerErrorCode.LeaseEnded, $"the lock queue entry {path} was deleted by another client");
             }
         }
 
-        return new Holding(doozer, path, place.Revision, lease, seen, time);
+        return new LockOwnership(doozer, path, position.Revision, lease, seen, time);
     }
 
-    private async Task<(Revision Revision, bool WasHolder)> WaitForEndAsync(
+    private async Task<(Revision Revision, bool WasHolder)> WaitForRemovalAsync(
         string path, Revision from, CancellationToken cancellationToken)
     {
         while (true)
@@ -268,6 +268,6 @@ internal sealed class LockQueue(ILockStore doozer, SharedLease leases, string ow
     /// <param name="Revision">The file's revision; missing if the append required a free lock and the lock was held.</param>
     /// <param name="Sent">The timestamp of the request. The entry cannot have been deleted before then.</param>
     /// <param name="IsFree">Whether no other entry blocks this one.</param>
-    /// <param name="InTheWay">The directories that may contain blocking entries.</param>
-    private sealed record Place(Revision Revision, long Sent, bool IsFree, string[] InTheWay);
+    /// <param name="BlockingDirectories">The directories that may contain blocking entries.</param>
+    private sealed record QueuePosition(Revision Revision, long Sent, bool IsFree, string[] BlockingDirectories);
 }

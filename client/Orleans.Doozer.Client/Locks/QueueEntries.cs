@@ -8,20 +8,20 @@ namespace Orleans.Doozer;
 /// </summary>
 internal sealed class QueueEntries(ILockStore doozer, SharedLease leases, TimeProvider time)
 {
-    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(200);
+    private static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(200);
 
     // The entry of a lost lease remains until the client has revoked that lease, which it does as soon as it can.
-    private static readonly TimeSpan Memory = TimeSpan.FromMinutes(1);
-    private readonly ConcurrentDictionary<QueueEntry, bool> _wanted = new();
+    private static readonly TimeSpan RemnantRetention = TimeSpan.FromMinutes(1);
+    private readonly ConcurrentDictionary<QueueEntry, bool> _active = new();
 
     // Abandoned entries that may still exist, by lock. The next acquisition would mistake one for another holder's.
     private readonly ConcurrentDictionary<string, QueueEntry> _remnants = new(StringComparer.Ordinal);
 
     /// <summary>Registers an entry before its file is appended.</summary>
-    public void Add(QueueEntry entry) => _wanted[entry] = true;
+    public void Add(QueueEntry entry) => _active[entry] = true;
 
     /// <summary>Lists the entries with which this client holds a lock.</summary>
-    public List<QueueEntry> Held(LockTarget target) => [.. _wanted.Select(pair => pair.Key)
+    public List<QueueEntry> Held(LockTarget target) => [.. _active.Select(pair => pair.Key)
         .Where(entry => entry.WasHolder && entry.Target.Path == target.Path && !entry.Lease.Lost.IsCancellationRequested)];
 
     /// <summary>Tries once to delete the entry that an earlier acquisition of the lock may have left.</summary>
@@ -43,7 +43,7 @@ internal sealed class QueueEntries(ILockStore doozer, SharedLease leases, TimePr
     public async Task RemoveAsync(QueueEntry entry)
     {
         var (lease, remnant) = (entry.Lease, KeyValuePair.Create(entry.Target.Path, entry));
-        _wanted.TryRemove(entry, out _);
+        _active.TryRemove(entry, out _);
         if (!entry.Appended.IsCompleted)
         {
             _remnants[remnant.Key] = entry;
@@ -53,12 +53,12 @@ internal sealed class QueueEntries(ILockStore doozer, SharedLease leases, TimePr
         var isGone = appended == Revision.Missing;
         if (appended is { IsFile: true } revision && !lease.Lost.IsCancellationRequested)
         {
-            using var timeout = new CancellationTokenSource(Farewell.Patience, time);
+            using var timeout = new CancellationTokenSource(ReleaseTimeout.Duration, time);
             isGone = await DeleteAsync(entry, revision, timeout.Token).ConfigureAwait(false);
             if (!isGone && timeout.IsCancellationRequested)
             {
                 // This timeout can expire just before the caller's, which would then see a completed release.
-                doozer.Farewell.RecordTimeout();
+                doozer.ReleaseTimeout.RecordTimeout();
             }
         }
 
@@ -74,13 +74,13 @@ internal sealed class QueueEntries(ILockStore doozer, SharedLease leases, TimePr
             _ = appended is { } known ? DeleteAsync(entry, known, lease.Lost) : FindAndDeleteAsync(entry);
         }
 
-        await leases.GiveBackAsync(lease, isGone || lease.Lost.IsCancellationRequested).ConfigureAwait(false);
+        await leases.ReturnAsync(lease, isGone || lease.Lost.IsCancellationRequested).ConfigureAwait(false);
     }
 
     private async Task RememberAsync(KeyValuePair<string, QueueEntry> remnant)
     {
         _remnants[remnant.Key] = remnant.Value;
-        await Task.Delay(Memory, time).ConfigureAwait(false);
+        await Task.Delay(RemnantRetention, time).ConfigureAwait(false);
         _remnants.TryRemove(remnant);
     }
 
@@ -108,7 +108,7 @@ internal sealed class QueueEntries(ILockStore doozer, SharedLease leases, TimePr
             catch (Exception exception)
                 when (exception is DoozerException or OperationCanceledException or ObjectDisposedException)
             {
-                await Task.Delay(entry.Lease.Interval, time, lost).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                await Task.Delay(entry.Lease.RenewalInterval, time, lost).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             }
         }
     }
@@ -116,7 +116,7 @@ internal sealed class QueueEntries(ILockStore doozer, SharedLease leases, TimePr
     private async Task DeleteIfAbandonedAsync(QueueEntry entry, ReadOnlyMemory<byte> content, Revision revision)
     {
         // Concurrent acquisitions of one lock can write the same content under the same lease.
-        var others = _wanted.Select(other => other.Key)
+        var others = _active.Select(other => other.Key)
             .Where(other => other.Lease == entry.Lease && other.Target.Path == entry.Target.Path);
         if (content.Span.SequenceEqual(entry.Content)
             && !(await Task.WhenAll(others.Select(other => other.Appended)).ConfigureAwait(false)).Contains(revision))
@@ -135,7 +135,7 @@ internal sealed class QueueEntries(ILockStore doozer, SharedLease leases, TimePr
                 return true;
             }
 
-            await Task.Delay(Pause, time, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await Task.Delay(RetryDelay, time, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
 
         return false;

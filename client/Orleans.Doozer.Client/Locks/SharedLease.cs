@@ -4,7 +4,7 @@ namespace Orleans.Doozer;
 /// Manages the one lease to which all of a client's locks are bound. The first lock requests it, and after it is lost the next
 /// lock requests a new one.
 /// </summary>
-internal sealed class SharedLease(Func<Task<Lease>> take, Farewell farewell) : IAsyncDisposable
+internal sealed class SharedLease(Func<Task<Lease>> acquire, ReleaseTimeout releaseTimeout) : IAsyncDisposable
 {
     private readonly Lock _lock = new();
     private readonly HashSet<Lease> _retired = [];
@@ -12,16 +12,16 @@ internal sealed class SharedLease(Func<Task<Lease>> take, Farewell farewell) : I
     private Task<Lease>? _current;
     private bool _isDisposed;
 
-    /// <summary>Returns the lease for one more lock. The caller must pass it to <see cref="GiveBackAsync"/> later.</summary>
-    public async Task<Lease> UseAsync(CancellationToken cancellationToken)
+    /// <summary>Returns the lease for one more lock. The caller must pass it to <see cref="ReturnAsync"/> later.</summary>
+    public async Task<Lease> RentAsync(CancellationToken cancellationToken)
     {
         for (var isFirst = true; ; isFirst = false)
         {
-            var taking = GetAsync(out var isNew);
+            var pending = GetAsync(out var isNew);
             Lease lease;
             try
             {
-                lease = await taking.WaitAsync(cancellationToken).ConfigureAwait(false);
+                lease = await pending.WaitAsync(cancellationToken).ConfigureAwait(false);
             }
             catch (Exception exception)
                 when (isFirst && !isNew && exception is DoozerUnavailableException or DoozerOutcomeUnknownException)
@@ -46,7 +46,7 @@ internal sealed class SharedLease(Func<Task<Lease>> take, Farewell farewell) : I
     /// Records that a lock no longer uses its lease. <paramref name="isClean"/> is false if an untracked file may still be bound
     /// to the lease, which is then revoked when its last lock is released.
     /// </summary>
-    public async Task GiveBackAsync(Lease lease, bool isClean)
+    public async Task ReturnAsync(Lease lease, bool isClean)
     {
         lock (_lock)
         {
@@ -72,7 +72,7 @@ internal sealed class SharedLease(Func<Task<Lease>> take, Farewell farewell) : I
     }
 
     /// <summary>Revokes the lease if no lock uses it. The next lock requests a new one.</summary>
-    public async Task EndIdleAsync()
+    public async Task RevokeIfIdleAsync()
     {
         Task<Lease> idle;
         lock (_lock)
@@ -85,7 +85,7 @@ internal sealed class SharedLease(Func<Task<Lease>> take, Farewell farewell) : I
             (idle, _current) = (_current, null);
         }
 
-        await Lease.EndAsync(idle).ConfigureAwait(false);
+        await Lease.RevokeAsync(idle).ConfigureAwait(false);
     }
 
     public async ValueTask DisposeAsync()
@@ -104,7 +104,7 @@ internal sealed class SharedLease(Func<Task<Lease>> take, Farewell farewell) : I
         }
 
         // The wait is bounded, because a pending grant may never complete while the cluster is unreachable.
-        await farewell.WaitAsync(Task.WhenAll(leases.Select(Lease.EndAsync)))
+        await releaseTimeout.WaitAsync(Task.WhenAll(leases.Select(Lease.RevokeAsync)))
             .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
@@ -118,7 +118,7 @@ internal sealed class SharedLease(Func<Task<Lease>> take, Farewell farewell) : I
             isNew = !isUsable;
             if (isNew)
             {
-                _current = take();
+                _current = acquire();
 
                 // The caller may stop waiting, and a failure must not surface as an unobserved exception.
                 _ = ObserveAsync(_current);
@@ -128,5 +128,5 @@ internal sealed class SharedLease(Func<Task<Lease>> take, Farewell farewell) : I
         }
     }
 
-    private static async Task ObserveAsync(Task taking) => await taking.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+    private static async Task ObserveAsync(Task pending) => await pending.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
 }

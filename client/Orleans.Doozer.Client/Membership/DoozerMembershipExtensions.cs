@@ -21,7 +21,7 @@ public static class DoozerMembershipExtensions
     public static IServiceCollection AddDoozerMembership(this IServiceCollection services, string uri)
     {
         ArgumentNullException.ThrowIfNull(services);
-        var doozer = ClientRegistration.Share(services, uri);
+        var doozer = ClientRegistration.RegisterShared(services, uri);
         services.RemoveAll<IMembershipTable>().AddSingleton<IMembershipTable>(
             provider => new StoreMembershipTable(doozer(provider), provider.GetRequiredService<IOptions<ClusterOptions>>()));
         services.RemoveAll<IGatewayListProvider>().AddSingleton<IGatewayListProvider, StoreGateways>();

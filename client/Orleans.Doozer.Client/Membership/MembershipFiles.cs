@@ -27,7 +27,7 @@ internal sealed class MembershipFiles(string clusterId)
             var entry = JsonSerializer.Deserialize(file.Value.Span, SiloRecordJson.Default.SiloRecord)!.ToEntry();
             if (byPath.GetValueOrDefault(Alive(entry.SiloAddress)) is { } alive)
             {
-                entry.IAmAliveTime = Time(alive.Text);
+                entry.IAmAliveTime = ParseTime(alive.Text);
             }
 
             return Tuple.Create(entry, file.Revision.ToString());
@@ -40,11 +40,11 @@ internal sealed class MembershipFiles(string clusterId)
                 (version?.Revision ?? Revision.Missing).ToString()));
     }
 
-    public static string Text(DateTime time) => time.Ticks.ToString(CultureInfo.InvariantCulture);
+    public static string FormatTime(DateTime time) => time.Ticks.ToString(CultureInfo.InvariantCulture);
 
-    public static DateTime Time(string text) => new(long.Parse(text, CultureInfo.InvariantCulture), DateTimeKind.Utc);
+    public static DateTime ParseTime(string text) => new(long.Parse(text, CultureInfo.InvariantCulture), DateTimeKind.Utc);
 
-    public static Revision Etag(string etag) => new(long.Parse(etag, CultureInfo.InvariantCulture));
+    public static Revision ParseEtag(string etag) => new(long.Parse(etag, CultureInfo.InvariantCulture));
 
     private static string NameOf(SiloAddress silo) => DoozerPath.Escape(silo.ToParsableString());
 }

@@ -11,7 +11,7 @@ namespace Orleans.Doozer;
 internal sealed class StoreMembershipTable(IDoozer doozer, IOptions<ClusterOptions> cluster) : IMembershipTable
 {
     // This matches how long a starting silo waits for other silos.
-    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(5);
+    private static readonly TimeSpan StartupTimeout = TimeSpan.FromMinutes(5);
     private readonly MembershipFiles _files = new(cluster.Value.ClusterId);
 
     // The first write creates the table, so this only waits for the cluster, which may still be starting. An exception here would
@@ -26,7 +26,7 @@ internal sealed class StoreMembershipTable(IDoozer doozer, IOptions<ClusterOptio
                 await doozer.RevisionAsync(cancellationToken: cancellationToken).ConfigureAwait(false);
                 return;
             }
-            catch (DoozerUnavailableException) when (start.Elapsed < Patience)
+            catch (DoozerUnavailableException) when (start.Elapsed < StartupTimeout)
             {
                 // The request has already waited for its full timeout, so the retry needs no delay.
             }
@@ -43,11 +43,11 @@ internal sealed class StoreMembershipTable(IDoozer doozer, IOptions<ClusterOptio
 
     public Task<bool> UpdateRowAsync(
         MembershipEntry entry, string etag, TableVersion tableVersion, CancellationToken cancellationToken) =>
-        WriteAsync(entry, MembershipFiles.Etag(etag), tableVersion, cancellationToken);
+        WriteAsync(entry, MembershipFiles.ParseEtag(etag), tableVersion, cancellationToken);
 
     public async Task UpdateIAmAliveAsync(MembershipEntry entry, CancellationToken cancellationToken) =>
         await doozer.If(_files.Silo(entry.SiloAddress)).Exists()
-            .Set(_files.Alive(entry.SiloAddress), Encoding.UTF8.GetBytes(MembershipFiles.Text(entry.IAmAliveTime)))
+            .Set(_files.Alive(entry.SiloAddress), Encoding.UTF8.GetBytes(MembershipFiles.FormatTime(entry.IAmAliveTime)))
             .CommitAsync(cancellationToken).ConfigureAwait(false);
 
     public async Task CleanupDefunctSiloEntriesAsync(DateTimeOffset beforeDate, CancellationToken cancellationToken)
@@ -60,7 +60,7 @@ internal sealed class StoreMembershipTable(IDoozer doozer, IOptions<ClusterOptio
             if (entry.Status == SiloStatus.Dead && last < beforeDate.UtcDateTime)
             {
                 var silo = _files.Silo(entry.SiloAddress);
-                await doozer.If(silo).IsAt(MembershipFiles.Etag(etag))
+                await doozer.If(silo).IsAt(MembershipFiles.ParseEtag(etag))
                     .Delete(silo).Delete(_files.Alive(entry.SiloAddress))
                     .CommitAsync(cancellationToken).ConfigureAwait(false);
             }
@@ -109,7 +109,7 @@ internal sealed class StoreMembershipTable(IDoozer doozer, IOptions<ClusterOptio
         MembershipEntry entry, Revision expected, TableVersion next, CancellationToken cancellationToken)
     {
         var silo = _files.Silo(entry.SiloAddress);
-        var written = await doozer.If(_files.Version).IsAt(MembershipFiles.Etag(next.VersionEtag)).If(silo).IsAt(expected)
+        var written = await doozer.If(_files.Version).IsAt(MembershipFiles.ParseEtag(next.VersionEtag)).If(silo).IsAt(expected)
             .Set(silo, JsonSerializer.SerializeToUtf8Bytes(SiloRecord.Of(entry), SiloRecordJson.Default.SiloRecord))
             .Set(_files.Version, Encoding.UTF8.GetBytes(next.Version.ToString(CultureInfo.InvariantCulture)))
             .CommitAsync(cancellationToken).ConfigureAwait(false);

@@ -28,7 +28,7 @@ public sealed class Backlog(IDoozer doozer, string directory)
                 }
             }
 
-            await doozer.WaitForNewsAsync(directory + "/*", read.Next, cancellationToken).ConfigureAwait(false);
+            await doozer.WaitForChangeAsync(directory + "/*", read.Next, cancellationToken).ConfigureAwait(false);
         }
     }
 }

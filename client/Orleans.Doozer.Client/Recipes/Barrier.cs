@@ -18,7 +18,7 @@ public sealed class Barrier(IDoozer doozer, string path)
     {
         while (await doozer.GetAsync(path, cancellationToken: cancellationToken).ConfigureAwait(false) is { } closed)
         {
-            await doozer.WaitForNewsAsync(path, closed.Revision.Next, cancellationToken).ConfigureAwait(false);
+            await doozer.WaitForChangeAsync(path, closed.Revision.Next, cancellationToken).ConfigureAwait(false);
         }
     }
 }

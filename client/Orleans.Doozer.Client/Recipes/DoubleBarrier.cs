@@ -46,7 +46,7 @@ public sealed class DoubleBarrier(IDoozer doozer, string directory, int count)
                 return;
             }
 
-            await doozer.WaitForNewsAsync(Members + "/*", read.Next, cancellationToken).ConfigureAwait(false);
+            await doozer.WaitForChangeAsync(Members + "/*", read.Next, cancellationToken).ConfigureAwait(false);
         }
     }
 }

@@ -116,7 +116,7 @@ public sealed class Leadership : IAsyncDisposable
     }
 
     /// <summary>Resigns.</summary>
-    public ValueTask DisposeAsync() => new(ILockStore.FarewellOf(_doozer, TimeProvider.System).WaitAsync(ResignAsync()));
+    public ValueTask DisposeAsync() => new(ILockStore.ReleaseTimeoutOf(_doozer, TimeProvider.System).WaitAsync(ResignAsync()));
 
     private async Task ResignAsync()
     {
@@ -141,8 +141,8 @@ public sealed class Leadership : IAsyncDisposable
             var transaction = Lost.IsCancellationRequested
                 ? _doozer.If(_path).IsAt(_published).If(_path).IsBoundTo(_held.Lease)
                 : _held.Transaction();
-            using var patience = new CancellationTokenSource(Farewell.Patience);
-            await transaction.Delete(_path).CommitAsync(patience.Token).ConfigureAwait(false);
+            using var timeout = new CancellationTokenSource(ReleaseTimeout.Duration);
+            await transaction.Delete(_path).CommitAsync(timeout.Token).ConfigureAwait(false);
         }
         catch (Exception exception) when (exception is DoozerException or OperationCanceledException or ObjectDisposedException)
         {

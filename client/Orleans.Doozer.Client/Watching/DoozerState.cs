@@ -12,7 +12,7 @@ public sealed record DoozerState(
     internal static DoozerState Empty { get; } =
         new(Revision.Missing, ImmutableSortedDictionary.Create<string, DoozerEntry>(StringComparer.Ordinal), []);
 
-    internal DoozerState After(IReadOnlyList<DoozerEvent> changes)
+    internal DoozerState Apply(IReadOnlyList<DoozerEvent> changes)
     {
         var files = Files.ToBuilder();
         foreach (var change in changes)
@@ -34,7 +34,7 @@ public sealed record DoozerState(
     /// Returns the state for files that were reread, with the differences from this state as its changes. Several changes to one
     /// file appear as one. Values are compared too, because a newly bootstrapped store may reuse revisions.
     /// </summary>
-    internal DoozerState Become(Revision revision, IReadOnlyList<DoozerEntry> files)
+    internal DoozerState ReplaceWith(Revision revision, IReadOnlyList<DoozerEntry> files)
     {
         var now = files.ToImmutableSortedDictionary(file => file.Path, file => file, StringComparer.Ordinal);
         var gone = Files.Values.Where(file => !now.ContainsKey(file.Path))

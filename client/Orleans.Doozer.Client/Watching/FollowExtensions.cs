@@ -46,7 +46,7 @@ public static class FollowExtensions
                         next = events.MoveNextAsync().AsTask();
                     }
 
-                    state = state.After(changes);
+                    state = state.Apply(changes);
                     yield return state;
                 }
             }
@@ -73,7 +73,7 @@ public static class FollowExtensions
                 files.Add(file);
             }
 
-            return before.Become(revision, files);
+            return before.ReplaceWith(revision, files);
         }
         catch (Exception exception) when (exception is DoozerTooLateException or DoozerUnavailableException)
         {

@@ -3,9 +3,9 @@ namespace Orleans.Doozer;
 /// <summary>
 /// Selects the node for a watch. Node ids are specific to a cluster, so a watch never moves to another cluster.
 /// </summary>
-internal sealed class NodePicker(IStoreDoors ways, StoreCaller caller, Attempts attempts)
+internal sealed class NodePicker(IStoreTransport transport, StoreCaller caller, RetryPolicy retryPolicy)
 {
-    private Known _known = new(null, []);
+    private KnownNodes _known = new(null, []);
 
     /// <summary>
     /// Selects a node. After a failure, it is the first other node that answers. Otherwise, it is the node behind a channel,
@@ -22,7 +22,7 @@ internal sealed class NodePicker(IStoreDoors ways, StoreCaller caller, Attempts 
     public async Task<WatchNode?> PickAsync(
         string? failed, int failures, HashSet<string> refused, string? cluster, CancellationToken cancellationToken)
     {
-        var silence = attempts.ProbeTimeout(failures);
+        var silence = retryPolicy.ProbeTimeout(failures);
         if (failed is not null
             && await FindAliveAsync(Others(_known, cluster), silence, cancellationToken).ConfigureAwait(false) is { } alive)
         {
@@ -42,7 +42,7 @@ internal sealed class NodePicker(IStoreDoors ways, StoreCaller caller, Attempts 
             _known = new(route.Status.Cluster, route.Nodes);
             string[] others = [.. Others(_known, cluster)];
             var isUsable = route.Node != failed && !refused.Contains(route.Node);
-            return At(isUsable || others.Length == 0 ? route.Node : others[Random.Shared.Next(others.Length)], silence);
+            return CreateNode(isUsable || others.Length == 0 ? route.Node : others[Random.Shared.Next(others.Length)], silence);
         }
         catch (DoozerUnavailableException)
         {
@@ -50,14 +50,14 @@ internal sealed class NodePicker(IStoreDoors ways, StoreCaller caller, Attempts 
             return null;
         }
 
-        IEnumerable<string> Others(Known known, string? of) =>
-            known.Cluster == of || of is null
+        IEnumerable<string> Others(KnownNodes known, string? clusterId) =>
+            known.Cluster == clusterId || clusterId is null
                 ? known.Nodes.Where(node => node != failed && !refused.Contains(node))
                 : [];
     }
 
-    private WatchNode At(string node, TimeSpan silence) =>
-        new(node, () => ways.WatchAt(node), attempts, silence);
+    private WatchNode CreateNode(string node, TimeSpan silence) =>
+        new(node, () => transport.GetWatchChannel(node), retryPolicy, silence);
 
     /// <summary>
     /// Probes nodes in parallel and returns the first that answers. A paused gateway may block the store's channels, as well as
@@ -66,7 +66,7 @@ internal sealed class NodePicker(IStoreDoors ways, StoreCaller caller, Attempts 
     private async Task<WatchNode?> FindAliveAsync(
         IEnumerable<string> nodes, TimeSpan silence, CancellationToken cancellationToken)
     {
-        await foreach (var answer in Task.WhenEach(nodes.Select(AskAsync)).ConfigureAwait(false))
+        await foreach (var answer in Task.WhenEach(nodes.Select(ProbeAsync)).ConfigureAwait(false))
         {
             if (await answer.ConfigureAwait(false) is { } alive)
             {
@@ -76,12 +76,12 @@ internal sealed class NodePicker(IStoreDoors ways, StoreCaller caller, Attempts 
 
         return null;
 
-        async Task<WatchNode?> AskAsync(string id)
+        async Task<WatchNode?> ProbeAsync(string id)
         {
-            var node = At(id, silence);
+            var node = CreateNode(id, silence);
             return await node.IsAliveAsync(cancellationToken).ConfigureAwait(false) ? node : null;
         }
     }
 
-    private sealed record Known(string? Cluster, string[] Nodes);
+    private sealed record KnownNodes(string? Cluster, string[] Nodes);
 }

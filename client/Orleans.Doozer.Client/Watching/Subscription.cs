@@ -16,33 +16,33 @@ internal sealed class Subscription(Glob glob, Revision from, int limit)
     private TaskCompletionSource? _waiting;
     private long _bytes;
     private Revision _last;
-    private bool _isEnded;
+    private bool _isClosed;
 
     /// <summary>Gets the watched pattern.</summary>
     public Glob Glob => glob;
 
     /// <summary>Gets or sets the number of the stream update that added its glob, or 0 if the stream already had it.</summary>
-    public long Change { get; set; }
+    public long UpdateNumber { get; set; }
 
     /// <summary>Gets or sets the first revision that has not been delivered.</summary>
     public Revision Next { get; set; } = from;
 
     /// <summary>Gets or sets whether the reply that is being dispatched has an event for this subscription.</summary>
-    public bool IsTold { get; set; }
+    public bool HasNewEvents { get; set; }
 
     /// <summary>Gets whether the subscription is closed and accepts no more events.</summary>
-    public bool IsEnded => Volatile.Read(ref _isEnded);
+    public bool IsClosed => Volatile.Read(ref _isClosed);
 
     /// <summary>Gets the error that closed the subscription, if any.</summary>
     public WatchRefusal? Refusal { get; private set; }
 
     /// <summary>Buffers a matching event. Returns false if the buffer is full or the subscription is closed.</summary>
-    public bool TryTell(DoozerEvent change)
+    public bool TryEnqueue(DoozerEvent change)
     {
         lock (_lock)
         {
             // The changes of a revision stay together.
-            if (_isEnded || (change.Revision != _last && (_events.Count >= limit || _bytes > BytesMax)))
+            if (_isClosed || (change.Revision != _last && (_events.Count >= limit || _bytes > BytesMax)))
             {
                 return false;
             }
@@ -58,11 +58,11 @@ internal sealed class Subscription(Glob glob, Revision from, int limit)
     public void Wake() => Interlocked.Exchange(ref _waiting, null)?.TrySetResult();
 
     /// <summary>Closes the subscription. Buffered events can still be read.</summary>
-    public void End(WatchRefusal? refusal = null)
+    public void Close(WatchRefusal? refusal = null)
     {
         lock (_lock)
         {
-            _isEnded = true;
+            _isClosed = true;
             Refusal = refusal;
         }
 
@@ -86,7 +86,7 @@ internal sealed class Subscription(Glob glob, Revision from, int limit)
                     return events;
                 }
 
-                if (_isEnded)
+                if (_isClosed)
                 {
                     return null;
                 }

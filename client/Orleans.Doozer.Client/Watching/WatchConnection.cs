@@ -8,11 +8,11 @@ namespace Orleans.Doozer;
 /// </summary>
 internal sealed class WatchConnection
 {
-    private static readonly TimeSpan ChangePatience = TimeSpan.FromSeconds(3);
+    private static readonly TimeSpan UpdateTimeout = TimeSpan.FromSeconds(3);
     private readonly Guid _stream = Guid.NewGuid();
     private readonly Lock _lock = new();
     private readonly Action<WatchConnection, long, RefusedGlob> _onRefused;
-    private readonly WatchChanges _changes;
+    private readonly PendingWatchUpdates _changes;
     private readonly TaskCompletionSource _opened = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly TaskCompletionSource _failed = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private bool _isSending;
@@ -49,7 +49,7 @@ internal sealed class WatchConnection
     }
 
     /// <summary>Polls for the next reply once the first update is applied. Returns null if the stream is lost.</summary>
-    public async Task<WatchStreamReply?> FollowAsync(TimeSpan wait, TimeSpan patience, int limit)
+    public async Task<WatchStreamReply?> FollowAsync(TimeSpan wait, TimeSpan timeout, int limit)
     {
         try
         {
@@ -60,19 +60,19 @@ internal sealed class WatchConnection
             }
 
             var poll = Node.Watches.Follow(new(_stream, wait, limit), CancellationToken.None);
-            var call = Node.WaitAsync(poll, patience, CancellationToken.None);
+            var call = Node.WaitAsync(poll, timeout, CancellationToken.None);
             if (await Task.WhenAny(call, _failed.Task).ConfigureAwait(false) != call)
             {
-                Attempts.Abandon(call);
+                RetryPolicy.Abandon(call);
                 return null;
             }
 
             var reply = await call.ConfigureAwait(false);
             var isUsable = reply.Status.Error == DoozerErrorCode.None
-                && await IsAnsweredAsync(reply.Changes).ConfigureAwait(false);
+                && await WaitForAcknowledgmentAsync(reply.Changes).ConfigureAwait(false);
             return isUsable ? reply : null;
         }
-        catch (Exception exception) when (Attempts.IsLost(exception, CancellationToken.None))
+        catch (Exception exception) when (RetryPolicy.IsTransient(exception, CancellationToken.None))
         {
             return null;
         }
@@ -83,7 +83,7 @@ internal sealed class WatchConnection
     /// may reject watches.
     /// </summary>
     /// <returns>False if the acknowledgment is lost.</returns>
-    private async ValueTask<bool> IsAnsweredAsync(long change)
+    private async ValueTask<bool> WaitForAcknowledgmentAsync(long change)
     {
         Task answered;
         lock (_lock)
@@ -119,7 +119,7 @@ internal sealed class WatchConnection
                 }
             }
         }
-        catch (Exception exception) when (Attempts.IsLost(exception, CancellationToken.None))
+        catch (Exception exception) when (RetryPolicy.IsTransient(exception, CancellationToken.None))
         {
             // The stream is abandoned, and its watches resume on a new one.
         }
@@ -148,7 +148,7 @@ internal sealed class WatchConnection
     /// <returns>Whether the stream is still usable.</returns>
     private async Task<bool> SendAsync(WatchStreamChange change)
     {
-        var reply = await Node.WaitAsync(Node.Watches.Change(change), ChangePatience, CancellationToken.None)
+        var reply = await Node.WaitAsync(Node.Watches.Change(change), UpdateTimeout, CancellationToken.None)
             .ConfigureAwait(false);
         var refused = reply.Status.Error == DoozerErrorCode.LimitExceeded
             ? change.Added.Select(added => new RefusedGlob(added.Glob, reply.Status.Error, reply.Status.Detail ?? ""))

@@ -7,16 +7,16 @@ namespace Orleans.Doozer;
 /// The node may drop the stream at any time. The client tracks each watch's position, so a new stream on any node can resume
 /// from it. The multiplexer runs only while there are watches.
 /// </summary>
-internal sealed class WatchMultiplexer(DoozerClientOptions options, Attempts attempts, NodePicker nodes, string? cluster)
+internal sealed class WatchMultiplexer(DoozerClientOptions options, RetryPolicy retryPolicy, NodePicker nodes, string? cluster)
 {
     /// <summary>The allowance for a long poll's round trip, in addition to its wait.</summary>
     public static readonly TimeSpan Margin = TimeSpan.FromSeconds(1.5);
 
     // A watch that starts further back first catches up separately, so that the shared stream does not replay that history.
-    private const int NearRevisions = 1000;
+    private const int MaxAttachLag = 1000;
     private readonly Lock _lock = new();
-    private readonly WatchInterests _interests = new();
-    private readonly List<Subscription> _told = [];
+    private readonly WatchGroups _groups = new();
+    private readonly List<Subscription> _notified = [];
     private WatchConnection? _connection;
     private bool _isRunning;
 
@@ -28,13 +28,13 @@ internal sealed class WatchMultiplexer(DoozerClientOptions options, Attempts att
     {
         lock (_lock)
         {
-            if (_connection is not null && from.Value + NearRevisions < _interests.Told.Value)
+            if (_connection is not null && from.Value + MaxAttachLag < _groups.DeliveredUpTo.Value)
             {
                 return null;
             }
 
             var subscription = new Subscription(glob, from, options.PageSize);
-            _interests.Add(subscription, _connection);
+            _groups.Add(subscription, _connection);
             if (!_isRunning)
             {
                 _isRunning = true;
@@ -50,7 +50,7 @@ internal sealed class WatchMultiplexer(DoozerClientOptions options, Attempts att
     {
         lock (_lock)
         {
-            _interests.Remove(subscription, _connection);
+            _groups.Remove(subscription, _connection);
         }
     }
 
@@ -59,7 +59,7 @@ internal sealed class WatchMultiplexer(DoozerClientOptions options, Attempts att
         try
         {
             string? failed = null;
-            for (var failures = 0; IsWanted();)
+            for (var failures = 0; ShouldContinue();)
             {
                 var node = await nodes.PickAsync(failed, failures, [], cluster, CancellationToken.None)
                     .ConfigureAwait(false);
@@ -67,7 +67,7 @@ internal sealed class WatchMultiplexer(DoozerClientOptions options, Attempts att
                 failed = node?.Id;
                 if (failures > 0)
                 {
-                    await attempts.PauseAsync(failures - 1, CancellationToken.None).ConfigureAwait(false);
+                    await retryPolicy.BackOffAsync(failures - 1, CancellationToken.None).ConfigureAwait(false);
                 }
             }
         }
@@ -77,7 +77,7 @@ internal sealed class WatchMultiplexer(DoozerClientOptions options, Attempts att
             {
                 _isRunning = false;
                 _connection = null;
-                _interests.EndAll(exception switch
+                _groups.CloseAll(exception switch
                 {
                     DoozerException refusal => new(null, refusal.Code, refusal.Message),
                     // Each watch detects the disposal with its next request.
@@ -89,11 +89,11 @@ internal sealed class WatchMultiplexer(DoozerClientOptions options, Attempts att
     }
 
     /// <summary>Returns whether any watch remains, and marks the loop as stopped if none does.</summary>
-    private bool IsWanted()
+    private bool ShouldContinue()
     {
         lock (_lock)
         {
-            _isRunning = _interests.Count > 0;
+            _isRunning = _groups.Count > 0;
             return _isRunning;
         }
     }
@@ -102,11 +102,11 @@ internal sealed class WatchMultiplexer(DoozerClientOptions options, Attempts att
     /// <returns>Whether at least one reply arrived.</returns>
     private async Task<bool> FollowAsync(WatchNode node)
     {
-        var connection = new WatchConnection(node, Refused);
+        var connection = new WatchConnection(node, OnRefused);
         lock (_lock)
         {
             _connection = connection;
-            _interests.AddAllTo(connection);
+            _groups.AddAllTo(connection);
         }
 
         var isServed = false;
@@ -116,8 +116,8 @@ internal sealed class WatchMultiplexer(DoozerClientOptions options, Attempts att
             isServed = true;
             lock (_lock)
             {
-                Tell(reply, connection);
-                if (_interests.Count == 0)
+                Dispatch(reply, connection);
+                if (_groups.Count == 0)
                 {
                     break;
                 }
@@ -127,44 +127,44 @@ internal sealed class WatchMultiplexer(DoozerClientOptions options, Attempts att
         lock (_lock)
         {
             _connection = null;
-            _interests.Disconnect();
+            _groups.Disconnect();
         }
 
         return isServed;
     }
 
-    private void Tell(WatchStreamReply reply, WatchConnection connection)
+    private void Dispatch(WatchStreamReply reply, WatchConnection connection)
     {
         foreach (var change in reply.Events)
         {
-            foreach (var subscription in _interests.Find(change.Path))
+            foreach (var subscription in _groups.Find(change.Path))
             {
                 // Until the node has applied the update that added a watch, the watch could receive events out of order.
-                if (subscription.Change > reply.Changes || change.Revision < subscription.Next || subscription.IsEnded)
+                if (subscription.UpdateNumber > reply.Changes || change.Revision < subscription.Next || subscription.IsClosed)
                 {
                     continue;
                 }
 
-                if (!subscription.IsTold)
+                if (!subscription.HasNewEvents)
                 {
-                    subscription.IsTold = true;
-                    _told.Add(subscription);
+                    subscription.HasNewEvents = true;
+                    _notified.Add(subscription);
                 }
 
-                if (!subscription.TryTell(change))
+                if (!subscription.TryEnqueue(change))
                 {
                     subscription.Next = change.Revision;
-                    subscription.End();
+                    subscription.Close();
                 }
             }
         }
 
-        foreach (var subscription in _told)
+        foreach (var subscription in _notified)
         {
-            subscription.IsTold = false;
-            if (subscription.IsEnded)
+            subscription.HasNewEvents = false;
+            if (subscription.IsClosed)
             {
-                _interests.Remove(subscription, connection);
+                _groups.Remove(subscription, connection);
             }
             else
             {
@@ -173,17 +173,17 @@ internal sealed class WatchMultiplexer(DoozerClientOptions options, Attempts att
             }
         }
 
-        _told.Clear();
-        _interests.Advance(reply);
+        _notified.Clear();
+        _groups.Advance(reply);
     }
 
-    private void Refused(WatchConnection connection, long change, RefusedGlob refused)
+    private void OnRefused(WatchConnection connection, long change, RefusedGlob refused)
     {
         lock (_lock)
         {
             if (_connection == connection)
             {
-                _interests.Refuse(refused.Glob, change, new(connection.Node.Id, refused.Error, refused.Detail), connection);
+                _groups.Refuse(refused.Glob, change, new(connection.Node.Id, refused.Error, refused.Detail), connection);
             }
         }
     }

@@ -8,34 +8,34 @@ namespace Orleans.Doozer;
 /// </summary>
 /// <param name="id">The node's id.</param>
 /// <param name="watches">Resolves the node's current watch channel.</param>
-/// <param name="attempts">Applies timeouts to calls.</param>
+/// <param name="retryPolicy">Applies timeouts to calls.</param>
 /// <param name="silence">The period of silence before the node is probed, and the probe's timeout.</param>
-internal sealed class WatchNode(string id, Func<IWatchDoor> watches, Attempts attempts, TimeSpan silence)
+internal sealed class WatchNode(string id, Func<IWatchChannel> watches, RetryPolicy retryPolicy, TimeSpan silence)
 {
     // No stream has this id, so every node answers immediately.
-    private static readonly WatchStreamRequest SignOfLife = new(Guid.Empty, TimeSpan.Zero, 1);
+    private static readonly WatchStreamRequest ProbeRequest = new(Guid.Empty, TimeSpan.Zero, 1);
 
     /// <summary>Gets the node's id.</summary>
     public string Id => id;
 
     /// <summary>Gets the node's watch channel.</summary>
-    public IWatchDoor Watches => watches();
+    public IWatchChannel Watches => watches();
 
     /// <summary>Waits for a call to this node, and probes the node while the call is silent.</summary>
     /// <exception cref="TimeoutException">A probe failed, or the reply did not arrive in time.</exception>
-    public Task<T> WaitAsync<T>(Task<T> call, TimeSpan patience, CancellationToken cancellationToken) =>
-        attempts.WaitAsync(call, IsAliveAsync, silence, patience, cancellationToken);
+    public Task<T> WaitAsync<T>(Task<T> call, TimeSpan timeout, CancellationToken cancellationToken) =>
+        retryPolicy.WaitAsync(call, IsAliveAsync, silence, timeout, cancellationToken);
 
     /// <summary>Checks whether the node answers.</summary>
     public async Task<bool> IsAliveAsync(CancellationToken cancellationToken)
     {
         try
         {
-            var probe = Watches.Follow(SignOfLife, CancellationToken.None);
-            _ = await attempts.WaitAsync(probe, silence, cancellationToken).ConfigureAwait(false);
+            var probe = Watches.Follow(ProbeRequest, CancellationToken.None);
+            _ = await retryPolicy.WaitAsync(probe, silence, cancellationToken).ConfigureAwait(false);
             return true;
         }
-        catch (Exception exception) when (Attempts.IsLost(exception, cancellationToken))
+        catch (Exception exception) when (RetryPolicy.IsTransient(exception, cancellationToken))
         {
             return false;
         }

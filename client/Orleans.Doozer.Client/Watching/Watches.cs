@@ -8,7 +8,7 @@ namespace Orleans.Doozer;
 /// history if it starts far back, reads too slowly or is rejected. The revision is the cursor, so after any failure a watch
 /// resumes from the same revision on any node without losing or duplicating events.
 /// </summary>
-internal sealed class Watches(DoozerClientOptions options, Attempts attempts, NodePicker nodes)
+internal sealed class Watches(DoozerClientOptions options, RetryPolicy retryPolicy, NodePicker nodes)
 {
     private WatchMultiplexer? _stream;
 
@@ -44,7 +44,7 @@ internal sealed class Watches(DoozerClientOptions options, Attempts attempts, No
                 next = subscription.Next;
                 if (subscription.Refusal is { } refusal)
                 {
-                    RequireWorthTrying(refusal.Error, refusal.Detail, refusal.Node, refused);
+                    ThrowUnlessRetryable(refusal.Error, refusal.Detail, refusal.Node, refused);
                     isCompacted = refusal.Error == DoozerErrorCode.TooLate;
                 }
             }
@@ -71,7 +71,7 @@ internal sealed class Watches(DoozerClientOptions options, Attempts attempts, No
         var stream = Volatile.Read(ref _stream);
         while (stream is null || stream.Cluster != cluster)
         {
-            var next = new WatchMultiplexer(options, attempts, nodes, cluster);
+            var next = new WatchMultiplexer(options, retryPolicy, nodes, cluster);
             var found = Interlocked.CompareExchange(ref _stream, next, stream);
             stream = found == stream ? next : found;
         }
@@ -93,7 +93,7 @@ internal sealed class Watches(DoozerClientOptions options, Attempts attempts, No
         for (var failures = 0; ;)
         {
             node ??= await nodes.PickAsync(failed, failures, refused, cluster, cancellationToken).ConfigureAwait(false);
-            var reply = node is null ? null : await AskAsync(node, request, cancellationToken).ConfigureAwait(false);
+            var reply = node is null ? null : await PollOnceAsync(node, request, cancellationToken).ConfigureAwait(false);
             isCompacted |= reply?.Status.Error == DoozerErrorCode.TooLate;
             if (isCompacted
                 && reply is { Status.Error: DoozerErrorCode.None, Events: [] }
@@ -119,13 +119,13 @@ internal sealed class Watches(DoozerClientOptions options, Attempts attempts, No
 
             // One node may have too many watches, or less history because it recently copied its state. A rejection is therefore
             // final only when all nodes have rejected the watch.
-            RequireWorthTrying(reply?.Status.Error, reply?.Status.Detail, node?.Id, refused);
+            ThrowUnlessRetryable(reply?.Status.Error, reply?.Status.Detail, node?.Id, refused);
             (failed, node) = (node?.Id, null);
-            await attempts.PauseAsync(failures++, cancellationToken).ConfigureAwait(false);
+            await retryPolicy.BackOffAsync(failures++, cancellationToken).ConfigureAwait(false);
         }
     }
 
-    private static void RequireWorthTrying(DoozerErrorCode? error, string? detail, string? node, HashSet<string> refused)
+    private static void ThrowUnlessRetryable(DoozerErrorCode? error, string? detail, string? node, HashSet<string> refused)
     {
         switch (error)
         {
@@ -138,7 +138,7 @@ internal sealed class Watches(DoozerClientOptions options, Attempts attempts, No
         }
     }
 
-    private static async Task<WatchReply?> AskAsync(
+    private static async Task<WatchReply?> PollOnceAsync(
         WatchNode node, WatchRequest request, CancellationToken cancellationToken)
     {
         try
@@ -146,7 +146,7 @@ internal sealed class Watches(DoozerClientOptions options, Attempts attempts, No
             var call = node.Watches.Wait(request, cancellationToken);
             return await node.WaitAsync(call, request.MaxWait + WatchMultiplexer.Margin, cancellationToken).ConfigureAwait(false);
         }
-        catch (Exception exception) when (Attempts.IsLost(exception, cancellationToken))
+        catch (Exception exception) when (RetryPolicy.IsTransient(exception, cancellationToken))
         {
             return null;
         }

@@ -42,7 +42,7 @@ public static class DoozerProviderExtensions
     public static ISiloBuilder UseDoozerReminderService(this ISiloBuilder builder, string cluster)
     {
         ArgumentNullException.ThrowIfNull(builder);
-        var doozer = ClientRegistration.Share(builder.Services, cluster);
+        var doozer = ClientRegistration.RegisterShared(builder.Services, cluster);
         builder.AddReminders().Services
             .RemoveAll<IReminderTable>()
             .AddSingleton<IReminderTable>(provider => new DoozerReminderTable(
@@ -73,7 +73,7 @@ public static class DoozerProviderExtensions
     {
         ArgumentNullException.ThrowIfNull(builder);
         ArgumentException.ThrowIfNullOrEmpty(name);
-        var doozer = ClientRegistration.Share(builder.Services, cluster);
+        var doozer = ClientRegistration.RegisterShared(builder.Services, cluster);
         builder.Services.Configure(name, configure ?? (_ => { }));
         builder.Services.TryAddEnumerable(ServiceDescriptor.Singleton<
             IPostConfigureOptions<DoozerGrainStorageOptions>,

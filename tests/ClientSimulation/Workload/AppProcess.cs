@@ -30,7 +30,7 @@ internal sealed class AppProcess : IDisposable
             PageSize = world.Pick(2, 1000),
         };
         world.Note($"{name} starts: lease {options.LeaseTime}, request timeout {options.RequestTimeout}");
-        Client = new(_ => new Transport(world, Machine), options, new ClusterConnection(), Machine, own: null, loggers: null);
+        Client = new(_ => new Transport(world, Machine), options, new ClusterConnection(), Machine, ownedResource: null, loggers: null);
         _jobs = new(
             Client, Scopes, [new("report", new(cron, "UTC"), null, RunJobAsync)], Options.Create(new ScheduledJobsOptions()),
             Options.Create(options), NullLogger<JobService>.Instance, clock: Machine);

@@ -60,7 +60,7 @@ internal sealed class LockUser(World world, AppProcess process)
         if (world.Chance(0.2))
         {
             var write = holder.Lock.Transaction().Set(LockCheck.Guarded, Encoding.UTF8.GetBytes(holder.Entry));
-            Attempts.Abandon(write.CommitAsync(process.Stopping));
+            RetryPolicy.Abandon(write.CommitAsync(process.Stopping));
         }
 
         world.Locks.Released(holder);

@@ -4,19 +4,19 @@ using Orleans.Doozer.Runtime.Front;
 namespace Orleans.Doozer.ClientSimulation;
 
 /// <summary>Connects a client to the nodes' real request handlers, as the store and watch grains do.</summary>
-internal sealed class Transport(World world, Machine client) : IStoreDoors
+internal sealed class Transport(World world, Machine client) : IStoreTransport
 {
     private readonly Channel[] _channels = [.. world.Nodes.Select(node => new Channel(world, client, node))];
 
-    public IStoreDoor this[int index] => _channels[index % _channels.Length];
+    public IStoreChannel this[int index] => _channels[index % _channels.Length];
 
-    public IWatchDoor WatchAt(string node) => _channels[Array.FindIndex(world.Nodes, each => each.Id.Value == node)];
+    public IWatchChannel GetWatchChannel(string node) => _channels[Array.FindIndex(world.Nodes, each => each.Id.Value == node)];
 
-    public bool HasMovedSince(int index, long timestamp) => false;
+    public bool HasReceivedSince(int index, long timestamp) => false;
 
-    public bool IsLoaded(int index) => false;
+    public bool HasLargeTransfer(int index) => false;
 
-    private sealed class Channel(World world, Machine client, Node node) : IStoreDoor, IWatchDoor
+    private sealed class Channel(World world, Machine client, Node node) : IStoreChannel, IWatchChannel
     {
         public Task<WriteReply> Write(WriteRequest request, CancellationToken cancellationToken) =>
             Call(to => to.Store.WriteAsync(request, default));

@@ -55,7 +55,7 @@ public sealed class DueTimeTests
     [Theory]
     [InlineData("30 2 * * *", "2027-03-27T01:30Z", "2027-03-28T12:00Z", "2027-03-28T01:00Z", 2)]
     [InlineData("0 12 31W * *", "2027-08-31T10:00Z", "2027-10-30T12:00Z", "2027-10-29T10:00Z", 2)]
-    [InlineData("* * * * * *", "2027-01-01T00:00Z", "2027-06-01T00:00:00.5Z", "2027-06-01T00:00Z", JobSchedule.MostCounted + 1)]
+    [InlineData("* * * * * *", "2027-01-01T00:00Z", "2027-06-01T00:00:00.5Z", "2027-06-01T00:00Z", JobSchedule.MaxCount + 1)]
     public void FindDue_MissedDueTimes_EndsWithTheLastOfThem(string cron, string first, string now, string last, int count)
     {
         var state = new JobState { Plan = new(cron, "Europe/Berlin"), Next = Parse(first) };

@@ -14,7 +14,7 @@ public sealed class JobBoardTests
         var (board, state) = Start(AtTwo);
 
         Assert.Equal(Ten.AddHours(16), state.Next);
-        Assert.InRange(Assert.IsType<JobStep.Rest>(board.Next(Ten, true)).Until!.Value, Ten.AddHours(16), Ten.AddHours(16) + JobBoard.Courtesy);
+        Assert.InRange(Assert.IsType<JobStep.Wait>(board.Next(Ten, true)).Until!.Value, Ten.AddHours(16), Ten.AddHours(16) + JobScheduler.MaxJitter);
     }
 
     /// <summary>What it takes for a new job may be an old one of which it was not told yet.</summary>
@@ -22,10 +22,10 @@ public sealed class JobBoardTests
     public void Start_FilesAreNotToldYet_WritesNothing()
     {
         var board = NewBoard("Shop");
-        board.Expect();
-        Assert.IsType<JobStep.Rest>(board.Next(Ten, true));
+        board.AwaitInitialState();
+        Assert.IsType<JobStep.Wait>(board.Next(Ten, true));
 
-        board.Forget(Name);
+        board.Reset(Name);
 
         Assert.IsType<JobStep.Save>(board.Next(Ten, true));
     }
@@ -50,8 +50,8 @@ public sealed class JobBoardTests
     {
         var (board, state) = Start(AtTwo);
 
-        Assert.IsType<JobStep.Rest>(board.Next(state.Next!.Value.AddMinutes(1), hasPlace: false));
-        Assert.IsType<JobStep.Run>(board.Next(state.Next.Value.AddMinutes(1), hasPlace: true));
+        Assert.IsType<JobStep.Wait>(board.Next(state.Next!.Value.AddMinutes(1), hasCapacity: false));
+        Assert.IsType<JobStep.Run>(board.Next(state.Next.Value.AddMinutes(1), hasCapacity: true));
     }
 
     [Fact]
@@ -59,7 +59,7 @@ public sealed class JobBoardTests
     {
         var (board, state) = Start(AtTwo);
         See(board, JobRules.Pause(state));
-        Assert.Null(Assert.IsType<JobStep.Rest>(board.Next(Ten.AddDays(3), true)).Until);
+        Assert.Null(Assert.IsType<JobStep.Wait>(board.Next(Ten.AddDays(3), true)).Until);
 
         See(board, JobRules.Resume(JobRules.Pause(state), isRunning: false));
 
@@ -70,12 +70,12 @@ public sealed class JobBoardTests
     public void Ask_OfAPausedJob_RunsItOnce()
     {
         var (board, state) = Start(AtTwo);
-        See(board, JobRules.Ask(JobRules.Pause(state), Ten)!);
+        See(board, JobRules.RequestRun(JobRules.Pause(state), Ten)!);
 
         var run = FindRun(board, Ten);
 
         Assert.Equal((0, 1, state.Next), (run.State.Turn!.Count, run.State.Turn.Attempt, run.State.Next));
-        Assert.Null(JobRules.Ask(run.State, Ten));
+        Assert.Null(JobRules.RequestRun(run.State, Ten));
     }
 
     [Fact]
@@ -98,7 +98,7 @@ public sealed class JobBoardTests
 
         Assert.IsType<JobStep.CheckClock>(board.Next(Ten, true));
 
-        Assert.IsType<JobStep.Rest>(board.Next(Ten.AddYears(1), true));
+        Assert.IsType<JobStep.Wait>(board.Next(Ten.AddYears(1), true));
     }
 
     [Fact]
@@ -123,7 +123,7 @@ public sealed class JobBoardTests
         var billing = NewBoard("Billing", cron);
         See(billing, created);
         See(shop, created);
-        shop.Saved(creation, _revision, Ten);
+        shop.RecordSave(creation, _revision, Ten);
         Assert.Equal([(Name, "Shop")], billing.FindShared());
         Assert.Empty(shop.FindShared());
 
@@ -132,8 +132,8 @@ public sealed class JobBoardTests
         See(shop, announced);
 
         Assert.Equal([(Name, "Billing")], shop.FindShared());
-        Assert.IsType<JobStep.Rest>(billing.Next(Ten, true));
-        Assert.IsType<JobStep.Rest>(shop.Next(Ten, true));
+        Assert.IsType<JobStep.Wait>(billing.Next(Ten, true));
+        Assert.IsType<JobStep.Wait>(shop.Next(Ten, true));
     }
 
     /// <summary>A new version that is taken back leaves its schedule behind.</summary>
@@ -144,14 +144,14 @@ public sealed class JobBoardTests
         var creation = Assert.IsType<JobStep.Save>(old.Next(Ten, true));
         var created = creation.State;
         See(old, created);
-        old.Saved(creation, _revision, Ten);
+        old.RecordSave(creation, _revision, Ten);
         var canary = NewBoard("Shop", "0 3 * * *");
         See(canary, created);
         Assert.Empty(canary.FindReplanned());
 
         var replacement = Assert.IsType<JobStep.Save>(canary.Next(Ten, true));
         var replaced = replacement.State;
-        canary.Saved(replacement, _revision + 1, Ten);
+        canary.RecordSave(replacement, _revision + 1, Ten);
         Assert.Empty(canary.FindReplanned());
         See(canary, replaced);
         See(old, replaced);
@@ -168,8 +168,8 @@ public sealed class JobBoardTests
         See(board, new() { Plan = AtTwo, Turn = interrupted, Next = Ten.AddHours(-8) });
 
         var retry = FindRun(board, Ten);
-        board.Wrote(Name, _revision + 1, Ten);
-        See(board, JobRules.End(retry.State, new(retry.State.Turn!, Ten, Ten, "me", null)));
+        board.RecordWrite(Name, _revision + 1, Ten);
+        See(board, JobRules.Complete(retry.State, new(retry.State.Turn!, Ten, Ten, "me", null)));
         var saved = Assert.IsType<JobStep.Save>(board.Next(Ten, true)).State;
 
         Assert.Equal(interrupted with { Attempt = 2 }, retry.State.Turn);
@@ -187,27 +187,27 @@ public sealed class JobBoardTests
         See(board, saved.State);
 
         Assert.Equal(old with { Application = "Shop" }, saved.State);
-        Assert.IsType<JobStep.Rest>(board.Next(Ten, true));
+        Assert.IsType<JobStep.Wait>(board.Next(Ten, true));
     }
 
-    private static JobBoard NewBoard(string application, string? cron = null) =>
+    private static JobScheduler NewBoard(string application, string? cron = null) =>
         new(new Dictionary<string, JobPlan> { [Name] = AtTwo with { Cron = cron ?? AtTwo.Cron } }, new Random(1), application);
 
-    private (JobBoard Board, JobState State) Start(JobPlan plan)
+    private (JobScheduler Board, JobState State) Start(JobPlan plan)
     {
-        var board = new JobBoard(new Dictionary<string, JobPlan> { [Name] = plan }, new Random(1));
+        var board = new JobScheduler(new Dictionary<string, JobPlan> { [Name] = plan }, new Random(1));
         var first = Assert.IsType<JobStep.Save>(board.Next(Ten, true));
         See(board, first.State);
-        Assert.IsType<JobStep.Rest>(board.Next(Ten, true));
+        Assert.IsType<JobStep.Wait>(board.Next(Ten, true));
         return (board, first.State);
     }
 
     /// <summary>It leaves a run to others for a moment.</summary>
-    private static JobStep.Run FindRun(JobBoard board, DateTimeOffset now)
+    private static JobStep.Run FindRun(JobScheduler board, DateTimeOffset now)
     {
         board.Next(now, true);
-        return Assert.IsType<JobStep.Run>(board.Next(now + JobBoard.Courtesy, true));
+        return Assert.IsType<JobStep.Run>(board.Next(now + JobScheduler.MaxJitter, true));
     }
 
-    private void See(JobBoard board, JobState state) => Assert.Null(board.See(JobFiles.StateOf(Name), state.Format(), ++_revision));
+    private void See(JobScheduler board, JobState state) => Assert.Null(board.ApplyWrite(JobFiles.StateOf(Name), state.Format(), ++_revision));
 }

@@ -11,7 +11,7 @@ internal sealed class ModelProcess
     private readonly ModelJournal _journal;
     private readonly ModelClock _machine;
     private readonly StoreClock _clock;
-    private readonly JobBoard _board;
+    private readonly JobScheduler _board;
     private readonly Func<string, TimeSpan> _work;
     private readonly int _places;
     private int _heard;
@@ -56,11 +56,11 @@ internal sealed class ModelProcess
             var (path, content, revision) = _store.Log[_heard];
             if (content is null)
             {
-                _board.SeeDeleted(path, revision);
+                _board.ApplyDelete(path, revision);
             }
             else
             {
-                _board.See(path, content, revision);
+                _board.ApplyWrite(path, content, revision);
             }
         }
 
@@ -125,15 +125,15 @@ internal sealed class ModelProcess
         switch (step)
         {
             case JobStep.Save save:
-                _board.Refused(save.Name, now);
+                _board.RecordRejection(save.Name, now);
                 Wait(() => _journal.Save(save, now), revision => Saved(save, revision));
                 break;
             case JobStep.Run run:
-                _board.Refused(run.Name, now);
+                _board.RecordRejection(run.Name, now);
                 var sent = _world.Now;
                 Wait(() => _journal.Claim(run, this), claim => Begin(run, claim, sent));
                 break;
-            case JobStep.Rest { Until: { } until }:
+            case JobStep.Wait { Until: { } until }:
                 var number = _rest;
                 var time = _machine.Real(until - now);
                 _world.After(time > Instant ? time : Instant, () => Do(() => Wake(number)));
@@ -166,7 +166,7 @@ internal sealed class ModelProcess
     {
         if (revision is { } written)
         {
-            _board.Saved(step, written, _clock.Now);
+            _board.RecordSave(step, written, _clock.Now);
         }
     }
 
@@ -174,7 +174,7 @@ internal sealed class ModelProcess
     {
         if (revision is { } written)
         {
-            _board.Wrote(name, written, _clock.Now);
+            _board.RecordWrite(name, written, _clock.Now);
         }
     }
 
@@ -227,7 +227,7 @@ internal sealed class ModelProcess
 
         var end = new JobEnd(run.State.Turn!, default, _clock.Now, "", null);
         Ask(
-            () => _journal.End(run.Name, run.Lease, run.Revision, JobRules.End(run.State, end)),
+            () => _journal.End(run.Name, run.Lease, run.Revision, JobRules.Complete(run.State, end)),
             revision =>
             {
                 if (revision is not null)

@@ -56,7 +56,7 @@ internal static class JobRules
     }
 
     /// <summary>Completes the current run.</summary>
-    public static JobState End(JobState state, JobEnd end) => state with { Turn = null, Last = end };
+    public static JobState Complete(JobState state, JobEnd end) => state with { Turn = null, Last = end };
 
     /// <summary>Pauses the job, so that it runs only on request.</summary>
     public static JobState Pause(JobState state) => state with { IsPaused = true };
@@ -69,7 +69,7 @@ internal static class JobRules
         state with { IsPaused = false, Next = null, Turn = isRunning ? state.Turn : null };
 
     /// <summary>Requests a manual run. Returns null if a run is already pending or in progress.</summary>
-    public static JobState? Ask(JobState state, DateTimeOffset now) =>
+    public static JobState? RequestRun(JobState state, DateTimeOffset now) =>
         state.Turn is null ? state with { Turn = new(now, now, 0, 0) } : null;
 
     /// <summary>Returns the due times that no run covers yet, or null if there are none or the start deadline passed.</summary>

@@ -11,7 +11,7 @@ namespace Orleans.Doozer;
 internal sealed class JobSchedule
 {
     /// <summary>The maximum number of missed due times that are counted.</summary>
-    public const int MostCounted = 100_000;
+    public const int MaxCount = 100_000;
 
     // A zone changes its offset by less than this, and at most once within twice this.
     private const long Day = 86_400;
@@ -48,7 +48,7 @@ internal sealed class JobSchedule
     public int CountBetween(DateTimeOffset first, DateTimeOffset last)
     {
         var count = 0;
-        for (var next = After(first); next <= last && count < MostCounted; next = After(next.Value))
+        for (var next = After(first); next <= last && count < MaxCount; next = After(next.Value))
         {
             count++;
         }

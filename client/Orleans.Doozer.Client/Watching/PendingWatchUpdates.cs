@@ -3,7 +3,7 @@ using Orleans.Doozer.Grains;
 namespace Orleans.Doozer;
 
 /// <summary>The ordered queue of unsent updates to a stream's patterns, combined into as few batches as possible.</summary>
-internal sealed class WatchChanges(Guid stream)
+internal sealed class PendingWatchUpdates(Guid stream)
 {
     // A client without write access may send 64 KiB per request on the TCP port, and a character takes up to three bytes.
     private const int CharactersMax = 16 * 1024;

@@ -7,8 +7,8 @@ namespace Orleans.Doozer;
 /// flight share the next request, because the current one may return a revision from before their creation.
 /// </summary>
 /// <param name="connected">Completes when requests can be sent.</param>
-/// <param name="ask">Requests the store's revision and cluster id.</param>
-internal sealed class WatchStarts(Task connected, Func<Task<ReadStatus>> ask)
+/// <param name="query">Requests the store's revision and cluster id.</param>
+internal sealed class WatchStartResolver(Task connected, Func<Task<ReadStatus>> query)
 {
     private readonly Lock _lock = new();
     private Task _latest = connected;
@@ -21,7 +21,7 @@ internal sealed class WatchStarts(Task connected, Func<Task<ReadStatus>> ask)
     public Task Latest => Volatile.Read(ref _latest);
 
     /// <summary>Resolves the start revision of a new watch.</summary>
-    public Task<ReadStatus> AskAsync()
+    public Task<ReadStatus> ResolveAsync()
     {
         lock (_lock)
         {
@@ -30,16 +30,16 @@ internal sealed class WatchStarts(Task connected, Func<Task<ReadStatus>> ask)
                 return _next;
             }
 
-            var question = _next = AskAfterAsync(_latest);
-            Volatile.Write(ref _latest, question);
+            var request = _next = ResolveAfterAsync(_latest);
+            Volatile.Write(ref _latest, request);
 
             // The caller may never enumerate the watch.
-            Attempts.Abandon(question);
-            return question;
+            RetryPolicy.Abandon(request);
+            return request;
         }
     }
 
-    private async Task<ReadStatus> AskAfterAsync(Task previous)
+    private async Task<ReadStatus> ResolveAfterAsync(Task previous)
     {
         await previous.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ForceYielding);
         lock (_lock)
@@ -47,6 +47,6 @@ internal sealed class WatchStarts(Task connected, Func<Task<ReadStatus>> ask)
             _next = null;
         }
 
-        return await ask().ConfigureAwait(false);
+        return await query().ConfigureAwait(false);
     }
 }

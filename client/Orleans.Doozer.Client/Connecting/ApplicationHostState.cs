@@ -7,20 +7,20 @@ namespace Orleans.Doozer;
 /// Observes the host whose Orleans client or silo carries the calls. Calls cannot succeed while that host is not running, which
 /// must not be reported as an outage of the cluster.
 /// </summary>
-internal static class OwnHost
+internal static class ApplicationHostState
 {
     /// <summary>Creates a function that describes how the host shut down, or returns null if it is not known to have.</summary>
-    public static Func<string?> Watch(IServiceProvider? services) =>
+    public static Func<string?> ObserveShutdown(IServiceProvider? services) =>
         services?.GetService<IServiceLifecycle>() is { } lifecycle ? () => Describe(services, lifecycle) : () => null;
 
     /// <summary>
     /// Creates a function that returns whether startup has yet to begin. An Orleans client can also be started without a host.
     /// </summary>
-    public static Func<bool> WatchStart(IServiceProvider services) =>
+    public static Func<bool> ObserveStartup(IServiceProvider services) =>
         services.GetService<IServiceLifecycle>() is { } lifecycle
         && services.GetService<IHostApplicationLifetime>() is not null
-        && services.GetService<OwnHostService>() is { } host
-            ? () => !host.HasBegun && !lifecycle.Started.Token.IsCancellationRequested
+        && services.GetService<ApplicationHostMonitor>() is { } host
+            ? () => !host.HasStartBegun && !lifecycle.Started.Token.IsCancellationRequested
             : () => false;
 
     private static string? Describe(IServiceProvider services, IServiceLifecycle lifecycle)

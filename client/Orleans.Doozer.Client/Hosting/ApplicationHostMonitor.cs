@@ -4,16 +4,16 @@ using Microsoft.Extensions.Hosting;
 namespace Orleans.Doozer;
 
 /// <summary>Tracks the lifecycle of the host whose Orleans client or silo carries the calls to the store.</summary>
-internal sealed class OwnHostService(IServiceProvider services) : IHostedLifecycleService
+internal sealed class ApplicationHostMonitor(IServiceProvider services) : IHostedLifecycleService
 {
-    private volatile bool _hasBegun;
+    private volatile bool _hasStartBegun;
 
     /// <summary>Gets whether the host has begun to start.</summary>
-    public bool HasBegun => _hasBegun;
+    public bool HasStartBegun => _hasStartBegun;
 
     public Task StartingAsync(CancellationToken cancellationToken)
     {
-        _hasBegun = true;
+        _hasStartBegun = true;
         return Task.CompletedTask;
     }
 

@@ -5,22 +5,22 @@ namespace Orleans.Doozer;
 
 /// <summary>The address of a node and the state of the connection to it.</summary>
 /// <param name="address">The address.</param>
-/// <param name="isGiven">True if the application specified the address; false if a node reported it.</param>
-internal sealed class TcpPlace(ServerAddress address, bool isGiven)
+/// <param name="isSeed">True if the application specified the address; false if a node reported it.</param>
+internal sealed class TcpEndpoint(ServerAddress address, bool isSeed)
 {
     private readonly TaskCompletionSource _tried = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private int _hangUps;
+    private int _disconnects;
 
     /// <summary>Asks a node that was just connected to for its cluster.</summary>
     /// <param name="wire">The connection.</param>
-    /// <param name="another">Opens another connection to the same node.</param>
+    /// <param name="openConnection">Opens another connection to the same node.</param>
     /// <param name="cancellationToken">Canceled when the time for connecting is over.</param>
-    public delegate Task<TcpDoor> Greeting(
-        WireConnection wire, Func<CancellationToken, Task<WireConnection>> another, CancellationToken cancellationToken);
+    public delegate Task<TcpChannel> HandshakeHandler(
+        WireConnection wire, Func<CancellationToken, Task<WireConnection>> openConnection, CancellationToken cancellationToken);
 
     public ServerAddress Address => address;
 
-    public bool IsGiven => isGiven;
+    public bool IsSeed => isSeed;
 
     /// <summary>Gets or sets the id of the cluster that was last found at this address.</summary>
     public string? Cluster { get; set; }
@@ -45,17 +45,17 @@ internal sealed class TcpPlace(ServerAddress address, bool isGiven)
 
     /// <summary>Connects to the node and performs the handshake.</summary>
     /// <returns>The channel, or the reason for the failure and whether it is a rejection.</returns>
-    public async Task<Result> ConnectAsync(DoozerUri uri, Greeting greet, TimeProvider time, CancellationToken stop)
+    public async Task<Result> ConnectAsync(DoozerUri uri, HandshakeHandler handshake, TimeProvider time, CancellationToken stop)
     {
-        using var patience = CancellationTokenSource.CreateLinkedTokenSource(stop);
-        patience.CancelAfter(ConnectFailure.Patience);
+        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(stop);
+        timeout.CancelAfter(ConnectFailure.Patience);
         WireConnection? wire = null;
         try
         {
-            wire = await OpenAsync(patience.Token).ConfigureAwait(false);
-            var door = await greet(wire, OpenAsync, patience.Token).ConfigureAwait(false);
-            (_hangUps, Failure) = (0, null);
-            return new(door, "", false);
+            wire = await OpenAsync(timeout.Token).ConfigureAwait(false);
+            var channel = await handshake(wire, OpenAsync, timeout.Token).ConfigureAwait(false);
+            (_disconnects, Failure) = (0, null);
+            return new(channel, "", false);
         }
         catch (Exception exception) when (exception is not OutOfMemoryException)
         {
@@ -72,11 +72,11 @@ internal sealed class TcpPlace(ServerAddress address, bool isGiven)
     }
 
     /// <summary>Signals that an attempt has finished and its result has been recorded.</summary>
-    public void HasBeenTried() => _tried.TrySetResult();
+    public void MarkTried() => _tried.TrySetResult();
 
     private (string Problem, bool IsRefused) Describe(Exception exception, ClusterIdentity? identity)
     {
-        _hangUps = exception is ConnectionLostException ? _hangUps + 1 : 0;
+        _disconnects = exception is ConnectionLostException ? _disconnects + 1 : 0;
         HasAnswered = exception is DoozerException;
         IsFull = exception is DoozerException { Code: DoozerErrorCode.LimitExceeded };
         return exception switch
@@ -88,12 +88,12 @@ internal sealed class TcpPlace(ServerAddress address, bool isGiven)
                     + "cluster's secret", true),
             DoozerException refusal =>
                 (refusal.Message, !IsFull && refusal.Code is not (DoozerErrorCode.Unavailable or DoozerErrorCode.ReadOnly)),
-            ConnectionLostException when identity is not null && _hangUps >= NotAdmittedException.HangUpsMax =>
+            ConnectionLostException when identity is not null && _disconnects >= NotAdmittedException.HangUpsMax =>
                 (NotAdmittedException.AfterHangUps(identity), true),
             _ => (ConnectFailure.Describe(exception), false),
         };
     }
 
     /// <summary>The connection, or why there is none and whether the node rejected this client.</summary>
-    public sealed record Result(TcpDoor? Door, string Problem, bool IsRefused);
+    public sealed record Result(TcpChannel? Channel, string Problem, bool IsRefused);
 }

@@ -8,18 +8,18 @@ namespace Orleans.Doozer;
 /// <summary>
 /// Connects the configuration providers to the application's log while the host runs. They are created before logging exists.
 /// </summary>
-internal sealed class ApplicationLog(IServiceProvider services) : IHostedService
+internal sealed class ConfigurationLogBinder(IServiceProvider services) : IHostedService
 {
     public Task StartAsync(CancellationToken cancellationToken) =>
-        UseAsync(services.GetService<ILoggerFactory>()?.CreateLogger<DoozerConfigurationSource>());
+        SetLoggerAsync(services.GetService<ILoggerFactory>()?.CreateLogger<DoozerConfigurationSource>());
 
-    public Task StopAsync(CancellationToken cancellationToken) => UseAsync(null);
+    public Task StopAsync(CancellationToken cancellationToken) => SetLoggerAsync(null);
 
-    private Task UseAsync(ILogger? logger)
+    private Task SetLoggerAsync(ILogger? logger)
     {
         foreach (var provider in Find(services.GetService<IConfiguration>()))
         {
-            provider.LogTo(logger);
+            provider.SetLogger(logger);
         }
 
         return Task.CompletedTask;
@@ -41,7 +41,7 @@ internal sealed class ApplicationLog(IServiceProvider services) : IHostedService
     }
 }
 
-internal static partial class SettingsLines
+internal static partial class ConfigurationLogMessages
 {
     [LoggerMessage(1, LogLevel.Warning, "{Message}")]
     public static partial void Reported(this ILogger logger, string message);

@@ -6,15 +6,15 @@ namespace Orleans.Doozer;
 /// The deadline of one application call, including all its waits and retries. Before the first connection, it restarts with each
 /// step of connecting and excludes the time in which this process was starved of CPU.
 /// </summary>
-internal readonly struct TimeLimit(TimeProvider time, TimeSpan limit, ClusterConnection connection)
+internal readonly struct CallDeadline(TimeProvider time, TimeSpan limit, ClusterConnection connection)
 {
     // Timers have millisecond resolution, so a shorter remainder counts as expired.
-    private static readonly TimeSpan Least = TimeSpan.FromMilliseconds(1);
+    private static readonly TimeSpan Resolution = TimeSpan.FromMilliseconds(1);
     private readonly long _started = time.GetTimestamp();
-    private readonly TimeSpan _heldUp = connection.HeldUp;
+    private readonly TimeSpan _stalledAtStart = connection.StalledTime;
 
     /// <summary>The maximum timeout that a timer supports, in whole days.</summary>
-    public static readonly TimeSpan Longest = TimeSpan.FromDays(49);
+    public static readonly TimeSpan MaxTimeout = TimeSpan.FromDays(49);
 
     /// <summary>
     /// Gets the thread pool's counters for a timeout's message. A starved pool delays replies, which looks like an outage.
@@ -24,28 +24,28 @@ internal readonly struct TimeLimit(TimeProvider time, TimeSpan limit, ClusterCon
 
     /// <summary>Validates a timeout argument, and reports it under the caller's parameter name.</summary>
     /// <exception cref="ArgumentOutOfRangeException">The timeout is negative or too long.</exception>
-    public static void Require(TimeSpan timeout, [CallerArgumentExpression(nameof(timeout))] string? name = null)
+    public static void ValidateTimeout(TimeSpan timeout, [CallerArgumentExpression(nameof(timeout))] string? name = null)
     {
-        if (timeout != Timeout.InfiniteTimeSpan && (timeout < TimeSpan.Zero || timeout > Longest))
+        if (timeout != Timeout.InfiniteTimeSpan && (timeout < TimeSpan.Zero || timeout > MaxTimeout))
         {
-            throw new ArgumentOutOfRangeException(name, timeout, $"a timeout must be from zero to {Longest.Days} days, or "
+            throw new ArgumentOutOfRangeException(name, timeout, $"a timeout must be from zero to {MaxTimeout.Days} days, or "
                 + "Timeout.InfiniteTimeSpan");
         }
     }
 
     /// <summary>Gets the remaining time, or zero if the deadline has passed.</summary>
-    public TimeSpan Left
+    public TimeSpan Remaining
     {
         get
         {
-            var allowed = limit + (connection.HeldUp - _heldUp);
+            var allowed = limit + (connection.StalledTime - _stalledAtStart);
             var remaining = allowed - time.GetElapsedTime(Math.Max(_started, connection.AdvancedAt));
-            return remaining >= Least ? remaining : TimeSpan.Zero;
+            return remaining >= Resolution ? remaining : TimeSpan.Zero;
         }
     }
 
     /// <summary>Gets whether the deadline has passed.</summary>
-    public bool IsOver => Left == TimeSpan.Zero;
+    public bool IsExpired => Remaining == TimeSpan.Zero;
 
     /// <summary>
     /// Formats the elapsed time. It differs from the timeout if the deadline restarted or the call failed early.

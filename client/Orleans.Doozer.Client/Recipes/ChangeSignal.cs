@@ -1,13 +1,13 @@
 namespace Orleans.Doozer;
 
 /// <summary>Supports loops that read the store again after each change.</summary>
-internal static class News
+internal static class ChangeSignal
 {
     /// <summary>
     /// Waits until a matching file changes, or until the caller's view is stale because the history was compacted or the store
     /// was replaced.
     /// </summary>
-    public static async Task WaitForNewsAsync(
+    public static async Task WaitForChangeAsync(
         this IDoozer doozer, string glob, Revision from, CancellationToken cancellationToken)
     {
         try

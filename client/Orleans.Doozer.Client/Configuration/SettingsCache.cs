@@ -4,7 +4,7 @@ using System.Text.Json.Serialization;
 namespace Orleans.Doozer;
 
 /// <summary>Caches the latest settings in a local file. Read and write errors go to <paramref name="report"/>.</summary>
-internal sealed class SettingsCopy(string path, Action<string> report)
+internal sealed class SettingsCache(string path, Action<string> report)
 {
     /// <summary>Returns the cached settings, or null if the file is missing or unreadable.</summary>
     public Dictionary<string, string?>? Read()
@@ -44,7 +44,7 @@ internal sealed class SettingsCopy(string path, Action<string> report)
 
     private void Save(Dictionary<string, string?> settings)
     {
-        var next = $"{path}.{Environment.ProcessId}";
+        var temporaryPath = $"{path}.{Environment.ProcessId}";
         try
         {
             var options = new FileStreamOptions { Mode = FileMode.Create, Access = FileAccess.Write };
@@ -53,13 +53,13 @@ internal sealed class SettingsCopy(string path, Action<string> report)
                 options.UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite;
             }
 
-            using (var file = new FileStream(next, options))
+            using (var file = new FileStream(temporaryPath, options))
             {
                 JsonSerializer.Serialize(file, settings, SettingsJson.Default.DictionaryStringString);
                 file.Flush(flushToDisk: true);
             }
 
-            File.Move(next, path, overwrite: true);
+            File.Move(temporaryPath, path, overwrite: true);
         }
         catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
         {

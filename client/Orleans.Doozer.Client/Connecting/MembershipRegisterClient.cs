@@ -15,7 +15,7 @@ internal sealed record ClusterTable(
     string ClusterId, string ClusterName, IList<Uri> Gateways, IReadOnlyList<NodeAddress> Registers)
 {
     /// <summary>Determines whether a gateway belongs to this cluster.</summary>
-    public bool Has(EndPoint? gateway) => gateway is IPEndPoint wanted
+    public bool ContainsGateway(EndPoint? gateway) => gateway is IPEndPoint wanted
         && Gateways.Any(uri => uri.ToGatewayAddress() is { Endpoint: { } listed }
             && listed.Port == wanted.Port
             && listed.Address.MapToIPv6().Equals(wanted.Address.MapToIPv6()));
@@ -24,21 +24,21 @@ internal sealed record ClusterTable(
 /// <summary>
 /// Queries membership registers. Orleans.Doozer.Clustering defines the messages; this file declares the subset that clients need.
 /// </summary>
-internal static class RegisterDoor
+internal static class MembershipRegisterClient
 {
     private const int Active = (int)SiloStatus.Active;
 
     // Callers use a shorter timeout, and may collect the response later.
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan QueryTimeout = TimeSpan.FromSeconds(10);
 
     /// <summary>Queries one node for its cluster.</summary>
     /// <param name="node">The node.</param>
     /// <param name="identity">The credentials, or null if the cluster needs none.</param>
-    /// <param name="greeted">Called when the node has identified its cluster. Listing the members then needs a majority.</param>
+    /// <param name="onHello">Called when the node has identified its cluster. Listing the members then needs a majority.</param>
     /// <exception cref="IOException">The node did not return the table.</exception>
-    public static async Task<ClusterTable> AskAsync(NodeAddress node, ClusterIdentity? identity, Action greeted)
+    public static async Task<ClusterTable> QueryAsync(NodeAddress node, ClusterIdentity? identity, Action onHello)
     {
-        using var deadline = new CancellationTokenSource(Patience);
+        using var deadline = new CancellationTokenSource(QueryTimeout);
         try
         {
             _ = RegisterAddress.TryParse(node.Register, out var host, out var port);
@@ -47,11 +47,11 @@ internal static class RegisterDoor
             using var stream = identity is null
                 ? client.GetStream()
                 : await Handshake.AsClientAsync(client.GetStream(), identity, host, deadline.Token).ConfigureAwait(false);
-            return await AskAsync(stream, greeted, deadline.Token).ConfigureAwait(false);
+            return await QueryAsync(stream, onHello, deadline.Token).ConfigureAwait(false);
         }
         catch (OperationCanceledException)
         {
-            throw new IOException($"no answer within {Patience.TotalSeconds:0} s");
+            throw new IOException($"no answer within {QueryTimeout.TotalSeconds:0} s");
         }
         catch (Exception exception) when (exception is SocketException or InvalidDataException)
         {
@@ -59,7 +59,7 @@ internal static class RegisterDoor
         }
     }
 
-    private static async Task<ClusterTable> AskAsync(Stream stream, Action greeted, CancellationToken cancellationToken)
+    private static async Task<ClusterTable> QueryAsync(Stream stream, Action onHello, CancellationToken cancellationToken)
     {
         var hello = await ExchangeAsync(stream, "hello", cancellationToken).ConfigureAwait(false)
             ?? throw new IOException("it closed the connection without an answer; perhaps it runs another version of Doozer");
@@ -73,9 +73,9 @@ internal static class RegisterDoor
             throw new NodeNotReadyException("that node has not joined a cluster yet");
         }
 
-        greeted();
+        onHello();
         var answer = await ExchangeAsync(stream, "read", cancellationToken).ConfigureAwait(false)
-            ?? throw new NodeNotReadyException(NodeNotReadyException.Alone);
+            ?? throw new NodeNotReadyException(NodeNotReadyException.NoMajority);
         var state = answer.State ?? throw new IOException(answer.Reason ?? "it did not tell the cluster's members");
         return new(
             hello.ClusterId,
@@ -84,12 +84,12 @@ internal static class RegisterDoor
             [.. state.Acceptors.Select(peer => new NodeAddress(peer.Address, peer.Address))]);
     }
 
-    private static async Task<RegisterAnswer?> ExchangeAsync(Stream stream, string question, CancellationToken cancellationToken)
+    private static async Task<RegisterAnswer?> ExchangeAsync(Stream stream, string kind, CancellationToken cancellationToken)
     {
-        var frame = new RegisterFrame("", "", new(question));
+        var frame = new RegisterFrame("", "", new(kind));
         await FrameStream.WriteAsync(stream, frame, RegisterQuestions.Default.RegisterFrame, cancellationToken)
             .ConfigureAwait(false);
-        return await FrameStream.ReadAsync(stream, RegisterQuestions.Default.RegisterAnswer, Patience, cancellationToken)
+        return await FrameStream.ReadAsync(stream, RegisterQuestions.Default.RegisterAnswer, QueryTimeout, cancellationToken)
             .ConfigureAwait(false);
     }
 
@@ -104,7 +104,7 @@ internal static class RegisterDoor
 internal sealed class NodeNotReadyException(string reason) : IOException(reason)
 {
     /// <summary>The reason for a node that belongs to a cluster but cannot reach a majority.</summary>
-    public const string Alone = "it runs, but no majority of its cluster's nodes does";
+    public const string NoMajority = "it runs, but no majority of its cluster's nodes does";
 }
 
 internal sealed record RegisterFrame(string ClusterId, string To, RegisterQuestion Request);

@@ -4,11 +4,11 @@ namespace Orleans.Doozer;
 /// Monitors a held lock, even if its handle is no longer referenced. It detects that the lock is lost because its lease was lost
 /// or its file was deleted manually. A watch detects a deletion immediately, and polling covers a failure of the watch's node.
 /// </summary>
-internal sealed class Holding : IAsyncDisposable
+internal sealed class LockOwnership : IAsyncDisposable
 {
     // Most locks are held only briefly, so monitoring starts after this delay.
-    private static readonly TimeSpan Unwatched = TimeSpan.FromMilliseconds(100);
-    private static readonly TimeSpan LongestInterval = TimeSpan.FromSeconds(2.5);
+    private static readonly TimeSpan MonitorDelay = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan MaxPollInterval = TimeSpan.FromSeconds(2.5);
     private readonly IDoozer _doozer;
     private readonly string _path;
     private readonly Revision _token;
@@ -23,7 +23,7 @@ internal sealed class Holding : IAsyncDisposable
     /// Starts monitoring a lock's file, whose revision is <paramref name="token"/>. <paramref name="seen"/> is the timestamp of
     /// the last request that confirmed that the file exists.
     /// </summary>
-    public Holding(IDoozer doozer, string path, Revision token, Lease lease, long seen, TimeProvider time)
+    public LockOwnership(IDoozer doozer, string path, Revision token, Lease lease, long seen, TimeProvider time)
     {
         (_doozer, _path, _token, _lease, _time) = (doozer, path, token, lease, time);
         _lost = new(Timeout.InfiniteTimeSpan, time);
@@ -33,8 +33,8 @@ internal sealed class Holding : IAsyncDisposable
     }
 
     /// <summary>Returns the interval at which a lock's file is polled.</summary>
-    public static TimeSpan IntervalOf(Lease lease) =>
-        lease.Interval < LongestInterval ? lease.Interval : LongestInterval;
+    public static TimeSpan PollIntervalOf(Lease lease) =>
+        lease.RenewalInterval < MaxPollInterval ? lease.RenewalInterval : MaxPollInterval;
 
     /// <summary>Gets a token that is canceled when the lock is lost.</summary>
     public CancellationToken Lost { get; }
@@ -47,7 +47,7 @@ internal sealed class Holding : IAsyncDisposable
     {
         var result = await _doozer.CommitAsync(transaction, read, cancellationToken).ConfigureAwait(false);
         if (!result.Succeeded && !Lost.IsCancellationRequested
-            && (transaction.If.Length == 1 || await IsThereAsync(cancellationToken).ConfigureAwait(false) == false))
+            && (transaction.If.Length == 1 || await ExistsAsync(cancellationToken).ConfigureAwait(false) == false))
         {
             await _lost.CancelAsync().ConfigureAwait(false);
         }
@@ -66,15 +66,15 @@ internal sealed class Holding : IAsyncDisposable
 
     private async Task WatchAsync(long seen, CancellationToken stop)
     {
-        await Task.Delay(Unwatched, _time, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        var looking = Task.CompletedTask;
+        await Task.Delay(MonitorDelay, _time, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        var polling = Task.CompletedTask;
         while (!stop.IsCancellationRequested && !Lost.IsCancellationRequested)
         {
             try
             {
                 // The watch starts before the first poll, so that no change can fall between them.
                 var changes = _doozer.WatchAsync(_path, cancellationToken: stop);
-                looking = looking.IsCompleted ? LookAsync(seen, stop) : looking;
+                polling = polling.IsCompleted ? PollAsync(seen, stop) : polling;
                 await foreach (var _ in changes.ConfigureAwait(false))
                 {
                     await _lost.CancelAsync().ConfigureAwait(false);
@@ -84,40 +84,40 @@ internal sealed class Holding : IAsyncDisposable
             catch (Exception exception)
                 when (exception is DoozerException or OperationCanceledException or ObjectDisposedException)
             {
-                await Task.Delay(Unwatched, _time, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                await Task.Delay(MonitorDelay, _time, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             }
         }
 
-        await looking.ConfigureAwait(false);
+        await polling.ConfigureAwait(false);
     }
 
     /// <summary>Polls the lock's file. Without a response, the lock is lost after the same time as an unrenewed lease.</summary>
-    private async Task LookAsync(long seen, CancellationToken stop)
+    private async Task PollAsync(long seen, CancellationToken stop)
     {
-        var interval = IntervalOf(_lease);
-        _lost.CancelAfter(_lease.LeftSince(seen));
+        var interval = PollIntervalOf(_lease);
+        _lost.CancelAfter(_lease.RemainingSince(seen));
         while (!stop.IsCancellationRequested && !Lost.IsCancellationRequested)
         {
-            using var patience = new CancellationTokenSource(interval, _time);
-            using var either = CancellationTokenSource.CreateLinkedTokenSource(patience.Token, stop);
+            using var timeout = new CancellationTokenSource(interval, _time);
+            using var either = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, stop);
             var sent = _time.GetTimestamp();
-            var isThere = await IsThereAsync(either.Token).ConfigureAwait(false);
-            if (isThere == false)
+            var exists = await ExistsAsync(either.Token).ConfigureAwait(false);
+            if (exists == false)
             {
                 await _lost.CancelAsync().ConfigureAwait(false);
             }
-            else if (isThere == true)
+            else if (exists == true)
             {
-                _lost.CancelAfter(_lease.LeftSince(sent));
+                _lost.CancelAfter(_lease.RemainingSince(sent));
             }
 
-            await Task.Delay(isThere is null ? Unwatched : interval, _time, stop)
+            await Task.Delay(exists is null ? MonitorDelay : interval, _time, stop)
                 .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }
 
     /// <summary>Returns whether the lock's file still exists, or null if the store does not respond.</summary>
-    private async Task<bool?> IsThereAsync(CancellationToken cancellationToken)
+    private async Task<bool?> ExistsAsync(CancellationToken cancellationToken)
     {
         try
         {

@@ -5,24 +5,24 @@ namespace Orleans.Doozer;
 /// <summary>
 /// Provides the channels to one cluster. Channel selection, retries, batching and watches are the same for every transport.
 /// </summary>
-internal interface IStoreDoors
+internal interface IStoreTransport
 {
     /// <summary>Gets the channel with a zero-based index. Several channels may lead to the same node.</summary>
     /// <exception cref="NotSentException">No channel is available now.</exception>
-    IStoreDoor this[int index] { get; }
+    IStoreChannel this[int index] { get; }
 
     /// <summary>Returns the watch channel of a node.</summary>
     /// <exception cref="NotSentException">There is no connection to the node now.</exception>
-    IWatchDoor WatchAt(string node);
+    IWatchChannel GetWatchChannel(string node);
 
     /// <summary>Determines whether a channel is known to have received any data since a timestamp.</summary>
-    bool HasMovedSince(int index, long timestamp);
+    bool HasReceivedSince(int index, long timestamp);
 
     /// <summary>
     /// Determines whether a channel has a large request or response in flight. On a slow link, a retry would only add to the
     /// delay.
     /// </summary>
-    bool IsLoaded(int index);
+    bool HasLargeTransfer(int index);
 }
 
 /// <summary>
@@ -30,7 +30,7 @@ internal interface IStoreDoors
 /// means that the reply was lost and a write may have been applied, unless it is a <see cref="NotSentException"/>.
 /// </summary>
 /// <remarks>Channels must not implement the grain interface, because a silo would treat them as grain classes.</remarks>
-internal interface IStoreDoor
+internal interface IStoreChannel
 {
     Task<WriteReply> Write(WriteRequest request, CancellationToken cancellationToken);
 
@@ -54,7 +54,7 @@ internal interface IStoreDoor
 }
 
 /// <summary>Makes the calls of <see cref="IWatchGrain"/> on one node.</summary>
-internal interface IWatchDoor
+internal interface IWatchChannel
 {
     Task<WatchReply> Wait(WatchRequest request, CancellationToken cancellationToken);
 

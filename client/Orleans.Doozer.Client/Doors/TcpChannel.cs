@@ -11,54 +11,54 @@ namespace Orleans.Doozer;
 /// <summary>A channel over one connection to a node's client port. The connection detects an unresponsive node.</summary>
 /// <param name="wire">The connection.</param>
 /// <param name="route">The node's response to the initial ROUTE request.</param>
-/// <param name="another">Opens another connection to the same node and store.</param>
-internal sealed class TcpDoor(
-    WireConnection wire, RouteAnswer route, Func<CancellationToken, Task<WireConnection>> another)
-    : IStoreDoor, IWatchDoor, IDisposable
+/// <param name="openConnection">Opens another connection to the same node and store.</param>
+internal sealed class TcpChannel(
+    WireConnection wire, RouteAnswer route, Func<CancellationToken, Task<WireConnection>> openConnection)
+    : IStoreChannel, IWatchChannel, IDisposable
 {
     // The delay before a request that a lock depends on is hedged on a second connection, and the timeout of the hedged request.
-    private static readonly TimeSpan Moment = TimeSpan.FromMilliseconds(100);
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(3);
-    private static readonly string[] OfLocks =
+    private static readonly TimeSpan HedgeDelay = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan HedgeTimeout = TimeSpan.FromSeconds(3);
+    private static readonly string[] LockDirectories =
         [LockFile.Locks + "/", LockFile.Semaphores + "/", JobFiles.Directory + "/"];
 
     // The overhead of a frame: the verb, the tag, two lengths, and an author of 100 characters.
-    private const int Around = 350;
+    private const int FrameOverheadBytes = 350;
 
     /// <summary>Gets the underlying connection.</summary>
     public WireConnection Wire => wire;
 
     /// <summary>Gets what the node reported when the connection was opened.</summary>
-    public RouteAnswer Introduction => route;
+    public RouteAnswer NodeInfo => route;
 
     /// <summary>Gets the adapter for nodes of any version that all calls go through, or null to call the node directly.</summary>
     public CompatibleConnection? Compatible { get; init; }
 
     /// <summary>Selects the store on a new connection, and learns the node's cluster.</summary>
     /// <exception cref="DoozerException">The node has another store, or denies access.</exception>
-    public static async Task<TcpDoor> OpenAsync(
-        WireConnection wire, string store, Func<CancellationToken, Task<WireConnection>> another,
+    public static async Task<TcpChannel> OpenAsync(
+        WireConnection wire, string store, Func<CancellationToken, Task<WireConnection>> openConnection,
         CancellationToken cancellationToken) =>
-        new(wire, await ChooseAsync(wire, store, cancellationToken).ConfigureAwait(false), async token =>
+        new(wire, await SelectStoreAsync(wire, store, cancellationToken).ConfigureAwait(false), async token =>
         {
-            var beside = await another(token).ConfigureAwait(false);
+            var extraConnection = await openConnection(token).ConfigureAwait(false);
             try
             {
-                await ChooseAsync(beside, store, token).ConfigureAwait(false);
-                return beside;
+                await SelectStoreAsync(extraConnection, store, token).ConfigureAwait(false);
+                return extraConnection;
             }
             catch
             {
-                beside.Dispose();
+                extraConnection.Dispose();
                 throw;
             }
         });
 
-    private static async Task<RouteAnswer> ChooseAsync(
+    private static async Task<RouteAnswer> SelectStoreAsync(
         WireConnection wire, string store, CancellationToken cancellationToken)
     {
-        var question = new Request { Verb = DoozerVerb.Route, Value = new RouteCall { Store = store }.ToByteString() };
-        var response = await wire.CallAsync(question, cancellationToken).ConfigureAwait(false);
+        var request = new Request { Verb = DoozerVerb.Route, Value = new RouteCall { Store = store }.ToByteString() };
+        var response = await wire.CallAsync(request, cancellationToken).ConfigureAwait(false);
         return TcpMessages.ToStatus(response) is { Error: not DoozerErrorCode.None } refusal
             ? throw DoozerException.From(refusal.Error, refusal.Detail)
             : RouteAnswer.Parser.ParseFrom(response.Value);
@@ -69,7 +69,7 @@ internal sealed class TcpDoor(
     public async Task<WriteReply> Write(WriteRequest request, CancellationToken cancellationToken)
     {
         var call = TcpMessages.ToCall(request);
-        var size = call.CalculateSize() + Around;
+        var size = call.CalculateSize() + FrameOverheadBytes;
         if (size > route.FrameBytes)
         {
             return new(DoozerErrorCode.LimitExceeded,
@@ -91,7 +91,7 @@ internal sealed class TcpDoor(
             new(answer.Revision),
             answer.Position,
             answer.AtLeader,
-            request.Read is { } paths ? await FindAsync(paths, answer).ConfigureAwait(false) : null)
+            request.Read is { } paths ? await GetReadResultsAsync(paths, answer).ConfigureAwait(false) : null)
         {
             TimeMs = answer.TimeMs,
         };
@@ -117,7 +117,7 @@ internal sealed class TcpDoor(
     {
         var call = new LeaseCall { Prolong = request.Prolong };
         call.Leases.AddRange(request.Leases.Select(lease => lease.Value));
-        var (status, response) = await CallSoonAsync(DoozerVerb.Lease, call, CancellationToken.None).ConfigureAwait(false);
+        var (status, response) = await CallHedgedAsync(DoozerVerb.Lease, call, CancellationToken.None).ConfigureAwait(false);
         return new(
             status, status.Error == DoozerErrorCode.None ? [.. LeaseAnswer.Parser.ParseFrom(response.Value).RemainingMs] : []);
     }
@@ -209,7 +209,7 @@ internal sealed class TcpDoor(
     }
 
     /// <summary>Returns the results of a transaction's reads, fetching the values that did not fit into the response.</summary>
-    private async Task<DoozerFound[]?> FindAsync(string[] paths, TransactionAnswer answer)
+    private async Task<DoozerFound[]?> GetReadResultsAsync(string[] paths, TransactionAnswer answer)
     {
         var found = new DoozerFound[paths.Length];
         for (var i = 0; i < found.Length; i++)
@@ -253,9 +253,9 @@ internal sealed class TcpDoor(
         var isLockRead = call.Consistency == (int)ReadConsistency.Linearizable
             && (call.Kind == ReadKind.Position
                 || (call.Kind == ReadKind.File
-                    && Array.Exists(OfLocks, directory => call.Path.StartsWith(directory, StringComparison.Ordinal))));
+                    && Array.Exists(LockDirectories, directory => call.Path.StartsWith(directory, StringComparison.Ordinal))));
         var sending = isLockRead
-            ? CallSoonAsync(DoozerVerb.Read, call, cancellationToken)
+            ? CallHedgedAsync(DoozerVerb.Read, call, cancellationToken)
             : CallAsync(DoozerVerb.Read, call, cancellationToken);
         var (status, response) = await sending.ConfigureAwait(false);
         var answer = ReadAnswer.Parser.ParseFrom(response.Value);
@@ -273,26 +273,26 @@ internal sealed class TcpDoor(
     /// Sends a request that a lock depends on. On a slow link, head-of-line blocking by large messages could delay it until the
     /// lock is lost, so after a short delay it is repeated on a separate connection. It is not repeated if the node is silent.
     /// </summary>
-    private async Task<(ReadStatus Status, Response Response)> CallSoonAsync(
+    private async Task<(ReadStatus Status, Response Response)> CallHedgedAsync(
         int verb, IMessage call, CancellationToken cancellationToken)
     {
         var sent = Stopwatch.GetTimestamp();
         var first = CallAsync(verb, call, cancellationToken);
-        var isBehind = await Task.WhenAny(first, Task.Delay(Moment, cancellationToken)).ConfigureAwait(false) != first
+        var isBehind = await Task.WhenAny(first, Task.Delay(HedgeDelay, cancellationToken)).ConfigureAwait(false) != first
             && (wire.IsLoaded || wire.HeardAt > sent);
         if (!isBehind || Compatible is not null)
         {
             return await first.ConfigureAwait(false);
         }
 
-        using var patience = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        patience.CancelAfter(Patience);
+        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        timeout.CancelAfter(HedgeTimeout);
         try
         {
-            using var beside = await another(patience.Token).ConfigureAwait(false);
-            var second = CallAsync(verb, call, patience.Token, line: beside);
+            using var extraConnection = await openConnection(timeout.Token).ConfigureAwait(false);
+            var second = CallAsync(verb, call, timeout.Token, connection: extraConnection);
             var answered = await Task.WhenAny(first, second).ConfigureAwait(false);
-            Attempts.Abandon(answered == first ? second : first);
+            RetryPolicy.Abandon(answered == first ? second : first);
             return await answered.ConfigureAwait(false);
         }
         catch (Exception exception) when (exception is SocketException or IOException or ConnectionLostException
@@ -304,7 +304,7 @@ internal sealed class TcpDoor(
     }
 
     private async Task<(ReadStatus Status, Response Response)> CallAsync(
-        int verb, IMessage call, CancellationToken cancellationToken, string? author = null, WireConnection? line = null)
+        int verb, IMessage call, CancellationToken cancellationToken, string? author = null, WireConnection? connection = null)
     {
         var request = new Request { Verb = verb, Value = call.ToByteString() };
         if (author is not null)
@@ -312,7 +312,7 @@ internal sealed class TcpDoor(
             request.Author = author;
         }
 
-        if (request.Value.Length + Around > route.FrameBytes)
+        if (request.Value.Length + FrameOverheadBytes > route.FrameBytes)
         {
             return (new(DoozerErrorCode.LimitExceeded, $"the request takes {request.Value.Length} bytes; at most "
                 + $"{route.FrameBytes} are allowed on this port", default, 0), new());
@@ -321,7 +321,7 @@ internal sealed class TcpDoor(
         try
         {
             var sending = Compatible?.CallAsync(request, Timeout.InfiniteTimeSpan, cancellationToken)
-                ?? (line ?? wire).CallAsync(request, cancellationToken);
+                ?? (connection ?? wire).CallAsync(request, cancellationToken);
             var response = await sending.ConfigureAwait(false);
             return (TcpMessages.ToStatus(response), response);
         }

@@ -8,17 +8,17 @@ namespace Orleans.Doozer;
 /// Detects that a build tool has started the application to generate its OpenAPI document. Such a process needs no settings, and
 /// must not become a leader, run a job or announce an endpoint. Any warning that it printed would be a build error.
 /// </summary>
-internal static class DocumentBuild
+internal static class OpenApiBuildDetector
 {
     /// <summary>Gets the name of the process's entry assembly.</summary>
-    public static string? Program { get; } = Assembly.GetEntryAssembly()?.GetName().Name;
+    public static string? EntryAssemblyName { get; } = Assembly.GetEntryAssembly()?.GetName().Name;
 
     /// <summary>Returns whether a program is Microsoft.Extensions.ApiDescription.Server, Swashbuckle or NSwag.</summary>
-    public static bool IsDoneBy(string? program) =>
+    public static bool IsGenerator(string? program) =>
         program is "GetDocument.Insider" or "dotnet-swagger" or "NSwag.AspNetCore.Launcher";
 
     /// <summary>Adds a hosted service that uses the cluster, unless this process only generates an OpenAPI document.</summary>
     public static IServiceCollection AddWorker(
         this IServiceCollection services, Func<IServiceProvider, IHostedService> create, string? program = null) =>
-        IsDoneBy(program ?? Program) ? services : services.AddSingleton(create);
+        IsGenerator(program ?? EntryAssemblyName) ? services : services.AddSingleton(create);
 }

@@ -7,24 +7,24 @@ namespace Orleans.Doozer;
 /// Returns the grain factory. It is called only after connecting, when Orleans knows the grain types.
 /// </param>
 /// <param name="options">Specifies the store and the number of channels.</param>
-internal sealed class OrleansDoors(Func<IGrainFactory> grains, DoozerClientOptions options) : IStoreDoors
+internal sealed class OrleansTransport(Func<IGrainFactory> grains, DoozerClientOptions options) : IStoreTransport
 {
-    private readonly StoreDoor?[] _doors = new StoreDoor?[options.FrontDoors];
+    private readonly StoreChannel?[] _channels = new StoreChannel?[options.FrontDoors];
 
-    public IStoreDoor this[int index] => _doors[index] ??= Find(index);
+    public IStoreChannel this[int index] => _channels[index] ??= CreateChannel(index);
 
-    public IWatchDoor WatchAt(string node) =>
-        new WatchDoor(grains().GetGrain<IWatchGrain>(NodeGrainKeys.Create(options.Store, node)));
+    public IWatchChannel GetWatchChannel(string node) =>
+        new WatchChannel(grains().GetGrain<IWatchGrain>(NodeGrainKeys.Create(options.Store, node)));
 
-    public bool HasMovedSince(int index, long timestamp) => false;
+    public bool HasReceivedSince(int index, long timestamp) => false;
 
-    public bool IsLoaded(int index) => false;
+    public bool HasLargeTransfer(int index) => false;
 
-    private StoreDoor Find(int index)
+    private StoreChannel CreateChannel(int index)
     {
         try
         {
-            return new(Here(() => grains().GetGrain<IStoreGrain>(StoreGrainKeys.Create(options.Store, index))));
+            return new(TranslateDisposed(() => grains().GetGrain<IStoreGrain>(StoreGrainKeys.Create(options.Store, index))));
         }
         catch (ArgumentException exception)
         {
@@ -38,7 +38,7 @@ internal sealed class OrleansDoors(Func<IGrainFactory> grains, DoozerClientOptio
     }
 
     /// <summary>Reports a synchronous failure of a disposed Orleans client as a request that was not sent.</summary>
-    private static T Here<T>(Func<T> call)
+    private static T TranslateDisposed<T>(Func<T> call)
     {
         try
         {
@@ -76,13 +76,13 @@ internal sealed class OrleansDoors(Func<IGrainFactory> grains, DoozerClientOptio
         }
     }
 
-    private sealed class StoreDoor(IStoreGrain grain) : IStoreDoor
+    private sealed class StoreChannel(IStoreGrain grain) : IStoreChannel
     {
         public Task<WriteReply> Write(WriteRequest request, CancellationToken cancellationToken) =>
-            Here(() => Send(() => grain.Write(request, cancellationToken)));
+            TranslateDisposed(() => Send(() => grain.Write(request, cancellationToken)));
 
         public Task<WriteReply[]> WriteAll(WriteRequest[] requests) =>
-            Here(() => Send(() => grain.WriteAll(requests)));
+            TranslateDisposed(() => Send(() => grain.WriteAll(requests)));
 
         public Task<LeaseReply> Leases(LeaseRequest request) => Send(() => grain.Leases(request));
 
@@ -106,7 +106,7 @@ internal sealed class OrleansDoors(Func<IGrainFactory> grains, DoozerClientOptio
         public Task<RouteReply> Route() => Send(() => grain.Route());
     }
 
-    private sealed class WatchDoor(IWatchGrain grain) : IWatchDoor
+    private sealed class WatchChannel(IWatchGrain grain) : IWatchChannel
     {
         public Task<WatchReply> Wait(WatchRequest request, CancellationToken cancellationToken) =>
             Send(() => grain.Wait(request, cancellationToken));

@@ -1,13 +1,13 @@
 namespace Orleans.Doozer;
 
 /// <summary>Builds the exceptions for store errors. The store returns a code, and a message only if that is not enough.</summary>
-internal static class Refusals
+internal static class ErrorMessages
 {
     /// <param name="code">The error code.</param>
     /// <param name="detail">The store's message, if any.</param>
     /// <param name="path">The request's path, or null if it has no single path.</param>
     /// <param name="expected">The revision that a write expected.</param>
-    public static DoozerException Of(
+    public static DoozerException CreateException(
         DoozerErrorCode code, string? detail, string? path, Revision? expected = null) =>
         DoozerException.From(code, code == DoozerErrorCode.BadPath && path is not null
             ? DoozerPath.Describe(path) ?? detail

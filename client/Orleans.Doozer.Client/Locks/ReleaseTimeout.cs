@@ -5,20 +5,20 @@ namespace Orleans.Doozer;
 /// sequence, so after one wait times out, the following ones do not wait. That is safe: anything that is not released in time
 /// expires with its lease a little later.
 /// </summary>
-internal sealed class Farewell(TimeProvider time)
+internal sealed class ReleaseTimeout(TimeProvider time)
 {
     /// <summary>The maximum wait for a release.</summary>
-    public static readonly TimeSpan Patience = TimeSpan.FromSeconds(2);
+    public static readonly TimeSpan Duration = TimeSpan.FromSeconds(2);
 
     private long _failedAt; // 0 until a wait times out.
 
-    /// <summary>Gets whether a wait timed out within the last <see cref="Patience"/>.</summary>
+    /// <summary>Gets whether a wait timed out within the last <see cref="Duration"/>.</summary>
     public bool HasTimedOut
     {
         get
         {
             var failedAt = Volatile.Read(ref _failedAt);
-            return failedAt != 0 && time.GetElapsedTime(failedAt) < Patience;
+            return failedAt != 0 && time.GetElapsedTime(failedAt) < Duration;
         }
     }
 
@@ -26,14 +26,14 @@ internal sealed class Farewell(TimeProvider time)
     /// Waits for a release. After a timeout, the release continues in the background, because the cluster may recover while the
     /// application is still running.
     /// </summary>
-    public async Task WaitAsync(Task leaving)
+    public async Task WaitAsync(Task release)
     {
         var hasFailed = HasTimedOut;
-        using var patience = new CancellationTokenSource(hasFailed ? TimeSpan.Zero : Patience, time);
-        await Task.WhenAny(leaving, Task.Delay(Timeout.Infinite, patience.Token)).ConfigureAwait(false);
-        if (leaving.IsCompleted)
+        using var timeout = new CancellationTokenSource(hasFailed ? TimeSpan.Zero : Duration, time);
+        await Task.WhenAny(release, Task.Delay(Timeout.Infinite, timeout.Token)).ConfigureAwait(false);
+        if (release.IsCompleted)
         {
-            await leaving.ConfigureAwait(false);
+            await release.ConfigureAwait(false);
         }
         else if (!hasFailed)
         {

@@ -7,7 +7,7 @@ namespace Orleans.Doozer;
 
 // The on-demand mode serves the CLI, which mostly runs for milliseconds. It keeps at most one connection, opens it when a call
 // needs it, and leaves the pauses to the caller's retries.
-internal sealed partial class TcpDoors
+internal sealed partial class TcpTransport
 {
     // A paused node accepts connections and never answers, so the next address is tried in parallel after this time.
     private static readonly TimeSpan HeadStart = TimeSpan.FromMilliseconds(500);
@@ -20,12 +20,12 @@ internal sealed partial class TcpDoors
     private long? _lastStaleRevision;
 
     /// <summary>Creates an on-demand transport. It works with nodes of every version, including the Go doozerd.</summary>
-    public TcpDoors(DoozerUri uri, RetrySchedule retry, TimeProvider time)
+    public TcpTransport(DoozerUri uri, RetrySchedule retry, TimeProvider time)
     {
         // The name in a URI is for the name service here, and old nodes do not report theirs.
         (_uri, _logger, _time) = (uri with { ClusterName = null }, NullLogger.Instance, time);
         _names = string.Join(", ", uri.Addresses);
-        _places = [.. uri.Addresses.Distinct().Select(address => new TcpPlace(address, isGiven: true))];
+        _endpoints = [.. uri.Addresses.Distinct().Select(address => new TcpEndpoint(address, isSeed: true))];
         _isSettled = true;
         Connection = new(_opened.Task) { Retry = retry, Reconnect = () => ConnectAsync([]), TimedOut = LeaveNode };
     }
@@ -41,7 +41,7 @@ internal sealed partial class TcpDoors
 
     /// <summary>Gets the open connection, or null if there is none.</summary>
     public CompatibleConnection? Current =>
-        Volatile.Read(ref _open) is [{ Wire.IsOpen: true } door] ? door.Compatible : null;
+        Volatile.Read(ref _open) is [{ Wire.IsOpen: true } channel] ? channel.Compatible : null;
 
     /// <summary>Gets the address of the latest connection.</summary>
     public ServerAddress? LastAddress { get; private set; }
@@ -53,7 +53,7 @@ internal sealed partial class TcpDoors
     public bool HasReachedNode { get; private set; }
 
     /// <summary>Gets whether there is more than one address.</summary>
-    public bool CanFailOver => _places.Count > 1;
+    public bool CanFailOver => _endpoints.Count > 1;
 
     /// <summary>Creates a client that uses this transport, once it is connected. The client does not own the transport.</summary>
     public DoozerClient CreateClient(DoozerClientOptions options) => new(_ => this, options, Connection, _time, null, null);
@@ -68,9 +68,9 @@ internal sealed partial class TcpDoors
             if (_dialing is not { IsCompleted: false } && (_dialing is not { IsCompletedSuccessfully: true } || Current is null))
             {
                 _open = [];
-                _places.ForEach(place => (place.Problem, place.IsRefused) = (null, false));
+                _endpoints.ForEach(endpoint => (endpoint.Problem, endpoint.IsRefused) = (null, false));
                 _dialing = DialAsync(Order(excluded));
-                Attempts.Abandon(_dialing);
+                RetryPolicy.Abandon(_dialing);
             }
 
             return _dialing;
@@ -89,9 +89,9 @@ internal sealed partial class TcpDoors
     }
 
     /// <summary>Shuffles the addresses to spread clients over the nodes, and puts the one that just failed last.</summary>
-    private List<TcpPlace> Order(IReadOnlyCollection<ServerAddress> excluded)
+    private List<TcpEndpoint> Order(IReadOnlyCollection<ServerAddress> excluded)
     {
-        var order = _places.FindAll(place => !excluded.Contains(place.Address));
+        var order = _endpoints.FindAll(endpoint => !excluded.Contains(endpoint.Address));
         for (var i = 0; i < order.Count; i++)
         {
             var other = i + Connection.Retry.Random.Next(order.Count - i);
@@ -100,15 +100,15 @@ internal sealed partial class TcpDoors
 
         return
         [
-            .. order.Where(place => place.Address != LastAddress),
-            .. order.Where(place => place.Address == LastAddress),
+            .. order.Where(endpoint => endpoint.Address != LastAddress),
+            .. order.Where(endpoint => endpoint.Address == LastAddress),
         ];
     }
 
-    private async Task<CompatibleConnection> DialAsync(List<TcpPlace> candidates)
+    private async Task<CompatibleConnection> DialAsync(List<TcpEndpoint> candidates)
     {
         using var decided = CancellationTokenSource.CreateLinkedTokenSource(_stop.Token);
-        var attempts = new Dictionary<Task<TcpPlace.Result>, TcpPlace>();
+        var attempts = new Dictionary<Task<TcpEndpoint.Result>, TcpEndpoint>();
         CommandException? refusal = null;
         try
         {
@@ -116,34 +116,34 @@ internal sealed partial class TcpDoors
             {
                 if (next < candidates.Count)
                 {
-                    attempts.Add(GreetAsync(candidates[next], decided.Token), candidates[next++]);
+                    attempts.Add(HandshakeAsync(candidates[next], decided.Token), candidates[next++]);
                 }
 
                 Task any = Task.WhenAny(attempts.Keys);
                 await any.WaitAsync(next < candidates.Count ? HeadStart : Timeout.InfiniteTimeSpan, _time)
                     .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
                 var attempt = attempts.Keys.FirstOrDefault(each => each.IsCompleted);
-                if (attempt is null || !attempts.Remove(attempt, out var place))
+                if (attempt is null || !attempts.Remove(attempt, out var endpoint))
                 {
                     continue;
                 }
 
-                var (door, problem, isRefused) = await attempt.ConfigureAwait(false);
-                HasReachedNode |= door is not null
-                    || (Accepted.IsCompleted && place.Failure is ConnectionLostException or TimeoutException);
-                if (door is null)
+                var (channel, problem, isRefused) = await attempt.ConfigureAwait(false);
+                HasReachedNode |= channel is not null
+                    || (Accepted.IsCompleted && endpoint.Failure is ConnectionLostException or TimeoutException);
+                if (channel is null)
                 {
-                    Fail(place, problem, isRefused);
+                    Fail(endpoint, problem, isRefused);
                     refusal ??= !isRefused ? null
-                        : place.Failure as CommandException ?? new NotAdmittedException(place.Address, problem);
+                        : endpoint.Failure as CommandException ?? new NotAdmittedException(endpoint.Address, problem);
                 }
-                else if (await TryUseAsync(place, door).ConfigureAwait(false))
+                else if (await TryUseAsync(endpoint, channel).ConfigureAwait(false))
                 {
-                    return door.Compatible!;
+                    return channel.Compatible!;
                 }
-                else if (place.IsRefused)
+                else if (endpoint.IsRefused)
                 {
-                    refusal ??= new CommandException(place.Problem!) { IsFinal = true };
+                    refusal ??= new CommandException(endpoint.Problem!) { IsFinal = true };
                 }
             }
         }
@@ -157,40 +157,40 @@ internal sealed partial class TcpDoors
         }
 
         throw refusal ?? new CannotConnectException(
-            [.. _places.Intersect(candidates)
-                .Select(place => new ConnectFailure(place.Address, place.Problem ?? "canceled"))]);
+            [.. _endpoints.Intersect(candidates)
+                .Select(endpoint => new ConnectFailure(endpoint.Address, endpoint.Problem ?? "canceled"))]);
     }
 
-    private static async Task CloseAsync(Task<TcpPlace.Result> attempt) =>
-        (await attempt.ConfigureAwait(false)).Door?.Dispose();
+    private static async Task CloseAsync(Task<TcpEndpoint.Result> attempt) =>
+        (await attempt.ConfigureAwait(false)).Channel?.Dispose();
 
     /// <summary>Connects and sends STATUS, which more versions support than ROUTE and which reports startup progress.</summary>
-    private Task<TcpPlace.Result> GreetAsync(TcpPlace place, CancellationToken cancellationToken) =>
-        place.ConnectAsync(
+    private Task<TcpEndpoint.Result> HandshakeAsync(TcpEndpoint endpoint, CancellationToken cancellationToken) =>
+        endpoint.ConnectAsync(
             _uri,
-            async (wire, another, _) =>
+            async (wire, openConnection, _) =>
             {
                 _accepted.TrySetResult();
                 var node = new CompatibleConnection(wire, _time, (request, response) => Observe(wire, request, response));
                 await node.GetStatusAsync(cancellationToken).ConfigureAwait(false);
-                return new TcpDoor(wire, node.Route, another) { Compatible = node };
+                return new TcpChannel(wire, node.Route, openConnection) { Compatible = node };
             },
             _time,
             cancellationToken);
 
     /// <summary>Makes a connection the current one if it leads to the client's cluster; otherwise, closes it.</summary>
-    private async Task<bool> TryUseAsync(TcpPlace place, TcpDoor door)
+    private async Task<bool> TryUseAsync(TcpEndpoint endpoint, TcpChannel channel)
     {
-        var (report, before, isFirst) = (door.Compatible!.Report, _pin.Cluster, LastAddress is null);
-        if (before is null && await FindOtherClusterAsync(place, report).ConfigureAwait(false) is { } conflict)
+        var (report, before, isFirst) = (channel.Compatible!.Report, _pin.Cluster, LastAddress is null);
+        if (before is null && await FindOtherClusterAsync(endpoint, report).ConfigureAwait(false) is { } conflict)
         {
-            door.Dispose();
+            channel.Dispose();
             throw conflict;
         }
 
-        if (!TryEnter(place, door))
+        if (!TryAddChannel(endpoint, channel))
         {
-            door.Dispose();
+            channel.Dispose();
             return false;
         }
 
@@ -201,9 +201,9 @@ internal sealed partial class TcpDoors
         }
 
         // Only one address is connected, but a restored cluster may appear at any of them.
-        _places.ForEach(each => _pin.Accept($"{each.Address}", report.ClusterId));
-        See(report.Revision);
-        LastAddress = place.Address;
+        _endpoints.ForEach(each => _pin.Accept($"{each.Address}", report.ClusterId));
+        RecordRevision(report.Revision);
+        LastAddress = endpoint.Address;
         if (!isFirst)
         {
             Reconnected();
@@ -216,29 +216,29 @@ internal sealed partial class TcpDoors
     /// Checks that the addresses lead to one cluster. Only those that the node does not list as members are asked. A forwarded
     /// port, another name of a node, and a node that is down are not errors.
     /// </summary>
-    private async Task<OtherStoreException?> FindOtherClusterAsync(TcpPlace asked, StatusReport report)
+    private async Task<OtherStoreException?> FindOtherClusterAsync(TcpEndpoint connected, StatusReport report)
     {
         var members = report.Members.Select(text => ServerAddress.TryParse(text, out var address) ? address : default);
-        var others = _places.FindAll(place => place != asked && !members.Contains(place.Address));
+        var others = _endpoints.FindAll(endpoint => endpoint != connected && !members.Contains(endpoint.Address));
         if (report.ClusterId.Length == 0 || report.Members.Count == 0 || others.Count == 0)
         {
             return null;
         }
 
         var pin = new ClusterPin();
-        pin.Accept($"{asked.Address}", report.ClusterId);
+        pin.Accept($"{connected.Address}", report.ClusterId);
         using var timeout = new CancellationTokenSource(SurveyTimeout, _time);
-        var results = await Task.WhenAll(others.Select(place => GreetAsync(place, timeout.Token)))
+        var results = await Task.WhenAll(others.Select(endpoint => HandshakeAsync(endpoint, timeout.Token)))
             .ConfigureAwait(false);
         OtherStoreException? conflict = null;
-        foreach (var door in results.Select(result => result.Door).OfType<TcpDoor>())
+        foreach (var channel in results.Select(result => result.Channel).OfType<TcpChannel>())
         {
-            door.Dispose();
-            var (address, cluster) = (door.Wire.Address, door.Introduction.ClusterId);
+            channel.Dispose();
+            var (address, cluster) = (channel.Wire.Address, channel.NodeInfo.ClusterId);
             if (cluster.Length > 0 && cluster != report.ClusterId
-                && pin.Relate($"{address}", cluster) != ClusterRelation.Superseded)
+                && pin.Classify($"{address}", cluster) != ClusterRelation.Superseded)
             {
-                conflict ??= new(asked.Address, report.ClusterId, address, cluster);
+                conflict ??= new(connected.Address, report.ClusterId, address, cluster);
             }
         }
 
@@ -247,7 +247,7 @@ internal sealed partial class TcpDoors
 
     private void Observe(WireConnection wire, Request request, Response response)
     {
-        See(response.Rev);
+        RecordRevision(response.Rev);
         Answered();
         var status = TcpMessages.ToStatus(response);
         if (status.Error == DoozerErrorCode.AccessDenied)
@@ -261,7 +261,7 @@ internal sealed partial class TcpDoors
         }
     }
 
-    private void See(long revision)
+    private void RecordRevision(long revision)
     {
         lock (_lock)
         {

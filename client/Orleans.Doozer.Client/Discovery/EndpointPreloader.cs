@@ -4,14 +4,14 @@ using Microsoft.Extensions.Hosting;
 namespace Orleans.Doozer;
 
 /// <summary>Loads all service addresses at startup, because the first call to a service may happen during an outage.</summary>
-internal sealed class EndpointFollower(IServiceProvider services) : IHostedService
+internal sealed class EndpointPreloader(IServiceProvider services) : IHostedService
 {
     public Task StartAsync(CancellationToken cancellationToken)
     {
         // Shared service defaults may add discovery to an application that has no client and calls no service.
         if (services.GetService<IDoozer>() is not null)
         {
-            _ = services.GetRequiredService<KnownEndpoints>().KnownAsync();
+            _ = services.GetRequiredService<KnownEndpoints>().EnsureLoadedAsync();
         }
 
         return Task.CompletedTask;

@@ -9,19 +9,19 @@ namespace Orleans.Doozer;
 /// <param name="application">
 /// The application's name, used to detect another application's job of the same name. Null disables the check.
 /// </param>
-internal sealed class JobBoard(IReadOnlyDictionary<string, JobPlan> plans, Random random, string? application = null)
+internal sealed class JobScheduler(IReadOnlyDictionary<string, JobPlan> plans, Random random, string? application = null)
 {
     /// <summary>The maximum random delay before a process claims a run.</summary>
-    public static readonly TimeSpan Courtesy = TimeSpan.FromMilliseconds(250);
+    public static readonly TimeSpan MaxJitter = TimeSpan.FromMilliseconds(250);
 
     // This is longer than a watch takes to deliver a write.
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan WatchTimeout = TimeSpan.FromSeconds(5);
     private readonly Dictionary<string, Job> _jobs = plans.ToDictionary(plan => plan.Key, plan => new Job(plan.Key, plan.Value));
     private DateTimeOffset _now;
 
     /// <summary>Applies a write to one of a job's files.</summary>
     /// <returns>The reason why this process can no longer run the job, or null if it can.</returns>
-    public string? See(string path, ReadOnlySpan<byte> content, long revision)
+    public string? ApplyWrite(string path, ReadOnlySpan<byte> content, long revision)
     {
         if (Find(path, revision) is not var (job, isState))
         {
@@ -51,7 +51,7 @@ internal sealed class JobBoard(IReadOnlyDictionary<string, JobPlan> plans, Rando
     }
 
     /// <summary>Applies the deletion of one of a job's files.</summary>
-    public void SeeDeleted(string path, long revision)
+    public void ApplyDelete(string path, long revision)
     {
         if (Find(path, revision) is var (job, isState))
         {
@@ -60,47 +60,47 @@ internal sealed class JobBoard(IReadOnlyDictionary<string, JobPlan> plans, Rando
     }
 
     /// <summary>Suspends decisions about each job until its files have been loaded.</summary>
-    public void Expect()
+    public void AwaitInitialState()
     {
         foreach (var job in _jobs.Values)
         {
-            (job.Awaited, job.AwaitedUntil) = (1, DateTimeOffset.MaxValue);
+            (job.AwaitedRevision, job.AwaitedUntil) = (1, DateTimeOffset.MaxValue);
         }
     }
 
     /// <summary>Clears a job's known state before a restarted watch delivers all of its files again.</summary>
-    public void Forget(string name)
+    public void Reset(string name)
     {
         var job = _jobs[name];
-        (job.State, job.Revision, job.IsClaimed, job.IsNew, job.Awaited) = (null, 0, false, true, 0);
+        (job.State, job.Revision, job.IsClaimed, job.IsDirty, job.AwaitedRevision) = (null, 0, false, true, 0);
     }
 
     /// <summary>
     /// Records a write by this process, and suspends decisions about the job until the watch has delivered that revision.
     /// </summary>
-    public void Wrote(string name, long revision, DateTimeOffset now) => Await(_jobs[name], revision, now);
+    public void RecordWrite(string name, long revision, DateTimeOffset now) => AwaitRevision(_jobs[name], revision, now);
 
     /// <summary>Records a successful <see cref="JobStep.Save"/>. Unlike a run, it can have stored this process's plan.</summary>
-    public void Saved(JobStep.Save step, long revision, DateTimeOffset now)
+    public void RecordSave(JobStep.Save step, long revision, DateTimeOffset now)
     {
-        _jobs[step.Name].IsPlanned |= step.State.Plan == _jobs[step.Name].Plan;
-        Wrote(step.Name, revision, now);
+        _jobs[step.Name].IsPlanStored |= step.State.Plan == _jobs[step.Name].Plan;
+        RecordWrite(step.Name, revision, now);
     }
 
     /// <summary>Records a write that was rejected because the files have changed, or whose outcome is unknown.</summary>
-    public void Refused(string name, DateTimeOffset now) => Await(_jobs[name], _jobs[name].Seen + 1, now);
+    public void RecordRejection(string name, DateTimeOffset now) => AwaitRevision(_jobs[name], _jobs[name].SeenRevision + 1, now);
 
     /// <summary>Decides the next step.</summary>
     /// <param name="now">The store's time.</param>
-    /// <param name="hasPlace">Whether this process can run one more job.</param>
-    public JobStep Next(DateTimeOffset now, bool hasPlace)
+    /// <param name="hasCapacity">Whether this process can run one more job.</param>
+    public JobStep Next(DateTimeOffset now, bool hasCapacity)
     {
-        if (now + Patience < _now)
+        if (now + WatchTimeout < _now)
         {
             // The store's clock was set back, so all times that were derived from it must be recomputed.
             foreach (var job in _jobs.Values)
             {
-                (job.IsNew, job.Awaited) = (true, 0);
+                (job.IsDirty, job.AwaitedRevision) = (true, 0);
             }
         }
 
@@ -109,33 +109,33 @@ internal sealed class JobBoard(IReadOnlyDictionary<string, JobPlan> plans, Rando
         DateTimeOffset? until = null;
         foreach (var job in _jobs.Values)
         {
-            if (job.Seen < job.Awaited && now < job.AwaitedUntil)
+            if (job.SeenRevision < job.AwaitedRevision && now < job.AwaitedUntil)
             {
                 until = Earlier(until, job.AwaitedUntil);
                 continue;
             }
 
-            if ((!job.IsPlanned || job.State?.Next is null) && Announce(job, now) is { } step)
+            if ((!job.IsPlanStored || job.State?.Next is null) && PublishPlan(job, now) is { } step)
             {
                 return step;
             }
 
-            if (job.IsNew)
+            if (job.IsDirty)
             {
                 if (Rewind(job, now) is { } rewind)
                 {
                     return rewind;
                 }
 
-                job.IsNew = false;
+                job.IsDirty = false;
                 job.Start = job is { IsClaimed: false, State: { } state, Schedule: { } schedule }
-                    ? JobRules.FindStart(state, schedule, now) + (random.NextDouble() * Courtesy)
+                    ? JobRules.FindStart(state, schedule, now) + (random.NextDouble() * MaxJitter)
                     : null;
             }
 
             if (job.Start <= now)
             {
-                first = hasPlace && !(first?.Start <= job.Start) ? job : first;
+                first = hasCapacity && !(first?.Start <= job.Start) ? job : first;
             }
             else
             {
@@ -143,7 +143,7 @@ internal sealed class JobBoard(IReadOnlyDictionary<string, JobPlan> plans, Rando
             }
         }
 
-        return first is null ? new JobStep.Rest(until) : Begin(first, now);
+        return first is null ? new JobStep.Wait(until) : Begin(first, now);
     }
 
     /// <summary>Returns the delay of each overdue job: no process has capacity, or its previous run is unfinished.</summary>
@@ -171,7 +171,7 @@ internal sealed class JobBoard(IReadOnlyDictionary<string, JobPlan> plans, Rando
     /// </summary>
     public IEnumerable<(string Name, JobPlan Plan)> FindReplanned() =>
         from job in _jobs.Values
-        where job.IsPlanned && job.Seen >= job.Awaited && job.State is not null && job.State.Plan != job.Plan
+        where job.IsPlanStored && job.SeenRevision >= job.AwaitedRevision && job.State is not null && job.State.Plan != job.Plan
         select (job.Name, job.State!.Plan);
 
     private (Job Job, bool IsState)? Find(string path, long revision)
@@ -181,7 +181,7 @@ internal sealed class JobBoard(IReadOnlyDictionary<string, JobPlan> plans, Rando
             return null;
         }
 
-        (job.Seen, job.IsNew, job.IsClockChecked) = (revision, true, false);
+        (job.SeenRevision, job.IsDirty, job.IsClockChecked) = (revision, true, false);
         return (job, isState);
     }
 
@@ -193,15 +193,15 @@ internal sealed class JobBoard(IReadOnlyDictionary<string, JobPlan> plans, Rando
         }
 
         // The run has missed its start deadline in the meantime.
-        job.IsNew = true;
-        return new JobStep.Rest(now);
+        job.IsDirty = true;
+        return new JobStep.Wait(now);
     }
 
     /// <summary>
     /// Returns the write, if any, that stores this process's plan. The plan of the process that started last applies to all, so
     /// each process stores its plan once, and again only if the job's state disappears.
     /// </summary>
-    private JobStep.Save? Announce(Job job, DateTimeOffset now)
+    private JobStep.Save? PublishPlan(Job job, DateTimeOffset now)
     {
         if (job.State is null)
         {
@@ -209,20 +209,20 @@ internal sealed class JobBoard(IReadOnlyDictionary<string, JobPlan> plans, Rando
             return new(job.Name, job.Revision, created, null);
         }
 
-        if (!job.IsPlanned && job.State.Plan != job.Plan)
+        if (!job.IsPlanStored && job.State.Plan != job.Plan)
         {
             return JobRules.Replace(job.State, job.Schedule, job.Plan, job.OwnSchedule, now) is { } state
                 ? new(job.Name, job.Revision, state with { Application = application }, job.State.Plan)
                 : null;
         }
 
-        if (!job.IsPlanned && application is not null && job.State.Application != application)
+        if (!job.IsPlanStored && application is not null && job.State.Application != application)
         {
             // This write is how an application that is already running learns that another one has the same job.
             return new(job.Name, job.Revision, job.State with { Application = application }, null);
         }
 
-        job.IsPlanned = true;
+        job.IsPlanStored = true;
 
         // Resuming a job clears its next due time, which is recomputed here.
         return job.State.Next is null && job.Schedule?.After(now) is { } next
@@ -254,8 +254,8 @@ internal sealed class JobBoard(IReadOnlyDictionary<string, JobPlan> plans, Rando
     private static DateTimeOffset? Earlier(DateTimeOffset? left, DateTimeOffset? right) =>
         left < right || right is null ? left : right;
 
-    private static void Await(Job job, long revision, DateTimeOffset now) =>
-        (job.Awaited, job.AwaitedUntil) = (revision, now + Patience);
+    private static void AwaitRevision(Job job, long revision, DateTimeOffset now) =>
+        (job.AwaitedRevision, job.AwaitedUntil) = (revision, now + WatchTimeout);
 
     private sealed class Job(string name, JobPlan plan)
     {
@@ -278,10 +278,10 @@ internal sealed class JobBoard(IReadOnlyDictionary<string, JobPlan> plans, Rando
         public bool IsClaimed { get; set; }
 
         /// <summary>Whether this process's plan has been stored.</summary>
-        public bool IsPlanned { get; set; }
+        public bool IsPlanStored { get; set; }
 
         /// <summary>Whether the job's files have changed since <see cref="Start"/> was computed.</summary>
-        public bool IsNew { get; set; } = true;
+        public bool IsDirty { get; set; } = true;
 
         /// <summary>Whether the store's time was requested after its files last changed.</summary>
         public bool IsClockChecked { get; set; }
@@ -290,12 +290,12 @@ internal sealed class JobBoard(IReadOnlyDictionary<string, JobPlan> plans, Rando
         public DateTimeOffset? Start { get; set; }
 
         /// <summary>The revision of the latest change that the watch has delivered.</summary>
-        public long Seen { get; set; }
+        public long SeenRevision { get; set; }
 
         /// <summary>The revision that the watch must deliver before the next decision about the job.</summary>
-        public long Awaited { get; set; }
+        public long AwaitedRevision { get; set; }
 
-        /// <summary>The deadline of the wait for <see cref="Awaited"/>.</summary>
+        /// <summary>The deadline of the wait for <see cref="AwaitedRevision"/>.</summary>
         public DateTimeOffset AwaitedUntil { get; set; }
     }
 }
@@ -304,7 +304,7 @@ internal sealed class JobBoard(IReadOnlyDictionary<string, JobPlan> plans, Rando
 internal abstract record JobStep
 {
     /// <summary>Wait until a file changes or until the given time, if there is one.</summary>
-    public sealed record Rest(DateTimeOffset? Until) : JobStep;
+    public sealed record Wait(DateTimeOffset? Until) : JobStep;
 
     /// <summary>Read the store's time before the next decision.</summary>
     public sealed record CheckClock : JobStep;

@@ -1,10 +1,10 @@
 namespace Orleans.Doozer;
 
 /// <summary>Applies the timeout of a single attempt to call the cluster, and the backoff between attempts.</summary>
-internal sealed class Attempts(DoozerClientOptions options, ClusterConnection connection, TimeProvider time)
+internal sealed class RetryPolicy(DoozerClientOptions options, ClusterConnection connection, TimeProvider time)
 {
     /// <summary>Determines whether a failure is transient, so that a retry on another route may succeed.</summary>
-    public static bool IsLost(Exception exception, CancellationToken cancellationToken) => exception switch
+    public static bool IsTransient(Exception exception, CancellationToken cancellationToken) => exception switch
     {
         OperationCanceledException => !cancellationToken.IsCancellationRequested,
         DoozerException refusal => refusal.Code == DoozerErrorCode.Unavailable,
@@ -19,29 +19,29 @@ internal sealed class Attempts(DoozerClientOptions options, ClusterConnection co
     /// <summary>
     /// Returns the silence timeout. It doubles with each attempt, so that retries do not overload a slow store.
     /// </summary>
-    public TimeSpan SilenceAllowed(int attempt) => options.SilenceTimeout * (1 << Math.Min(attempt, 10));
+    public TimeSpan GetSilenceTimeout(int attempt) => options.SilenceTimeout * (1 << Math.Min(attempt, 10));
 
     /// <summary>Returns a capped silence timeout, because one lost probe must not stall a watch for minutes.</summary>
     public TimeSpan ProbeTimeout(int attempt) =>
-        new(Math.Min(SilenceAllowed(attempt).Ticks, Math.Max(options.SilenceTimeout.Ticks, options.AttemptTimeout.Ticks)));
+        new(Math.Min(GetSilenceTimeout(attempt).Ticks, Math.Max(options.SilenceTimeout.Ticks, options.AttemptTimeout.Ticks)));
 
     /// <summary>Waits for a call until it completes, the timeout expires or a gateway is lost.</summary>
-    public async Task<T> WaitAsync<T>(Task<T> call, TimeSpan patience, CancellationToken cancellationToken)
+    public async Task<T> WaitAsync<T>(Task<T> call, TimeSpan timeout, CancellationToken cancellationToken)
     {
-        if (connection.IsEnded)
+        if (connection.IsClosed)
         {
             Abandon(call);
             throw new ObjectDisposedException(nameof(DoozerClient), connection.Problem);
         }
 
-        var ended = connection.WaitAsync(call);
+        var guarded = connection.WaitAsync(call);
         try
         {
-            return await ended.WaitAsync(patience, time, cancellationToken).ConfigureAwait(false);
+            return await guarded.WaitAsync(timeout, time, cancellationToken).ConfigureAwait(false);
         }
-        catch (Exception) when (!ended.IsCompleted)
+        catch (Exception) when (!guarded.IsCompleted)
         {
-            Abandon(ended);
+            Abandon(guarded);
             throw;
         }
     }
@@ -53,14 +53,14 @@ internal sealed class Attempts(DoozerClientOptions options, ClusterConnection co
     /// <param name="call">The long poll.</param>
     /// <param name="isAlive">Probes the node over the same route as the call.</param>
     /// <param name="silence">The period of silence before each probe.</param>
-    /// <param name="patience">The timeout of the call.</param>
+    /// <param name="timeout">The timeout of the call.</param>
     /// <param name="cancellationToken">Cancels the wait.</param>
     /// <exception cref="TimeoutException">A probe failed, or the response did not arrive in time.</exception>
     public async Task<T> WaitAsync<T>(
-        Task<T> call, Func<CancellationToken, Task<bool>> isAlive, TimeSpan silence, TimeSpan patience,
+        Task<T> call, Func<CancellationToken, Task<bool>> isAlive, TimeSpan silence, TimeSpan timeout,
         CancellationToken cancellationToken)
     {
-        for (var left = patience; ; left -= silence)
+        for (var left = timeout; ; left -= silence)
         {
             try
             {
@@ -68,8 +68,8 @@ internal sealed class Attempts(DoozerClientOptions options, ClusterConnection co
             }
             catch (TimeoutException) when (!call.IsFaulted && left > silence)
             {
-                var sign = isAlive(cancellationToken);
-                if (await Task.WhenAny(call, sign).ConfigureAwait(false) == sign && !await sign.ConfigureAwait(false))
+                var probe = isAlive(cancellationToken);
+                if (await Task.WhenAny(call, probe).ConfigureAwait(false) == probe && !await probe.ConfigureAwait(false))
                 {
                     Abandon(call);
                     throw new TimeoutException("the node is unresponsive");
@@ -78,7 +78,7 @@ internal sealed class Attempts(DoozerClientOptions options, ClusterConnection co
         }
     }
 
-    /// <summary>Backs off after the zero-based <paramref name="attempt"/>, for at most <paramref name="most"/>.</summary>
-    public Task PauseAsync(int attempt, CancellationToken cancellationToken, TimeSpan? most = null) =>
-        connection.Retry.PauseAsync(attempt, most, time, cancellationToken);
+    /// <summary>Backs off after the zero-based <paramref name="attempt"/>, for at most <paramref name="maxDelay"/>.</summary>
+    public Task BackOffAsync(int attempt, CancellationToken cancellationToken, TimeSpan? maxDelay = null) =>
+        connection.Retry.PauseAsync(attempt, maxDelay, time, cancellationToken);
 }
