@@ -127,7 +127,7 @@ internal static class MisplacedSettings
     /// </summary>
     private static bool IsMisspelt(string file) =>
         file.Length - SiloConfiguration.FileName.Length is >= -2 and <= 1 && char.IsLetter(file[^1])
-        && Spelling.Measure(Spelling.Squeeze(file), Spelling.Squeeze(SiloConfiguration.FileName)) <= 2;
+        && Spelling.EditDistance(Spelling.Normalize(file), Spelling.Normalize(SiloConfiguration.FileName)) <= 2;
 
     /// <summary>
     /// Finds the setting whose name follows DOOZER in a variable name. Each of the two parts may have one wrong letter; with
@@ -138,19 +138,19 @@ internal static class MisplacedSettings
          where start == 0
             || !char.IsLetterOrDigit(name[start - 1])
             || name.AsSpan(start).StartsWith(Name, StringComparison.OrdinalIgnoreCase)
-         let text = Spelling.Squeeze(name[start..])
+         let text = Spelling.Normalize(name[start..])
          from first in Names
          from surplus in Surplus
          let length = first.Length + surplus
          where text.Length > length
-         let wrong = Spelling.Measure(text[..length], first)
+         let wrong = Spelling.EditDistance(text[..length], first)
          where wrong <= 1
          from setting in Enum.GetValues<Setting>()
-         let known = Spelling.Squeeze($"{setting}")
+         let known = Spelling.Normalize($"{setting}")
 
          // After another program's prefix, a longer name belongs to that program, as in SHOP_DOOZER_WEB_URL.
          where start == 0 || Math.Abs(text.Length - length - known.Length) <= 1
-         let more = Spelling.Measure(text[length..], known)
+         let more = Spelling.EditDistance(text[length..], known)
          where more <= 1
          orderby wrong + more
          select (Setting?)setting).FirstOrDefault();

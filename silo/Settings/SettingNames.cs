@@ -12,10 +12,10 @@ internal static partial class SettingNames
     private static readonly string[] OfTheCommandLine =
         ["URI", "TOKEN", "TOKEN_FILE", "COMPLETE_LINE", "LOCK_FILE", "LOCK_TOKEN", "JOB_DUE", "JOB_COUNT", "JOB_ATTEMPT"];
     private static readonly Dictionary<string, Setting> Known =
-        Enum.GetValues<Setting>().ToDictionary(setting => Spelling.Squeeze($"{setting}"), StringComparer.Ordinal);
+        Enum.GetValues<Setting>().ToDictionary(setting => Spelling.Normalize($"{setting}"), StringComparer.Ordinal);
 
     /// <summary>Finds the setting with a name, or null.</summary>
-    public static Setting? Find(string name) => Known.TryGetValue(Spelling.Squeeze(name), out var setting) ? setting : null;
+    public static Setting? Find(string name) => Known.TryGetValue(Spelling.Normalize(name), out var setting) ? setting : null;
 
     /// <summary>Gets the name of a setting's environment variable.</summary>
     public static string Variable(this Setting setting) => Prefix + WordBoundary().Replace($"{setting}", "_").ToUpperInvariant();

@@ -156,6 +156,6 @@ internal sealed class ClusterSurvey(DoozerUri uri, TimeSpan timeout) : IDisposab
     // A node of another cluster may now use the address of a former member.
     private NodeAnswer AnswerOf(NodeProbe probe) =>
         probe.Report is { ClusterId: { Length: > 0 } other } && clusterId.Length > 0 && other != clusterId
-            ? NodeAnswer.OfOther(probe.Address, other)
+            ? NodeAnswer.FromOtherCluster(probe.Address, other)
             : probe.Answer;
 }

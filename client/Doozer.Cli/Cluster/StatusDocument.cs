@@ -76,7 +76,7 @@ internal sealed record StatusDocument(
             state.VotersReachable,
             state.Quorum,
             state.HasQuorum,
-            state.RegisterKeepers,
+            state.RegisterAcceptors,
             [.. state.Slots.Select(slot => new SlotDocument(slot.Name, NullIfEmpty(slot.Holder)))],
             [.. state.Nodes.Select(node => Of(node, state))],
             locks?.Leases,

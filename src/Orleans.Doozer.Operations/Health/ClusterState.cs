@@ -16,7 +16,7 @@ internal sealed class ClusterState
         SlotsRevision = members.Revision;
         Slots = members.Slots;
         Voters = [.. newest?.Voters ?? []];
-        RegisterKeepers = [.. (nodes.FirstOrDefault(node => node.Id == leader)?.Report ?? newest)?.Register ?? []];
+        RegisterAcceptors = [.. (nodes.FirstOrDefault(node => node.Id == leader)?.Report ?? newest)?.Register ?? []];
         Nodes = nodes;
         Leader = leader;
         _prefixes = new IdPrefixes(nodes.Select(node => node.Id).Where(id => id.Length > 0));
@@ -41,7 +41,7 @@ internal sealed class ClusterState
     internal IEnumerable<NodeState> VoterNodes => Voters.Select(Find).OfType<NodeState>();
 
     /// <summary>Gets the nodes that store the membership register. Empty if the silos use another membership table.</summary>
-    internal IReadOnlyList<string> RegisterKeepers { get; }
+    internal IReadOnlyList<string> RegisterAcceptors { get; }
 
     /// <summary>Gets the voters in slot order, then the reachable non-voters, then the unreachable ones.</summary>
     internal IReadOnlyList<NodeState> Nodes { get; }
@@ -78,7 +78,7 @@ internal sealed class ClusterState
     internal bool TakesWrites => IsHealthy && !IsStoreFull;
 
     /// <summary>Gets the only working voter that has enough memory for the store, if there are others that do not.</summary>
-    internal NodeState? LastWithRoom
+    internal NodeState? LastWithEnoughMemory
     {
         get
         {

@@ -77,7 +77,7 @@ internal sealed record HealthSummary(ClusterHealth Status, string Description, s
             return Warning($"no other node may fail now: {Describe(state, voters)}", FirstRemedy(state, voters));
         }
 
-        if (state.LastWithRoom is { } last)
+        if (state.LastWithEnoughMemory is { } last)
         {
             return Warning(
                 $"{state.NameOf(last)} must not fail: no other voter has enough memory for the store",

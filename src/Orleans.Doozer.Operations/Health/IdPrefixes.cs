@@ -13,13 +13,13 @@ internal sealed class IdPrefixes
         for (int index = 1; index < sorted.Length; index++)
         {
             // In sorted order, the longest common prefix is between adjacent ids.
-            length = Math.Max(length, Shared(sorted[index - 1], sorted[index]) + 1);
+            length = Math.Max(length, CommonPrefixLength(sorted[index - 1], sorted[index]) + 1);
         }
     }
 
     internal string Of(string id) => id.Length <= length ? id : id[..length];
 
-    private static int Shared(string first, string second)
+    private static int CommonPrefixLength(string first, string second)
     {
         int count = 0;
         while (count < first.Length && count < second.Length

@@ -6,32 +6,32 @@ internal static class LostDisks
     private const int NamedMax = 3;
 
     /// <summary>Explains why a node waits for a majority of the previous members, and how to proceed.</summary>
-    /// <param name="here">The addresses of the nodes that have their data.</param>
+    /// <param name="intact">The addresses of the nodes that have their data.</param>
     /// <param name="replaced">The addresses at which nodes with empty disks run.</param>
-    /// <param name="silent">The addresses that do not answer.</param>
+    /// <param name="unreachable">The addresses that do not answer.</param>
     /// <returns>Null if a majority is present, or if no member is known.</returns>
     internal static string? Explain(
-        IReadOnlyCollection<string> here, IReadOnlyCollection<string> replaced, IReadOnlyCollection<string> silent)
+        IReadOnlyCollection<string> intact, IReadOnlyCollection<string> replaced, IReadOnlyCollection<string> unreachable)
     {
-        int all = here.Count + replaced.Count + silent.Count;
+        int all = intact.Count + replaced.Count + unreachable.Count;
         int majority = (all / 2) + 1;
-        int lacking = majority - here.Count;
+        int lacking = majority - intact.Count;
         if (all == 0 || lacking <= 0)
         {
             return null;
         }
 
-        string silence = $"there is no answer from {Join(silent)}";
-        if (lacking > silent.Count)
+        string silence = $"there is no answer from {Join(unreachable)}";
+        if (lacking > unreachable.Count)
         {
-            return $"{Describe(replaced)}{(silent.Count > 0 ? $", {silence}" : "")}, "
-                + $"and the data of most of the {all} nodes is needed. {Mend(replaced, here)}";
+            return $"{Describe(replaced)}{(unreachable.Count > 0 ? $", {silence}" : "")}, "
+                + $"and the data of most of the {all} nodes is needed. {DescribeRemedy(replaced, intact)}";
         }
 
-        string toStart = lacking < silent.Count ? $"{lacking} of them" : silent.Count == 1 ? "it" : "them";
+        string toStart = lacking < unreachable.Count ? $"{lacking} of them" : unreachable.Count == 1 ? "it" : "them";
         return $"{majority} of the {all} nodes that keep the list of members must run"
             + $"{(replaced.Count > 0 ? $", {Describe(replaced)}" : "")}, and {silence}; start {toStart}. "
-            + $"Only if too many of their disks are permanently lost, {Recover(here)}";
+            + $"Only if too many of their disks are permanently lost, {Recover(intact)}";
     }
 
     /// <summary>States that the disks of some nodes were replaced.</summary>
@@ -40,12 +40,12 @@ internal static class LostDisks
         : $"the disks of {Join(replaced)} were replaced by empty ones";
 
     /// <summary>Returns the two remedies for too many replaced disks.</summary>
-    internal static string Mend(IReadOnlyCollection<string> replaced, IReadOnlyCollection<string> here)
+    internal static string DescribeRemedy(IReadOnlyCollection<string> replaced, IReadOnlyCollection<string> intact)
     {
         string disks = replaced.Count == 1
             ? "disk if it still exists; only if it is"
             : "disks if they still exist; only if they are";
-        return $"Start {Join(replaced)} with the old {disks} permanently lost, {Recover(here)}";
+        return $"Start {Join(replaced)} with the old {disks} permanently lost, {Recover(intact)}";
     }
 
     /// <summary>Lists names in a sentence, abbreviating a long list.</summary>
@@ -58,13 +58,13 @@ internal static class LostDisks
     }
 
     // Without a terminal, a node that was recovered before treats --recover as left over from then, and ignores it.
-    private static string Recover(IReadOnlyCollection<string> here)
+    private static string Recover(IReadOnlyCollection<string> intact)
     {
-        string step = here.Count switch
+        string step = intact.Count switch
         {
             0 => "stop a node that has its data, and start it",
-            1 => $"stop {Join(here)}, which has the data, and start it",
-            _ => $"stop {Join(here)}, which have the data, and start the one with the highest revision",
+            1 => $"stop {Join(intact)}, which has the data, and start it",
+            _ => $"stop {Join(intact)}, which have the data, and start the one with the highest revision",
         };
         return $"{step} once more at a terminal with --recover";
     }

@@ -16,6 +16,6 @@ internal sealed record NodeAnswer(ServerAddress Address, StatusReport? Report, s
     internal string OtherCluster { get; private init; } = "";
 
     /// <summary>Creates the answer for a node of another cluster, whose report is irrelevant to this one.</summary>
-    internal static NodeAnswer OfOther(ServerAddress address, string clusterId) =>
+    internal static NodeAnswer FromOtherCluster(ServerAddress address, string clusterId) =>
         new(address, null, $"it belongs to cluster {clusterId}") { OtherCluster = clusterId };
 }

@@ -13,17 +13,17 @@ internal sealed class NodeStateBuilder(
         var node = new NodeState(id, address) { Entry = entry, Report = answer?.Report, Votes = votes };
         if (answer?.Report is not { } report)
         {
-            List<NodeAnswer> there = ServerAddress.TryParse(address, out ServerAddress place)
-                ? [.. answers.Where(other => other.Address == place)]
+            List<NodeAnswer> answersAtAddress = ServerAddress.TryParse(address, out ServerAddress parsed)
+                ? [.. answers.Where(other => other.Address == parsed)]
                 : [];
             return node with
             {
                 Role = RoleOf(id, votes, isGone: !votes, entry),
-                Reason = DescribeSilence(address),
-                IsReplaced = there.Exists(other => other.IsReplaced
+                Reason = DescribeUnreachable(address),
+                IsReplaced = answersAtAddress.Exists(other => other.IsReplaced
                     || (other.Report is { } successor && !voters.Contains(successor.Node))),
-                IsRefusal = there.Exists(other => other.IsRefusal),
-                OtherCluster = there.Find(other => other.OtherCluster.Length > 0)?.OtherCluster ?? "",
+                IsRefusal = answersAtAddress.Exists(other => other.IsRefusal),
+                OtherCluster = answersAtAddress.Find(other => other.OtherCluster.Length > 0)?.OtherCluster ?? "",
             };
         }
 
@@ -52,7 +52,7 @@ internal sealed class NodeStateBuilder(
         : entry?.IsStandby == true ? NodeRole.Standby
         : NodeRole.Follower;
 
-    private string DescribeSilence(string address)
+    private string DescribeUnreachable(string address)
     {
         if (address.Length == 0)
         {

@@ -35,7 +35,7 @@ internal static class QuorumRemedy
 
     /// <summary>Returns the remedy if replaced disks leave too few voters for a majority; otherwise null.</summary>
     internal static string? ForLostDisks(ClusterState state) =>
-        HasLostDisks(state) ? $"{LostDisks.Mend(Replaced(state), [AddressOf(Newest(state))])}." : null;
+        HasLostDisks(state) ? $"{LostDisks.DescribeRemedy(Replaced(state), [AddressOf(Newest(state))])}." : null;
 
     /// <summary>Describes how to bring back nodes that now belong to another cluster.</summary>
     internal static string Rejoin(ClusterState state, IReadOnlyList<string> nodes)

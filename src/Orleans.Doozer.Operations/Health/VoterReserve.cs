@@ -27,10 +27,10 @@ internal sealed record VoterReserve(bool? MayFail, string Reason, IReadOnlyList<
             return new(null, "from here it cannot be seen whether another voter may fail", []);
         }
 
-        if (state.RegisterKeepers.Count > 0 && !state.RegisterKeepers.ToHashSet().SetEquals(state.Voters))
+        if (state.RegisterAcceptors.Count > 0 && !state.RegisterAcceptors.ToHashSet().SetEquals(state.Voters))
         {
             // Until all voters store the membership register, the failure of one could make it unavailable.
-            string hosts = string.Join(' ', state.RegisterKeepers.Select(state.Short));
+            string hosts = string.Join(' ', state.RegisterAcceptors.Select(state.Short));
             return new(false, $"the membership register is still stored on {hosts}", [])
             {
                 Rule = "do not stop a node yet",
@@ -38,8 +38,8 @@ internal sealed record VoterReserve(bool? MayFail, string Reason, IReadOnlyList<
         }
 
         // A node that stops now may be needed for the quorum of both the old and the new voter set.
-        var coming = state.Slots.Select(slot => slot.Holder).Where(holder => state.Find(holder)?.Entry is not null).ToHashSet();
-        if (coming.Count > 0 && !coming.SetEquals(state.Voters))
+        var nextVoters = state.Slots.Select(slot => slot.Holder).Where(holder => state.Find(holder)?.Entry is not null).ToHashSet();
+        if (nextVoters.Count > 0 && !nextVoters.SetEquals(state.Voters))
         {
             return new(false, "the voters are changing", []);
         }
@@ -53,9 +53,9 @@ internal sealed record VoterReserve(bool? MayFail, string Reason, IReadOnlyList<
         }
 
         // The leader's memory determines the size limit of the store.
-        if (state.LastWithRoom is { } roomy)
+        if (state.LastWithEnoughMemory is { } last)
         {
-            return new(false, $"only {state.Short(roomy.Id)} has memory enough for the store", []);
+            return new(false, $"only {state.Short(last.Id)} has memory enough for the store", []);
         }
 
         IEnumerable<string> zones = reliable.CountBy(voter => voter.Zone)

@@ -161,7 +161,7 @@ internal sealed partial class ClusterHealthMonitor(IStoreNode store, IStoreInspe
 
         if (reply.Answer is null && inspector.FindOtherCluster(reply.Node) is { } other)
         {
-            return NodeAnswer.OfOther(address, other);
+            return NodeAnswer.FromOtherCluster(address, other);
         }
 
         return new(address, reply.Answer is { } status ? StatusReports.Of(status) : null, reply.Problem ?? "")

@@ -128,7 +128,7 @@ public sealed class HealthSummaryTests
         var control = new MemberFiles(States.Now, [.. all.Select(node => States.Slot(node, node))], [.. all.Select(States.Entry)]);
 
         ClusterState state = ClusterState.From(
-            control, [.. all.Select(node => strangers.Contains(node) ? NodeAnswer.OfOther(States.Address(node), "c2") : States.Answers(States.Report(node, 1, all)))], States.Now);
+            control, [.. all.Select(node => strangers.Contains(node) ? NodeAnswer.FromOtherCluster(States.Address(node), "c2") : States.Answers(States.Report(node, 1, all)))], States.Now);
         HealthSummary summary = HealthSummary.Of(state);
 
         Assert.Equal((sentence, next), (summary.Description, summary.Remedy));
