@@ -54,7 +54,7 @@ internal sealed record SiloSettings(
     public const int GatewayOffset = 20_000;
 
     // With the default -l, the port is below Linux's ephemeral range, so no outgoing connection occupies it.
-    public const int RegisterOffset = Orleans.Doozer.Clustering.RegisterAddress.Offset;
+    public const int RegisterOffset = Orleans.Doozer.Clustering.RegisterAddress.PortOffset;
 
     /// <summary>Gets the IP address advertised to other silos.</summary>
     public required IPAddress Address { get; init; }

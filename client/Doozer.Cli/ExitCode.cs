@@ -8,9 +8,9 @@ internal static class ExitCode
     internal const int Success = 0;
 
     /// <summary>A file does not have the expected revision, or a condition is false. A script may reread and retry.</summary>
-    internal const int RevisionMismatch = CommandException.Changed;
+    internal const int RevisionMismatch = CommandException.RevisionMismatchExitCode;
 
-    internal const int Failure = CommandException.Failure;
+    internal const int Failure = CommandException.FailureExitCode;
 
     /// <summary>The file does not exist (<c>get</c> and others).</summary>
     internal const int NoFile = 3;

@@ -16,12 +16,12 @@ public sealed class PulseTests
     {
         var time = new FakeTimeProvider();
         (int questions, bool isOver, long bytes) = (0, false, 0);
-        using var pulse = new Pulse(time, () => (true, false, bytes), Ask, () => isOver = true);
+        using var pulse = new KeepAlive(time, () => (true, false, bytes), Ask, () => isOver = true);
         pulse.Start();
 
-        for (int look = 0; look < 2 * Pulse.StillLooks; look++)
+        for (int look = 0; look < 2 * KeepAlive.MaxSilentChecks; look++)
         {
-            time.Advance(Pulse.Interval);
+            time.Advance(KeepAlive.Interval);
         }
 
         Assert.Equal((asked, isGivenUp), (questions, isOver));
@@ -63,9 +63,9 @@ public sealed class PulseTests
 
         Task<CommandResult> command = run.RunAsync(["-a", $"{still.Uri}&ca={other.Address}", .. line.Split(' ')], []);
         await asked.Task.WaitAsync(TimeSpan.FromSeconds(60));
-        for (int look = 0; look < Pulse.StillLooks; look++)
+        for (int look = 0; look < KeepAlive.MaxSilentChecks; look++)
         {
-            run.Time.Advance(Pulse.Interval);
+            run.Time.Advance(KeepAlive.Interval);
         }
 
         CommandResult result = await command;
@@ -116,9 +116,9 @@ public sealed class PulseTests
 
         Task<CommandResult> command = run.RunAsync(["-a", peer.Uri, "set", "/x", "-1"], new byte[100_000]);
         await written.Task.WaitAsync(TimeSpan.FromSeconds(60));
-        for (int look = 0; look < 2 * Pulse.StillLooks; look++)
+        for (int look = 0; look < 2 * KeepAlive.MaxSilentChecks; look++)
         {
-            run.Time.Advance(Pulse.Interval);
+            run.Time.Advance(KeepAlive.Interval);
         }
 
         Assert.Equal((0, "7\n"), ((await command).ExitCode, (await command).Output));

@@ -11,9 +11,9 @@ public sealed class RequestWriterTests
         await using var stream = new StoppedStream();
         var writer = new RequestWriter(stream, exception => throw exception);
 
-        writer.Send(new Request { Tag = 1 }, isAlone: true);
-        writer.Send(new Request { Tag = 2 }, isAlone: false);
-        writer.Send(new Request { Tag = 3 }, isAlone: true);
+        writer.Send(new Request { Tag = 1 }, isOnlyRequest: true);
+        writer.Send(new Request { Tag = 2 }, isOnlyRequest: false);
+        writer.Send(new Request { Tag = 3 }, isOnlyRequest: true);
         var first = Assert.Single(stream.Writes);
         stream.Go();
         await stream.WaitForRequestsAsync(3);
@@ -37,7 +37,7 @@ public sealed class RequestWriterTests
             for (var number = 0; number < Each; number++)
             {
                 var path = new string('x', number % 100 == 0 ? 100_000 : 10);
-                writer.Send(new Request { Tag = (caller * Each) + number, Path = path }, isAlone: number % 3 == 0);
+                writer.Send(new Request { Tag = (caller * Each) + number, Path = path }, isOnlyRequest: number % 3 == 0);
             }
         })));
         await stream.WaitForRequestsAsync(Callers * Each);
@@ -54,11 +54,11 @@ public sealed class RequestWriterTests
         var failed = new TaskCompletionSource<Exception>();
         var writer = new RequestWriter(stream, failed.SetResult);
 
-        writer.Send(new Request { Tag = 1 }, isAlone: true);
+        writer.Send(new Request { Tag = 1 }, isOnlyRequest: true);
         stream.Break();
         Assert.Equal("broken", (await failed.Task).Message);
 
-        writer.Send(new Request { Tag = 2 }, isAlone: true);
+        writer.Send(new Request { Tag = 2 }, isOnlyRequest: true);
 
         Assert.Single(stream.Writes);
     }

@@ -239,7 +239,7 @@ public sealed class RegisterNodeTests
         var garbage = new byte[300];
         new Random(1).NextBytes(garbage);
         var silent = new List<TcpClient>();
-        foreach (var (length, body) in new[] { (int.MaxValue, garbage), (-1, garbage), (0, []), (garbage.Length, garbage), (FrameStream.Limit, garbage) })
+        foreach (var (length, body) in new[] { (int.MaxValue, garbage), (-1, garbage), (0, []), (garbage.Length, garbage), (FrameStream.MaxFrameBytes, garbage) })
         {
             var bytes = new byte[4 + body.Length];
             BinaryPrimitives.WriteInt32LittleEndian(bytes, length);

@@ -129,7 +129,7 @@ internal sealed class NodeProbe(DoozerUri uri, ServerAddress address, TimeSpan t
         {
             // A node that rejects a certificate closes the connection silently. A node that has responded has accepted it.
             throw uri.Identity is { OwnProblem: not null } identity && !HasAnswered
-                ? new NotAdmittedException(address, NotAdmittedException.AfterHangUps(identity))
+                ? new NotAdmittedException(address, NotAdmittedException.DescribeDisconnects(identity))
                 : new CommandException(exception.Message);
         }
         catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)

@@ -29,7 +29,7 @@ internal sealed class FindCommand : Verb
         {
             string hint = context.Path.Contains('*', StringComparison.Ordinal)
                 ? "; 'find' takes the path of a directory, and lists all below it"
-                : ServerError.DescribeBeginning(context.Path);
+                : ServerError.GetLeadingSlashHint(context.Path);
             context.Console.WriteError($"No such file or directory: {context.Path}{hint}");
             return ExitCode.Failure;
         }

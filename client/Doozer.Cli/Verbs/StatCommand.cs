@@ -42,7 +42,7 @@ internal sealed class StatCommand : Verb
         Response response = await session.ReadAsync(request, cancellationToken);
         if (response.Rev == DoozerRevision.Missing)
         {
-            context.Console.WriteError($"No such file or directory: {context.Path}{ServerError.DescribeBeginning(context.Path)}");
+            context.Console.WriteError($"No such file or directory: {context.Path}{ServerError.GetLeadingSlashHint(context.Path)}");
             return ExitCode.Failure;
         }
 

@@ -123,7 +123,7 @@ internal sealed class RawCaller(TcpTransport transport, TimeSpan outageTimeout, 
         }
 
         var reason = cause is NotSentException ? cause.Message
-            : cause is TimeoutException || wire.StoodStill ? "unresponsive"
+            : cause is TimeoutException || wire.WasUnresponsive ? "unresponsive"
             : ConnectFailure.Describe(cause);
         Fail($"{new ConnectFailure(wire.Address, reason)}");
     }

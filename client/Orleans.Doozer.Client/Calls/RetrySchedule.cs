@@ -19,7 +19,7 @@ internal sealed record RetrySchedule(TimeSpan First, TimeSpan Longest)
     /// <summary>Pauses after an attempt, counted from 0, but no longer than <paramref name="most"/>.</summary>
     public Task PauseAsync(int attempt, TimeSpan? most, TimeProvider time, CancellationToken cancellationToken)
     {
-        var pause = Backoff.After(attempt, First, Longest, Random);
+        var pause = Backoff.GetDelay(attempt, First, Longest, Random);
         pause = most < pause ? most.Value : pause;
         return DelayAsync?.Invoke(pause, cancellationToken) ?? Task.Delay(pause, time, cancellationToken);
     }

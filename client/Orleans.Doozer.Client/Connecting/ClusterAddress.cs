@@ -43,10 +43,10 @@ internal static class ClusterAddress
 
     private static NodeAddress RegisterOf(ServerAddress address)
     {
-        var port = address.Port + RegisterAddress.Offset;
+        var port = address.Port + RegisterAddress.PortOffset;
         return port <= IPEndPoint.MaxPort
             ? new NodeAddress($"{address}", $"{address with { Port = port }}")
             : throw new FormatException(
-                $"{address} has no register: port {address.Port} + {RegisterAddress.Offset} is not a valid port");
+                $"{address} has no register: port {address.Port} + {RegisterAddress.PortOffset} is not a valid port");
     }
 }

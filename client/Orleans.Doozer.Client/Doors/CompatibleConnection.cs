@@ -89,7 +89,7 @@ internal sealed class CompatibleConnection(WireConnection wire, TimeProvider tim
         var status = await wire.CallAsync(request, StatusTimeout, time, cancellationToken).ConfigureAwait(false);
         var report = Parse(status);
         var problem = status.Reason == (int)DoozerErrorCode.LimitExceeded ? new NotServingException(status.ErrDetail)
-            : NotServingException.IsSo(report) ? new NotServingException(report)
+            : NotServingException.IsReportedBy(report) ? new NotServingException(report)
             : null;
         if (problem is not null)
         {

@@ -279,7 +279,7 @@ internal sealed class TcpChannel(
         var sent = Stopwatch.GetTimestamp();
         var first = CallAsync(verb, call, cancellationToken);
         var isBehind = await Task.WhenAny(first, Task.Delay(HedgeDelay, cancellationToken)).ConfigureAwait(false) != first
-            && (wire.IsLoaded || wire.HeardAt > sent);
+            && (wire.HasLargeTransfer || wire.LastReceivedAt > sent);
         if (!isBehind || Compatible is not null)
         {
             return await first.ConfigureAwait(false);

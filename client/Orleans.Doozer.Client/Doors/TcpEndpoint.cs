@@ -48,7 +48,7 @@ internal sealed class TcpEndpoint(ServerAddress address, bool isSeed)
     public async Task<Result> ConnectAsync(DoozerUri uri, HandshakeHandler handshake, TimeProvider time, CancellationToken stop)
     {
         using var timeout = CancellationTokenSource.CreateLinkedTokenSource(stop);
-        timeout.CancelAfter(ConnectFailure.Patience);
+        timeout.CancelAfter(ConnectFailure.ConnectTimeout);
         WireConnection? wire = null;
         try
         {
@@ -61,7 +61,7 @@ internal sealed class TcpEndpoint(ServerAddress address, bool isSeed)
         {
             wire?.Dispose();
             Failure = exception;
-            var (problem, isRefused) = wire is { StoodStill: true }
+            var (problem, isRefused) = wire is { WasUnresponsive: true }
                 ? ("unresponsive", false)
                 : Describe(exception, uri.Identity);
             return new(null, problem, isRefused);
@@ -88,8 +88,8 @@ internal sealed class TcpEndpoint(ServerAddress address, bool isSeed)
                     + "cluster's secret", true),
             DoozerException refusal =>
                 (refusal.Message, !IsFull && refusal.Code is not (DoozerErrorCode.Unavailable or DoozerErrorCode.ReadOnly)),
-            ConnectionLostException when identity is not null && _disconnects >= NotAdmittedException.HangUpsMax =>
-                (NotAdmittedException.AfterHangUps(identity), true),
+            ConnectionLostException when identity is not null && _disconnects >= NotAdmittedException.MaxDisconnects =>
+                (NotAdmittedException.DescribeDisconnects(identity), true),
             _ => (ConnectFailure.Describe(exception), false),
         };
     }

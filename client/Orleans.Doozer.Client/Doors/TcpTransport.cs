@@ -69,10 +69,10 @@ internal sealed partial class TcpTransport : IStoreTransport, IAsyncDisposable, 
         Volatile.Read(ref _open).FirstOrDefault(channel => channel.NodeInfo.Node == node)
         ?? throw new NotSentException($"there is no connection to node {node}");
 
-    public bool HasReceivedSince(int index, long timestamp) => Pick(index)?.Wire.HeardAt > timestamp;
+    public bool HasReceivedSince(int index, long timestamp) => Pick(index)?.Wire.LastReceivedAt > timestamp;
 
     public bool HasLargeTransfer(int index) =>
-        Volatile.Read(ref _open) is { Length: > 0 } open && open[index % open.Length].Wire.IsLoaded;
+        Volatile.Read(ref _open) is { Length: > 0 } open && open[index % open.Length].Wire.HasLargeTransfer;
 
     public ValueTask DisposeAsync()
     {
@@ -99,7 +99,7 @@ internal sealed partial class TcpTransport : IStoreTransport, IAsyncDisposable, 
         for (var i = 0; i < open.Length; i++)
         {
             var channel = open[(index + i) % open.Length];
-            if (!channel.Wire.IsInDoubt)
+            if (!channel.Wire.IsSuspected)
             {
                 return channel;
             }
@@ -141,7 +141,7 @@ internal sealed partial class TcpTransport : IStoreTransport, IAsyncDisposable, 
             var maxDelay = endpoint.IsRefused || endpoint.IsFull ? RefusedRetryDelay : MaxRetryDelay;
             var pause = failures == 0
                 ? TimeSpan.Zero
-                : Backoff.After(failures - 1, endpoint.IsRefused ? maxDelay : InitialRetryDelay, maxDelay, Random.Shared);
+                : Backoff.GetDelay(failures - 1, endpoint.IsRefused ? maxDelay : InitialRetryDelay, maxDelay, Random.Shared);
             await Task.Delay(pause, _time, _stop.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
 

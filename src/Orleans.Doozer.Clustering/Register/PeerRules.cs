@@ -26,7 +26,7 @@ internal static class PeerRules
     /// The maximum size of the serialized value, enough for a few thousand rows. A larger value might not fit into a reply frame,
     /// which would make the register unreadable.
     /// </summary>
-    public const int BytesOfState = FrameStream.Limit / 4 * 3;
+    public const int BytesOfState = FrameStream.MaxFrameBytes / 4 * 3;
 
     private const int MaxAcceptors = 64;
 

@@ -191,7 +191,7 @@ public sealed class RegisterClient(
                 using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
                 deadline.CancelAfter(connectTimeout);
                 await client.Client.ConnectToNodeAsync(host, port, deadline.Token);
-                FrameStream.Tune(_socket = client.Client);
+                FrameStream.ConfigureSocket(_socket = client.Client);
                 return identity is null
                     ? client.GetStream()
                     : await Handshake.AsClientAsync(client.GetStream(), identity, host, deadline.Token);

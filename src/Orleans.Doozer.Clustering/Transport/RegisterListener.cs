@@ -126,7 +126,7 @@ public sealed class RegisterListener(
             return;
         }
 
-        FrameStream.Tune(socket);
+        FrameStream.ConfigureSocket(socket);
         await using var stream = await OpenAsync(client);
         await ServeAsync(stream, isPeer => _limits.MarkActive(place, isPeer));
     }
@@ -145,7 +145,7 @@ public sealed class RegisterListener(
             idle.CancelAfter(isPeer ? IdleTimeout : UnknownPeerTimeout);
             try
             {
-                var limit = isPeer ? FrameStream.Limit : FrameStream.UnknownPeerLimit;
+                var limit = isPeer ? FrameStream.MaxFrameBytes : FrameStream.MaxUnknownPeerFrameBytes;
                 var frame = await FrameStream.ReadAsync(
                     stream, RegisterJson.Default.RequestFrame, FrameTimeout, idle.Token, limit, _large);
                 if (frame is null)

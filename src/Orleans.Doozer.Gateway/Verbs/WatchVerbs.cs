@@ -37,7 +37,7 @@ internal static class WatchVerbs
 
     /// <summary>Adds the time and the author of a change, if they are known.</summary>
     public static T With<T>(this T message, DateTimeOffset? time, string? author)
-        where T : IStamped
+        where T : IChangeMetadata
     {
         if (time is { } known)
         {

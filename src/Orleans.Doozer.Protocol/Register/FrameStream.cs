@@ -12,21 +12,21 @@ namespace Orleans.Doozer.Clustering;
 internal static class FrameStream
 {
     /// <summary>The maximum frame size in bytes, enough for a table of several thousand rows.</summary>
-    public const int Limit = 4 * 1024 * 1024;
+    public const int MaxFrameBytes = 4 * 1024 * 1024;
 
     /// <summary>
     /// The maximum frame size for a peer that has not yet identified itself as a member. A proposer always requests promises
     /// before it sends a table.
     /// </summary>
-    public const int UnknownPeerLimit = 256 * 1024;
+    public const int MaxUnknownPeerFrameBytes = 256 * 1024;
 
-    private const byte Mark = 0xD2;
+    private const byte Marker = 0xD2;
     private const byte Version = 2;
-    private const int Chunk = 16 * 1024;
+    private const int InitialBufferBytes = 16 * 1024;
 
     public static async Task WriteAsync<T>(Stream stream, T message, JsonTypeInfo<T> type, CancellationToken cancellationToken)
     {
-        byte[] bytes = [0, 0, 0, 0, Mark, Version, .. JsonSerializer.SerializeToUtf8Bytes(message, type)];
+        byte[] bytes = [0, 0, 0, 0, Marker, Version, .. JsonSerializer.SerializeToUtf8Bytes(message, type)];
         BinaryPrimitives.WriteInt32LittleEndian(bytes, bytes.Length - 4);
         await stream.WriteAsync(bytes, cancellationToken).ConfigureAwait(false);
     }
@@ -37,14 +37,14 @@ internal static class FrameStream
     /// <param name="timeout">The time allowed for the rest of a frame once its header has arrived.</param>
     /// <param name="cancellationToken">Cancels the read.</param>
     /// <param name="limit">The maximum frame size in bytes.</param>
-    /// <param name="large">
-    /// Limits concurrent reads of frames above <see cref="UnknownPeerLimit"/>, each of which needs several times
+    /// <param name="largeFrameLimiter">
+    /// Limits concurrent reads of frames above <see cref="MaxUnknownPeerFrameBytes"/>, each of which needs several times
     /// its length in memory. Null means no limit.
     /// </param>
     /// <exception cref="InvalidDataException">The data is not a register frame, or has another version.</exception>
     public static async Task<T?> ReadAsync<T>(
-        Stream stream, JsonTypeInfo<T> type, TimeSpan timeout, CancellationToken cancellationToken, int limit = Limit,
-        SemaphoreSlim? large = null)
+        Stream stream, JsonTypeInfo<T> type, TimeSpan timeout, CancellationToken cancellationToken, int limit = MaxFrameBytes,
+        SemaphoreSlim? largeFrameLimiter = null)
         where T : class
     {
         var header = new byte[4];
@@ -65,29 +65,29 @@ internal static class FrameStream
         // a peer that promises megabytes and sends nothing costs one small buffer for a moment.
         using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         deadline.CancelAfter(timeout);
-        if (length <= UnknownPeerLimit || large is null)
+        if (length <= MaxUnknownPeerFrameBytes || largeFrameLimiter is null)
         {
             return await ReadAsync(stream, type, length, deadline.Token).ConfigureAwait(false);
         }
 
-        await large.WaitAsync(deadline.Token).ConfigureAwait(false);
+        await largeFrameLimiter.WaitAsync(deadline.Token).ConfigureAwait(false);
         try
         {
             return await ReadAsync(stream, type, length, deadline.Token).ConfigureAwait(false);
         }
         finally
         {
-            large.Release();
+            largeFrameLimiter.Release();
         }
     }
 
-    public static void Tune(Socket socket) => socket.NoDelay = true;
+    public static void ConfigureSocket(Socket socket) => socket.NoDelay = true;
 
     private static async Task<T?> ReadAsync<T>(
         Stream stream, JsonTypeInfo<T> type, int length, CancellationToken cancellationToken)
         where T : class
     {
-        var buffer = new ArrayBufferWriter<byte>(Math.Min(length, Chunk));
+        var buffer = new ArrayBufferWriter<byte>(Math.Min(length, InitialBufferBytes));
         while (buffer.WrittenCount < length)
         {
             var free = buffer.GetMemory(1);
@@ -107,8 +107,8 @@ internal static class FrameStream
     private static T Decode<T>(ReadOnlySpan<byte> frame, JsonTypeInfo<T> type)
         where T : class => frame switch
         {
-            [Mark, Version, .. var json] => JsonText.Read(json, type),
-            [Mark, var other, ..] => throw new InvalidDataException(
+            [Marker, Version, .. var json] => JsonText.Read(json, type),
+            [Marker, var other, ..] => throw new InvalidDataException(
                 $"it speaks version {other} and this program version {Version}: run one version of Doozer on all nodes"),
             _ => throw new InvalidDataException("not a membership register frame"),
         };

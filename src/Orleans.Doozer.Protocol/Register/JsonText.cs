@@ -6,7 +6,7 @@ namespace Orleans.Doozer.Clustering;
 /// <summary>Reads JSON from an untrusted source.</summary>
 internal static class JsonText
 {
-    private const int Shown = 300;
+    private const int MaxReasonLength = 300;
 
     /// <exception cref="InvalidDataException">The JSON is not a valid <typeparamref name="T"/>.</exception>
     public static T Read<T>(ReadOnlySpan<byte> json, JsonTypeInfo<T> type)
@@ -19,8 +19,8 @@ internal static class JsonText
         catch (Exception exception) when (exception is JsonException or NotSupportedException)
         {
             // The message quotes the input and is returned to the sender, so its length is limited.
-            var reason = exception.Message.Length > Shown
-                ? exception.Message[..Shown] + "..."
+            var reason = exception.Message.Length > MaxReasonLength
+                ? exception.Message[..MaxReasonLength] + "..."
                 : exception.Message;
             throw new InvalidDataException($"it cannot be read: {reason}", exception);
         }

@@ -7,12 +7,12 @@ internal static class Backoff
 
     /// <summary>Computes the delay after a failed attempt.</summary>
     /// <param name="attempt">The zero-based number of the attempt.</param>
-    /// <param name="first">The delay after the first attempt, before jitter.</param>
-    /// <param name="most">The maximum delay.</param>
+    /// <param name="initialDelay">The delay after the first attempt, before jitter.</param>
+    /// <param name="maxDelay">The maximum delay.</param>
     /// <param name="random">The source of jitter, which shortens the delay by up to 50%.</param>
-    internal static TimeSpan After(int attempt, TimeSpan first, TimeSpan most, Random random)
+    internal static TimeSpan GetDelay(int attempt, TimeSpan initialDelay, TimeSpan maxDelay, Random random)
     {
-        TimeSpan pause = first * (1 << Math.Min(attempt, DoublingsMax));
-        return (pause < most ? pause : most) * (0.5 + (random.NextDouble() / 2));
+        TimeSpan delay = initialDelay * (1 << Math.Min(attempt, DoublingsMax));
+        return (delay < maxDelay ? delay : maxDelay) * (0.5 + (random.NextDouble() / 2));
     }
 }

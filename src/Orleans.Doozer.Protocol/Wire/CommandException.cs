@@ -1,13 +1,13 @@
 namespace Orleans.Doozer.Protocol.Wire;
 
 /// <summary>An expected failure. Its message is the single line that is printed for the user.</summary>
-internal class CommandException(string message, int exitCode = CommandException.Failure) : Exception(message)
+internal class CommandException(string message, int exitCode = CommandException.FailureExitCode) : Exception(message)
 {
     /// <summary>The exit code of a write that failed because the file's revision has changed.</summary>
-    internal const int Changed = 1;
+    internal const int RevisionMismatchExitCode = 1;
 
     /// <summary>The exit code of every other failure.</summary>
-    internal const int Failure = 2;
+    internal const int FailureExitCode = 2;
 
     internal int ExitCode { get; } = exitCode;
 

@@ -6,7 +6,7 @@ namespace Orleans.Doozer.Protocol.Wire;
 internal sealed record ConnectFailure(ServerAddress Address, string Reason)
 {
     /// <summary>The timeout for connecting to a node, including the handshake.</summary>
-    internal static readonly TimeSpan Patience = TimeSpan.FromSeconds(2);
+    internal static readonly TimeSpan ConnectTimeout = TimeSpan.FromSeconds(2);
 
     /// <inheritdoc/>
     public override string ToString() => $"{Address} ({Reason})";
@@ -16,7 +16,7 @@ internal sealed record ConnectFailure(ServerAddress Address, string Reason)
     {
         SocketException problem => Describe(problem),
         ConnectionLostException => "connection broke",
-        OperationCanceledException => $"no answer within {Patience.TotalSeconds:0} s",
+        OperationCanceledException => $"no answer within {ConnectTimeout.TotalSeconds:0} s",
         _ => exception.Message,
     };
 

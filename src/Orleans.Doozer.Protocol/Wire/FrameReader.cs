@@ -19,10 +19,10 @@ internal sealed class FrameReader(Stream stream, ServerAddress address)
     private long receivedAt;
 
     /// <summary>Gets the total number of bytes received, including those of incomplete responses.</summary>
-    internal long Received => Volatile.Read(ref received);
+    internal long BytesReceived => Volatile.Read(ref received);
 
     /// <summary>Gets the size of the response that is being received, or 0 between responses.</summary>
-    internal int Coming { get; private set; }
+    internal int IncomingFrameBytes { get; private set; }
 
     /// <summary>Gets when bytes were last received, as a <see cref="Stopwatch.GetTimestamp"/> value.</summary>
     internal long ReceivedAt => Volatile.Read(ref receivedAt);
@@ -41,13 +41,13 @@ internal sealed class FrameReader(Stream stream, ServerAddress address)
             throw new WireProtocolException(address, $"it announced a response of {(uint)length} bytes");
         }
 
-        Coming = length;
+        IncomingFrameBytes = length;
         if (!await FillAsync(HeaderBytes + length, cancellationToken).ConfigureAwait(false))
         {
             return null;
         }
 
-        Coming = 0;
+        IncomingFrameBytes = 0;
         Response response = Decode(buffer.AsSpan(start + HeaderBytes, length));
         start += HeaderBytes + length;
         return response;

@@ -10,20 +10,20 @@ namespace Orleans.Doozer.Protocol.Wire;
 internal sealed class RequestWriter(Stream stream, Action<Exception> onFailed) : IThreadPoolWorkItem
 {
     // A buffer that has grown beyond this size is not reused.
-    private const int KeptBytes = 64 * 1024;
+    private const int MaxRetainedBytes = 64 * 1024;
     private readonly Lock gate = new();
-    private ArrayBufferWriter<byte> coming = new();
-    private ArrayBufferWriter<byte> leaving = new();
+    private ArrayBufferWriter<byte> queued = new();
+    private ArrayBufferWriter<byte> writing = new();
     private bool isWriting;
 
     /// <summary>Queues a request.</summary>
     /// <param name="request">The request, with its tag.</param>
-    /// <param name="isAlone">
+    /// <param name="isOnlyRequest">
     /// True if no other request is pending, in which case the write starts immediately. Otherwise, it is queued behind the thread
     /// pool's other work, which is mostly callers that are about to send their next request. Batching them saves system calls,
     /// which are most of the cost of a small request.
     /// </param>
-    public void Send(IMessage request, bool isAlone)
+    public void Send(IMessage request, bool isOnlyRequest)
     {
         lock (gate)
         {
@@ -36,7 +36,7 @@ internal sealed class RequestWriter(Stream stream, Action<Exception> onFailed) :
             isWriting = true;
         }
 
-        if (isAlone)
+        if (isOnlyRequest)
         {
             Execute();
         }
@@ -52,9 +52,9 @@ internal sealed class RequestWriter(Stream stream, Action<Exception> onFailed) :
     private void Append(IMessage request)
     {
         var size = request.CalculateSize();
-        BinaryPrimitives.WriteInt32BigEndian(coming.GetSpan(sizeof(int)), size);
-        coming.Advance(sizeof(int));
-        request.WriteTo(coming);
+        BinaryPrimitives.WriteInt32BigEndian(queued.GetSpan(sizeof(int)), size);
+        queued.Advance(sizeof(int));
+        request.WriteTo(queued);
     }
 
     private async Task WriteAsync()
@@ -76,14 +76,14 @@ internal sealed class RequestWriter(Stream stream, Action<Exception> onFailed) :
     {
         lock (gate)
         {
-            if (leaving.Capacity > KeptBytes)
+            if (writing.Capacity > MaxRetainedBytes)
             {
-                leaving = new();
+                writing = new();
             }
 
-            leaving.ResetWrittenCount();
-            (coming, leaving) = (leaving, coming);
-            bytes = leaving.WrittenMemory;
+            writing.ResetWrittenCount();
+            (queued, writing) = (writing, queued);
+            bytes = writing.WrittenMemory;
             isWriting = bytes.Length > 0;
             return isWriting;
         }

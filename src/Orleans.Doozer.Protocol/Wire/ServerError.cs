@@ -2,7 +2,7 @@ namespace Orleans.Doozer.Protocol.Wire;
 
 /// <summary>The server answered with an error code.</summary>
 internal sealed class ServerErrorException(int code, string message)
-    : CommandException(message, code == ServerError.RevisionMismatch ? Changed : Failure)
+    : CommandException(message, code == ServerError.RevisionMismatch ? RevisionMismatchExitCode : FailureExitCode)
 {
     internal int Code { get; } = code;
 
@@ -43,7 +43,7 @@ internal static class ServerError
         bool isDenied = IsAccessDenied(response);
         string name = isDenied ? "" : $"{Name(response.ErrCode)}: ";
         string text = $"{name}{(isExplained && !request.HasPath ? detail : Describe(request, response.ErrCode, detail))}";
-        text += detail.StartsWith(BadPattern, StringComparison.Ordinal) ? DescribeBeginning(detail[BadPattern.Length..]) : "";
+        text += detail.StartsWith(BadPattern, StringComparison.Ordinal) ? GetLeadingSlashHint(detail[BadPattern.Length..]) : "";
         bool isRepeated = response.ErrCode == Other || detail.Length == 0 || isExplained;
         return new ServerErrorException(response.ErrCode, isRepeated ? text : $"{text} ({detail})")
         {
@@ -53,7 +53,7 @@ internal static class ServerError
     }
 
     /// <summary>Returns a hint for an error message if the path lacks its leading slash; otherwise, an empty string.</summary>
-    internal static string DescribeBeginning(string path) =>
+    internal static string GetLeadingSlashHint(string path) =>
         path.StartsWith('/') ? "" : $"; a path begins with a slash: /{path}";
 
     internal static string Name(int code) => code switch

@@ -11,20 +11,20 @@ internal sealed class WireConnection : IDisposable
     private const int RequestsMax = 1000;
 
     /// <summary>Multiplies a request's timeout during a large transfer, so that 15 s becomes two minutes.</summary>
-    private const int LoadedPatience = 8;
-    private static readonly TimeSpan AskLimit = TimeSpan.FromSeconds(3);
+    private const int BulkTimeoutFactor = 8;
+    private static readonly TimeSpan PingTimeout = TimeSpan.FromSeconds(3);
 
     private readonly Stream stream;
     private readonly FrameReader reader;
     private readonly RequestWriter writer;
-    private readonly Pulse? pulse;
+    private readonly KeepAlive? keepAlive;
     private readonly Lock gate = new();
     private readonly TaskCompletionSource closed = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly Dictionary<int, (TaskCompletionSource<Response> Answer, int Size)> pending = [];
     private int nextTag;
-    private bool isLooking;
-    private long unanswered;
-    private long signs;
+    private bool isMonitoring;
+    private long pendingBytes;
+    private long extraActivity;
     private Exception? failure;
 
     private WireConnection(Stream stream, ServerAddress address, ClusterIdentity? identity, TimeProvider? time)
@@ -32,14 +32,14 @@ internal sealed class WireConnection : IDisposable
         this.stream = stream;
         Address = address;
         reader = new FrameReader(stream, address);
-        pulse = time is null
+        keepAlive = time is null
             ? null
-            : new Pulse(time, Look, () => _ = AskAsync(identity), GiveUp);
+            : new KeepAlive(time, GetKeepAliveState, () => _ = PingAsync(identity), CloseUnresponsive);
 
         // Part of a frame may have been written, so every pending request counts as sent.
         writer = new RequestWriter(
             stream, exception => Fail(new ConnectionLostException(Address, exception.Message, isSent: true)));
-        _ = ReadAnswersAsync();
+        _ = ReadResponsesAsync();
     }
 
     internal ServerAddress Address { get; }
@@ -48,19 +48,19 @@ internal sealed class WireConnection : IDisposable
     internal Task Closed => closed.Task;
 
     /// <summary>Gets when the node last sent data, as a <see cref="System.Diagnostics.Stopwatch.GetTimestamp"/> value.</summary>
-    internal long HeardAt => reader.ReceivedAt;
+    internal long LastReceivedAt => reader.ReceivedAt;
 
     /// <summary>Gets whether the node may be unresponsive, in which case callers should prefer another node.</summary>
-    internal bool IsInDoubt => pulse?.IsInDoubt == true;
+    internal bool IsSuspected => keepAlive?.IsSuspected == true;
 
     /// <summary>Gets whether a large request or response is in flight.</summary>
-    internal bool IsLoaded
+    internal bool HasLargeTransfer
     {
         get
         {
             lock (gate)
             {
-                return unanswered > LargeBytes || reader.Coming > LargeBytes;
+                return pendingBytes > LargeBytes || reader.IncomingFrameBytes > LargeBytes;
             }
         }
     }
@@ -72,7 +72,7 @@ internal sealed class WireConnection : IDisposable
     /// Gets whether the connection was closed because the node was unresponsive. Unlike a disconnect by the node, that does not
     /// suggest wrong credentials.
     /// </summary>
-    internal bool StoodStill { get; private set; }
+    internal bool WasUnresponsive { get; private set; }
 
     internal bool IsOpen
     {
@@ -89,7 +89,7 @@ internal sealed class WireConnection : IDisposable
     /// <param name="address">The node's address.</param>
     /// <param name="cancellationToken">Cancels the attempt.</param>
     /// <param name="identity">The credentials, or null if the cluster needs none.</param>
-    /// <param name="time">The clock for <see cref="Pulse"/>, or null to disable it if each request has a deadline.</param>
+    /// <param name="time">The clock for <see cref="KeepAlive"/>, or null to disable it if each request has a deadline.</param>
     /// <exception cref="SocketException">The node is unreachable.</exception>
     /// <exception cref="NotAdmittedException">The secrets differ, or only one side has a secret.</exception>
     internal static async Task<WireConnection> OpenAsync(
@@ -157,24 +157,24 @@ internal sealed class WireConnection : IDisposable
     {
         var answer = new TaskCompletionSource<Response>(TaskCreationOptions.RunContinuationsAsynchronously);
         cancellationToken.ThrowIfCancellationRequested();
-        (request.Tag, var isAlone) = Register(answer, request.Value.Length);
-        writer.Send(request, isAlone);
+        (request.Tag, var isOnlyRequest) = Register(answer, request.Value.Length);
+        writer.Send(request, isOnlyRequest);
         return await answer.Task.WaitAsync(cancellationToken).ConfigureAwait(false);
     }
 
     /// <summary>Sends a request with a timeout, which is extended while a large request or response is in flight.</summary>
     /// <exception cref="TimeoutException">The response did not arrive in time.</exception>
     internal async Task<Response> CallAsync(
-        Request request, TimeSpan patience, TimeProvider time, CancellationToken cancellationToken)
+        Request request, TimeSpan timeout, TimeProvider time, CancellationToken cancellationToken)
     {
         Task<Response> call = CallAsync(request, cancellationToken);
         for (int times = 1; ; times++)
         {
             try
             {
-                return await call.WaitAsync(patience, time, CancellationToken.None).ConfigureAwait(false);
+                return await call.WaitAsync(timeout, time, CancellationToken.None).ConfigureAwait(false);
             }
-            catch (TimeoutException) when (!call.IsCompleted && IsLoaded && times < LoadedPatience)
+            catch (TimeoutException) when (!call.IsCompleted && HasLargeTransfer && times < BulkTimeoutFactor)
             {
                 // A retry would only add load. If the node is unresponsive, the keepalive closes the connection.
             }
@@ -192,8 +192,8 @@ internal sealed class WireConnection : IDisposable
             {
                 throw failure switch
                 {
-                    ConnectionLostException lost => lost.BeforeSending(),
-                    WireProtocolException protocol => protocol.BeforeSending(),
+                    ConnectionLostException lost => lost.AsNotSent(),
+                    WireProtocolException protocol => protocol.AsNotSent(),
                     _ => failure,
                 };
             }
@@ -205,18 +205,18 @@ internal sealed class WireConnection : IDisposable
 
             int tag = nextTag;
             nextTag = nextTag == int.MaxValue ? 0 : nextTag + 1;
-            unanswered += size;
-            if (!isLooking && pulse is not null)
+            pendingBytes += size;
+            if (!isMonitoring && keepAlive is not null)
             {
-                isLooking = true;
-                pulse.Start();
+                isMonitoring = true;
+                keepAlive.Start();
             }
 
             return (tag, pending.Count == 1);
         }
     }
 
-    private async Task ReadAnswersAsync()
+    private async Task ReadResponsesAsync()
     {
         try
         {
@@ -241,14 +241,14 @@ internal sealed class WireConnection : IDisposable
         }
     }
 
-    private (bool IsWaiting, bool IsSlow, long Signs) Look()
+    private (bool IsWaiting, bool IsSlow, long Signs) GetKeepAliveState()
     {
         lock (gate)
         {
             // A node with too many pending requests stops reading, so it cannot answer a ping. That counts as activity.
-            signs += pending.Count < RequestsMax ? 0 : 1;
-            isLooking = pending.Count > 0;
-            return (isLooking, unanswered > LargeBytes, reader.Received + signs);
+            extraActivity += pending.Count < RequestsMax ? 0 : 1;
+            isMonitoring = pending.Count > 0;
+            return (isMonitoring, pendingBytes > LargeBytes, reader.BytesReceived + extraActivity);
         }
     }
 
@@ -256,24 +256,24 @@ internal sealed class WireConnection : IDisposable
     /// Pings the node. While a large request is in flight, the ping uses a separate connection so that it is not queued
     /// behind it.
     /// </summary>
-    private async Task AskAsync(ClusterIdentity? identity)
+    private async Task PingAsync(ClusterIdentity? identity)
     {
-        var question = new Request { Verb = DoozerVerb.Self };
+        var ping = new Request { Verb = DoozerVerb.Self };
         try
         {
-            if (Look().IsSlow)
+            if (GetKeepAliveState().IsSlow)
             {
-                using var limit = new CancellationTokenSource(AskLimit);
+                using var limit = new CancellationTokenSource(PingTimeout);
                 using WireConnection other = await OpenAsync(Address, limit.Token, identity).ConfigureAwait(false);
-                await other.CallAsync(question, limit.Token).ConfigureAwait(false);
+                await other.CallAsync(ping, limit.Token).ConfigureAwait(false);
                 lock (gate)
                 {
-                    signs++;
+                    extraActivity++;
                 }
             }
             else
             {
-                await CallAsync(question, CancellationToken.None).ConfigureAwait(false);
+                await CallAsync(ping, CancellationToken.None).ConfigureAwait(false);
             }
         }
         catch (Exception exception) when (
@@ -283,9 +283,9 @@ internal sealed class WireConnection : IDisposable
         }
     }
 
-    private void GiveUp()
+    private void CloseUnresponsive()
     {
-        StoodStill = true;
+        WasUnresponsive = true;
         Fail(new ConnectionLostException(Address, "the node is not responding", isSent: true));
     }
 
@@ -313,7 +313,7 @@ internal sealed class WireConnection : IDisposable
                     Address, response.HasTag ? "it answered a request that was not sent" : "its response has no tag");
             }
 
-            unanswered -= request.Size;
+            pendingBytes -= request.Size;
         }
 
         request.Answer.SetResult(response);
@@ -329,7 +329,7 @@ internal sealed class WireConnection : IDisposable
             pending.Clear();
         }
 
-        pulse?.Dispose();
+        keepAlive?.Dispose();
         stream.Dispose();
         foreach (TaskCompletionSource<Response> orphan in orphans)
         {

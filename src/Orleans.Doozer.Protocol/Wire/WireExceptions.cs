@@ -10,7 +10,7 @@ internal sealed class ConnectionLostException(ServerAddress address, string reas
     internal bool IsSent { get; } = isSent;
 
     /// <summary>Returns the same failure for a request that was never sent.</summary>
-    internal ConnectionLostException BeforeSending() => new(address, reason, isSent: false);
+    internal ConnectionLostException AsNotSent() => new(address, reason, isSent: false);
 }
 
 /// <summary>The node is running but cannot serve yet. Another node may be able to.</summary>
@@ -22,7 +22,7 @@ internal sealed class NotServingException(string reason) : CommandException(Serv
     }
 
     /// <summary>Determines whether a node reports that it cannot serve. Older versions never report that.</summary>
-    internal static bool IsSo(StatusReport report) => report is { HasJoined: true, Joined: false };
+    internal static bool IsReportedBy(StatusReport report) => report is { HasJoined: true, Joined: false };
 
     private static string Describe(StatusReport report) => report switch
     {
@@ -40,7 +40,7 @@ internal sealed class WireProtocolException(ServerAddress address, string reason
     internal bool IsSent { get; } = isSent;
 
     /// <summary>Returns the same failure for a request that was never sent.</summary>
-    internal WireProtocolException BeforeSending() => new(address, reason, isSent: false);
+    internal WireProtocolException AsNotSent() => new(address, reason, isSent: false);
 }
 
 /// <summary>The credentials of the client and the node do not match, or only one side has credentials.</summary>
@@ -56,10 +56,10 @@ internal sealed class NotAdmittedException : CommandException
     /// The number of consecutive disconnects that count as a rejection. A node that rejects a certificate disconnects only after
     /// the connection is established. So does a node that is killed, but not repeatedly.
     /// </summary>
-    internal const int HangUpsMax = 3;
+    internal const int MaxDisconnects = 3;
 
     /// <summary>Describes the likely cause when a node repeatedly closes the connection without giving a reason.</summary>
-    internal static string AfterHangUps(ClusterIdentity identity)
+    internal static string DescribeDisconnects(ClusterIdentity identity)
     {
         var cause = identity.OwnProblem is { } problem
             ? $"it does not accept this program's certificate: {problem}"

@@ -6,39 +6,39 @@ namespace Orleans.Doozer.Protocol.Wire;
 /// id, which it answers without its log. If the ping is not answered either, the connection is closed.
 /// </summary>
 /// <remarks>It counts checks instead of elapsed time, so that a pause of this process is not attributed to the node.</remarks>
-internal sealed class Pulse : IDisposable
+internal sealed class KeepAlive : IDisposable
 {
     /// <summary>The interval between liveness checks.</summary>
     internal static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(250);
 
     /// <summary>The number of consecutive silent checks (one second) after which the node is considered unresponsive.</summary>
-    internal const int StillLooks = 4;
+    internal const int MaxSilentChecks = 4;
 
     /// <summary>Multiplies the limits while a large request is in flight, because the link may be slow.</summary>
     private const int SlowFactor = 3;
 
-    private readonly Func<(bool IsWaiting, bool IsSlow, long Signs)> look;
-    private readonly Action ask;
-    private readonly Action giveUp;
+    private readonly Func<(bool IsWaiting, bool IsSlow, long Signs)> getState;
+    private readonly Action ping;
+    private readonly Action onUnresponsive;
     private readonly ITimer timer;
-    private long signs;
-    private volatile int still;
+    private long lastActivity;
+    private volatile int silentChecks;
 
     /// <summary>Gets whether the node has been silent for more than one check and is suspected to have failed.</summary>
-    internal bool IsInDoubt => still > 1;
+    internal bool IsSuspected => silentChecks > 1;
 
     /// <summary>Creates a keepalive that is idle until <see cref="Start"/> is called.</summary>
     /// <param name="time">Creates the timer.</param>
-    /// <param name="look">
+    /// <param name="getState">
     /// Returns whether a request is pending, whether a large one is in flight, and a counter that grows with the node's activity.
     /// </param>
-    /// <param name="ask">Pings the node.</param>
-    /// <param name="giveUp">Called when the node is considered unresponsive.</param>
-    internal Pulse(
-        TimeProvider time, Func<(bool IsWaiting, bool IsSlow, long Signs)> look, Action ask, Action giveUp)
+    /// <param name="ping">Pings the node.</param>
+    /// <param name="onUnresponsive">Called when the node is considered unresponsive.</param>
+    internal KeepAlive(
+        TimeProvider time, Func<(bool IsWaiting, bool IsSlow, long Signs)> getState, Action ping, Action onUnresponsive)
     {
-        (this.look, this.ask, this.giveUp) = (look, ask, giveUp);
-        timer = time.CreateTimer(_ => Look(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+        (this.getState, this.ping, this.onUnresponsive) = (getState, ping, onUnresponsive);
+        timer = time.CreateTimer(_ => CheckLiveness(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
     }
 
     /// <summary>Schedules a check. Call it when the connection goes from idle to having a pending request.</summary>
@@ -48,21 +48,21 @@ internal sealed class Pulse : IDisposable
     public void Dispose() => timer.Dispose();
 
     // Each check schedules the next one, so missed checks do not run in a burst.
-    private void Look()
+    private void CheckLiveness()
     {
-        (bool isWaiting, bool isSlow, long now) = look();
-        still = isWaiting && now == signs ? still + 1 : 0;
-        signs = now;
+        (bool isWaiting, bool isSlow, long activity) = getState();
+        silentChecks = isWaiting && activity == lastActivity ? silentChecks + 1 : 0;
+        lastActivity = activity;
         int factor = isSlow ? SlowFactor : 1;
-        if (still >= StillLooks * factor)
+        if (silentChecks >= MaxSilentChecks * factor)
         {
-            giveUp();
+            onUnresponsive();
             return;
         }
 
-        if (still == factor)
+        if (silentChecks == factor)
         {
-            ask();
+            ping();
         }
 
         if (isWaiting)
