@@ -68,7 +68,7 @@ internal static class SiloCommand
         }
         catch (Exception exception) when (exception.GetBaseException() is OutOfMemoryException)
         {
-            return Complain(Orleans.Doozer.ProcessLimits.OutOfMemory, Stopped);
+            return Complain(Orleans.Doozer.ProcessLimits.OutOfMemoryMessage, Stopped);
         }
         catch (Microsoft.AspNetCore.Connections.AddressInUseException)
         {

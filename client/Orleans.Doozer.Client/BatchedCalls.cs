@@ -12,7 +12,7 @@ internal class Attempt<TReply>(Task<TReply> reply)
     public Task<TReply> Reply => reply;
 }
 
-/// <summary>Combines concurrent requests of one kind into a single call, using <see cref="Gathering{T}"/>.</summary>
+/// <summary>Combines concurrent requests of one kind into a single call, using <see cref="RequestBatcher{T}"/>.</summary>
 internal sealed class BatchedCalls<TRequest, TReply>
     where TReply : class
 {
@@ -21,7 +21,7 @@ internal sealed class BatchedCalls<TRequest, TReply>
     private readonly Func<int> _selectChannel;
     private readonly Func<IStoreChannel, TRequest, Task<TReply>> _sendOne;
     private readonly Func<IStoreChannel, TRequest[], Task<TReply?[]>> _sendBatch;
-    private readonly Gathering<Call> _batcher;
+    private readonly RequestBatcher<Call> _batcher;
 
     /// <param name="channels">The channels.</param>
     /// <param name="connection">Fails pending calls when a gateway is lost.</param>
@@ -72,12 +72,12 @@ internal sealed class BatchedCalls<TRequest, TReply>
         catch (Exception exception)
         {
             // Each caller decides separately whether to retry.
-            _batcher.Answered(calls.Count);
+            _batcher.Complete(calls.Count);
             calls.ForEach(call => call.Completion.SetException(exception));
             return;
         }
 
-        _batcher.Answered(replies.Count(reply => reply is not null));
+        _batcher.Complete(replies.Count(reply => reply is not null));
         for (var i = 0; i < calls.Count; i++)
         {
             if (replies[i] is { } reply)

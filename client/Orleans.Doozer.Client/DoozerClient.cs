@@ -232,7 +232,7 @@ public sealed class DoozerClient : IDoozer, ILockStore, IAsyncDisposable, IDispo
 
     /// <inheritdoc/>
     public Task<DateTimeOffset> GetTimeAsync(CancellationToken cancellationToken = default) =>
-        StoreTime.AskAsync(this, cancellationToken);
+        StoreTime.QueryAsync(this, cancellationToken);
 
     /// <inheritdoc/>
     public async Task<TransactionResult> CommitAsync(

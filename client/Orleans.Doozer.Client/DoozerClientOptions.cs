@@ -62,7 +62,7 @@ public sealed class DoozerClientOptions
     /// Gets or sets the name that the store records with each change (<see cref="DoozerEntry.Author"/>): at most 100 characters,
     /// or null for none. The default names the program and the machine, such as <c>shop@web-3</c>.
     /// </summary>
-    public string? Author { get; set; } = AuthorName.Claimed($"{AppDomain.CurrentDomain.FriendlyName}@{Environment.MachineName}");
+    public string? Author { get; set; } = AuthorName.SanitizeClaimed($"{AppDomain.CurrentDomain.FriendlyName}@{Environment.MachineName}");
 
     /// <summary>
     /// Gets or sets the credentials: the cluster's secret, certificates, or an access token. By default, they come from

@@ -163,7 +163,7 @@ internal sealed class NodeLifecycle(SiloSettings settings, DoozerMetrics metrics
 
     private string Describe(Exception fault) => fault switch
     {
-        _ when fault.GetBaseException() is OutOfMemoryException => ProcessLimits.OutOfMemory,
+        _ when fault.GetBaseException() is OutOfMemoryException => ProcessLimits.OutOfMemoryMessage,
         RegisterConfigurationException { Decision.Reason: IdentityReason.OtherCluster }
             when settings.DataDirectory is { } directory =>
             $"{fault.Message} {FenceMarkers.DescribeExport(directory)}",

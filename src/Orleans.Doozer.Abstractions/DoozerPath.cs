@@ -18,7 +18,7 @@ public static class DoozerPath
     /// <summary>The root directory.</summary>
     public const string Root = "/";
 
-    private const int Readable = 32;
+    private const int HashedPrefixLength = 32;
 
     private static readonly SearchValues<char> NameCharacters =
         SearchValues.Create("abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789.-_:@+=,~%");
@@ -94,7 +94,7 @@ public static class DoozerPath
     /// Converts text of any length, including empty text, to a valid name. Text that is too long becomes a prefix and a hash,
     /// separated by a marker that <see cref="Escape(string)"/> never produces.
     /// </summary>
-    internal static string Escape(string text, int longest)
+    internal static string Escape(string text, int maxLength)
     {
         ArgumentNullException.ThrowIfNull(text);
         if (text.Length == 0)
@@ -103,14 +103,14 @@ public static class DoozerPath
         }
 
         var escaped = Escape(text);
-        if (escaped.Length <= longest)
+        if (escaped.Length <= maxLength)
         {
             return escaped;
         }
 
         var hash = $"%~{Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(text)))}";
-        var beginning = Escape(text[..Math.Min(text.Length, Readable)]);
-        return beginning[..Math.Min(beginning.Length, longest - hash.Length)] + hash;
+        var beginning = Escape(text[..Math.Min(text.Length, HashedPrefixLength)]);
+        return beginning[..Math.Min(beginning.Length, maxLength - hash.Length)] + hash;
     }
 
     /// <summary>Reverses <see cref="Escape(string)"/>.</summary>

@@ -123,7 +123,7 @@ public sealed class Glob
         ArgumentNullException.ThrowIfNull(others);
         return IsLiteral
             ? others.Any(other => other.IsMatch(Pattern))
-            : others.Any(IsBelow) || new GlobCover(this, others).Holds();
+            : others.Any(IsBelow) || new GlobCover(this, others).IsCovered();
     }
 
     /// <summary>
@@ -144,7 +144,7 @@ public sealed class Glob
     internal void Begin(Span<ulong> states)
     {
         states[0] = 1;
-        PassStars(states);
+        SkipStars(states);
     }
 
     /// <summary>Advances the state set by one ASCII character. Returns false if a match is no longer possible.</summary>
@@ -155,7 +155,7 @@ public sealed class Glob
             return false;
         }
 
-        PassStars(next);
+        SkipStars(next);
         return true;
     }
 
@@ -232,7 +232,7 @@ public sealed class Glob
         return alive != 0;
     }
 
-    private void PassStars(Span<ulong> states)
+    private void SkipStars(Span<ulong> states)
     {
         ulong carry = 0;
         for (var word = 0; word < _words; word++)

@@ -9,7 +9,7 @@ namespace Orleans.Doozer;
 internal sealed class GlobCover
 {
     /// <summary>Bounds the search to about 1 ms, because crafted patterns could make it impractically long.</summary>
-    private const int MostSteps = 20_000;
+    private const int MaxSteps = 20_000;
 
     private readonly Glob[] _globs;     // The covered pattern is first.
     private readonly char[] _alphabet;
@@ -23,7 +23,7 @@ internal sealed class GlobCover
         _alphabet = Alphabet(_globs);
     }
 
-    public bool Holds()
+    public bool IsCovered()
     {
         var first = new ulong[_words];
         var offset = 0;
@@ -33,24 +33,24 @@ internal sealed class GlobCover
             offset += glob.StateWords;
         }
 
-        var seen = new HashSet<string> { Name(first) };
+        var seen = new HashSet<string> { ToKey(first) };
         var open = new Stack<ulong[]>([first]);
         while (open.TryPop(out var states))
         {
-            if (IsGap(states))
+            if (IsUncoveredMatch(states))
             {
                 return false;
             }
 
             foreach (var character in _alphabet)
             {
-                if (Step(character, states) is { } next && seen.Add(Name(next)))
+                if (Step(character, states) is { } next && seen.Add(ToKey(next)))
                 {
                     open.Push(next);
                 }
             }
 
-            if (seen.Count * _alphabet.Length > MostSteps)
+            if (seen.Count * _alphabet.Length > MaxSteps)
             {
                 return false;
             }
@@ -72,7 +72,7 @@ internal sealed class GlobCover
             .Distinct(),
     ];
 
-    private static string Name(ulong[] states) => new(MemoryMarshal.Cast<ulong, char>(states));
+    private static string ToKey(ulong[] states) => new(MemoryMarshal.Cast<ulong, char>(states));
 
     /// <summary>Returns the states after one more character, or null if the covered pattern can no longer match.</summary>
     private ulong[]? Step(char character, ulong[] states)
@@ -93,7 +93,7 @@ internal sealed class GlobCover
         return next;
     }
 
-    private bool IsGap(ulong[] states)
+    private bool IsUncoveredMatch(ulong[] states)
     {
         var offset = 0;
         var isMatch = false;

@@ -144,5 +144,5 @@ public interface IDoozer
     /// <see cref="DoozerErrorCode.UnknownVerb"/>: some nodes run a version that does not record times.
     /// </exception>
     Task<DateTimeOffset> GetTimeAsync(CancellationToken cancellationToken = default) =>
-        StoreTime.AskAsync(this, cancellationToken);
+        StoreTime.QueryAsync(this, cancellationToken);
 }

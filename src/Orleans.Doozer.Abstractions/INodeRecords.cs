@@ -7,7 +7,7 @@ internal interface INodeRecords
     string Node { get; }
 
     /// <summary>Gets whether the records outlive the process.</summary>
-    bool AreKept { get; }
+    bool IsDurable { get; }
 
     /// <summary>Returns a record's latest value, or null if it was never written.</summary>
     byte[]? GetRecord(string name);

@@ -29,7 +29,7 @@ internal struct OneOrMany<T>
             return true;
         }
 
-        if (IsTheOne(value))
+        if (IsInlineValue(value))
         {
             return false;
         }
@@ -46,7 +46,7 @@ internal struct OneOrMany<T>
             return _many.Remove(value);
         }
 
-        if (!IsTheOne(value))
+        if (!IsInlineValue(value))
         {
             return false;
         }
@@ -55,7 +55,7 @@ internal struct OneOrMany<T>
         return true;
     }
 
-    public readonly bool Contains(T value) => _many?.Contains(value) ?? IsTheOne(value);
+    public readonly bool Contains(T value) => _many?.Contains(value) ?? IsInlineValue(value);
 
     public readonly void AddTo(ICollection<T> found)
     {
@@ -73,5 +73,5 @@ internal struct OneOrMany<T>
         }
     }
 
-    private readonly bool IsTheOne(T value) => _hasOne && EqualityComparer<T>.Default.Equals(_one, value);
+    private readonly bool IsInlineValue(T value) => _hasOne && EqualityComparer<T>.Default.Equals(_one, value);
 }

@@ -4,14 +4,14 @@ namespace Orleans.Doozer;
 internal static class StoreTime
 {
     /// <summary>The end of the year 9999.</summary>
-    public const long LastMs = 253_402_300_799_999;
+    public const long MaxMs = 253_402_300_799_999;
 
-    public static DateTimeOffset? FromMs(long ms) => ms is > 0 and <= LastMs ? DateTimeOffset.FromUnixTimeMilliseconds(ms) : null;
+    public static DateTimeOffset? FromMs(long ms) => ms is > 0 and <= MaxMs ? DateTimeOffset.FromUnixTimeMilliseconds(ms) : null;
 
     public static long ToMs(DateTimeOffset? time) => time?.ToUnixTimeMilliseconds() ?? 0;
 
     /// <summary>Reads a store's time by committing an empty transaction, which gets a timestamp like any other.</summary>
-    public static async Task<DateTimeOffset> AskAsync(IDoozer doozer, CancellationToken cancellationToken)
+    public static async Task<DateTimeOffset> QueryAsync(IDoozer doozer, CancellationToken cancellationToken)
     {
         var result = await doozer.CommitAsync(new DoozerTransaction([], [], []), null, cancellationToken).ConfigureAwait(false);
         return result.Time ?? throw new DoozerException(

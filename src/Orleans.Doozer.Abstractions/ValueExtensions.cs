@@ -13,7 +13,7 @@ public sealed record DoozerValue<T>(T Value, Revision Revision);
 /// <summary>Reads and writes values as text and JSON.</summary>
 public static class ValueExtensions
 {
-    private const string NeedsType = "Pass a JsonTypeInfo, which the compiler generates.";
+    private const string TypeInfoRemedy = "Pass a JsonTypeInfo, which the compiler generates.";
 
     /// <summary>
     /// Writes text as UTF-8, if the file's revision is exactly <paramref name="expected"/>, as <see cref="IDoozer.SetAsync"/>
@@ -72,7 +72,7 @@ public static class ValueExtensions
     private static JsonTypeInfo<T> TypeOf<T>() => JsonSerializer.IsReflectionEnabledByDefault
         ? (JsonTypeInfo<T>)JsonSerializerOptions.Web.GetTypeInfo(typeof(T))
         : SimpleValues.Default.GetTypeInfo(typeof(T)) as JsonTypeInfo<T> ?? throw new NotSupportedException(
-            $"Reflection on the type {typeof(T).Name} is unavailable because of PublishAot or trimming. {NeedsType} "
+            $"Reflection on the type {typeof(T).Name} is unavailable because of PublishAot or trimming. {TypeInfoRemedy} "
                 + "For 'dotnet run file.cs' the line '#:property PublishAot=false' helps too.");
 
     private static T Read<T>(DoozerEntry entry, JsonTypeInfo<T> type)

@@ -21,7 +21,7 @@ internal static class FewFiles
     /// <summary>Wraps the socket transport if the open-file limit allows fewer connections than the server's maximum.</summary>
     public static IWebHostBuilder MindFewFiles(this IWebHostBuilder web, int most)
     {
-        if (ProcessLimits.Connections(most) == most)
+        if (ProcessLimits.MaxConnections(most) == most)
         {
             return web;
         }
@@ -29,7 +29,7 @@ internal static class FewFiles
         return web.ConfigureServices(services => services.Replace(
             ServiceDescriptor.Singleton<IConnectionListenerFactory>(provider => new Factory(
                 ActivatorUtilities.CreateInstance<SocketTransportFactory>(provider),
-                ProcessLimits.Connections(most) + Surplus))));
+                ProcessLimits.MaxConnections(most) + Surplus))));
     }
 
     private sealed class Factory(SocketTransportFactory sockets, int most) : IConnectionListenerFactory

@@ -52,7 +52,7 @@ public sealed class BatchedCallsTests
     {
         await SendUnansweredAsync();
         var held = _calls.Send("a");
-        _time.Advance(Gathering<string>.LongestWait - TimeSpan.FromTicks(1));
+        _time.Advance(RequestBatcher<string>.MaxWait - TimeSpan.FromTicks(1));
         Assert.Equal(ChannelPool.None, held.Channel);
 
         _time.Advance(TimeSpan.FromTicks(1));
@@ -64,15 +64,15 @@ public sealed class BatchedCallsTests
     {
         await SendUnansweredAsync();
         _ = _calls.Send("a");
-        _time.Advance(Gathering<string>.LongestWait / 2);
+        _time.Advance(RequestBatcher<string>.MaxWait / 2);
         _ = _calls.Send("b");
         Assert.Equal(["a", "b"], (await NextAsync()).Requests);
 
         // The timer of the first hold is not that of the second.
         var held = _calls.Send("c");
-        _time.Advance(Gathering<string>.LongestWait / 2);
+        _time.Advance(RequestBatcher<string>.MaxWait / 2);
         Assert.Equal(ChannelPool.None, held.Channel);
-        _time.Advance(Gathering<string>.LongestWait / 2);
+        _time.Advance(RequestBatcher<string>.MaxWait / 2);
         Assert.Equal(["c"], (await NextAsync()).Requests);
     }
 

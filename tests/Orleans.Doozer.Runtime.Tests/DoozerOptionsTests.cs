@@ -48,5 +48,5 @@ public sealed class DoozerOptionsTests
     [InlineData(419_430, 45, 96, false)]
     [InlineData(1, 90, 96, false)]
     public void DescribeLack_StoreInLittleMemory_IsSaidOnlyIfItCannotFit(long files, long storeMiB, long memoryMiB, bool fits) =>
-        Assert.Equal(fits, ProcessLimits.DescribeLack(files, storeMiB << 20, memoryMiB << 20) is null);
+        Assert.Equal(fits, ProcessLimits.DescribeShortage(files, storeMiB << 20, memoryMiB << 20) is null);
 }

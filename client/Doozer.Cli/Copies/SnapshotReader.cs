@@ -35,7 +35,7 @@ internal sealed class SnapshotReader(Session session, string glob, long revision
 
             if (number == 0)
             {
-                int start = ChunkFrame.HeadBytes;
+                int start = ChunkFrame.HeaderBytes;
                 Header = SnapshotHeader.Parser.ParseFrom(ReadRecord(response.Value.Span, ref start));
             }
 
@@ -50,7 +50,7 @@ internal sealed class SnapshotReader(Session session, string glob, long revision
         bool isHeader = true;
         await foreach (ByteString chunk in ReadChunksAsync(cancellationToken))
         {
-            rest = [.. rest, .. chunk.Span[ChunkFrame.HeadBytes..]];
+            rest = [.. rest, .. chunk.Span[ChunkFrame.HeaderBytes..]];
             int start = 0;
             while (HasRecord(rest, start))
             {

@@ -52,7 +52,7 @@ internal sealed class LockClient : IAsyncDisposable
         options.AttemptTimeout = TimeSpan.FromTicks(Math.Min(options.AttemptTimeout.Ticks, options.LeaseTime.Ticks / 5));
         options.SilenceTimeout = options.AttemptTimeout;
         options.FrontDoors = 1;
-        options.Author = AuthorName.Claimed(StampText.CurrentAuthor);
+        options.Author = AuthorName.SanitizeClaimed(StampText.CurrentAuthor);
         return new LockClient(session.Transport, console, options);
     }
 

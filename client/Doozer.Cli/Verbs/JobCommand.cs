@@ -67,9 +67,9 @@ internal sealed class JobCommand : Verb
         var plan = new JobPlan(context.Arguments[1], JobZone.Normalize(context.Options.Zone ?? "UTC"));
         TimeSpan leaseTime = context.Options.LeaseTime ?? DefaultLease;
         if (leaseTime < TimeSpan.FromSeconds(1) || leaseTime > TimeSpan.FromHours(24)
-            || name.Length == 0 || DoozerPath.Escape(name).Length > JobFiles.LongestName)
+            || name.Length == 0 || DoozerPath.Escape(name).Length > JobFiles.MaxNameLength)
         {
-            throw new UsageException($"the name must have 1 to {JobFiles.LongestName} characters, and --lease must be from 1s "
+            throw new UsageException($"the name must have 1 to {JobFiles.MaxNameLength} characters, and --lease must be from 1s "
                 + "to 24h", Name);
         }
 

@@ -7,7 +7,7 @@ internal sealed class DistributedTarget(IDoozer doozer, LockTarget target) : IDi
 {
     public string Name => target.Name;
 
-    public int MaxCount => target.Places;
+    public int MaxCount => target.MaxHolders;
 
     public IDistributedSynchronizationHandle? TryAcquire(TimeSpan timeout, CancellationToken cancellationToken) =>
         Task.Run(async () => await TryAcquireAsync(timeout, cancellationToken).ConfigureAwait(false), CancellationToken.None)

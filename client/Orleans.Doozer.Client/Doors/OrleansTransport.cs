@@ -32,7 +32,7 @@ internal sealed class OrleansTransport(Func<IGrainFactory> grains, DoozerClientO
             throw new DoozerException(
                 DoozerErrorCode.Other,
                 "no silo is known that has the store; wait until the application's host has started, "
-                    + $"or {StoreMissingException.Advice}",
+                    + $"or {StoreMissingException.Remedy}",
                 exception);
         }
     }

@@ -60,11 +60,11 @@ public static class ScheduledJobExtensions
 
         var plan = new JobPlan(cron, JobZone.Normalize(options.TimeZone), options.StartWithin);
         var added = new ScheduledJob(name, plan, options.TimeLimit, job);
-        if (added.Directory.Length > JobFiles.LongestName)
+        if (added.Directory.Length > JobFiles.MaxNameLength)
         {
             throw new ArgumentException(
                 $"The name of the job '{name}' takes {added.Directory.Length} characters in a path; "
-                + $"at most {JobFiles.LongestName} are allowed.",
+                + $"at most {JobFiles.MaxNameLength} are allowed.",
                 nameof(name));
         }
 

@@ -63,7 +63,7 @@ internal sealed class LockQueue(ILockStore doozer, SharedLease leases, string ow
             using var waitCancellation = CancellationTokenSource.CreateLinkedTokenSource(
                 waitTimeout.Token, cancellationToken, lease.Lost);
             var entry = new QueueEntry(target, lease, LockFile.Format(time.GetUtcNow(), owner));
-            var joining = JoinAsync(entry, onlyIfFree: !mayWait && target.Directory == target.Path && target.Places == 1);
+            var joining = JoinAsync(entry, onlyIfFree: !mayWait && target.Directory == target.Path && target.MaxHolders == 1);
             try
             {
                 var position = await joining.WaitAsync(joinCancellation.Token).ConfigureAwait(false);
@@ -158,7 +158,7 @@ internal sealed class LockQueue(ILockStore doozer, SharedLease leases, string ow
         var sent = time.GetTimestamp();
         var transaction = onlyIfFree ? doozer.If(target.Path).IsMissing() : doozer.Transaction();
         transaction.Append(target.Directory, content, lease.Id).Read(target.Path);
-        foreach (var directory in target.InTheWay)
+        foreach (var directory in target.BlockingDirectories)
         {
             transaction.Read(directory);
         }
@@ -169,7 +169,7 @@ internal sealed class LockQueue(ILockStore doozer, SharedLease leases, string ow
             return new(Revision.Missing, sent, false, []);
         }
 
-        var isFree = joined.Found[0].Stat.Length <= target.Places;
+        var isFree = joined.Found[0].Stat.Length <= target.MaxHolders;
         string[] blocking = [.. joined.Found.Skip(1).Where(found => found.Stat.Exists).Select(found => found.Path)];
         return new(joined.Revision, sent, isFree, blocking);
     }
@@ -187,9 +187,9 @@ internal sealed class LockQueue(ILockStore doozer, SharedLease leases, string ow
             var isFree = false;
             while (!isFree)
             {
-                var (before, read) = await doozer.ListBeforeAsync(directory, name, target.Places, from, cancellationToken)
+                var (before, read) = await doozer.ListBeforeAsync(directory, name, target.MaxHolders, from, cancellationToken)
                     .ConfigureAwait(false);
-                isFree = before.Count < target.Places;
+                isFree = before.Count < target.MaxHolders;
                 if (!isFree && !mayWait)
                 {
                     return false;
@@ -199,7 +199,7 @@ internal sealed class LockQueue(ILockStore doozer, SharedLease leases, string ow
                 {
                     // A lock waits only for its predecessor, and if that was the holder, no other entry is ahead. A semaphore
                     // waits for any entry.
-                    var isQueue = target.Places == 1;
+                    var isQueue = target.MaxHolders == 1;
                     var glob = DoozerPath.Combine(directory, isQueue ? before[0] : "*");
                     (from, var wasHolder) = await WaitForRemovalAsync(glob, read.Next, cancellationToken).ConfigureAwait(false);
                     isFree = isQueue && wasHolder && directory == target.Path;
@@ -213,7 +213,7 @@ internal sealed class LockQueue(ILockStore doozer, SharedLease leases, string ow
     private void WarnIfSelfHeld(LockTarget target)
     {
         var held = _entries.Held(target);
-        if (held.Count >= target.Places && held[0].TryMarkWarned())
+        if (held.Count >= target.MaxHolders && held[0].TryMarkWarned())
         {
             WaitsForItself(target.Name);
         }

@@ -84,7 +84,7 @@ public sealed class DoozerUnavailableException(string message) : DoozerException
 internal sealed class StoreMissingException(string message) : DoozerException(DoozerErrorCode.Unavailable, message)
 {
     /// <summary>The remedy, with the line of code that adds the store.</summary>
-    public const string Advice =
+    public const string Remedy =
         "add it to each silo, with UseOrleans(silo => silo.AddDoozer(store => store.DataDirectory = \"data\"))";
 }
 

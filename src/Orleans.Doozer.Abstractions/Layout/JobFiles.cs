@@ -10,7 +10,7 @@ internal static class JobFiles
     public const string Directory = "/job";
 
     /// <summary>The maximum length of a job's name, as it appears in a path.</summary>
-    public const int LongestName = 200;
+    public const int MaxNameLength = 200;
 
     private const string State = "/state";
     private const string Claim = "/claim";

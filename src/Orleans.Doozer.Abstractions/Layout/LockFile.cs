@@ -24,9 +24,9 @@ public static class LockFile
 
     // A name that was ever stored unhashed must keep its path, so these are the longest names that ever left room for the
     // number of a queue file.
-    private const int LongestLock = 1001;
-    private const int LongestSemaphore = 996;
-    private const int LongestElection = 992;
+    private const int MaxLockName = 1001;
+    private const int MaxSemaphoreName = 996;
+    private const int MaxElectionName = 992;
     private const string TimeFormat = "yyyy-MM-dd'T'HH:mm:ss'Z'";
 
     /// <summary>Returns the directory of the lock with the given name.</summary>
@@ -34,14 +34,14 @@ public static class LockFile
     public static string PathOf(string name) => PathOf(name, mayBeEmpty: false);
 
     /// <summary>Returns the directory of a lock, optionally allowing an empty name.</summary>
-    internal static string PathOf(string name, bool mayBeEmpty) => DirectoryOf(Locks, name, LongestLock, mayBeEmpty);
+    internal static string PathOf(string name, bool mayBeEmpty) => DirectoryOf(Locks, name, MaxLockName, mayBeEmpty);
 
     /// <summary>Returns the directory of a semaphore, optionally allowing an empty name.</summary>
     internal static string SemaphorePathOf(string name, bool mayBeEmpty) =>
-        DirectoryOf(Semaphores, name, LongestSemaphore, mayBeEmpty);
+        DirectoryOf(Semaphores, name, MaxSemaphoreName, mayBeEmpty);
 
     /// <summary>Returns the file in which an election's leader publishes its value.</summary>
-    internal static string LeaderPathOf(string election) => DirectoryOf(Leaders, election, LongestElection);
+    internal static string LeaderPathOf(string election) => DirectoryOf(Leaders, election, MaxElectionName);
 
     /// <summary>Formats the time and owner as the value of a lock file.</summary>
     public static byte[] Format(DateTimeOffset since, string owner) =>
@@ -59,13 +59,13 @@ public static class LockFile
     }
 
     // An empty name usually comes from a missing setting, and all callers that lack it would block each other.
-    private static string DirectoryOf(string directory, string name, int longest, bool mayBeEmpty = false)
+    private static string DirectoryOf(string directory, string name, int maxLength, bool mayBeEmpty = false)
     {
         if (!mayBeEmpty)
         {
             ArgumentException.ThrowIfNullOrEmpty(name);
         }
 
-        return DoozerPath.Combine(directory, DoozerPath.Escape(name, longest));
+        return DoozerPath.Combine(directory, DoozerPath.Escape(name, maxLength));
     }
 }

@@ -7,8 +7,8 @@ public sealed class LockTarget
 {
     private const int NumberLength = 17;
 
-    private LockTarget(string name, string path, string directory, string[] inTheWay, int places) =>
-        (Name, Path, Directory, InTheWay, Places) = (name, path, directory, inTheWay, places);
+    private LockTarget(string name, string path, string directory, string[] blocking, int places) =>
+        (Name, Path, Directory, BlockingDirectories, MaxHolders) = (name, path, directory, blocking, places);
 
     /// <summary>Gets the lock's name.</summary>
     public string Name { get; }
@@ -20,10 +20,10 @@ public sealed class LockTarget
     internal string Directory { get; }
 
     /// <summary>Gets the directories in which earlier files block a contender.</summary>
-    internal string[] InTheWay { get; }
+    internal string[] BlockingDirectories { get; }
 
     /// <summary>Gets the maximum number of concurrent holders.</summary>
-    internal int Places { get; }
+    internal int MaxHolders { get; }
 
     /// <summary>Identifies an exclusive lock. The name can be any text.</summary>
     /// <exception cref="ArgumentException">The name is empty.</exception>

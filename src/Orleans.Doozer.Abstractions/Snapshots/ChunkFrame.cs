@@ -10,22 +10,22 @@ namespace Orleans.Doozer;
 internal static class ChunkFrame
 {
     /// <summary>The size of the header that precedes the content.</summary>
-    public const int HeadBytes = 17;
+    public const int HeaderBytes = 17;
 
     private const uint Format = 0x31535A44;     // "DZS1"
-    private const int NumberAt = 4;
-    private const int LastAt = 8;
-    private const int ChecksumAt = 9;
+    private const int NumberOffset = 4;
+    private const int LastFlagOffset = 8;
+    private const int ChecksumOffset = 9;
 
     /// <summary>Writes the header of a chunk whose content is already in place.</summary>
     /// <returns>The chunk's checksum.</returns>
     public static ulong Seal(Span<byte> chunk, int number, bool last, ulong previous)
     {
         BinaryPrimitives.WriteUInt32LittleEndian(chunk, Format);
-        BinaryPrimitives.WriteInt32LittleEndian(chunk[NumberAt..], number);
-        chunk[LastAt] = last ? (byte)1 : (byte)0;
-        var checksum = Sum(chunk, previous);
-        BinaryPrimitives.WriteUInt64LittleEndian(chunk[ChecksumAt..], checksum);
+        BinaryPrimitives.WriteInt32LittleEndian(chunk[NumberOffset..], number);
+        chunk[LastFlagOffset] = last ? (byte)1 : (byte)0;
+        var checksum = ComputeChecksum(chunk, previous);
+        BinaryPrimitives.WriteUInt64LittleEndian(chunk[ChecksumOffset..], checksum);
         return checksum;
     }
 
@@ -33,30 +33,30 @@ internal static class ChunkFrame
     public static string? Check(ReadOnlySpan<byte> chunk, int number, ulong previous, out ulong checksum, out bool last)
     {
         (checksum, last) = (0, false);
-        if (chunk.Length < HeadBytes || BinaryPrimitives.ReadUInt32LittleEndian(chunk) != Format)
+        if (chunk.Length < HeaderBytes || BinaryPrimitives.ReadUInt32LittleEndian(chunk) != Format)
         {
             return "is not in a snapshot format that this version reads";
         }
 
-        var found = BinaryPrimitives.ReadInt32LittleEndian(chunk[NumberAt..]);
+        var found = BinaryPrimitives.ReadInt32LittleEndian(chunk[NumberOffset..]);
         if (found != number)
         {
             return $"is out of order: it has the number {found}";
         }
 
-        checksum = BinaryPrimitives.ReadUInt64LittleEndian(chunk[ChecksumAt..]);
-        last = chunk[LastAt] == 1;
-        return checksum == Sum(chunk, previous) ? null : "is damaged, or belongs to another snapshot: its checksum is wrong";
+        checksum = BinaryPrimitives.ReadUInt64LittleEndian(chunk[ChecksumOffset..]);
+        last = chunk[LastFlagOffset] == 1;
+        return checksum == ComputeChecksum(chunk, previous) ? null : "is damaged, or belongs to another snapshot: its checksum is wrong";
     }
 
-    private static ulong Sum(ReadOnlySpan<byte> chunk, ulong previous)
+    private static ulong ComputeChecksum(ReadOnlySpan<byte> chunk, ulong previous)
     {
         Span<byte> before = stackalloc byte[sizeof(ulong)];
         BinaryPrimitives.WriteUInt64LittleEndian(before, previous);
         var hasher = new XxHash3();
         hasher.Append(before);
-        hasher.Append(chunk[..ChecksumAt]);
-        hasher.Append(chunk[HeadBytes..]);
+        hasher.Append(chunk[..ChecksumOffset]);
+        hasher.Append(chunk[HeaderBytes..]);
         return hasher.GetCurrentHashAsUInt64();
     }
 }

@@ -16,7 +16,7 @@ public sealed record DoozerTransaction(
     public const int MaxParts = 128;
 
     /// <summary>Gets whether it may change control files (<c>/ctl</c>), other than leases, which belong to clients.</summary>
-    internal bool TouchesControl => Array.Exists(Then, IsOfControl) || Array.Exists(Else, IsOfControl);
+    internal bool TouchesControl => Array.Exists(Then, IsControlWrite) || Array.Exists(Else, IsControlWrite);
 
     /// <summary>Gets its approximate size in a call, in bytes.</summary>
     internal int SizeBytes => Then.Sum(SizeOf) + Else.Sum(SizeOf) + If.Sum(compare => compare.Path.Length + compare.Value.Length);
@@ -30,7 +30,7 @@ public sealed record DoozerTransaction(
     public static DoozerTransaction OfOne(DoozerWrite write, Revision expected, CompareKind kind) =>
         new(expected == Revision.Clobber || write.Kind == WriteKind.Nop ? [] : [new(write.Path, kind, expected)], [write], []);
 
-    private static bool IsOfControl(DoozerWrite write) =>
+    private static bool IsControlWrite(DoozerWrite write) =>
         ControlPaths.Contains(write.Path) && !LeaseId.TryParsePath(write.Path, out _);
 
     private static int SizeOf(DoozerWrite write) => write.Path.Length + write.Value.Length;

@@ -59,7 +59,7 @@ internal sealed class DoozerClusteringProviderBuilder : IProviderBuilder<ISiloBu
                 options.Self = records is null
                     ? NodeId.FromRandom(RandomNumberGenerator.GetBytes(10))
                     : NodeId.Parse(records.Node);
-                options.Storage = records is { AreKept: true } ? new RecordedVotes(records) : options.Storage;
+                options.Storage = records is { IsDurable: true } ? new RecordedVotes(records) : options.Storage;
             });
         }
         else

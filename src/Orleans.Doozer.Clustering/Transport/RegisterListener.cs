@@ -28,7 +28,7 @@ public sealed class RegisterListener(
     private static readonly TimeSpan IdleTimeout = TimeSpan.FromMinutes(2);
     private static readonly TimeSpan UnknownPeerTimeout = TimeSpan.FromSeconds(5);
     private readonly SemaphoreSlim _large = new(8);
-    private readonly ConnectionLimits _limits = new(ProcessLimits.Connections(UnknownPeerLimit), ConnectionLimit);
+    private readonly ConnectionLimits _limits = new(ProcessLimits.MaxConnections(UnknownPeerLimit), ConnectionLimit);
     private readonly CancellationTokenSource _stopping = new();
     private readonly ConcurrentDictionary<TcpClient, Task> _connections = new();
     private TcpListener? _listener;

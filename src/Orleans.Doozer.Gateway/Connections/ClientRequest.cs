@@ -26,7 +26,7 @@ internal sealed class ClientRequest(Session session, IncomingRequest message, Fu
 
     /// <summary>Gets the author of a change: the access token's name if there is one, otherwise the client's claim.</summary>
     public string? Author => Session.Principal.Token is { } token ? AuthorName.OfToken(token)
-        : Message.HasAuthor ? AuthorName.Claimed(Encoding.UTF8.GetString(Message.Author.Span)) : null;
+        : Message.HasAuthor ? AuthorName.SanitizeClaimed(Encoding.UTF8.GetString(Message.Author.Span)) : null;
 
     /// <summary>
     /// Returns the state to read. Without a revision, the read is linearizable. With one, it returns the store as of exactly that

@@ -70,7 +70,7 @@ public static class BatchCodec
         var timeMs = TimeOf(batch.Span);
         if (timeMs != 0)
         {
-            if (newest < StoreFormat.Stamps || timeMs is < 0 or > StoreTime.LastMs || batch.Length == TimeBytes)
+            if (newest < StoreFormat.Stamps || timeMs is < 0 or > StoreTime.MaxMs || batch.Length == TimeBytes)
             {
                 return null;
             }

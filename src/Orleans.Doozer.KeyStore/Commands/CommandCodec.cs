@@ -114,7 +114,7 @@ public static class CommandCodec
     }
 
     private static bool IsKnown(CommandMessage message) =>
-        (message.Author.Length == 0 || (message.Version >= StoreFormat.Stamps && AuthorName.IsReadable(message.Author)))
+        (message.Author.Length == 0 || (message.Version >= StoreFormat.Stamps && AuthorName.IsValidInLog(message.Author)))
         && message.Compares.All(compare => (uint)compare.Kind <= (uint)CompareKind.Lease)
         && message.Then.All(IsKnown)
         && message.Otherwise.All(IsKnown);

@@ -234,7 +234,7 @@ public sealed partial class Replica
                 && IsBatchDue(nowMs, effects))
             {
                 var waiting = _commands.Waiting;
-                var timeMs = _format >= StoreFormat.Stamps ? Math.Clamp(WallMs, 0, StoreTime.LastMs) : 0;
+                var timeMs = _format >= StoreFormat.Stamps ? Math.Clamp(WallMs, 0, StoreTime.MaxMs) : 0;
                 var batch = _commands.TakeBatch(_proposer.Next, timeMs);
                 _pace.Began(_proposer.Next, waiting - _commands.Waiting, nowMs);
                 if (_commands.Taken is { } commands)

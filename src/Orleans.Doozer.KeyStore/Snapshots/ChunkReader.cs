@@ -84,7 +84,7 @@ internal sealed class ChunkReader(IEnumerator<byte[]> chunks)
             throw Broken($"chunk {_number} {problem}");
         }
 
-        _rest = chunks.Current.AsMemory(ChunkFrame.HeadBytes);
+        _rest = chunks.Current.AsMemory(ChunkFrame.HeaderBytes);
         _number++;
     }
 }

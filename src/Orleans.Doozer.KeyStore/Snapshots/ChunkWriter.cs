@@ -10,7 +10,7 @@ internal sealed class ChunkWriter(int chunkBytes)
     private readonly Queue<byte[]> _full = new();
     private byte[] _chunk = new byte[chunkBytes];
     private byte[] _record = [];
-    private int _filled = ChunkFrame.HeadBytes;
+    private int _filled = ChunkFrame.HeaderBytes;
     private int _number;
     private ulong _checksum;
 
@@ -60,7 +60,7 @@ internal sealed class ChunkWriter(int chunkBytes)
         var chunk = _filled == _chunk.Length ? _chunk : _chunk[.._filled];
         _checksum = ChunkFrame.Seal(chunk, _number++, last, _checksum);
         _chunk = last ? [] : GC.AllocateUninitializedArray<byte>(_chunk.Length);
-        _filled = ChunkFrame.HeadBytes;
+        _filled = ChunkFrame.HeaderBytes;
         return chunk;
     }
 }

@@ -140,9 +140,9 @@ public static class SnapshotCodec
         ChunkReader.Require(
             header is { Slot: >= 0, Revision: >= 0, Files: >= 0, RequestLimit: > 0 }
             && header.Requests >= 0 && header.Requests <= header.RequestLimit
-            && header.TimeMs is >= 0 and <= StoreTime.LastMs
+            && header.TimeMs is >= 0 and <= StoreTime.MaxMs
             && header.LastAuthor >= 0 && header.LastAuthor <= header.Authors.Count && header.Authors.Count <= AuthorTable.Most
-            && header.Authors.All(author => AuthorName.IsReadable(author.Name)),
+            && header.Authors.All(author => AuthorName.IsValidInLog(author.Name)),
             "its header is invalid");
         return header;
     }
@@ -191,7 +191,7 @@ public static class SnapshotCodec
                 DoozerPath.IsValid(row.Path) && row.Path.Length > 1 && row.Revision > 0 && row.Revision <= header.Revision,
                 $"the file '{row.Path}' at revision {row.Revision} is invalid");
             ChunkReader.Require(
-                row.TimeMs is >= 0 and <= StoreTime.LastMs && row.Author >= 0 && row.Author <= header.Authors.Count,
+                row.TimeMs is >= 0 and <= StoreTime.MaxMs && row.Author >= 0 && row.Author <= header.Authors.Count,
                 $"the time or author of '{row.Path}' is invalid");
             var stamp = new Stamp(row.TimeMs, row.AuthorName.Length == 0 ? row.Author : authors.AddFromBackup(row.AuthorName));
             var file = new StoredFile(row.Value.Span, new(row.Revision), new(row.Lease), stamp);

@@ -76,7 +76,7 @@ internal sealed class AuthorTable
     /// </summary>
     public int AddFromBackup(string name)
     {
-        ChunkReader.Require(AuthorName.IsReadable(name), "an author name contains invalid characters");
+        ChunkReader.Require(AuthorName.IsValidInLog(name), "an author name contains invalid characters");
         return _numbers.ContainsKey(name) || _files.Count <= Most ? NumberOf(name, default) : 0;
     }
 

@@ -20,8 +20,8 @@ public sealed class ConnectionLimit(int most)
     public static void Use(IConnectionBuilder listener, int most)
     {
         ArgumentNullException.ThrowIfNull(listener);
-        var anonymous = new ConnectionLimit(ProcessLimits.Connections(most));
-        var known = new ConnectionLimit(ProcessLimits.Connections(int.MaxValue));
+        var anonymous = new ConnectionLimit(ProcessLimits.MaxConnections(most));
+        var known = new ConnectionLimit(ProcessLimits.MaxConnections(int.MaxValue));
         listener.Use(next => connection => anonymous.ServeAsync(connection, next, known));
     }
 

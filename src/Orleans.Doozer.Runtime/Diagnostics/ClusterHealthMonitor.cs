@@ -31,7 +31,7 @@ internal sealed partial class ClusterHealthMonitor(IStoreNode store, IStoreInspe
     private static readonly Glob SlotFiles = Glob.Parse(MemberFiles.SlotsGlob);
     private static readonly Glob NodeFiles = Glob.Parse(MemberFiles.NodesGlob);
 
-    private readonly SharedAsk<ClusterObservation> _observations = new(TimeSpan.Zero, time);
+    private readonly CachedQuery<ClusterObservation> _observations = new(TimeSpan.Zero, time);
     private readonly Absences _absences = new(time);
     private volatile HealthSummary? _summary;
     private int _isPolling;

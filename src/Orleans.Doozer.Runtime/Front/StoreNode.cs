@@ -15,7 +15,7 @@ internal sealed class StoreNode(StoreHost host, StoreHostServices services, Audi
     private readonly WatchReader _watches = new(host, services.Time);
     private readonly StatusReader _status = new(host, services);
     private readonly Guid _client = Guid.NewGuid();
-    private readonly SharedAsk<long> _leadersRoom = new(TimeSpan.FromSeconds(1), services.Time);
+    private readonly CachedQuery<long> _leadersRoom = new(TimeSpan.FromSeconds(1), services.Time);
     private long _sequence;
 
     public string Store => host.Store;

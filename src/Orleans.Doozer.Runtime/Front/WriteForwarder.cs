@@ -7,7 +7,7 @@ using Orleans.Doozer.Runtime.Stores;
 namespace Orleans.Doozer.Runtime.Front;
 
 /// <summary>
-/// Forwards a node's writes to the leader in batches (<see cref="Gathering{T}"/>). If a call times out or the leader changes, the
+/// Forwards a node's writes to the leader in batches (<see cref="RequestBatcher{T}"/>). If a call times out or the leader changes, the
 /// same commands are sent again. Their request ids ensure that the store applies each once and repeats its original reply.
 /// </summary>
 internal sealed class WriteForwarder
@@ -20,7 +20,7 @@ internal sealed class WriteForwarder
     private static readonly TimeSpan FullLeaderPause = TimeSpan.FromMilliseconds(250);
     private readonly StoreHost _host;
     private readonly StoreHostServices _services;
-    private readonly Gathering<PendingWrite> _gathering;
+    private readonly RequestBatcher<PendingWrite> _gathering;
     private readonly Action<int> _release;
     private readonly long _started;
     private long _pendingBytes;
@@ -31,7 +31,7 @@ internal sealed class WriteForwarder
         (_host, _services, _release) = (host, services, Release);
         _gathering = new(
             CommandsPerCall, BytesPerCall, write => write.Command.Length, writes => _ = CallAsync(writes), services.Time,
-            isNear: () => host.Leader.Node == host.Self);
+            isLocal: () => host.Leader.Node == host.Self);
         _started = services.Time.GetTimestamp();
     }
 
@@ -82,11 +82,11 @@ internal sealed class WriteForwarder
         }
 
         retry = GiveUpLate(retry);
-        _gathering.Answered(batch.Count - retry.Count);
+        _gathering.Complete(batch.Count - retry.Count);
         if (retry.Count > 0)
         {
             await Task.Delay(Pause, _services.Time, _host.Leader.Changed).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            _gathering.Answered(retry.Count);
+            _gathering.Complete(retry.Count);
             retry.ForEach(_gathering.Add);
         }
     }

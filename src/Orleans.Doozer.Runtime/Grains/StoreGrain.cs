@@ -17,7 +17,7 @@ internal sealed class StoreGrain(IStoreNodes? stores = null, NodeLocator? locato
     private ReadRequests? _reads;
 
     private IStoreNodes Stores =>
-        stores ?? throw new StoreMissingException($"the store is missing in the silos; {StoreMissingException.Advice}");
+        stores ?? throw new StoreMissingException($"the store is missing in the silos; {StoreMissingException.Remedy}");
 
     private IStoreNode Node => _node ??= Stores.Get(StoreGrainKeys.StoreOf(this.GetPrimaryKeyString()));
 
@@ -67,7 +67,7 @@ internal sealed class StoreGrain(IStoreNodes? stores = null, NodeLocator? locato
     /// <summary>Sanitizes the author, which the client declares and the node has not authenticated.</summary>
     private static WriteRequest Checked(WriteRequest request)
     {
-        var author = AuthorName.Claimed(request.Author);
+        var author = AuthorName.SanitizeClaimed(request.Author);
         return ReferenceEquals(author, request.Author) ? request : request with { Author = author };
     }
 }

@@ -33,7 +33,7 @@ public sealed class NodeJournal : INodeRecords, IAsyncDisposable
 
     string INodeRecords.Node => _identity.Self.Value;
 
-    bool INodeRecords.AreKept => _identity.Directory is not null;
+    bool INodeRecords.IsDurable => _identity.Directory is not null;
 
     /// <summary>Bootstraps a cluster if <see cref="IdentityRules.IsBootstrapNode"/> allows it. The call is idempotent.</summary>
     /// <param name="join">Whether the node may only join.</param>

@@ -162,7 +162,7 @@ internal sealed class SnapshotTransfer(StoreHost host, StoreHostServices service
     {
         var grain = services.Grains.GetGrain<IKeyStoreGrain>(NodeGrainKeys.Create(host.Store, source.Value));
         var there = await grain.Status(new Envelope(services.ClusterId, host.Self)).WaitAsync(_stop.Token);
-        if (ProcessLimits.DescribeLack(there.Files, there.Bytes) is { } lack)
+        if (ProcessLimits.DescribeShortage(there.Files, there.Bytes) is { } lack)
         {
             throw new OrleansConfigurationException(lack);
         }

@@ -161,7 +161,7 @@ internal sealed class StoreHosts : IStoreNodes, IStoreInspectors, ILifecyclePart
         catch (Exception exception) when (exception.GetBaseException() is OutOfMemoryException)
         {
             var dataBytes = DiskSpace.DataBytes(_identity.Directory?.Path) ?? 0;
-            throw new OrleansConfigurationException(ProcessLimits.DescribeLack(0, dataBytes, memory: 0)!);
+            throw new OrleansConfigurationException(ProcessLimits.DescribeShortage(0, dataBytes, memory: 0)!);
         }
     }
 
@@ -200,7 +200,7 @@ internal sealed class StoreHosts : IStoreNodes, IStoreInspectors, ILifecyclePart
         if (saved is { } kept)
         {
             var (files, bytes) = SnapshotCodec.ReadSize(kept.Chunks);
-            if (ProcessLimits.DescribeLack(files, bytes) is { } lack)
+            if (ProcessLimits.DescribeShortage(files, bytes) is { } lack)
             {
                 throw new OrleansConfigurationException(lack);
             }

@@ -15,7 +15,7 @@ internal sealed class RecentChanges(TimeProvider time)
         [ControlPaths.Root + "/", LockFile.Locks + "/", LockFile.Semaphores + "/", JobFiles.Directory + "/"];
 
     // Every open page sends the same query, so the result is cached.
-    private readonly SharedAsk<ChangesReply> _shared = new(TimeSpan.FromSeconds(1), time);
+    private readonly CachedQuery<ChangesReply> _shared = new(TimeSpan.FromSeconds(1), time);
 
     /// <summary>Returns the newest change of each file.</summary>
     /// <param name="serving">The node.</param>

@@ -57,7 +57,7 @@ internal static class StoreWriter
         return new(serving.Store.NewRequestId(), transaction)
         {
             By = token is null ? $"{address} in the web UI" : $"{address} with the access token '{token}'",
-            Author = token is null ? AuthorName.OfWebView(address) : AuthorName.OfToken(token),
+            Author = token is null ? AuthorName.OfWebUi(address) : AuthorName.OfToken(token),
         };
     }
 }

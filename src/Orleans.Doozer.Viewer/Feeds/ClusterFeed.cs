@@ -10,7 +10,7 @@ namespace Orleans.Doozer.Viewer.Feeds;
 internal sealed class ClusterFeed(TimeProvider time)
 {
     private const int TextMax = 256;
-    private readonly SharedAsk<ClusterFrame> _shared = new(TimeSpan.FromMilliseconds(900), time);
+    private readonly CachedQuery<ClusterFrame> _shared = new(TimeSpan.FromMilliseconds(900), time);
 
     public Task<ClusterFrame> ReadAsync(ServingNode serving) => _shared.GetAsync(serving, () => AskAsync(serving));
 

@@ -7,7 +7,7 @@ namespace Orleans.Doozer.Viewer.Feeds;
 internal sealed class LockFeed(TimeProvider time)
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(1);
-    private readonly SharedAsk<LocksFrame> _shared = new(TimeSpan.FromMilliseconds(900), time);
+    private readonly CachedQuery<LocksFrame> _shared = new(TimeSpan.FromMilliseconds(900), time);
 
     public Task<LocksFrame> ReadAsync(ServingNode serving) =>
         _shared.GetAsync(serving, () => ReadCurrentAsync(serving, askLeader: true));

@@ -14,7 +14,7 @@ internal sealed class PaxosFeed(TimeProvider time)
 
     // The nodes also discard their events when they are not polled.
     private static readonly TimeSpan Memory = TimeSpan.FromSeconds(5);
-    private readonly SharedAsk<IReadOnlyList<PaxosAccount>> _shared = new(TimeSpan.FromMilliseconds(200), time);
+    private readonly CachedQuery<IReadOnlyList<PaxosAccount>> _shared = new(TimeSpan.FromMilliseconds(200), time);
     private IReadOnlyList<PaxosAccount> _accounts = [];
     private long _askedAt;
 

@@ -11,8 +11,8 @@ internal sealed class Checks(ViewerNode node, DoozerViewerOptions options, TimeP
     // A healthy follower always lags by a few slots. This is the same lag that disqualifies a candidate.
     private const long LagSlots = 1024;
     private static readonly TimeSpan Fresh = TimeSpan.FromSeconds(1);
-    private readonly SharedAsk<HealthCheckResult> _loop = new(Fresh, time);
-    private readonly SharedAsk<HealthCheckResult> _quorum = new(Fresh, time);
+    private readonly CachedQuery<HealthCheckResult> _loop = new(Fresh, time);
+    private readonly CachedQuery<HealthCheckResult> _quorum = new(Fresh, time);
 
     public static void Add(IServiceCollection services)
     {

@@ -15,7 +15,7 @@ internal sealed class JobSchedule
 
     // A zone changes its offset by less than this, and at most once within twice this.
     private const long Day = 86_400;
-    private const long LastSecond = (StoreTime.LastMs / 1000) - (3 * Day);
+    private const long LastSecond = (StoreTime.MaxMs / 1000) - (3 * Day);
     private readonly CronExpression _expression;
     private readonly TimeZoneInfo _zone;
     private readonly bool _isInterval;
