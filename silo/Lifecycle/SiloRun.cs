@@ -215,10 +215,10 @@ internal sealed class SiloRun(
                     .Concat(DiskNotices.Of($"{settings.Name}", settings.DataDirectory)),
                 () => register.Acceptors.Select(acceptor => acceptor.Node.Value))
             {
-                FindReplaced = async cancellationToken => (await register.CountAcceptorsAsync(cancellationToken)).Replaced,
+                FindReplaced = async cancellationToken => (await register.SurveyAcceptorsAsync(cancellationToken)).Replaced,
                 MayGoOn = register.CheckAfterPauseAsync,
-                IsSilent = register.IsSilent,
-                WhyRefused = register.WhyRefused,
+                IsSilent = register.IsUnresponsive,
+                WhyRefused = register.GetRejectionReason,
                 OtherClusterAt = register.OtherClusterAt,
             };
         });

@@ -115,18 +115,18 @@ internal sealed class StartupReporter : IAsyncDisposable
             return;
         }
 
-        if (register.WaitsForCluster is { } waits)
+        if (register.WaitReason is { } waits)
         {
             // The register writes that into the log itself.
             Startup.WaitsFor = waits;
         }
         else if (register.ClusterId.Length > 0)
         {
-            var (here, replaced, silent) = await register.CountAcceptorsAsync(_ending.Token);
+            var (here, replaced, silent) = await register.SurveyAcceptorsAsync(_ending.Token);
             var lost = LostDisks.Explain(here, replaced, silent);
-            if (lost is not null && silent.FirstOrDefault(node => register.WhyRefused(node) is not null) is { } other)
+            if (lost is not null && silent.FirstOrDefault(node => register.GetRejectionReason(node) is not null) is { } other)
             {
-                lost = $"{other} is running and rejects this node: {register.WhyRefused(other)}; "
+                lost = $"{other} is running and rejects this node: {register.GetRejectionReason(other)}; "
                     + "give all nodes the same secret, or certificates from one CA";
             }
 

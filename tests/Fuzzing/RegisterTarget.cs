@@ -55,7 +55,7 @@ internal sealed class RegisterTarget : ITarget
         stream.Answers.Position = 0;
         while (await FrameStream.ReadAsync(stream.Answers, RegisterJson.Default.RegisterReply, TimeSpan.FromMinutes(1), default) is { } reply)
         {
-            if (PeerRules.Refuse(reply) is { } flaw || (reply is RejectedReply { Reason: var reason } && reason.Length > LongestRefusal))
+            if (PeerRules.Validate(reply) is { } flaw || (reply is RejectedReply { Reason: var reason } && reason.Length > LongestRefusal))
             {
                 return $"other nodes refuse what it answers: {reply}";
             }
@@ -78,7 +78,7 @@ internal sealed class RegisterTarget : ITarget
         var next = votes.Promised.NextFor(Honest);
         var table = votes.Accepted!;
         _ = MembershipRows.ToTable(table, new Dictionary<string, long>(), null);
-        return PeerRules.Refuse(new PrepareRequest(next), votes.Promised) ?? PeerRules.Refuse(new AcceptRequest(next, table.After(table, 7)), next)
+        return PeerRules.Validate(new PrepareRequest(next), votes.Promised) ?? PeerRules.Validate(new AcceptRequest(next, table.After(table, 7)), next)
             ?? (RegisterAcceptor.Decide(votes, votes.ClusterId, new PrepareRequest(next)).Reply is PromiseReply ? null : "it votes no more");
     }
 

@@ -42,7 +42,7 @@ public sealed class AcceptorChangesTests
     [InlineData("A", "C", null)]
     public void DropGone_AcceptorsThatAreGone_OneGoesWhenThereIsAReplacement(string replacement, string gone, string? left) => Assert.Equal(
         left?.Split(','),
-        Names(AcceptorChanges.DropGone(
+        Names(AcceptorChanges.DropLost(
             With("A", "B", "C"), NodeId.Parse(replacement), gone.Split(',', StringSplitOptions.RemoveEmptyEntries).Select(NodeId.Parse).ToHashSet())));
 
     [Fact]

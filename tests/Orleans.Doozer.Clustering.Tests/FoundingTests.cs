@@ -100,8 +100,8 @@ public sealed class FoundingTests : IAsyncDisposable
 
         var other = Create(1, "OTHER", _addresses[..2]);
         starting.Add(other.StartAsync());
-        await Poll.UntilAsync(() => Task.FromResult(called.WaitsForCluster?.Contains(
-            "still running", StringComparison.Ordinal) == true && other.WaitsForCluster is not null), Patience, "both wait");
+        await Poll.UntilAsync(() => Task.FromResult(called.WaitReason?.Contains(
+            "still running", StringComparison.Ordinal) == true && other.WaitReason is not null), Patience, "both wait");
         await client.CallAsync(_addresses[0], cluster.ClusterId, new HelloRequest(member.Self, member.Address), default);
         await Task.WhenAll(starting).WaitAsync(Patience);
 

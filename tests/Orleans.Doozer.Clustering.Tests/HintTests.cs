@@ -24,17 +24,17 @@ public sealed class HintTests
     {
         var (peers, third) = (new KnownPeers(NodeId.Parse("SELF")), new RegisterPeer(NodeId.Parse("THIRD"), "c:1"));
         peers.Learn(1, [Other, peers.Self, third]);
-        peers.NoteAddress(Other.Node, "nonsense");
-        peers.NoteAddress(Other.Node, "b:2");
+        peers.RecordAddress(Other.Node, "nonsense");
+        peers.RecordAddress(Other.Node, "b:2");
         Assert.Equal("a:1", peers.AddressOf(Other));
 
-        peers.NotAt(Other, "a:1");
+        peers.MarkUnreachable(Other, "a:1");
         Assert.Equal("a:1", peers.AddressOf(Other));
 
-        peers.NotAt(third, "c:1");
+        peers.MarkUnreachable(third, "c:1");
         Assert.Equal(("b:2", "c:1"), (peers.AddressOf(Other), peers.AddressOf(third)));
 
-        peers.NotAt(Other, "b:2");
+        peers.MarkUnreachable(Other, "b:2");
         Assert.Equal("a:1", peers.AddressOf(Other));
     }
 
@@ -43,7 +43,7 @@ public sealed class HintTests
     {
         var peers = new KnownPeers(NodeId.Parse("SELF"));
         var nodes = Enumerable.Range(0, 300).Select(i => NodeId.Parse($"N{i}")).ToList();
-        nodes.ForEach(node => peers.NoteAddress(node, "new:1"));
+        nodes.ForEach(node => peers.RecordAddress(node, "new:1"));
 
         Assert.Equal(256, nodes.Count(node => peers.ReportedAddressOf(node) == "new:1"));
     }

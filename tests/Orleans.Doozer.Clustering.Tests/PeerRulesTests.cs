@@ -94,12 +94,12 @@ public sealed class PeerRulesTests
     [Theory]
     [MemberData(nameof(Requests))]
     public void Request_FieldByField_IsTakenOrRefused(string what, RegisterRequest request, bool isTaken) =>
-        Assert.True(isTaken == PeerRules.Refuse(request, Promised) is null, what);
+        Assert.True(isTaken == PeerRules.Validate(request, Promised) is null, what);
 
     [Theory]
     [MemberData(nameof(Replies))]
     public void Reply_FieldByField_IsTakenOrRefused(string what, RegisterReply reply, bool isTaken) =>
-        Assert.True(isTaken == PeerRules.Refuse(reply) is null, what);
+        Assert.True(isTaken == PeerRules.Validate(reply) is null, what);
 
     [Fact]
     public void Change_AfterTheLastTableVersion_IsTakenByTheOthers()
@@ -107,9 +107,9 @@ public sealed class PeerRulesTests
         var last = State with { Number = int.MaxValue, TableVersion = int.MaxValue };
         var ballot = new Ballot(int.MaxValue, Peer.Node);
 
-        var next = MembershipRows.Clear(last)!.After(last, mark: 1);
+        var next = MembershipRows.Clear(last)!.After(last, changeId: 1);
 
-        Assert.Null(PeerRules.Refuse(new AcceptRequest(ballot, next), ballot));
+        Assert.Null(PeerRules.Validate(new AcceptRequest(ballot, next), ballot));
     }
 
     private static AcceptRequest Accept(RegisterState state) => new(new Ballot(101, Peer.Node), state);

@@ -87,9 +87,9 @@ public sealed class RegisterNodeTests
 
         foreach (var node in (RegisterNode[])[cluster.Nodes[0], empty])
         {
-            var turnout = await node.CountAcceptorsAsync(default);
-            Assert.Equal((here, replaced, silent), (Assert.Single(turnout.Here), Assert.Single(turnout.Replaced), Assert.Single(turnout.Silent)));
-            Assert.Equal((false, true), (node.IsSilent(cluster.Nodes[0].Self), node.IsSilent(NodeId.Parse("NODE2"))));
+            var turnout = await node.SurveyAcceptorsAsync(default);
+            Assert.Equal((here, replaced, silent), (Assert.Single(turnout.Reachable), Assert.Single(turnout.Replaced), Assert.Single(turnout.Unreachable)));
+            Assert.Equal((false, true), (node.IsUnresponsive(cluster.Nodes[0].Self), node.IsUnresponsive(NodeId.Parse("NODE2"))));
         }
     }
 
@@ -105,7 +105,7 @@ public sealed class RegisterNodeTests
 
         var moved = await cluster.StartNodeAsync(0, options => options.ListenEndpoint = RegisterCluster.NewAddress());
 
-        Assert.Equal(moved.Address, Assert.Single((await moved.CountAcceptorsAsync(default)).Here));
+        Assert.Equal(moved.Address, Assert.Single((await moved.SurveyAcceptorsAsync(default)).Reachable));
     }
 
     /// <summary>It looks like silence, and no start of a node mends it.</summary>
@@ -116,11 +116,11 @@ public sealed class RegisterNodeTests
         await cluster.StopAsync(1);
         var (open, locked) = (cluster.Nodes[0], await cluster.StartNodeAsync(1, options => options.Identity = ClusterIdentity.FromSecret(ClusterSecret.Create())));
 
-        Assert.Equal(open.Address, Assert.Single((await locked.CountAcceptorsAsync(default)).Silent));
-        Assert.Equal(locked.Address, Assert.Single((await open.CountAcceptorsAsync(default)).Silent));
+        Assert.Equal(open.Address, Assert.Single((await locked.SurveyAcceptorsAsync(default)).Unreachable));
+        Assert.Equal(locked.Address, Assert.Single((await open.SurveyAcceptorsAsync(default)).Unreachable));
 
-        Assert.StartsWith("it does not encrypt", locked.WhyRefused(open.Address), StringComparison.Ordinal);
-        Assert.Equal(Handshake.Wanted, open.WhyRefused(locked.Address));
+        Assert.StartsWith("it does not encrypt", locked.GetRejectionReason(open.Address), StringComparison.Ordinal);
+        Assert.Equal(Handshake.Wanted, open.GetRejectionReason(locked.Address));
     }
 
     /// <summary>It was started with an empty disk and without the list of nodes.</summary>
@@ -136,12 +136,12 @@ public sealed class RegisterNodeTests
         });
         var address = stranger.Address;
 
-        Assert.Equal(address, Assert.Single((await cluster.Nodes[0].CountAcceptorsAsync(default)).Silent));
+        Assert.Equal(address, Assert.Single((await cluster.Nodes[0].SurveyAcceptorsAsync(default)).Unreachable));
         Assert.Equal("other", cluster.Nodes[0].OtherClusterAt(address));
 
         await cluster.StopAsync(1);
         await cluster.StartNodeAsync(1);
-        await cluster.Nodes[0].CountAcceptorsAsync(default);
+        await cluster.Nodes[0].SurveyAcceptorsAsync(default);
         Assert.Null(cluster.Nodes[0].OtherClusterAt(address));
     }
 

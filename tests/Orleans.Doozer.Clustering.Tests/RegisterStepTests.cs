@@ -69,7 +69,7 @@ public sealed class RegisterStepTests
     public void Receive_OwnMarkInTheValue_IsDoneWithoutChangingTwice()
     {
         var proposer = new RegisterProposer(A);
-        proposer.Begin([A], Ballot.Zero, state => state with { TableVersion = 9 }, mark: 5);
+        proposer.Begin([A], Ballot.Zero, state => state with { TableVersion = 9 }, changeId: 5);
 
         var held = State(3, [A]) with { Recent = [4, 5, 6] };
         var done = Assert.IsType<DoneStep>(

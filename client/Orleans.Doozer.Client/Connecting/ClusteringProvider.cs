@@ -14,7 +14,7 @@ internal sealed class ClusteringProvider : IProviderBuilder<IClientBuilder>
     public void Configure(IClientBuilder builder, string? name, IConfigurationSection configurationSection)
     {
         var section = new ClusteringSection(configurationSection);
-        if (section.ReadService(builder.Configuration) is { } cluster)
+        if (section.ReadConnectionString(builder.Configuration) is { } cluster)
         {
             builder.Services.AddDoozerMembership(cluster);
             return;
@@ -23,7 +23,7 @@ internal sealed class ClusteringProvider : IProviderBuilder<IClientBuilder>
         var addresses = section.ReadAddresses();
         if (addresses.Count == 0)
         {
-            throw section.Wrong("no address is set: specify the cluster's membership registers in Attach, a ConnectionString "
+            throw section.CreateError("no address is set: specify the cluster's membership registers in Attach, a ConnectionString "
                 + "doozer:?ca=host:port, or the ConnectionName of a cluster of doozerd.");
         }
 

@@ -22,14 +22,14 @@ internal sealed class MembershipProvider : IProviderBuilder<ISiloBuilder>
     public void Configure(ISiloBuilder builder, string? name, IConfigurationSection configurationSection)
     {
         var section = new ClusteringSection(configurationSection);
-        if (section.ReadService(builder.Configuration) is { } cluster)
+        if (section.ReadConnectionString(builder.Configuration) is { } cluster)
         {
             builder.UseDoozerMembership(cluster);
             return;
         }
 
         // Both packages register a provider with this name, and Orleans may choose either one.
-        var type = Type.GetType(Register) ?? throw section.Wrong(
+        var type = Type.GetType(Register) ?? throw section.CreateError(
             "no cluster is configured. Set ConnectionName to the name of its connection string, or add the package "
                 + "Orleans.Doozer.Clustering to replicate the membership table among the silos.");
         ((IProviderBuilder<ISiloBuilder>)Activator.CreateInstance(type)!).Configure(builder, name, configurationSection);
@@ -46,9 +46,9 @@ internal sealed class ReminderProvider : IProviderBuilder<ISiloBuilder>
     public static string ReadCluster(ISiloBuilder builder, IConfigurationSection configurationSection)
     {
         var section = new ClusteringSection(configurationSection);
-        return section.ReadService(builder.Configuration)
+        return section.ReadConnectionString(builder.Configuration)
             ?? (configurationSection["ConnectionString"] is { Length: > 0 } uri ? uri
-                : throw section.Wrong(
+                : throw section.CreateError(
                     "no cluster is configured. Set ConnectionName to the name of its connection string, "
                         + "or ConnectionString to a URI such as doozer:?ca=host:8046."));
     }

@@ -11,7 +11,7 @@ internal sealed class BootstrapPromise
     private readonly Lock _lock = new();
     private RegisterPeer? _candidate;
     private long _round;
-    private long _askedIn;
+    private long _requestedInRound;
 
     public RegisterPeer? Candidate
     {
@@ -43,7 +43,7 @@ internal sealed class BootstrapPromise
                 return false;
             }
 
-            (_candidate, _askedIn) = (candidate, _round);
+            (_candidate, _requestedInRound) = (candidate, _round);
             return true;
         }
     }
@@ -52,11 +52,11 @@ internal sealed class BootstrapPromise
     /// Releases the promise if its candidate has withdrawn, or another node is at that address. Only a round that started after
     /// the candidate's request counts.
     /// </summary>
-    public void Review(IReadOnlyDictionary<string, WelcomeReply> answers)
+    public void ReleaseIfWithdrawn(IReadOnlyDictionary<string, WelcomeReply> answers)
     {
         lock (_lock)
         {
-            if (_candidate is { } candidate && _askedIn < _round && answers.TryGetValue(candidate.Address, out var answer)
+            if (_candidate is { } candidate && _requestedInRound < _round && answers.TryGetValue(candidate.Address, out var answer)
                 && !(answer.Node == candidate.Node && answer.KnownAcceptors.Any(peer => peer.Node == candidate.Node)))
             {
                 _candidate = null;

@@ -10,10 +10,10 @@ internal sealed class ClusterFinder(
     RegisterNodeOptions options, KnownPeers peers, DurableAcceptor acceptor, RegisterClient client, TimeProvider time,
     ILogger logger)
 {
-    private static readonly TimeSpan FirstPause = TimeSpan.FromMilliseconds(10);
-    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(250);
-    private static readonly TimeSpan FirstNotice = TimeSpan.FromSeconds(2);
-    private static readonly TimeSpan LastNotice = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan InitialRetryDelay = TimeSpan.FromMilliseconds(10);
+    private static readonly TimeSpan MaxRetryDelay = TimeSpan.FromMilliseconds(250);
+    private static readonly TimeSpan InitialLogInterval = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan MaxLogInterval = TimeSpan.FromSeconds(30);
     private const int MaxMembers = 64;
 
     // The addresses of cluster members that probed this node. A member that has moved may be on no node list.
@@ -27,7 +27,7 @@ internal sealed class ClusterFinder(
     public BootstrapPromise Promise { get; } = new();
 
     /// <summary>Gets what the node waits for before it has a cluster, or null before the first search.</summary>
-    public string? Waits { get; private set; }
+    public string? WaitReason { get; private set; }
 
     private string ClusterId => acceptor.Votes.ClusterId;
 
@@ -60,22 +60,22 @@ internal sealed class ClusterFinder(
     /// join.</exception>
     public async Task<bool> AttachAsync(CancellationToken cancellationToken)
     {
-        var began = time.GetTimestamp();
-        var notice = TimeSpan.Zero;
+        var startedAt = time.GetTimestamp();
+        var nextLogAt = TimeSpan.Zero;
         var isCandidate = false;
-        var pause = FirstPause;
+        var retryDelay = InitialRetryDelay;
         BootstrapStep? lastStep = null;
         var answers = new Dictionary<string, WelcomeReply>();
         while (true)
         {
-            var problems = new Problems();
+            var problems = new PeerErrors();
             Promise.BeginRound();
             string[] candidates = Promise.Candidate is { } other && other.Node != peers.Self.Node ? [other.Address] : [];
             var addresses = (await FindAddressesAsync(problems, cancellationToken))
                 .Concat(_members.Keys).Concat(candidates).Distinct(StringComparer.Ordinal).ToList();
-            var asksByName = isCandidate && addresses.TrueForAll(answers.ContainsKey);
-            answers = await AskAllAsync(addresses, asksByName ? answers : [], problems, cancellationToken);
-            Promise.Review(answers);
+            var requestsPromises = isCandidate && addresses.TrueForAll(answers.ContainsKey);
+            answers = await SendHelloToAllAsync(addresses, requestsPromises ? answers : [], problems, cancellationToken);
+            Promise.ReleaseIfWithdrawn(answers);
             var facts = RegisterFacts.Bootstrap(peers.Self.Node, answers);
             var (step, about) = IdentityRules.Bootstrap(addresses, facts);
             if (step == BootstrapStep.Join)
@@ -86,7 +86,7 @@ internal sealed class ClusterFinder(
             }
 
             (isCandidate, var bootstraps) = options.CreateCluster is null
-                ? default : IdentityRules.Announce(step, facts, isCandidate, asksByName);
+                ? default : IdentityRules.Announce(step, facts, isCandidate, requestsPromises);
             isCandidate = isCandidate && IdentityRules.MayPromise(_claimant) && Promise.TryGive(peers.Self);
             if (isCandidate && bootstraps)
             {
@@ -105,30 +105,30 @@ internal sealed class ClusterFinder(
 
             // A node may wait for days, so the reason is logged immediately and then at growing intervals.
             var reason = Explain(step, string.Join(", ", about.Select(options.NameOf)), answers.Count > 0);
-            Waits = $"{reason}. {problems}".Trim();
-            var waited = time.GetElapsedTime(began);
-            if (waited >= notice)
+            WaitReason = $"{reason}. {problems}".Trim();
+            var waited = time.GetElapsedTime(startedAt);
+            if (waited >= nextLogAt)
             {
-                notice = waited + TimeSpan.FromTicks(Math.Min((waited + FirstNotice).Ticks, LastNotice.Ticks));
+                nextLogAt = waited + TimeSpan.FromTicks(Math.Min((waited + InitialLogInterval).Ticks, MaxLogInterval.Ticks));
                 logger.WaitingToAttach(reason, $"{problems}");
             }
 
             // A new step shows that the other nodes are making progress, so the next one is probably near.
-            pause = step != lastStep ? FirstPause : pause * 2 < Pause ? pause * 2 : Pause;
+            retryDelay = step != lastStep ? InitialRetryDelay : retryDelay * 2 < MaxRetryDelay ? retryDelay * 2 : MaxRetryDelay;
             lastStep = step;
-            await Task.Delay(pause, time, cancellationToken);
+            await Task.Delay(retryDelay, time, cancellationToken);
         }
     }
 
     /// <summary>Asks all known addresses for the current acceptors. Answers from other clusters are ignored.</summary>
-    public async Task FindAcceptorsAsync(Problems problems, CancellationToken cancellationToken)
+    public async Task FindAcceptorsAsync(PeerErrors problems, CancellationToken cancellationToken)
     {
         var addresses = (await FindAddressesAsync(problems, cancellationToken))
             .Concat(peers.Acceptors.Select(peer => peer.Address))
             .Where(address => address != peers.Self.Address).Distinct(StringComparer.Ordinal);
         await Task.WhenAll(addresses.Select(async address =>
         {
-            if (await HelloAsync(address, ClusterId, problems, cancellationToken) is { } welcome
+            if (await ProbeMemberAsync(address, ClusterId, problems, cancellationToken) is { } welcome
                 && welcome.ClusterId == ClusterId)
             {
                 peers.Learn(welcome.KnownVersion, welcome.KnownAcceptors);
@@ -139,11 +139,11 @@ internal sealed class ClusterFinder(
     /// <summary>Returns the members of this cluster that respond, by the address at which each was probed.</summary>
     public async Task<IReadOnlyDictionary<string, NodeId>> ProbeMembersAsync(CancellationToken cancellationToken)
     {
-        var addresses = (await FindAddressesAsync(new Problems(), cancellationToken))
+        var addresses = (await FindAddressesAsync(new PeerErrors(), cancellationToken))
             .Concat(peers.Acceptors.Select(peer => peer.Address)).Concat(peers.ReportedAddresses)
             .Where(address => address != peers.Self.Address).Distinct(StringComparer.Ordinal).ToList();
         var answers = await Task.WhenAll(
-            addresses.Select(address => HelloAsync(address, ClusterId, new Problems(), cancellationToken)));
+            addresses.Select(address => ProbeMemberAsync(address, ClusterId, new PeerErrors(), cancellationToken)));
         return addresses.Zip(answers)
             .Where(pair => pair.Second is { } welcome && welcome.ClusterId == ClusterId && welcome.Node != peers.Self.Node)
             .ToDictionary(pair => pair.First, pair => pair.Second!.Node, StringComparer.Ordinal);
@@ -151,21 +151,21 @@ internal sealed class ClusterFinder(
 
     /// <summary>Probes an address without naming this cluster. Returns null unless a member of some cluster answers.</summary>
     public Task<WelcomeReply?> ProbeAsync(string address, CancellationToken cancellationToken) =>
-        HelloAsync(address, "", new Problems(), cancellationToken);
+        ProbeMemberAsync(address, "", new PeerErrors(), cancellationToken);
 
     /// <summary>Notifies a node of another cluster that this cluster expects a member at its address.</summary>
     public Task ClaimAsync(PeerFacts peer, CancellationToken cancellationToken) =>
-        AskAsync(peer.Address, ClusterId, new Problems(), cancellationToken, peer.Node);
+        SendHelloAsync(peer.Address, ClusterId, new PeerErrors(), cancellationToken, peer.Node);
 
     /// <summary>Waits until a node answers at its address as a member of this cluster.</summary>
     /// <exception cref="RegisterUnavailableException">Another node answers, or none does within the operation
     /// timeout.</exception>
     public async Task RequireAnswerAsync(RegisterPeer peer, CancellationToken cancellationToken)
     {
-        for (var began = time.GetTimestamp(); peer != peers.Self;)
+        for (var startedAt = time.GetTimestamp(); peer != peers.Self;)
         {
-            var problems = new Problems();
-            if (await HelloAsync(peer.Address, ClusterId, problems, cancellationToken) is { } welcome)
+            var problems = new PeerErrors();
+            if (await ProbeMemberAsync(peer.Address, ClusterId, problems, cancellationToken) is { } welcome)
             {
                 if (welcome.ClusterId == ClusterId && welcome.Node == peer.Node)
                 {
@@ -178,12 +178,12 @@ internal sealed class ClusterFinder(
             }
 
             // A listener that has just started may be slow to answer, so the probe is retried until the timeout.
-            if (time.GetElapsedTime(began) >= options.OperationTimeout)
+            if (time.GetElapsedTime(startedAt) >= options.OperationTimeout)
             {
                 throw new RegisterUnavailableException($"Node {peer.Node} cannot become an acceptor: {problems}.");
             }
 
-            await Task.Delay(Pause, time, cancellationToken);
+            await Task.Delay(MaxRetryDelay, time, cancellationToken);
         }
     }
 
@@ -210,8 +210,8 @@ internal sealed class ClusterFinder(
         _ => $"no cluster could be joined at {about}",
     };
 
-    private async Task<Dictionary<string, WelcomeReply>> AskAllAsync(
-        IReadOnlyList<string> addresses, Dictionary<string, WelcomeReply> known, Problems problems,
+    private async Task<Dictionary<string, WelcomeReply>> SendHelloToAllAsync(
+        IReadOnlyList<string> addresses, Dictionary<string, WelcomeReply> known, PeerErrors problems,
         CancellationToken cancellationToken)
     {
         // This node may not reach itself at the address by which the others know it.
@@ -219,14 +219,14 @@ internal sealed class ClusterFinder(
             "", options.ClusterName, peers.Self.Node, 0, Promise.Candidate is { } candidate ? [candidate] : [], Instance);
         var answers = await Task.WhenAll(addresses.Select(async address => address == peers.Self.Address
             ? own
-            : await AskAsync(address, "", problems, cancellationToken, known.GetValueOrDefault(address)?.Node ?? default)));
+            : await SendHelloAsync(address, "", problems, cancellationToken, known.GetValueOrDefault(address)?.Node ?? default)));
         return addresses.Zip(answers).Where(pair => pair.Second is not null)
             .ToDictionary(pair => pair.First, pair => pair.Second!, StringComparer.Ordinal);
     }
 
     private async Task JoinAsync(string address, WelcomeReply welcome, CancellationToken cancellationToken)
     {
-        RequireWanted(address, welcome);
+        RequireConfiguredCluster(address, welcome);
         await acceptor.ChangeAsync(
             votes => votes with
             {
@@ -239,7 +239,7 @@ internal sealed class ClusterFinder(
         logger.Attached(ClusterId, options.ClusterName, address);
     }
 
-    private void RequireWanted(string address, WelcomeReply welcome)
+    private void RequireConfiguredCluster(string address, WelcomeReply welcome)
     {
         if (!string.IsNullOrEmpty(options.ClusterId) && welcome.ClusterId != options.ClusterId)
         {
@@ -256,7 +256,7 @@ internal sealed class ClusterFinder(
         }
     }
 
-    private async Task<IReadOnlyList<string>> FindAddressesAsync(Problems problems, CancellationToken cancellationToken)
+    private async Task<IReadOnlyList<string>> FindAddressesAsync(PeerErrors problems, CancellationToken cancellationToken)
     {
         try
         {
@@ -272,22 +272,22 @@ internal sealed class ClusterFinder(
     }
 
     /// <summary>Sends a hello. Returns null unless the node answers and belongs to a cluster.</summary>
-    private async Task<WelcomeReply?> HelloAsync(
-        string address, string clusterId, Problems problems, CancellationToken cancellationToken) =>
-        await AskAsync(address, clusterId, problems, cancellationToken) is { ClusterId.Length: > 0 } welcome ? welcome : null;
+    private async Task<WelcomeReply?> ProbeMemberAsync(
+        string address, string clusterId, PeerErrors problems, CancellationToken cancellationToken) =>
+        await SendHelloAsync(address, clusterId, problems, cancellationToken) is { ClusterId.Length: > 0 } welcome ? welcome : null;
 
     // With a cluster id, the receiver records this node's address. Without one it only identifies itself, and if the hello is
     // addressed to its node id, it also gives this node its bootstrap promise.
-    private async Task<WelcomeReply?> AskAsync(
-        string address, string clusterId, Problems problems, CancellationToken cancellationToken, NodeId name = default)
+    private async Task<WelcomeReply?> SendHelloAsync(
+        string address, string clusterId, PeerErrors problems, CancellationToken cancellationToken, NodeId recipient = default)
     {
         try
         {
             var request = new HelloRequest(peers.Self.Node, peers.Self.Address);
-            var reply = await client.CallAsync(address, clusterId, request, cancellationToken, name);
-            if (PeerRules.Refuse(reply) is { } flaw)
+            var reply = await client.CallAsync(address, clusterId, request, cancellationToken, recipient);
+            if (PeerRules.Validate(reply) is { } violation)
             {
-                throw new IOException($"{address}: invalid reply: {flaw}");
+                throw new IOException($"{address}: invalid reply: {violation}");
             }
 
             if (reply is not WelcomeReply { ClusterId.Length: > 0 } welcome)
@@ -299,7 +299,7 @@ internal sealed class ClusterFinder(
 
             if (welcome.ClusterId == ClusterId)
             {
-                peers.NoteAddress(welcome.Node, address);
+                peers.RecordAddress(welcome.Node, address);
             }
 
             return welcome;

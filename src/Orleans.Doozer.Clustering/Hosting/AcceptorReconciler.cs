@@ -15,13 +15,13 @@ internal sealed class AcceptorReconciler(
 {
     private static readonly TimeSpan FirstInterval = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(5);
-    private static readonly TimeSpan Beginning = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan StartupPeriod = TimeSpan.FromSeconds(30);
 
     // The last silos to stop have no majority left that could record their replacements.
     private static readonly TimeSpan LeaveTimeout = TimeSpan.FromSeconds(1);
     private readonly CancellationTokenSource _stop = new();
     private readonly Dictionary<NodeId, long> _silentSince = [];
-    private readonly long _began = time.GetTimestamp();
+    private readonly long _startedAt = time.GetTimestamp();
     private Task _loop = Task.CompletedTask;
 
     public void Participate(ISiloLifecycle lifecycle) => lifecycle.Subscribe(
@@ -53,7 +53,7 @@ internal sealed class AcceptorReconciler(
             {
                 try
                 {
-                    await StepAsync(_stop.Token);
+                    await ReconcileAsync(_stop.Token);
                 }
                 catch (RegisterUnavailableException exception)
                 {
@@ -71,27 +71,27 @@ internal sealed class AcceptorReconciler(
     private ValueTask<bool> NextAsync(PeriodicTimer timer)
     {
         // Polling is frequent at first so that starting silos find each other quickly. Later changes are rare.
-        timer.Period = time.GetElapsedTime(_began) < Beginning ? FirstInterval : Interval;
+        timer.Period = time.GetElapsedTime(_startedAt) < StartupPeriod ? FirstInterval : Interval;
         return timer.WaitForNextTickAsync(_stop.Token);
     }
 
-    private async Task StepAsync(CancellationToken cancellationToken)
+    private async Task ReconcileAsync(CancellationToken cancellationToken)
     {
         var (self, wanted) = (new RegisterPeer(register.Self, register.Address), options.Value.Acceptors);
-        var isOnly = register.Acceptors is [var only] && only == self;
-        if (register.Acceptors.Contains(self) && (!isOnly || wanted == 1))
+        var isSoleAcceptor = register.Acceptors is [var only] && only == self;
+        if (register.Acceptors.Contains(self) && (!isSoleAcceptor || wanted == 1))
         {
             return;
         }
 
         var others = await register.ProbeMembersAsync(cancellationToken);
         List<RegisterPeer> ready = [.. others.Select(other => new RegisterPeer(other.Value, other.Key))];
-        if (!isOnly)
+        if (!isSoleAcceptor)
         {
             ready.Insert(0, self);
-            if (FindGone(others) is { Count: > 0 } gone)
+            if (FindLostAcceptors(others) is { Count: > 0 } gone)
             {
-                await register.UpdateAsync(state => AcceptorChanges.DropGone(state, self.Node, gone), cancellationToken);
+                await register.UpdateAsync(state => AcceptorChanges.DropLost(state, self.Node, gone), cancellationToken);
             }
         }
 
@@ -108,7 +108,7 @@ internal sealed class AcceptorReconciler(
     }
 
     /// <summary>Finds the acceptors whose address another node has taken, or that have been unresponsive for too long.</summary>
-    private HashSet<NodeId> FindGone(IReadOnlyDictionary<string, NodeId> others)
+    private HashSet<NodeId> FindLostAcceptors(IReadOnlyDictionary<string, NodeId> others)
     {
         var gone = new HashSet<NodeId>();
         foreach (var peer in register.Acceptors)

@@ -11,10 +11,10 @@ internal sealed class ClusteringSection(IConfigurationSection section)
     /// <summary>Gets the directory for the node's identity and votes, or null if <c>InMemory</c> is set.</summary>
     public string? Data => (section["Data"], IsInMemory) switch
     {
-        ({ Length: > 0 }, true) => throw Wrong("Data and InMemory are mutually exclusive: set only one."),
+        ({ Length: > 0 }, true) => throw CreateError("Data and InMemory are mutually exclusive: set only one."),
         ({ Length: > 0 } data, false) => data,
         (_, true) => null,
-        _ => throw Wrong(
+        _ => throw CreateError(
             "Data is not set: name the directory in which the silo keeps its identity and its votes, or set InMemory to true."),
     };
 
@@ -23,7 +23,7 @@ internal sealed class ClusteringSection(IConfigurationSection section)
     public string? Advertise => section["Advertise"];
 
     public int? Acceptors => section["Acceptors"] is not { } text ? null
-        : int.TryParse(text, out var number) ? number : throw Wrong($"Acceptors '{text}' is not a number.");
+        : int.TryParse(text, out var number) ? number : throw CreateError($"Acceptors '{text}' is not a number.");
 
     /// <summary>Reads the credentials from <c>Secret</c> or <c>SecretFile</c>. Returns null if neither is set.</summary>
     public ClusterIdentity? ReadIdentity()
@@ -34,26 +34,26 @@ internal sealed class ClusteringSection(IConfigurationSection section)
         }
         catch (FormatException exception)
         {
-            throw Wrong(exception.Message);
+            throw CreateError(exception.Message);
         }
     }
 
     private bool IsInMemory => section["InMemory"] is { } text
-        && (bool.TryParse(text, out var value) ? value : throw Wrong($"InMemory '{text}' is neither true nor false."));
+        && (bool.TryParse(text, out var value) ? value : throw CreateError($"InMemory '{text}' is neither true nor false."));
 
     /// <summary>Reads the listen endpoint of this silo's register node.</summary>
     public IPEndPoint ReadListen()
     {
-        var text = section["Listen"] ?? throw Wrong(
+        var text = section["Listen"] ?? throw CreateError(
             "Listen is not set: the membership register needs an address of its own, for example 10.0.0.1:23046.");
         if (!RegisterAddress.TryParse(text, out var host, out var port))
         {
-            throw Wrong($"Listen '{text}' is not an address: write host:port.");
+            throw CreateError($"Listen '{text}' is not an address: write host:port.");
         }
 
         return IPAddress.TryParse(host, out var address)
             ? new IPEndPoint(address, port)
-            : throw Wrong($"Listen '{text}' must be an IP address and a port; set Advertise to the name that others know it by.");
+            : throw CreateError($"Listen '{text}' must be an IP address and a port; set Advertise to the name that others know it by.");
     }
 
     /// <summary>
@@ -66,7 +66,7 @@ internal sealed class ClusteringSection(IConfigurationSection section)
             : [.. (section["Attach"] ?? "").Split(',', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries)];
         foreach (var address in addresses.Where(address => !RegisterAddress.TryParse(address, out _, out _)))
         {
-            throw Wrong($"Attach '{address}' is not an address: write host:port.");
+            throw CreateError($"Attach '{address}' is not an address: write host:port.");
         }
 
         if (section["ConnectionString"] is { } uri)
@@ -77,7 +77,7 @@ internal sealed class ClusteringSection(IConfigurationSection section)
             }
             catch (FormatException exception)
             {
-                throw Wrong($"ConnectionString {exception.Message}");
+                throw CreateError($"ConnectionString {exception.Message}");
             }
         }
 
@@ -88,15 +88,15 @@ internal sealed class ClusteringSection(IConfigurationSection section)
     /// Reads the connection string of a doozerd cluster, named by <c>ServiceKey</c> (which Aspire sets) or <c>ConnectionName</c>.
     /// Returns null if neither is set.
     /// </summary>
-    public string? ReadService(IConfiguration configuration)
+    public string? ReadConnectionString(IConfiguration configuration)
     {
         var name = section["ServiceKey"] is { Length: > 0 } key ? key : section["ConnectionName"];
         return string.IsNullOrEmpty(name) ? null
             : configuration.GetConnectionString(name) is { Length: > 0 } uri ? uri
-            : throw Wrong(
+            : throw CreateError(
                 $"there is no connection string '{name}': set ConnectionStrings:{name} to some nodes of the cluster, "
                 + "as doozer:?ca=host:8046.");
     }
 
-    public Orleans.Runtime.OrleansConfigurationException Wrong(string sentence) => new($"{section.Path}: {sentence}");
+    public Orleans.Runtime.OrleansConfigurationException CreateError(string message) => new($"{section.Path}: {message}");
 }

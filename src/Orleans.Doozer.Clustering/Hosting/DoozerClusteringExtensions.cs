@@ -69,7 +69,7 @@ public static class DoozerClusteringExtensions
         builder.Services.AddSingleton(register);
         builder.Services.Configure<SiloOptions>(silo => silo.SiloName = register.Self.Value);
         builder.Services.Configure<ClusterOptions>(cluster => cluster.ClusterId = register.ClusterName);
-        builder.Services.Configure<ClusterMembershipOptions>(Hurry);
+        builder.Services.Configure<ClusterMembershipOptions>(ConfigureFastFailureDetection);
 
         // By default each silo publishes its load every second, for the placement of application grains. There are none here.
         builder.Services.Configure<DeploymentLoadPublisherOptions>(
@@ -98,7 +98,7 @@ public static class DoozerClusteringExtensions
                 services.GetRequiredService<ILogger<DoozerMembershipTable>>(), services.GetService<TimeProvider>(),
                 leaving: services.GetService<IHostApplicationLifetime>()?.ApplicationStopping ?? default);
         });
-        builder.Services.Configure<ClusterMembershipOptions>(Tune);
+        builder.Services.Configure<ClusterMembershipOptions>(ConfigureMembership);
         builder.Services.Configure<ConnectionOptions>(connection =>
         {
             connection.OpenConnectionTimeout = TimeSpan.FromSeconds(1);
@@ -114,20 +114,20 @@ public static class DoozerClusteringExtensions
         connections.ConfigureSiloOutboundConnection(connection =>
         {
             connection.UseClientTls(tls);
-            OrleansTls.EndWith(identity, connection);
+            OrleansTls.AbortWhenUntrusted(identity, connection);
         });
         connections.ConfigureGatewayInboundConnection(connection => Accept(connection));
 
         void Accept(IConnectionBuilder connection)
         {
             connection.UseServerTls(tls);
-            OrleansTls.EndWith(identity, connection);
+            OrleansTls.AbortWhenUntrusted(identity, connection);
         }
     }
 
     // A silo is declared dead about 3 s after kill -9, and within 10 s of becoming unresponsive. An application's own silos keep
     // the Orleans defaults, because a busy process that is declared dead loses its grains.
-    private static void Hurry(ClusterMembershipOptions membership)
+    private static void ConfigureFastFailureDetection(ClusterMembershipOptions membership)
     {
         membership.ProbeTimeout = TimeSpan.FromSeconds(1);
         membership.MinProbeTimeout = TimeSpan.FromSeconds(1);
@@ -136,7 +136,7 @@ public static class DoozerClusteringExtensions
         membership.DeathVoteExpirationTimeout = TimeSpan.FromSeconds(30);
     }
 
-    private static void Tune(ClusterMembershipOptions membership)
+    private static void ConfigureMembership(ClusterMembershipOptions membership)
     {
         // A starting silo uses these heartbeats to distinguish live silos from killed ones. They cost no disk write.
         membership.IAmAliveTablePublishTimeout = TimeSpan.FromSeconds(1);

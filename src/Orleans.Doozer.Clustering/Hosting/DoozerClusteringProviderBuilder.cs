@@ -23,10 +23,10 @@ internal sealed class DoozerClusteringProviderBuilder : IProviderBuilder<ISiloBu
     {
         // Configuration errors are reported while the host is built. The directory is opened only when the silo is created.
         var section = new ClusteringSection(configurationSection);
-        if (section.ReadService(builder.Configuration) is not null)
+        if (section.ReadConnectionString(builder.Configuration) is not null)
         {
             // Both packages register a provider with this name, and Orleans may pick either.
-            var type = Type.GetType(Membership) ?? throw section.Wrong(
+            var type = Type.GetType(Membership) ?? throw section.CreateError(
                 "storing membership in a doozerd cluster requires the package Orleans.Doozer.Providers: add it.");
             ((IProviderBuilder<ISiloBuilder>)Activator.CreateInstance(type)!).Configure(builder, name, configurationSection);
             return;
@@ -95,7 +95,7 @@ internal sealed class DoozerClusteringProviderBuilder : IProviderBuilder<ISiloBu
         }
         catch (RegisterConfigurationException exception)
         {
-            throw section.Wrong(exception.Message);
+            throw section.CreateError(exception.Message);
         }
     }
 }

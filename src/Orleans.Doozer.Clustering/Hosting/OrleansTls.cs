@@ -11,7 +11,7 @@ internal static class OrleansTls
     /// <summary>
     /// Aborts a connection when the secret or CA that authenticated its peer is removed. Add it after the TLS middleware.
     /// </summary>
-    public static void EndWith(ClusterIdentity identity, IConnectionBuilder connections) =>
+    public static void AbortWhenUntrusted(ClusterIdentity identity, IConnectionBuilder connections) =>
         connections.Use(next => async connection =>
         {
             using var accepted = identity.WhileAccepted(

@@ -17,7 +17,7 @@ internal sealed class IdentityMonitor(
     public static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(250);
 
     private const int MaxProbers = 64;
-    private static readonly TimeSpan NoticeInterval = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan LogInterval = TimeSpan.FromSeconds(30);
 
     private readonly TaskCompletionSource<RegisterConfigurationException> _stopped =
         new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -25,13 +25,13 @@ internal sealed class IdentityMonitor(
     private readonly ConcurrentDictionary<string, long> _visibleSince = new(StringComparer.Ordinal);
     private readonly ConcurrentDictionary<string, long> _contestedSince = new(StringComparer.Ordinal);
     private volatile bool _isStarting = true;
-    private volatile string? _waits;
+    private volatile string? _waitReason;
 
     /// <summary>Gets a task that completes with the reason when this node must stop.</summary>
     public Task<RegisterConfigurationException> Stopped => _stopped.Task;
 
     /// <summary>Gets what the startup check waits for, or null.</summary>
-    public string? Waits => _waits;
+    public string? WaitReason => _waitReason;
 
     /// <summary>Gets whether this node answers reads of the register.</summary>
     public bool ReportsQuorum => !_isStarting || IdentityRules.ReportsQuorum(OwnFacts(null));
@@ -48,7 +48,7 @@ internal sealed class IdentityMonitor(
         try
         {
             var reply = await client.CallAsync(address, "", new ReadRequest(), cancellationToken);
-            return RegisterFacts.Peer(address, welcome, PeerRules.Refuse(reply) is null ? (reply as ReadReply)?.State : null);
+            return RegisterFacts.Peer(address, welcome, PeerRules.Validate(reply) is null ? (reply as ReadReply)?.State : null);
         }
         catch (IOException)
         {
@@ -62,8 +62,8 @@ internal sealed class IdentityMonitor(
     public async Task CheckStartAsync(CancellationToken cancellationToken)
     {
         // The stored acceptors may predate a move, and a successor cluster introduces itself in its answer.
-        await finder.FindAcceptorsAsync(new Problems(), cancellationToken);
-        for (long? noticed = null; ; await Task.Delay(Interval, time, cancellationToken))
+        await finder.FindAcceptorsAsync(new PeerErrors(), cancellationToken);
+        for (long? loggedAt = null; ; await Task.Delay(Interval, time, cancellationToken))
         {
             var (self, decision) = await DecideAsync(probesMembers: true, cancellationToken);
             if (Stopped.IsCompleted || decision.Outcome > IdentityOutcome.Wait)
@@ -71,15 +71,15 @@ internal sealed class IdentityMonitor(
                 throw Stopped.IsCompleted ? await Stopped : ToException(decision, self);
             }
 
-            _waits = decision.Outcome == IdentityOutcome.Wait ? Describe(decision) : null;
-            if (_waits is not { } waits)
+            _waitReason = decision.Outcome == IdentityOutcome.Wait ? Describe(decision) : null;
+            if (_waitReason is not { } waits)
             {
                 return;
             }
 
-            if (noticed is not { } last || time.GetElapsedTime(last) >= NoticeInterval)
+            if (loggedAt is not { } last || time.GetElapsedTime(last) >= LogInterval)
             {
-                noticed = time.GetTimestamp();
+                loggedAt = time.GetTimestamp();
                 logger.WaitingToStart(waits);
             }
         }

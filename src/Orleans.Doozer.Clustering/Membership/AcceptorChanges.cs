@@ -18,22 +18,22 @@ internal static class AcceptorChanges
     /// <param name="wanted">The target number of acceptors.</param>
     public static RegisterState? Join(RegisterState state, IReadOnlyList<RegisterPeer> ready, int wanted)
     {
-        if (Keeps(state, ready[0].Node))
+        if (IsAcceptor(state, ready[0].Node))
         {
             return Add(state, ready[0]);
         }
 
         var step = state.Acceptors.Length == 1 ? 2 : 1;
-        var joining = ready.Where(peer => !Keeps(state, peer.Node)).DistinctBy(peer => peer.Node).Take(step).ToList();
+        var joining = ready.Where(peer => !IsAcceptor(state, peer.Node)).DistinctBy(peer => peer.Node).Take(step).ToList();
         return joining.Count == step && state.Acceptors.Length + step <= wanted
             ? state.WithAcceptors(state.Acceptors.Concat(joining))
             : null;
     }
 
     /// <summary>Removes one of the lost acceptors, if a silo is available to replace it.</summary>
-    public static RegisterState? DropGone(RegisterState state, NodeId replacement, IReadOnlySet<NodeId> gone)
+    public static RegisterState? DropLost(RegisterState state, NodeId replacement, IReadOnlySet<NodeId> gone)
     {
-        if (Keeps(state, replacement))
+        if (IsAcceptor(state, replacement))
         {
             return null;
         }
@@ -44,9 +44,9 @@ internal static class AcceptorChanges
 
     /// <summary>Removes an acceptor, but never the last one.</summary>
     public static RegisterState? Drop(RegisterState state, NodeId node) =>
-        state.Acceptors.Length == 1 || !Keeps(state, node)
+        state.Acceptors.Length == 1 || !IsAcceptor(state, node)
             ? null
             : state.WithAcceptors(state.Acceptors.Where(peer => peer.Node != node));
 
-    private static bool Keeps(RegisterState state, NodeId node) => state.Acceptors.Any(peer => peer.Node == node);
+    private static bool IsAcceptor(RegisterState state, NodeId node) => state.Acceptors.Any(peer => peer.Node == node);
 }

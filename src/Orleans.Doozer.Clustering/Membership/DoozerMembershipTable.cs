@@ -20,8 +20,8 @@ public sealed class DoozerMembershipTable(
 {
     // Orleans would retry the shutdown status for minutes, but the last nodes of a stopping cluster have no majority to record
     // it.
-    private static readonly TimeSpan FarewellTimeout = TimeSpan.FromSeconds(1);
-    private static readonly TimeSpan Turn = TimeSpan.FromMilliseconds(25);
+    private static readonly TimeSpan ShutdownTimeout = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(25);
     private readonly DoozerTableOptions _options = options ?? new DoozerTableOptions();
     private readonly ILogger _logger = logger ?? NullLogger<DoozerMembershipTable>.Instance;
     private readonly TimeProvider _time = time ?? TimeProvider.System;
@@ -31,7 +31,7 @@ public sealed class DoozerMembershipTable(
     private TimeSpan _insertWaitLeft = TimeSpan.FromSeconds(1);
 
     // A stopping silo writes three statuses, each after a read. Once one call finds no majority, the rest fail without waiting.
-    private volatile bool _isAlone;
+    private volatile bool _hasLostQuorum;
 
     /// <summary>
     /// Waits until the register has a majority, because an exception here would stop the silo. Then marks this silo's
@@ -40,20 +40,20 @@ public sealed class DoozerMembershipTable(
     public async Task InitializeMembershipTableAsync(bool tryInitTableVersion, CancellationToken cancellationToken)
     {
         // Host shutdown also cancels the wait, so that an operator can stop a silo that waits for its peers.
-        using var ending = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, leaving, _stopping.Token);
-        var deadSilos = tryInitTableVersion && self is not null ? new DeadSilos(register, self, _options, _time, _logger) : null;
+        using var linked = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, leaving, _stopping.Token);
+        var deadSilos = tryInitTableVersion && self is not null ? new DeadSiloDetector(register, self, _options, _time, _logger) : null;
         while (true)
         {
             try
             {
                 if (deadSilos is not null)
                 {
-                    await deadSilos.ClearAsync(ending.Token);
+                    await deadSilos.MarkStaleRowsDeadAsync(linked.Token);
                     _ = deadSilos.WatchWhileJoiningAsync(_stopping.Token);
                 }
                 else
                 {
-                    await register.ReadAsync(ending.Token);
+                    await register.ReadAsync(linked.Token);
                 }
 
                 return;
@@ -95,13 +95,13 @@ public sealed class DoozerMembershipTable(
         // Silos that start together change the table concurrently, and Orleans retries a conflict only after seconds. The version
         // check is skipped for a silo's own Joining row, which affects no other row. The silo reads the table again before it
         // becomes active.
-        var isOwnBeginning = entry.Status == SiloStatus.Joining && entry.SiloAddress.Equals(self?.Address);
+        var isOwnJoin = entry.Status == SiloStatus.Joining && entry.SiloAddress.Equals(self?.Address);
         while (true)
         {
             var isBlocked = false;
             var (_, inserted) = await register.UpdateAsync(
                 state => (isBlocked = BlocksInsert(state))
-                    ? null : MembershipRows.Insert(state, entry, isOwnBeginning ? null : tableVersion, self?.Name),
+                    ? null : MembershipRows.Insert(state, entry, isOwnJoin ? null : tableVersion, self?.Name),
                 cancellationToken);
             if (inserted || !isBlocked)
             {
@@ -110,8 +110,8 @@ public sealed class DoozerMembershipTable(
 
             do
             {
-                _insertWaitLeft -= Turn;
-                await Task.Delay(Turn, _time, cancellationToken);
+                _insertWaitLeft -= PollInterval;
+                await Task.Delay(PollInterval, _time, cancellationToken);
             }
             while (BlocksInsert(await register.ReadAsync(cancellationToken)));
         }
@@ -121,24 +121,24 @@ public sealed class DoozerMembershipTable(
     public async Task<bool> UpdateRowAsync(
         MembershipEntry entry, string etag, TableVersion tableVersion, CancellationToken cancellationToken)
     {
-        using var hurry = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        using var hurries = HurryWhenLeaving(hurry);
-        var isFarewell = IsOwnFarewell(entry);
+        using var call = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        using var shutdownRegistration = CancelOnShutdown(call);
+        var isShutdown = IsOwnShutdown(entry);
         try
         {
             // Silos that stop together change the table concurrently. After a conflict Orleans waits for seconds, and by then the
             // majority is gone, so a silo's own shutdown status skips the version check.
             var (_, updated) = await register.UpdateAsync(
-                state => isFarewell
+                state => isShutdown
                     ? MembershipRows.Leave(state, entry)
                     : MembershipRows.Update(state, entry, etag, tableVersion),
-                hurry.Token);
-            return updated || isFarewell;
+                call.Token);
+            return updated || isShutdown;
         }
-        catch (Exception exception) when (isFarewell && IsUnavailable(exception, cancellationToken))
+        catch (Exception exception) when (isShutdown && IsUnavailable(exception, cancellationToken))
         {
             // Reporting success is safe: this silo exits either way, and its peers treat an unrecorded shutdown as a crash.
-            _isAlone = true;
+            _hasLostQuorum = true;
             _logger.StatusNotWritten(entry.Status.ToString(), exception.Message);
             return true;
         }
@@ -171,12 +171,12 @@ public sealed class DoozerMembershipTable(
 
     private async Task<MembershipTableData> ReadAsync(SiloAddress? only, CancellationToken cancellationToken)
     {
-        using var hurry = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        using var hurries = HurryWhenLeaving(hurry);
+        using var call = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        using var shutdownRegistration = CancelOnShutdown(call);
         try
         {
-            var alive = register.ReadAliveAsync(hurry.Token);
-            var state = await ReadInTurnAsync(hurry.Token);
+            var alive = register.ReadAliveAsync(call.Token);
+            var state = await ReadInTurnAsync(call.Token);
             _lastRead = state;
             return MembershipRows.ToTable(state, await alive, only);
         }
@@ -185,7 +185,7 @@ public sealed class DoozerMembershipTable(
         {
             // Only a stopping silo gets a stale table, because it must read before it writes its shutdown status. An update that
             // is based on this table is still checked by version.
-            _isAlone = true;
+            _hasLostQuorum = true;
             return MembershipRows.ToTable(_lastRead, new Dictionary<string, long>(), only);
         }
     }
@@ -195,10 +195,10 @@ public sealed class DoozerMembershipTable(
     private async Task<RegisterState> ReadInTurnAsync(CancellationToken cancellationToken)
     {
         var state = await register.ReadAsync(cancellationToken);
-        while (self is not null && _activationWaitLeft > TimeSpan.Zero && MembershipRows.LetsOthersJoin(state, self.Address))
+        while (self is not null && _activationWaitLeft > TimeSpan.Zero && MembershipRows.MustYieldToJoiningSilo(state, self.Address))
         {
-            _activationWaitLeft -= Turn;
-            await Task.Delay(Turn, _time, cancellationToken);
+            _activationWaitLeft -= PollInterval;
+            await Task.Delay(PollInterval, _time, cancellationToken);
             state = await register.ReadAsync(cancellationToken);
         }
 
@@ -212,10 +212,10 @@ public sealed class DoozerMembershipTable(
 
     // This also shortens a call that is in flight when the silo begins to stop. Without a majority it would otherwise delay the
     // shutdown for its whole timeout.
-    private CancellationTokenRegistration HurryWhenLeaving(CancellationTokenSource call) =>
-        leaving.Register(() => call.CancelAfter(_isAlone ? TimeSpan.Zero : FarewellTimeout));
+    private CancellationTokenRegistration CancelOnShutdown(CancellationTokenSource call) =>
+        leaving.Register(() => call.CancelAfter(_hasLostQuorum ? TimeSpan.Zero : ShutdownTimeout));
 
-    private bool IsOwnFarewell(MembershipEntry entry) => self is not null && leaving.IsCancellationRequested
+    private bool IsOwnShutdown(MembershipEntry entry) => self is not null && leaving.IsCancellationRequested
         && entry.SiloAddress.Equals(self.Address)
         && entry.Status is SiloStatus.ShuttingDown or SiloStatus.Stopping or SiloStatus.Dead;
 

@@ -31,7 +31,7 @@ internal static class MembershipRows
         var cleaned = replaces is not null && entry.SiloName == replaces
             ? WithoutPredecessors(inserted, replaces, entry.SiloAddress, etag)
             : null;
-        return Step(cleaned ?? inserted, etag);
+        return IncrementVersion(cleaned ?? inserted, etag);
     }
 
     public static RegisterState? Update(RegisterState state, MembershipEntry entry, string rowEtag, TableVersion next)
@@ -43,7 +43,7 @@ internal static class MembershipRows
         }
 
         var etag = Etag(state);
-        return Step(state with { Rows = state.Rows.SetItem(key, ToRow(entry, etag)) }, etag);
+        return IncrementVersion(state with { Rows = state.Rows.SetItem(key, ToRow(entry, etag)) }, etag);
     }
 
     /// <summary>Returns whether another silo has inserted its row and is about to become active.</summary>
@@ -51,7 +51,7 @@ internal static class MembershipRows
         state.Rows.Values.Any(row => row.Status == Joining && row.Silo != self.ToParsableString());
 
     /// <summary>Returns whether a joining silo must let another joining silo become active first.</summary>
-    public static bool LetsOthersJoin(RegisterState state, SiloAddress joining)
+    public static bool MustYieldToJoiningSilo(RegisterState state, SiloAddress joining)
     {
         var key = joining.ToParsableString();
         return state.Rows.TryGetValue(key, out var own) && own.Status == Joining
@@ -63,7 +63,7 @@ internal static class MembershipRows
     {
         var (key, etag) = (entry.SiloAddress.ToParsableString(), Etag(state));
         return state.Rows.TryGetValue(key, out var row) && row.Status < (int)entry.Status
-            ? Step(state with { Rows = state.Rows.SetItem(key, row with { Status = (int)entry.Status, Etag = etag }) }, etag)
+            ? IncrementVersion(state with { Rows = state.Rows.SetItem(key, row with { Status = (int)entry.Status, Etag = etag }) }, etag)
             : null;
     }
 
@@ -71,7 +71,7 @@ internal static class MembershipRows
     public static RegisterState? MarkPredecessorsDead(RegisterState state, string siloName, SiloAddress starting)
     {
         var etag = Etag(state);
-        return WithoutPredecessors(state, siloName, starting, etag) is { } changed ? Step(changed, etag) : null;
+        return WithoutPredecessors(state, siloName, starting, etag) is { } changed ? IncrementVersion(changed, etag) : null;
     }
 
     /// <summary>Marks the given rows as dead, except those that have changed since they were read.</summary>
@@ -87,7 +87,7 @@ internal static class MembershipRows
             }
         }
 
-        return ReferenceEquals(rows, state.Rows) ? null : Step(state with { Rows = rows }, etag);
+        return ReferenceEquals(rows, state.Rows) ? null : IncrementVersion(state with { Rows = rows }, etag);
     }
 
     public static RegisterState? Cleanup(
@@ -98,11 +98,11 @@ internal static class MembershipRows
             .Where(row => row.Status == Dead && LastHeartbeat(row, alive) < before.UtcTicks)
             .Select(row => row.Silo)
             .ToList();
-        return defunct.Count == 0 ? null : Step(state with { Rows = state.Rows.RemoveRange(defunct) }, Etag(state));
+        return defunct.Count == 0 ? null : IncrementVersion(state with { Rows = state.Rows.RemoveRange(defunct) }, Etag(state));
     }
 
     public static RegisterState? Clear(RegisterState state) =>
-        state.Rows.IsEmpty ? null : Step(state with { Rows = state.Rows.Clear() }, Etag(state));
+        state.Rows.IsEmpty ? null : IncrementVersion(state with { Rows = state.Rows.Clear() }, Etag(state));
 
     public static MembershipTableData ToTable(RegisterState state, IReadOnlyDictionary<string, long> alive, SiloAddress? only)
     {
@@ -140,7 +140,7 @@ internal static class MembershipRows
 
     // A faulty member can push the version to its maximum. It then wraps to zero, and running silos ignore table updates until
     // they are restarted.
-    private static RegisterState Step(RegisterState state, string etag) =>
+    private static RegisterState IncrementVersion(RegisterState state, string etag) =>
         state with { TableVersion = state.TableVersion == int.MaxValue ? 0 : state.TableVersion + 1, TableEtag = etag };
 
     private static MembershipRow ToRow(MembershipEntry entry, string etag) => new(

@@ -84,8 +84,8 @@ public static class RegisterAcceptor
     }
 
     // Comparing the serialized values covers every field. Duplicate accept requests are rare, so the cost is acceptable.
-    private static bool IsSame(RegisterState? held, RegisterState asked) =>
-        ReferenceEquals(held, asked)
+    private static bool IsSame(RegisterState? held, RegisterState proposed) =>
+        ReferenceEquals(held, proposed)
         || (held is not null && JsonSerializer.SerializeToUtf8Bytes(held, RegisterJson.Default.RegisterState)
-            .AsSpan().SequenceEqual(JsonSerializer.SerializeToUtf8Bytes(asked, RegisterJson.Default.RegisterState)));
+            .AsSpan().SequenceEqual(JsonSerializer.SerializeToUtf8Bytes(proposed, RegisterJson.Default.RegisterState)));
 }

@@ -25,7 +25,7 @@ public class RegisterProposer(RegisterPeer self)
     private Ballot _seen;
     private Ballot _ballot;
     private Func<RegisterState, RegisterState?>? _change;
-    private long _mark;
+    private long _changeId;
     private bool _changed;
     private ImmutableArray<RegisterPeer> _acceptors = [];
     private Quorum? _quorum;
@@ -42,14 +42,14 @@ public class RegisterProposer(RegisterPeer self)
     /// <param name="ownPromise">The local acceptor's durable promise. No round up to it is reused, even after a crash.</param>
     /// <param name="change">Computes the next value, or returns null to change nothing. It must be pure, because it may run
     /// several times.</param>
-    /// <param name="mark">The unique id of the change, which is the same in all its attempts.</param>
+    /// <param name="changeId">The unique id of the change, which is the same in all its attempts.</param>
     public RegisterStep Begin(
-        ImmutableArray<RegisterPeer> acceptors, Ballot ownPromise, Func<RegisterState, RegisterState?> change, long mark)
+        ImmutableArray<RegisterPeer> acceptors, Ballot ownPromise, Func<RegisterState, RegisterState?> change, long changeId)
     {
         Invariant.Require(acceptors.Length > 0, "a proposer needs to know an acceptor");
         _seen = Ballot.Max(_seen, ownPromise);
         _change = change;
-        _mark = mark;
+        _changeId = changeId;
         _changed = false;
         _best = null;
         _bestBallot = Ballot.Zero;
@@ -137,7 +137,7 @@ public class RegisterProposer(RegisterPeer self)
         }
 
         var decided = IsBestDecided();
-        if (_best.Recent.Contains(_mark))
+        if (_best.Recent.Contains(_changeId))
         {
             _changed = true;
             return decided ? Stop(new DoneStep(_best, true)) : Propose(_best);
@@ -159,7 +159,7 @@ public class RegisterProposer(RegisterPeer self)
             }
         }
 
-        return Propose(next.After(_best, _mark));
+        return Propose(next.After(_best, _changeId));
     }
 
     private SendStep Propose(RegisterState state)
@@ -180,7 +180,7 @@ public class RegisterProposer(RegisterPeer self)
         }
 
         var state = _proposed!;
-        _changed |= state.Recent.Contains(_mark);
+        _changed |= state.Recent.Contains(_changeId);
         _best = state;
         _bestBallot = _ballot;
         var sameSet = state.Voters().Equals(_quorum.Configuration);
@@ -207,16 +207,16 @@ public class RegisterProposer(RegisterPeer self)
             return from == self.Node ? Restart(_acceptors) : WaitStep.Instance;
         }
 
-        return OnNo(from) ? Stop(new LostStep(promised)) : WaitStep.Instance;
+        return RecordRefusal(from) ? Stop(new LostStep(promised)) : WaitStep.Instance;
     }
 
     private RegisterStep OnRejected(NodeId from, string reason)
     {
-        var fatal = _phase == Phase.Own ? from == self.Node : OnNo(from);
+        var fatal = _phase == Phase.Own ? from == self.Node : RecordRefusal(from);
         return fatal ? Stop(new StuckStep(reason)) : WaitStep.Instance;
     }
 
-    private bool OnNo(NodeId from)
+    private bool RecordRefusal(NodeId from)
     {
         var voters = _quorum!.Configuration;
         if (voters.Contains(from) && !_quorum.Has(from))

@@ -16,7 +16,7 @@ public sealed class RegisterReader(long firstId)
     private ImmutableArray<RegisterPeer> _acceptors;
     private VotingConfiguration? _configuration;
     private long _id = firstId;
-    private bool _moved;
+    private bool _wasRedirected;
 
     /// <summary>Gets the acceptor set that the reader queries.</summary>
     public ImmutableArray<RegisterPeer> Acceptors => _acceptors;
@@ -25,8 +25,8 @@ public sealed class RegisterReader(long firstId)
     public RegisterStep Begin(ImmutableArray<RegisterPeer> acceptors)
     {
         Invariant.Require(acceptors.Length > 0, "a reader needs to know an acceptor");
-        _moved = false;
-        return Ask(acceptors);
+        _wasRedirected = false;
+        return Query(acceptors);
     }
 
     /// <summary>Handles a reply.</summary>
@@ -52,20 +52,20 @@ public sealed class RegisterReader(long firstId)
         if (!best.State.Voters().Equals(_configuration))
         {
             // An interrupted reconfiguration can redirect a reader between two sets forever. A write completes it.
-            if (_moved)
+            if (_wasRedirected)
             {
                 return SettleStep.Instance;
             }
 
-            _moved = true;
-            return Ask(best.State.Acceptors);
+            _wasRedirected = true;
+            return Query(best.State.Acceptors);
         }
 
         var agreed = _configuration.IsQuorum(node => _answers.TryGetValue(node, out var answer) && answer.Ballot == best.Ballot);
         return agreed ? new DoneStep(best.State, false) : SettleStep.Instance;
     }
 
-    private SendStep Ask(ImmutableArray<RegisterPeer> acceptors)
+    private SendStep Query(ImmutableArray<RegisterPeer> acceptors)
     {
         _acceptors = acceptors;
         _configuration = new VotingConfiguration(acceptors.Select(peer => peer.Node));

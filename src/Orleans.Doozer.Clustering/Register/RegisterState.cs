@@ -68,9 +68,9 @@ public sealed record RegisterState(
     };
 
     /// <summary>Returns this value as the successor of <paramref name="previous"/>, recording the id of the change.</summary>
-    public RegisterState After(RegisterState previous, long mark)
+    public RegisterState After(RegisterState previous, long changeId)
     {
-        var recent = previous.Recent.Add(mark);
+        var recent = previous.Recent.Add(changeId);
         return this with
         {
             Number = previous.Number + 1,

@@ -16,50 +16,50 @@ internal sealed class ConnectionLimits(int unknown, int peers)
     /// <summary>Adds a new connection, and closes another if the limit is exceeded.</summary>
     public LinkedListNode<IDisposable> Enter(IDisposable connection)
     {
-        var place = new LinkedListNode<IDisposable>(connection);
-        Put(place, _unknown, unknown);
-        return place;
+        var entry = new LinkedListNode<IDisposable>(connection);
+        Put(entry, _unknown, unknown);
+        return entry;
     }
 
     /// <summary>
     /// Records a request on a connection. <paramref name="isPeer"/> is true if this request or an earlier one identified the
     /// caller as a cluster member.
     /// </summary>
-    public void MarkActive(LinkedListNode<IDisposable> place, bool isPeer)
+    public void MarkActive(LinkedListNode<IDisposable> entry, bool isPeer)
     {
         if (isPeer)
         {
-            Put(place, _peers, peers);
+            Put(entry, _peers, peers);
         }
         else
         {
-            Put(place, _unknown, unknown);
+            Put(entry, _unknown, unknown);
         }
     }
 
     /// <summary>Removes a closed connection.</summary>
-    public void Leave(LinkedListNode<IDisposable> place)
+    public void Leave(LinkedListNode<IDisposable> entry)
     {
         lock (_gate)
         {
-            place.List?.Remove(place);
+            entry.List?.Remove(entry);
         }
     }
 
-    private void Put(LinkedListNode<IDisposable> place, LinkedList<IDisposable> list, int limit)
+    private void Put(LinkedListNode<IDisposable> entry, LinkedList<IDisposable> list, int limit)
     {
-        IDisposable? longestSilent = null;
+        IDisposable? evicted = null;
         lock (_gate)
         {
-            place.List?.Remove(place);
-            list.AddLast(place);
+            entry.List?.Remove(entry);
+            list.AddLast(entry);
             if (list.Count > limit)
             {
-                longestSilent = list.First!.Value;
+                evicted = list.First!.Value;
                 list.RemoveFirst();
             }
         }
 
-        longestSilent?.Dispose();
+        evicted?.Dispose();
     }
 }

@@ -54,7 +54,7 @@ public sealed class RegisterClient(
             ObjectDisposedException.ThrowIf(_disposed, this);
             reply = await connection.CallAsync(new RequestFrame(clusterId, to, request), linked.Token);
             _clusters[address] = reply is RejectedReply ? "" : (reply as WelcomeReply)?.ClusterId ?? clusterId;
-            NoteRefusal(address, reply is RejectedReply { Reason: Handshake.Wanted } ? Handshake.Wanted : null);
+            RecordRejection(address, reply is RejectedReply { Reason: Handshake.Wanted } ? Handshake.Wanted : null);
         }
         catch (InvalidDataException exception)
         {
@@ -63,7 +63,7 @@ public sealed class RegisterClient(
         }
         catch (Exception exception) when (exception is IOException or SocketException or ObjectDisposedException)
         {
-            NoteRefusal(address, (exception as StrangerException)?.Message);
+            RecordRejection(address, (exception as StrangerException)?.Message);
             ForeignClusters.TryRemove(address, out _);
             throw new IOException($"{address}: {exception.Message}", exception);
         }
@@ -96,7 +96,7 @@ public sealed class RegisterClient(
         }
     }
 
-    private void NoteRefusal(string address, string? reason)
+    private void RecordRejection(string address, string? reason)
     {
         if (reason is null)
         {
@@ -110,7 +110,7 @@ public sealed class RegisterClient(
 
     private sealed class Connection(string address, TimeSpan connectTimeout, ClusterIdentity? identity) : IDisposable
     {
-        private readonly SemaphoreSlim _turn = new(1);
+        private readonly SemaphoreSlim _mutex = new(1);
         private Stream? _stream;
         private Socket? _socket;
         private volatile bool _closed;
@@ -124,7 +124,7 @@ public sealed class RegisterClient(
             {
                 try
                 {
-                    return _stream is not null && (_turn.CurrentCount == 0 || _socket?.Poll(0, SelectMode.SelectRead) == false);
+                    return _stream is not null && (_mutex.CurrentCount == 0 || _socket?.Poll(0, SelectMode.SelectRead) == false);
                 }
                 catch (Exception exception) when (exception is ObjectDisposedException or SocketException)
                 {
@@ -135,7 +135,7 @@ public sealed class RegisterClient(
 
         public async Task<RegisterReply> CallAsync(RequestFrame request, CancellationToken cancellationToken)
         {
-            await _turn.WaitAsync(cancellationToken);
+            await _mutex.WaitAsync(cancellationToken);
             try
             {
                 var reused = _stream is not null;
@@ -158,7 +158,7 @@ public sealed class RegisterClient(
             }
             finally
             {
-                _turn.Release();
+                _mutex.Release();
             }
         }
 

@@ -27,13 +27,13 @@ public sealed class RegisterListener(
     private static readonly TimeSpan FrameTimeout = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan IdleTimeout = TimeSpan.FromMinutes(2);
     private static readonly TimeSpan UnknownPeerTimeout = TimeSpan.FromSeconds(5);
-    private readonly SemaphoreSlim _large = new(8);
+    private readonly SemaphoreSlim _largeFrames = new(8);
     private readonly ConnectionLimits _limits = new(ProcessLimits.MaxConnections(UnknownPeerLimit), ConnectionLimit);
     private readonly CancellationTokenSource _stopping = new();
     private readonly ConcurrentDictionary<TcpClient, Task> _connections = new();
     private TcpListener? _listener;
     private Task _accepting = Task.CompletedTask;
-    private string? _refused;
+    private string? _lastRejection;
 
     /// <summary>Gets the bound endpoint of a started listener.</summary>
     public IPEndPoint LocalEndpoint =>
@@ -87,17 +87,17 @@ public sealed class RegisterListener(
         }
     }
 
-    private async Task ServeAfterAsync(Task started, TcpClient client, LinkedListNode<IDisposable> place)
+    private async Task ServeAfterAsync(Task started, TcpClient client, LinkedListNode<IDisposable> entry)
     {
         await started;
         try
         {
             using (client)
             {
-                await ServeAsync(client, place);
+                await ServeAsync(client, entry);
             }
         }
-        catch (StrangerException exception) when (Interlocked.Exchange(ref _refused, exception.Message) != exception.Message)
+        catch (StrangerException exception) when (Interlocked.Exchange(ref _lastRejection, exception.Message) != exception.Message)
         {
             // A repeated reason is logged only once, because a rejected node retries every second.
             logger.RefusedUnauthenticated(exception.Message);
@@ -113,12 +113,12 @@ public sealed class RegisterListener(
         }
         finally
         {
-            _limits.Leave(place);
+            _limits.Leave(entry);
             _connections.TryRemove(client, out _);
         }
     }
 
-    private async Task ServeAsync(TcpClient client, LinkedListNode<IDisposable> place)
+    private async Task ServeAsync(TcpClient client, LinkedListNode<IDisposable> entry)
     {
         if (client.Client is not { } socket)
         {
@@ -128,14 +128,14 @@ public sealed class RegisterListener(
 
         FrameStream.ConfigureSocket(socket);
         await using var stream = await OpenAsync(client);
-        await ServeAsync(stream, isPeer => _limits.MarkActive(place, isPeer));
+        await ServeAsync(stream, isPeer => _limits.MarkActive(entry, isPeer));
     }
 
     /// <summary>Answers the requests on a connection until the peer closes it.</summary>
     /// <param name="stream">The connection.</param>
-    /// <param name="spoke">Called after each request with whether the caller has proven to be a cluster member.</param>
+    /// <param name="onRequest">Called after each request with whether the caller has proven to be a cluster member.</param>
     /// <exception cref="InvalidDataException">The input is not a request. The caller has been sent a rejection.</exception>
-    internal async Task ServeAsync(Stream stream, Action<bool> spoke)
+    internal async Task ServeAsync(Stream stream, Action<bool> onRequest)
     {
         var isPeer = false;
         while (true)
@@ -147,7 +147,7 @@ public sealed class RegisterListener(
             {
                 var limit = isPeer ? FrameStream.MaxFrameBytes : FrameStream.MaxUnknownPeerFrameBytes;
                 var frame = await FrameStream.ReadAsync(
-                    stream, RegisterJson.Default.RequestFrame, FrameTimeout, idle.Token, limit, _large);
+                    stream, RegisterJson.Default.RequestFrame, FrameTimeout, idle.Token, limit, _largeFrames);
                 if (frame is null)
                 {
                     return;
@@ -155,7 +155,7 @@ public sealed class RegisterListener(
 
                 var reply = await handler(frame.ClusterId, frame.To, frame.Request, _stopping.Token);
                 isPeer |= frame.ClusterId.Length > 0 && reply is not (RejectedReply or WelcomeReply);
-                spoke(isPeer);
+                onRequest(isPeer);
                 await ReplyAsync(stream, reply);
             }
             catch (InvalidDataException exception)

@@ -11,16 +11,16 @@ internal sealed class RequestValidator(
     KnownPeers peers, DurableAcceptor acceptor, RegisterClient client, ILogger logger, TimeProvider time,
     CancellationToken stopping)
 {
-    private static readonly TimeSpan Quiet = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan LogInterval = TimeSpan.FromMinutes(1);
     private readonly Lock _gate = new();
     private long? _loggedAt;
-    private int _asking;
+    private int _isCatchingUp;
 
     /// <summary>Returns why a request is rejected, or null if it may be handled.</summary>
-    public string? Refuse(string clusterId, RegisterRequest request)
+    public string? Validate(string clusterId, RegisterRequest request)
     {
         var votes = acceptor.Votes;
-        if (clusterId.Length > PeerRules.NameLength)
+        if (clusterId.Length > PeerRules.MaxNameLength)
         {
             return Reject("the cluster id is too long");
         }
@@ -28,29 +28,29 @@ internal sealed class RequestValidator(
         // Requests from other clusters change no state, so they pass here and get a reply that names this cluster.
         var isOwn = clusterId == votes.ClusterId;
         if ((!isOwn && clusterId.Length > 0 && request is not HelloRequest)
-            || PeerRules.Refuse(request, votes.Promised) is not { } flaw)
+            || PeerRules.Validate(request, votes.Promised) is not { } violation)
         {
             return null;
         }
 
         var ballot = request is PrepareRequest prepare ? prepare.Ballot : (request as AcceptRequest)?.Ballot ?? default;
-        if (isOwn && !ballot.CanFollow(votes.Promised) && Interlocked.Exchange(ref _asking, 1) == 0)
+        if (isOwn && !ballot.CanFollow(votes.Promised) && Interlocked.Exchange(ref _isCatchingUp, 1) == 0)
         {
-            _ = FollowAsync(ballot.Node, votes.ClusterId);
+            _ = CatchUpAsync(ballot.Node, votes.ClusterId);
         }
 
-        return Reject(flaw);
+        return Reject(violation);
     }
 
     // The ballot may be genuine, if a forged message raised its owner's promise before ballots were validated. A promise cannot
     // be lowered, so the other nodes must catch up, or that node could never change the register again. The owner confirms its
     // promise itself, at the address that the cluster knows.
-    private async Task FollowAsync(NodeId owner, string clusterId)
+    private async Task CatchUpAsync(NodeId owner, string clusterId)
     {
         try
         {
-            var seat = peers.Acceptors.FirstOrDefault(peer => peer.Node == owner);
-            if ((seat.Address ?? peers.ReportedAddressOf(owner)) is { } address && owner != peers.Self.Node
+            var registered = peers.Acceptors.FirstOrDefault(peer => peer.Node == owner);
+            if ((registered.Address ?? peers.ReportedAddressOf(owner)) is { } address && owner != peers.Self.Node
                 && await client.CallAsync(address, clusterId, new PrepareRequest(new Ballot(0, peers.Self.Node)), stopping, owner)
                     is RefusedReply refused)
             {
@@ -64,16 +64,16 @@ internal sealed class RequestValidator(
         }
         finally
         {
-            Volatile.Write(ref _asking, 0);
+            Volatile.Write(ref _isCatchingUp, 0);
         }
     }
 
-    private string Reject(string flaw)
+    private string Reject(string violation)
     {
-        var reason = $"node {peers.Self.Node} rejects an invalid message: {flaw}";
+        var reason = $"node {peers.Self.Node} rejects an invalid message: {violation}";
         lock (_gate)
         {
-            if (_loggedAt is { } logged && time.GetElapsedTime(logged) < Quiet)
+            if (_loggedAt is { } logged && time.GetElapsedTime(logged) < LogInterval)
             {
                 return reason;
             }

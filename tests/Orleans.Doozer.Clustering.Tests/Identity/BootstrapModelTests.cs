@@ -122,7 +122,7 @@ public sealed class BootstrapModelTests
             }
 
             _asked = 0;
-            _promise.Review(_answers);
+            _promise.ReleaseIfWithdrawn(_answers);
             var addresses = bug == Bug.SilentNodesAreNotAwaited ? [.. _known.Where(_answers.ContainsKey)] : _known;
             var facts = RegisterFacts.Bootstrap(self, _answers);
             var (step, about) = IdentityRules.Bootstrap(addresses, facts);

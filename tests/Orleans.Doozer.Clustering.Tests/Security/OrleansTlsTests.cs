@@ -17,7 +17,7 @@ public sealed class OrleansTlsTests
         File.WriteAllText(file, $"{next}\n{old}");
         var time = new FakeTimeProvider();
         var connections = new ConnectionBuilder(new ServiceCollection().BuildServiceProvider());
-        OrleansTls.EndWith(ClusterIdentity.FromSecretFile(file, time), connections);
+        OrleansTls.AbortWhenUntrusted(ClusterIdentity.FromSecretFile(file, time), connections);
         connections.Run(connection => Task.Delay(Timeout.Infinite, connection.ConnectionClosed).ContinueWith(_ => { }, TaskScheduler.Default));
         var serve = connections.Build();
         var (stays, goes) = (serve(Open(next)), serve(Open(old)));

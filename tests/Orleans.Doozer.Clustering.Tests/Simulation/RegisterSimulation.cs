@@ -219,7 +219,7 @@ internal sealed class RegisterSimulation
 
         private void Vote(RegisterRequest request, SimNode from)
         {
-            var decision = world._variant.RefusesLies && from != this && PeerRules.Refuse(request, _votes.Promised) is { } flaw
+            var decision = world._variant.RefusesLies && from != this && PeerRules.Validate(request, _votes.Promised) is { } flaw
                 ? new RegisterDecision(new RejectedReply(flaw), _votes)
                 : RegisterAcceptor.Decide(_votes, Cluster, request);
             var reply = () => world.Carry(() => from.Answer(peer.Node, decision.Reply));

@@ -13,18 +13,18 @@ internal sealed class AcceptorCalls(
 {
     /// <summary>Executes the steps of a proposer or a reader until its attempt completes.</summary>
     public async Task<RegisterStep> RunAsync(
-        RegisterStep step, Func<NodeId, RegisterReply, RegisterStep> receive, Problems problems,
+        RegisterStep step, Func<NodeId, RegisterReply, RegisterStep> receive, PeerErrors problems,
         CancellationToken cancellationToken)
     {
         while (step is SendStep send)
         {
             step = new StuckStep("no majority of the acceptors answered in time");
-            using var silence = new CancellationTokenSource(timeout, time);
-            using var linked = CancellationTokenSource.CreateLinkedTokenSource(silence.Token, cancellationToken);
+            using var roundTimeout = new CancellationTokenSource(timeout, time);
+            using var linked = CancellationTokenSource.CreateLinkedTokenSource(roundTimeout.Token, cancellationToken);
             try
             {
-                var asked = send.To.Select(peer => AskAsync(peer, send.Request, problems)).ToList();
-                await foreach (var answer in Task.WhenEach(asked).WithCancellation(linked.Token))
+                var pending = send.To.Select(peer => CallAsync(peer, send.Request, problems)).ToList();
+                await foreach (var answer in Task.WhenEach(pending).WithCancellation(linked.Token))
                 {
                     if (await answer is (var from, { } reply) && receive(from, reply) is not WaitStep and var next)
                     {
@@ -46,7 +46,7 @@ internal sealed class AcceptorCalls(
     /// Calls one acceptor. On failure, the reply is null and the reason is added to <paramref name="problems"/>. The call
     /// outlives its round: a round that has a majority neither waits for the slowest acceptor nor closes its connection.
     /// </summary>
-    public async Task<(NodeId From, RegisterReply? Reply)> AskAsync(RegisterPeer peer, RegisterRequest request, Problems problems)
+    public async Task<(NodeId From, RegisterReply? Reply)> CallAsync(RegisterPeer peer, RegisterRequest request, PeerErrors problems)
     {
         var address = peers.AddressOf(peer);
         var clusterId = acceptor.Votes.ClusterId;
@@ -55,9 +55,9 @@ internal sealed class AcceptorCalls(
             var reply = peer.Node == peers.Self.Node
                 ? await acceptor.VoteAsync(clusterId, request, stopping)
                 : await client.CallAsync(address, clusterId, request, stopping, peer.Node);
-            if (PeerRules.Refuse(reply) is { } flaw)
+            if (PeerRules.Validate(reply) is { } violation)
             {
-                problems[address] = $"{address}: invalid reply from node {peer.Node}: {flaw}";
+                problems[address] = $"{address}: invalid reply from node {peer.Node}: {violation}";
                 return (peer.Node, null);
             }
 
@@ -69,7 +69,7 @@ internal sealed class AcceptorCalls(
             if (reply is RejectedReply rejected)
             {
                 problems[address] = rejected.Reason;
-                peers.NotAt(peer, address);
+                peers.MarkUnreachable(peer, address);
             }
 
             return (peer.Node, reply);
@@ -82,7 +82,7 @@ internal sealed class AcceptorCalls(
         {
             // The network or the local disk failed, so there is no reply. A disk failure has already been logged.
             problems[address] = exception.Message;
-            peers.NotAt(peer, address);
+            peers.MarkUnreachable(peer, address);
         }
 
         return (peer.Node, null);
@@ -90,7 +90,7 @@ internal sealed class AcceptorCalls(
 }
 
 /// <summary>The reasons why nodes did not answer, by address.</summary>
-internal sealed class Problems() : ConcurrentDictionary<string, string>(StringComparer.Ordinal)
+internal sealed class PeerErrors() : ConcurrentDictionary<string, string>(StringComparer.Ordinal)
 {
     public override string ToString() =>
         string.Join("; ", this.OrderBy(problem => problem.Key, StringComparer.Ordinal).Select(problem => problem.Value));

@@ -8,7 +8,7 @@ namespace Orleans.Doozer.Clustering;
 [SuppressMessage("Design", "CA1001", Justification = "A vote may outlive the node; the semaphore holds nothing but memory.")]
 internal sealed class DurableAcceptor(NodeId self, IRegisterStorage storage, ILogger logger)
 {
-    private readonly SemaphoreSlim _turn = new(1);
+    private readonly SemaphoreSlim _mutex = new(1);
     private volatile RegisterVotes _votes = RegisterVotes.Empty(self);
 
     /// <summary>Gets the persisted votes.</summary>
@@ -49,7 +49,7 @@ internal sealed class DurableAcceptor(NodeId self, IRegisterStorage storage, ILo
     /// <summary>Applies <paramref name="change"/> to the votes and saves the result, unless it is the same instance.</summary>
     public async Task ChangeAsync(Func<RegisterVotes, RegisterVotes> change, CancellationToken cancellationToken)
     {
-        await _turn.WaitAsync(cancellationToken);
+        await _mutex.WaitAsync(cancellationToken);
 
         // On a full disk the save blocks until space is freed. A caller that is stopping must not wait for that.
         await SaveAsync(change).WaitAsync(cancellationToken);
@@ -70,7 +70,7 @@ internal sealed class DurableAcceptor(NodeId self, IRegisterStorage storage, ILo
         }
         finally
         {
-            _turn.Release();
+            _mutex.Release();
         }
     }
 
@@ -84,7 +84,7 @@ internal sealed class DurableAcceptor(NodeId self, IRegisterStorage storage, ILo
             return votes;
         }
 
-        var unreadable = state.Rows.Values.Where(row => !PeerRules.IsRow(row)).Select(row => row.Silo).ToList();
+        var unreadable = state.Rows.Values.Where(row => !PeerRules.IsValidRow(row)).Select(row => row.Silo).ToList();
         return unreadable.Count > 0 ? votes with { Accepted = state with { Rows = state.Rows.RemoveRange(unreadable) } } : votes;
     }
 }

@@ -10,7 +10,7 @@ namespace Orleans.Doozer.Clustering;
 /// </summary>
 internal sealed class Heartbeats(KnownPeers peers, DurableAcceptor acceptor, AcceptorCalls calls, TimeProvider time)
 {
-    private const int Limit = 4096;
+    private const int MaxEntries = 4096;
 
     // A heartbeat far in the future would stay the newest and keep its silo looking alive, so timestamps are capped.
     private static readonly TimeSpan MaxClockSkew = TimeSpan.FromDays(1);
@@ -29,11 +29,11 @@ internal sealed class Heartbeats(KnownPeers peers, DurableAcceptor acceptor, Acc
         }
 
         var quorum = new Quorum(new VotingConfiguration(acceptors.Select(peer => peer.Node)));
-        var problems = new Problems();
-        var asked = acceptors.Select(peer => peer.Node == peers.Self.Node
-            ? Task.FromResult<(NodeId, RegisterReply?)>((peer.Node, Answer(heartbeats)))
-            : calls.AskAsync(peer, new HeartbeatRequest(heartbeats), problems)).ToList();
-        await foreach (var answer in Task.WhenEach(asked).WithCancellation(cancellationToken))
+        var problems = new PeerErrors();
+        var pending = acceptors.Select(peer => peer.Node == peers.Self.Node
+            ? Task.FromResult<(NodeId, RegisterReply?)>((peer.Node, Record(heartbeats)))
+            : calls.CallAsync(peer, new HeartbeatRequest(heartbeats), problems)).ToList();
+        await foreach (var answer in Task.WhenEach(pending).WithCancellation(cancellationToken))
         {
             if (await answer is (var from, AliveReply reply))
             {
@@ -49,15 +49,15 @@ internal sealed class Heartbeats(KnownPeers peers, DurableAcceptor acceptor, Acc
     }
 
     /// <summary>Records heartbeats on this node, and returns all that it knows.</summary>
-    public AliveReply Answer(ImmutableArray<SiloTime> heartbeats)
+    public AliveReply Record(ImmutableArray<SiloTime> heartbeats)
     {
         lock (_newest)
         {
             Merge(heartbeats, _newest);
 
-            if (_newest.Count > Limit)
+            if (_newest.Count > MaxEntries)
             {
-                Shorten(acceptor.Votes.Accepted?.Rows);
+                EvictExcess(acceptor.Votes.Accepted?.Rows);
             }
 
             return new AliveReply([.. _newest.Select(heartbeat => new SiloTime(heartbeat.Key, heartbeat.Value))]);
@@ -65,10 +65,10 @@ internal sealed class Heartbeats(KnownPeers peers, DurableAcceptor acceptor, Acc
     }
 
     // An unbounded list would outgrow a frame. Silos without a row in the table are evicted first, then the oldest heartbeats.
-    private void Shorten(ImmutableSortedDictionary<string, MembershipRow>? rows)
+    private void EvictExcess(ImmutableSortedDictionary<string, MembershipRow>? rows)
     {
         var evicted = _newest.OrderBy(heartbeat => rows?.ContainsKey(heartbeat.Key) == true)
-            .ThenBy(heartbeat => heartbeat.Value).Take(_newest.Count - Limit).ToList();
+            .ThenBy(heartbeat => heartbeat.Value).Take(_newest.Count - MaxEntries).ToList();
         foreach (var (silo, _) in evicted)
         {
             _newest.Remove(silo);

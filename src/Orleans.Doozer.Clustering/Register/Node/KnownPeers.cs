@@ -13,9 +13,9 @@ internal sealed class KnownPeers(NodeId self, TimeProvider? time = null)
     private const int AddressLimit = 256;
 
     // After this time an acceptor is tried at its registered address again, even if it answers at another one.
-    private static readonly TimeSpan Absence = TimeSpan.FromSeconds(3);
+    private static readonly TimeSpan AbsenceDuration = TimeSpan.FromSeconds(3);
     private readonly TimeProvider _time = time ?? TimeProvider.System;
-    private readonly ConcurrentDictionary<NodeId, string> _moved = new();
+    private readonly ConcurrentDictionary<NodeId, string> _reportedAddresses = new();
     private readonly ConcurrentDictionary<NodeId, long> _absent = new();
     private volatile Tuple<long, ImmutableArray<RegisterPeer>> _acceptors = Tuple.Create(0L, ImmutableArray<RegisterPeer>.Empty);
 
@@ -39,12 +39,12 @@ internal sealed class KnownPeers(NodeId self, TimeProvider? time = null)
     /// Records the address that a node reported in a hello. Correcting the addresses in the register takes a majority, which
     /// could not form otherwise if all nodes moved at once.
     /// </summary>
-    public void NoteAddress(NodeId node, string address)
+    public void RecordAddress(NodeId node, string address)
     {
         if (!node.IsNone && node != self && RegisterAddress.TryParse(address, out _, out _)
-            && (_moved.Count < AddressLimit || _moved.ContainsKey(node)))
+            && (_reportedAddresses.Count < AddressLimit || _reportedAddresses.ContainsKey(node)))
         {
-            _moved[node] = address;
+            _reportedAddresses[node] = address;
         }
     }
 
@@ -55,17 +55,17 @@ internal sealed class KnownPeers(NodeId self, TimeProvider? time = null)
     /// </summary>
     public string AddressOf(RegisterPeer peer) =>
         IsAbsent(peer.Node) && Acceptors.Count(acceptor => !IsAbsent(acceptor.Node)) <= Acceptors.Length / 2
-            ? _moved.GetValueOrDefault(peer.Node, peer.Address)
+            ? _reportedAddresses.GetValueOrDefault(peer.Node, peer.Address)
             : peer.Address;
 
     /// <summary>Returns the address that a node reported last, or null if it has reported none.</summary>
-    public string? ReportedAddressOf(NodeId node) => _moved.GetValueOrDefault(node);
+    public string? ReportedAddressOf(NodeId node) => _reportedAddresses.GetValueOrDefault(node);
 
     /// <summary>Gets the addresses that other nodes reported.</summary>
-    public IEnumerable<string> ReportedAddresses => _moved.Values;
+    public IEnumerable<string> ReportedAddresses => _reportedAddresses.Values;
 
     /// <summary>Records that the node could not be reached at <paramref name="address"/>.</summary>
-    public void NotAt(RegisterPeer peer, string address)
+    public void MarkUnreachable(RegisterPeer peer, string address)
     {
         if (address == peer.Address)
         {
@@ -73,9 +73,9 @@ internal sealed class KnownPeers(NodeId self, TimeProvider? time = null)
         }
         else
         {
-            _moved.TryRemove(KeyValuePair.Create(peer.Node, address));
+            _reportedAddresses.TryRemove(KeyValuePair.Create(peer.Node, address));
         }
     }
 
-    private bool IsAbsent(NodeId node) => _absent.TryGetValue(node, out var since) && _time.GetElapsedTime(since) < Absence;
+    private bool IsAbsent(NodeId node) => _absent.TryGetValue(node, out var since) && _time.GetElapsedTime(since) < AbsenceDuration;
 }

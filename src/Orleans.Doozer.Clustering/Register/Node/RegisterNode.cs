@@ -82,13 +82,13 @@ public sealed class RegisterNode : ISiloList, IAsyncDisposable
     /// inconsistent.</exception>
     public async Task StartAsync(CancellationToken cancellationToken = default)
     {
-        if (_options.Mistakes().FirstOrDefault() is { } mistake)
+        if (_options.Mistakes().FirstOrDefault() is { } error)
         {
-            throw new RegisterConfigurationException(mistake);
+            throw new RegisterConfigurationException(error);
         }
 
         _acceptor.Load();
-        RequireOwn(_acceptor.Votes);
+        RequireOwnVotes(_acceptor.Votes);
         LearnFromVotes();
         var source = IdentityRules.ChooseSource(
             !string.IsNullOrEmpty(_options.ClusterId), _options.Attach.Count > 0, _options.Discover is not null);
@@ -265,16 +265,16 @@ public sealed class RegisterNode : ISiloList, IAsyncDisposable
     }
 
     /// <summary>Gets what this node waits for before it has a cluster or may start in it, or null.</summary>
-    internal string? WaitsForCluster => ClusterId.Length == 0 ? _finder.Waits : _monitor.Waits;
+    internal string? WaitReason => ClusterId.Length == 0 ? _finder.WaitReason : _monitor.WaitReason;
 
     /// <summary>Returns whether an acceptor failed to answer its last call. This needs no majority.</summary>
-    internal bool IsSilent(NodeId node) =>
+    internal bool IsUnresponsive(NodeId node) =>
         node != Self && Acceptors.Any(peer => peer.Node == node && !_client.HasMemberAt(_peers.AddressOf(peer), ClusterId));
 
     /// <summary>
     /// Returns why the node with this display name rejects this node's credentials, or null if it is not known to.
     /// </summary>
-    internal string? WhyRefused(string name) =>
+    internal string? GetRejectionReason(string name) =>
         _client.Refusals.FirstOrDefault(refusal => _options.NameOf(refusal.Key) == name).Value;
 
     /// <summary>Returns the id of the foreign cluster whose node answers under this display name, or null.</summary>
@@ -282,20 +282,20 @@ public sealed class RegisterNode : ISiloList, IAsyncDisposable
         _client.ForeignClusters.FirstOrDefault(foreign => _options.NameOf(foreign.Key) == name).Value;
 
     /// <summary>Probes the acceptors directly, because the register cannot be read without a majority of them.</summary>
-    internal async Task<AcceptorSurvey> CountAcceptorsAsync(CancellationToken cancellationToken)
+    internal async Task<AcceptorSurvey> SurveyAcceptorsAsync(CancellationToken cancellationToken)
     {
         var found = new Dictionary<string, NodeId>(await ProbeMembersAsync(cancellationToken), StringComparer.Ordinal)
         {
             [Address] = Self,
         };
         var all = Acceptors;
-        var here = all.Where(peer => found.ContainsValue(peer.Node)).ToList();
-        var replaced = all.Except(here)
+        var reachable = all.Where(peer => found.ContainsValue(peer.Node)).ToList();
+        var replaced = all.Except(reachable)
             .Where(peer => found.TryGetValue(peer.Address, out var other) && all.All(known => known.Node != other)).ToList();
 
         // A node that has moved is listed at its current address, which the register cannot record without a majority.
-        var located = here.Select(peer => peer with { Address = found.First(entry => entry.Value == peer.Node).Key });
-        return new(Names(located), Names(replaced), Names(all.Except(here).Except(replaced)));
+        var located = reachable.Select(peer => peer with { Address = found.First(entry => entry.Value == peer.Node).Key });
+        return new(Names(located), Names(replaced), Names(all.Except(reachable).Except(replaced)));
 
         List<string> Names(IEnumerable<RegisterPeer> peers) => [.. peers.Select(peer => _options.NameOf(peer.Address))];
     }
@@ -348,7 +348,7 @@ public sealed class RegisterNode : ISiloList, IAsyncDisposable
         await _acceptor.ChangeAsync(votes => votes, timeout.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
-    private void RequireOwn(RegisterVotes stored)
+    private void RequireOwnVotes(RegisterVotes stored)
     {
         if (stored.Node != Self)
         {
@@ -443,7 +443,7 @@ public sealed class RegisterNode : ISiloList, IAsyncDisposable
             return new RejectedReply($"node {Self} is here now, not {to}");
         }
 
-        if (_validator.Refuse(clusterId, request) is { } reason)
+        if (_validator.Validate(clusterId, request) is { } reason)
         {
             return new RejectedReply(reason);
         }
@@ -456,7 +456,7 @@ public sealed class RegisterNode : ISiloList, IAsyncDisposable
             case HelloRequest hello:
                 if (ClusterId.Length > 0 && clusterId == ClusterId)
                 {
-                    _peers.NoteAddress(hello.Node, hello.Address);
+                    _peers.RecordAddress(hello.Node, hello.Address);
                 }
                 else if (ClusterId.Length == 0 && clusterId.Length > 0 && hello.Address.Length > 0)
                 {
@@ -479,7 +479,7 @@ public sealed class RegisterNode : ISiloList, IAsyncDisposable
                 return new RejectedReply($"node {Self} belongs to cluster {own}, not to cluster {clusterId}");
             case HeartbeatRequest heartbeat:
                 // A caller without a cluster id may read heartbeats but not record them.
-                return _heartbeats.Answer(clusterId.Length > 0 ? heartbeat.Alive : []);
+                return _heartbeats.Record(clusterId.Length > 0 ? heartbeat.Alive : []);
 
             case ReadRequest when !_monitor.ReportsQuorum:
                 return new RejectedReply($"node {Self} is starting");
@@ -494,7 +494,7 @@ public sealed class RegisterNode : ISiloList, IAsyncDisposable
 }
 
 /// <summary>The reachability of the register's acceptors.</summary>
-/// <param name="Here">The addresses of the acceptors that answer.</param>
+/// <param name="Reachable">The addresses of the acceptors that answer.</param>
 /// <param name="Replaced">The addresses at which another member answers, because the disk was replaced.</param>
-/// <param name="Silent">The addresses of the remaining acceptors.</param>
-internal sealed record AcceptorSurvey(IReadOnlyList<string> Here, IReadOnlyList<string> Replaced, IReadOnlyList<string> Silent);
+/// <param name="Unreachable">The addresses of the remaining acceptors.</param>
+internal sealed record AcceptorSurvey(IReadOnlyList<string> Reachable, IReadOnlyList<string> Replaced, IReadOnlyList<string> Unreachable);

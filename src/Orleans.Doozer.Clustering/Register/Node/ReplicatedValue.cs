@@ -19,32 +19,32 @@ internal sealed class ReplicatedValue(
 
     public Task<DoneStep> ReadAsync(CancellationToken cancellationToken)
     {
-        var reader = new RegisterReader(NewMark());
+        var reader = new RegisterReader(NewId());
         return RetryAsync(
             async (problems, token) =>
             {
                 var step = await calls.RunAsync(reader.Begin(peers.Acceptors), reader.Receive, problems, token);
-                return step is SettleStep ? await ProposeAsync(_ => null, NewMark(), problems, token) : step;
+                return step is SettleStep ? await ProposeAsync(_ => null, NewId(), problems, token) : step;
             },
             cancellationToken);
     }
 
     public Task<DoneStep> UpdateAsync(Func<RegisterState, RegisterState?> change, CancellationToken cancellationToken)
     {
-        var mark = NewMark();
-        return RetryAsync((problems, token) => ProposeAsync(change, mark, problems, token), cancellationToken);
+        var changeId = NewId();
+        return RetryAsync((problems, token) => ProposeAsync(change, changeId, problems, token), cancellationToken);
     }
 
-    private static long NewMark() => BitConverter.ToInt64(RandomNumberGenerator.GetBytes(8));
+    private static long NewId() => BitConverter.ToInt64(RandomNumberGenerator.GetBytes(8));
 
     // A node runs one proposal at a time, because two concurrent ones would only preempt each other.
     private async Task<RegisterStep> ProposeAsync(
-        Func<RegisterState, RegisterState?> change, long mark, Problems problems, CancellationToken cancellationToken)
+        Func<RegisterState, RegisterState?> change, long changeId, PeerErrors problems, CancellationToken cancellationToken)
     {
         await _proposing.WaitAsync(cancellationToken);
         try
         {
-            var first = _proposer.Begin(peers.Acceptors, acceptor.Votes.Promised, change, mark);
+            var first = _proposer.Begin(peers.Acceptors, acceptor.Votes.Promised, change, changeId);
             return await calls.RunAsync(first, _proposer.Receive, problems, cancellationToken);
         }
         finally
@@ -54,11 +54,11 @@ internal sealed class ReplicatedValue(
     }
 
     private async Task<DoneStep> RetryAsync(
-        Func<Problems, CancellationToken, Task<RegisterStep>> attempt, CancellationToken cancellationToken)
+        Func<PeerErrors, CancellationToken, Task<RegisterStep>> attempt, CancellationToken cancellationToken)
     {
         using var deadline = new CancellationTokenSource(timeout, time);
         using var linked = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, stopping, deadline.Token);
-        var problems = new Problems();
+        var problems = new PeerErrors();
         try
         {
             for (var tries = 1; ; tries++)
@@ -74,8 +74,8 @@ internal sealed class ReplicatedValue(
                 }
 
                 // The backoff is randomized, because two proposers with equal delays would collide forever.
-                var most = BackoffStep * Math.Min(tries, 8);
-                await Task.Delay(most * RandomNumberGenerator.GetInt32(25, 100) / 100, time, linked.Token);
+                var maxDelay = BackoffStep * Math.Min(tries, 8);
+                await Task.Delay(maxDelay * RandomNumberGenerator.GetInt32(25, 100) / 100, time, linked.Token);
                 if (peers.Acceptors.IsEmpty || tries % 2 == 0)
                 {
                     await finder.FindAcceptorsAsync(problems, linked.Token);
@@ -85,11 +85,11 @@ internal sealed class ReplicatedValue(
         catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
         {
             var known = peers.Acceptors;
-            var waits = known.IsEmpty ? "No acceptor is known."
+            var requirement = known.IsEmpty ? "No acceptor is known."
                 : $"It needs {(known.Length / 2) + 1} of its {known.Length} acceptors "
                     + $"({string.Join(", ", known.Select(peer => peer.Address))}).";
             throw new RegisterUnavailableException(
-                $"The membership register did not answer within {timeout.TotalSeconds:0.#} s. {waits} {problems}");
+                $"The membership register did not answer within {timeout.TotalSeconds:0.#} s. {requirement} {problems}");
         }
     }
 

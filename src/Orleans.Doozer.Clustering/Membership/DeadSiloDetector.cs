@@ -8,14 +8,14 @@ namespace Orleans.Doozer.Clustering;
 /// Lets a starting silo mark silos as dead whose failure no running silo detected. Orleans admits a silo only after it has
 /// reached every Active silo, and the rows of a cluster that was killed would otherwise stay Active forever.
 /// </summary>
-internal sealed class DeadSilos(
+internal sealed class DeadSiloDetector(
     RegisterNode register, SiloIdentity starting, DoozerTableOptions options, TimeProvider time, ILogger logger)
 {
     private static readonly TimeSpan WatchDelay = TimeSpan.FromMilliseconds(500);
     private static readonly TimeSpan DuplicateCheckDuration = TimeSpan.FromSeconds(4);
     private readonly Dictionary<string, (long Heartbeat, long Since)> _heartbeats = new(StringComparer.Ordinal);
 
-    private enum Answer
+    private enum ConnectResult
     {
         Connected,
         Refused,
@@ -24,9 +24,9 @@ internal sealed class DeadSilos(
 
     /// <summary>Marks stale rows as dead before Orleans reads the table for the first time.</summary>
     /// <exception cref="RegisterConfigurationException">The node is already running elsewhere.</exception>
-    public async Task ClearAsync(CancellationToken cancellationToken)
+    public async Task MarkStaleRowsDeadAsync(CancellationToken cancellationToken)
     {
-        await RequireSingleAsync(cancellationToken);
+        await RequireNoDuplicateAsync(cancellationToken);
         await MarkPredecessorsDeadAsync(cancellationToken);
         await MarkUnreachableDeadAsync(cancellationToken);
     }
@@ -67,13 +67,13 @@ internal sealed class DeadSilos(
 
     // A silo with this name that still sends heartbeats from another endpoint is a duplicate, not a predecessor. One whose port
     // refuses connections has exited.
-    private async Task RequireSingleAsync(CancellationToken cancellationToken)
+    private async Task RequireNoDuplicateAsync(CancellationToken cancellationToken)
     {
         var state = await register.ReadAsync(cancellationToken);
         foreach (var row in state.Rows.Values.Where(row => row.SiloName == starting.Name && row.Status != (int)SiloStatus.Dead))
         {
             var silo = SiloAddress.FromParsableString(row.Silo);
-            if (silo.Endpoint.Equals(starting.Address.Endpoint) || await ConnectAsync(silo, cancellationToken) == Answer.Refused)
+            if (silo.Endpoint.Equals(starting.Address.Endpoint) || await ConnectAsync(silo, cancellationToken) == ConnectResult.Refused)
             {
                 continue;
             }
@@ -117,7 +117,7 @@ internal sealed class DeadSilos(
         var unreachable = new List<MembershipRow>();
         await Task.WhenAll(silent.Select(async row =>
         {
-            if (await ConnectAsync(SiloAddress.FromParsableString(row.Silo), cancellationToken) != Answer.Connected)
+            if (await ConnectAsync(SiloAddress.FromParsableString(row.Silo), cancellationToken) != ConnectResult.Connected)
             {
                 lock (unreachable)
                 {
@@ -143,7 +143,7 @@ internal sealed class DeadSilos(
         return heartbeat < silentSince || time.GetElapsedTime(seen.Since) >= options.SilentAfter;
     }
 
-    private async Task<Answer> ConnectAsync(SiloAddress silo, CancellationToken cancellationToken)
+    private async Task<ConnectResult> ConnectAsync(SiloAddress silo, CancellationToken cancellationToken)
     {
         using var client = new TcpClient(silo.Endpoint.AddressFamily);
         using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
@@ -151,15 +151,15 @@ internal sealed class DeadSilos(
         try
         {
             await client.ConnectAsync(silo.Endpoint, deadline.Token);
-            return Answer.Connected;
+            return ConnectResult.Connected;
         }
         catch (SocketException exception)
         {
-            return exception.SocketErrorCode == SocketError.ConnectionRefused ? Answer.Refused : Answer.None;
+            return exception.SocketErrorCode == SocketError.ConnectionRefused ? ConnectResult.Refused : ConnectResult.None;
         }
         catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
         {
-            return Answer.None;
+            return ConnectResult.None;
         }
     }
 }
