@@ -43,7 +43,7 @@ internal static class AddressCommandLine
     /// <exception cref="SettingsException">An address is invalid or cannot be resolved.</exception>
     public static (ServerAddress Name, IPEndPoint Address, IPEndPoint Listen) ReadListen(GivenSettings given)
     {
-        var own = ReadOwn(given);
+        var own = ReadListenOption(given);
         var (option, name) = given.Text(Advertise, Setting.Advertise) is { Length: > 0 } text
             ? (Advertise.Name, HostAddress.Parse(Advertise.Name, text, own.Port))
             : ("-l", own);
@@ -54,7 +54,7 @@ internal static class AddressCommandLine
         }
 
         var address = Resolve(option, name);
-        if (IsEverywhere(address.Address))
+        if (IsWildcard(address.Address))
         {
             throw new SettingsException($"{option}: '{name}' means all addresses of this machine; "
                 + "give the one at which the other nodes reach this node, here or with --advertise");
@@ -62,7 +62,7 @@ internal static class AddressCommandLine
 
         if (DescribeLoopback(name, address.Address) is { } notice)
         {
-            given.Notice(notice);
+            given.AddNotice(notice);
         }
 
         return (name, address, name == own ? address : Resolve("-l", own));
@@ -70,7 +70,7 @@ internal static class AddressCommandLine
 
     /// <summary>Reads the value of -l.</summary>
     /// <exception cref="SettingsException">The value is not an address.</exception>
-    public static ServerAddress ReadOwn(GivenSettings given) =>
+    public static ServerAddress ReadListenOption(GivenSettings given) =>
         HostAddress.Parse("-l", given.Text(Listen, Setting.Listen) ?? "127.0.0.1:8046", 8046);
 
     /// <summary>
@@ -99,26 +99,26 @@ internal static class AddressCommandLine
         catch (SocketException exception)
         {
             var message = $"{option}: the host '{name.Host}' cannot be resolved: {exception.Message}";
-            throw new SettingsException(message) { MayPass = true };
+            throw new SettingsException(message) { IsTransient = true };
         }
     }
 
-    private static bool IsEverywhere(IPAddress address) => address.Equals(IPAddress.Any) || address.Equals(IPAddress.IPv6Any);
+    private static bool IsWildcard(IPAddress address) => address.Equals(IPAddress.Any) || address.Equals(IPAddress.IPv6Any);
 
     /// <summary>Reads the node list as membership register addresses. An empty list bootstraps a cluster.</summary>
     /// <exception cref="SettingsException">An address is invalid, or the list names only this node.</exception>
     public static List<ServerAddress> ReadAttach(GivenSettings given, ServerAddress name, IPEndPoint listen, bool hasBoot)
     {
-        var texts = given.Words(Attach, Setting.Attach);
+        var texts = given.GetList(Attach, Setting.Attach);
         if (texts is [] && !hasBoot)
         {
             // An empty value usually comes from expanding a variable that is not set.
-            given.Doubt("the list of nodes (-a, DOOZER_ATTACH) is set but empty; "
+            given.AddWarning("the list of nodes (-a, DOOZER_ATTACH) is set but empty; "
                 + "write the addresses of all nodes, or leave it out to bootstrap a cluster");
         }
 
         var attach = (texts ?? []).Select(text => HostAddress.Parse("-a", text, 8046)).Distinct().ToList();
-        bool IsOwn(ServerAddress address) => address == name || IsAt(address, listen);
+        bool IsOwn(ServerAddress address) => address == name || ResolvesTo(address, listen);
         var own = attach.FindIndex(IsOwn);
         if (own >= 0 && (hasBoot || (own == 0 && attach.TrueForAll(IsOwn))))
         {
@@ -138,9 +138,9 @@ internal static class AddressCommandLine
         var text = given.Text(Boot, Setting.BootUri);
         if (string.IsNullOrEmpty(text))
         {
-            if (text is not null && given.Words(Attach, Setting.Attach) is null)
+            if (text is not null && given.GetList(Attach, Setting.Attach) is null)
             {
-                given.Doubt("the boot cluster (-b, DOOZER_BOOT_URI) is set but empty; "
+                given.AddWarning("the boot cluster (-b, DOOZER_BOOT_URI) is set but empty; "
                     + "write its URI, or leave it out to bootstrap a cluster without one");
             }
 
@@ -152,7 +152,7 @@ internal static class AddressCommandLine
             var uri = DoozerUri.Parse(text);
             if (uri.ClusterName is { } other && other != cluster)
             {
-                given.Doubt($"-b: cn={other} does not name this node's cluster, which is '{cluster}'; "
+                given.AddWarning($"-b: cn={other} does not name this node's cluster, which is '{cluster}'; "
                     + "name it with -c, and leave out cn=");
             }
 
@@ -166,7 +166,7 @@ internal static class AddressCommandLine
         }
     }
 
-    private static bool IsAt(ServerAddress address, IPEndPoint listen)
+    private static bool ResolvesTo(ServerAddress address, IPEndPoint listen)
     {
         try
         {

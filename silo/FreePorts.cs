@@ -7,8 +7,8 @@ namespace Doozer.Silo;
 /// <summary>Checks that a node's ports are free before anything starts.</summary>
 internal static class FreePorts
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(10);
-    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(250);
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(250);
 
     /// <summary>
     /// Checks that an endpoint can be bound. Waits a few seconds for a port that is in use but has no listener, because the
@@ -17,7 +17,7 @@ internal static class FreePorts
     /// <exception cref="SettingsException">The endpoint cannot be bound.</exception>
     public static async Task RequireAsync(IPEndPoint endpoint, TimeProvider time, CancellationToken cancellationToken)
     {
-        var begun = time.GetTimestamp();
+        var started = time.GetTimestamp();
         while (FindProblem(endpoint) is { } problem)
         {
             if (problem != SocketError.AddressAlreadyInUse)
@@ -26,14 +26,14 @@ internal static class FreePorts
                 throw new SettingsException($"the address {endpoint} cannot be bound: {reason}; choose another -l");
             }
 
-            if (time.GetElapsedTime(begun) >= Patience
+            if (time.GetElapsedTime(started) >= Timeout
                 || IPGlobalProperties.GetIPGlobalProperties().GetActiveTcpListeners().Any(other => other.Port == endpoint.Port))
             {
                 throw new SettingsException(
                     $"the address {endpoint} is in use; stop the process that uses it, or choose another -l");
             }
 
-            await Task.Delay(Pause, time, cancellationToken);
+            await Task.Delay(RetryDelay, time, cancellationToken);
         }
     }
 

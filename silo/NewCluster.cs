@@ -13,7 +13,7 @@ internal static class NewCluster
     /// Returns a warning while no other node on the list has joined. After a restore or a recovery, those nodes may still have
     /// their old data.
     /// </summary>
-    public static IEnumerable<string> NoticesOf(SiloSettings settings, IStoreNode node) =>
+    public static IEnumerable<string> WarningsOf(SiloSettings settings, IStoreNode node) =>
         settings.Attach.Count >= 3 && settings.Voters > 1 && node.HasJoined && ControlFiles.Nodes(node.Current).Count == 1
             ? [$"The disk of {settings.Name} has the only copy: no other node on its list has joined. "
                 + "Start them, with empty data directories."]

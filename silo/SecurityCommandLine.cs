@@ -21,7 +21,7 @@ internal static class SecurityCommandLine
         HelpName = "file",
     };
 
-    private static readonly Option<string> TlsAuthority = new("--tlsca")
+    private static readonly Option<string> TlsCa = new("--tlsca")
     {
         Description = "PEM certificate of a CA, for mTLS. Only nodes and clients with a certificate from it may connect, "
             + "to any port. An alternative to DOOZER_SECRET. [DOOZER_TLSCA]",
@@ -48,7 +48,7 @@ internal static class SecurityCommandLine
             + "Anyone who can reach the ports has full access. [DOOZER_INSECURE]",
     };
 
-    public static IReadOnlyList<Option> All { get; } = [SecretFile, Insecure, TlsCertificate, TlsKey, TlsAuthority, TlsName];
+    public static IReadOnlyList<Option> All { get; } = [SecretFile, Insecure, TlsCertificate, TlsKey, TlsCa, TlsName];
 
     /// <summary>Reads the node's identity, or null if neither a secret nor a certificate is configured.</summary>
     /// <exception cref="SettingsException">The settings conflict, or a file cannot be read.</exception>
@@ -58,7 +58,7 @@ internal static class SecurityCommandLine
         {
             Secret = given.Text(Setting.Secret) is { Length: > 0 } secret ? secret : null,
             SecretFile = given.Text(SecretFile, Setting.SecretFile),
-            Authority = given.Text(TlsAuthority, Setting.Tlsca),
+            Authority = given.Text(TlsCa, Setting.Tlsca),
             Certificate = given.Text(TlsCertificate, Setting.Tlscert),
             Key = given.Text(TlsKey, Setting.Tlskey),
             Name = given.Text(TlsName, Setting.Tlsname),
@@ -80,16 +80,16 @@ internal static class SecurityCommandLine
         }
         catch (FormatException exception)
         {
-            throw new SettingsException(InTheWordsOf(given, exception.Message));
+            throw new SettingsException(UseGivenNames(given, exception.Message));
         }
     }
 
     /// <summary>Replaces the variable names in a message with the option or setting names that the operator used.</summary>
-    private static string InTheWordsOf(GivenSettings given, string message)
+    private static string UseGivenNames(GivenSettings given, string message)
     {
         (Option<string> Option, Setting Setting)[] names =
         [
-            (SecretFile, Setting.SecretFile), (TlsAuthority, Setting.Tlsca), (TlsCertificate, Setting.Tlscert),
+            (SecretFile, Setting.SecretFile), (TlsCa, Setting.Tlsca), (TlsCertificate, Setting.Tlscert),
             (TlsKey, Setting.Tlskey), (TlsName, Setting.Tlsname),
         ];
         return names.Aggregate(message, (text, name) =>

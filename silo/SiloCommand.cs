@@ -11,9 +11,9 @@ namespace Doozer.Silo;
 internal static class SiloCommand
 {
     /// <summary>The exit code for an error that the user must fix before the next start.</summary>
-    public const int WrongUse = 1;
+    public const int UsageError = 1;
 
-    private const int Stopped = 2;
+    private const int FatalError = 2;
 
     /// <summary>Runs the command.</summary>
     /// <returns>The exit code.</returns>
@@ -33,7 +33,7 @@ internal static class SiloCommand
             var meant = unknown is null ? null : Spelling.FindNearest(unknown, known);
             var error = DescribeSwitch(command, result, args) ?? result.Errors[0].Message;
             var hint = meant is null ? "" : $" Did you mean {meant}?";
-            return Complain($"{error}{hint} Run 'doozerd -h' for the options.", WrongUse);
+            return Fail($"{error}{hint} Run 'doozerd -h' for the options.", UsageError);
         }
 
         if (result.Action is { } builtIn and not null && result.CommandResult.Command == command && builtIn.Terminating)
@@ -50,16 +50,16 @@ internal static class SiloCommand
         try
         {
             var stop = StopSignals.Listen();
-            var outside = OutsideSettings.Read(Environment.CurrentDirectory, Environment.GetEnvironmentVariables());
+            var external = ExternalSettings.Read(Environment.CurrentDirectory, Environment.GetEnvironmentVariables());
             if (RecoveryCommandLine.WantsDump(result))
             {
-                await Remains.PrintAsync(SiloCommandLine.ReadData(result, outside), Console.OpenStandardOutput(), stop);
+                await StoppedNodeData.PrintAsync(SiloCommandLine.ReadData(result, external), Console.OpenStandardOutput(), stop);
                 return 0;
             }
 
             var settings = await SettingsReader.ReadAsync(
-                () => SiloCommandLine.Read(result, outside), Console.Error.WriteLine, TimeProvider.System, stop);
-            return await SiloProcess.RunAsync(settings, stop) ? 0 : Stopped;
+                () => SiloCommandLine.Read(result, external), Console.Error.WriteLine, TimeProvider.System, stop);
+            return await SiloProcess.RunAsync(settings, stop) ? 0 : FatalError;
         }
         catch (Exception exception) when (exception is OperationCanceledException or OutputClosedException)
         {
@@ -68,20 +68,20 @@ internal static class SiloCommand
         }
         catch (Exception exception) when (exception.GetBaseException() is OutOfMemoryException)
         {
-            return Complain(Orleans.Doozer.ProcessLimits.OutOfMemoryMessage, Stopped);
+            return Fail(Orleans.Doozer.ProcessLimits.OutOfMemoryMessage, FatalError);
         }
         catch (Microsoft.AspNetCore.Connections.AddressInUseException)
         {
             // The port was free when it was checked, but another process bound it first.
-            return Complain(
+            return Fail(
                 "another process took one of this node's ports during the start; stop that process, or choose another -l",
-                WrongUse);
+                UsageError);
         }
         catch (Exception exception) when (exception is SettingsException or CommandException or JournalException
             or OrleansConfigurationException or RegisterConfigurationException or NewerStoreException or InvalidDataException
             or IOException or UnauthorizedAccessException)
         {
-            return Complain(exception.Message, WrongUse);
+            return Fail(exception.Message, UsageError);
         }
     }
 
@@ -92,7 +92,7 @@ internal static class SiloCommand
          where args.Contains($"{name}={word}") || args.Zip(args.Skip(1)).Contains((name, word))
          select $"{name}: write true or false, not '{word}'.").FirstOrDefault();
 
-    private static int Complain(string message, int status)
+    private static int Fail(string message, int status)
     {
         Console.Error.WriteLine($"doozerd: {message.ReplaceLineEndings(" ")}");
         return status;

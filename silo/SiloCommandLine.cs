@@ -118,18 +118,18 @@ internal static class SiloCommandLine
 
     /// <summary>Reads the settings and validates everything that can be checked before the node starts.</summary>
     /// <exception cref="SettingsException">A setting is invalid. The message states the remedy.</exception>
-    public static SiloSettings Read(ParseResult result, OutsideSettings outside)
+    public static SiloSettings Read(ParseResult result, ExternalSettings external)
     {
-        var given = new GivenSettings(result, outside);
+        var given = new GivenSettings(result, external);
         try
         {
             return Read(result, given);
         }
-        catch (SettingsException exception) when (given.Doubts.Count > 0)
+        catch (SettingsException exception) when (given.Warnings.Count > 0)
         {
             // A missing setting may have been misspelled, so the warnings are included.
-            var message = $"{exception.Message}; {string.Join("; ", given.Doubts)}";
-            throw new SettingsException(message) { MayPass = exception.MayPass };
+            var message = $"{exception.Message}; {string.Join("; ", given.Warnings)}";
+            throw new SettingsException(message) { IsTransient = exception.IsTransient };
         }
     }
 
@@ -137,7 +137,7 @@ internal static class SiloCommandLine
     {
         if (result.GetValue(Fill) is not null)
         {
-            given.Notice("-fill has no effect; you can leave it out");
+            given.AddNotice("-fill has no effect; you can leave it out");
         }
 
         var (name, address, listen) = AddressCommandLine.ReadListen(given);
@@ -149,7 +149,7 @@ internal static class SiloCommandLine
         {
             if (SiloConfiguration.FindOverlooked(folder, Environment.CurrentDirectory) is { } overlooked)
             {
-                given.Doubt(overlooked);
+                given.AddWarning(overlooked);
             }
         }
 
@@ -176,13 +176,13 @@ internal static class SiloCommandLine
             given.Notices)
         {
             Address = address.Address,
-            Doubts = [.. given.Doubts, .. DiskNotices.OfMissing(data)],
+            Warnings = [.. given.Warnings, .. DiskWarnings.OfUnmounted(data)],
         };
-        return RecoveryCommandLine.Read(result, settings).Require();
+        return RecoveryCommandLine.Read(result, settings).Validate();
     }
 
     /// <summary>Reads only the data directory, because the host names of a superseded cluster may no longer resolve.</summary>
-    public static string? ReadData(ParseResult result, OutsideSettings outside) => ReadData(new GivenSettings(result, outside));
+    public static string? ReadData(ParseResult result, ExternalSettings external) => ReadData(new GivenSettings(result, external));
 
     private static string? ReadData(GivenSettings given)
     {
@@ -196,7 +196,7 @@ internal static class SiloCommandLine
 
         return data is ""
             ? throw new SettingsException("-d: the name of the directory is empty")
-            : data ?? $"doozerd-{AddressCommandLine.ReadOwn(given).Port}";
+            : data ?? $"doozerd-{AddressCommandLine.ReadListenOption(given).Port}";
     }
 
     private static int ReadHistory(string? text)
@@ -235,9 +235,9 @@ internal static class SiloCommandLine
     private static int ReadPort(GivenSettings given, Option<string> option, Setting setting, int derived)
     {
         var text = given.Text(option, setting);
-        if (text is not null && SettingNames.IsPortOfAService(text))
+        if (text is not null && SettingNames.IsServiceAddress(text))
         {
-            given.Notice($"{setting.Variable()}={text} is ignored: Kubernetes sets it for a service with this name; "
+            given.AddNotice($"{setting.Variable()}={text} is ignored: Kubernetes sets it for a service with this name; "
                 + $"use {option.Name} to choose the port");
             text = null;
         }

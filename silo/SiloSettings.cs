@@ -69,7 +69,7 @@ internal sealed record SiloSettings(
     public string? Yes { get; init; }
 
     /// <summary>Gets the warnings about settings that are unknown or probably do not have the intended effect.</summary>
-    public IReadOnlyList<string> Doubts { get; init; } = [];
+    public IReadOnlyList<string> Warnings { get; init; } = [];
 
     /// <summary>Gets the identity with which the nodes authenticate each other, or null if they do not.</summary>
     public ClusterIdentity? ClusterIdentity => Identity is { AsksOthers: true } ? Identity : null;
@@ -90,7 +90,7 @@ internal sealed record SiloSettings(
         options.VoterTimeout = VoterTimeout;
         options.Zone = Zone;
         options.RefuseOtherGrains = true;
-        options.NodeFiles[RegisterKeeper.AddressFile] = RegisterAddress;
+        options.NodeFiles[RegisterReconciler.AddressFile] = RegisterAddress;
     }
 
     /// <summary>
@@ -98,7 +98,7 @@ internal sealed record SiloSettings(
     /// from ever starting again.
     /// </summary>
     /// <exception cref="SettingsException">An option is invalid.</exception>
-    public SiloSettings Require()
+    public SiloSettings Validate()
     {
         var options = new DoozerOptions();
         Apply(options);
@@ -110,14 +110,14 @@ internal sealed record SiloSettings(
     /// second cluster that accepts writes and later loses them.
     /// </summary>
     /// <exception cref="SettingsException">The node has warnings and no cluster.</exception>
-    public void RequireUnderstood()
+    public void CheckWarnings()
     {
         // Only a node with warnings needs to open its data this early.
-        if (Doubts.Count > 0 && !IdentityRules.MayStartWithWarnings(HasCluster(DataDirectory)))
+        if (Warnings.Count > 0 && !IdentityRules.MayStartWithWarnings(HasCluster(DataDirectory)))
         {
             throw new SettingsException(
                 "not started, because this node has no cluster yet and could bootstrap or join the wrong one: "
-                + string.Join("; ", Doubts));
+                + string.Join("; ", Warnings));
         }
     }
 
@@ -137,5 +137,5 @@ internal sealed record SiloSettings(
 internal sealed class SettingsException(string message) : Exception(message)
 {
     /// <summary>Gets whether the error may be transient. For example, a container's name resolves only after it starts.</summary>
-    public bool MayPass { get; init; }
+    public bool IsTransient { get; init; }
 }

@@ -23,20 +23,20 @@ internal sealed class BootUnavailableException(string message) : IOException(mes
 /// </summary>
 internal sealed class BootStore(DoozerUri uri) : IDisposable
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(3);
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(3);
     private WireConnection? _connection;
-    private int _next;
+    private int _nextAddress;
 
     public async Task<BootFile> ReadAsync(string path, CancellationToken cancellationToken)
     {
-        var response = Require(await CallAsync(new Request { Verb = DoozerVerb.Get, Path = path }, cancellationToken));
+        var response = EnsureSuccess(await CallAsync(new Request { Verb = DoozerVerb.Get, Path = path }, cancellationToken));
         return new BootFile(response.Value.ToStringUtf8(), response.Rev);
     }
 
     /// <summary>Reads the files of a directory, keyed by name. A missing directory is empty.</summary>
     public async Task<IReadOnlyDictionary<string, BootFile>> ListAsync(string directory, CancellationToken cancellationToken)
     {
-        var revision = Require(await CallAsync(new Request { Verb = DoozerVerb.Revision }, cancellationToken)).Rev;
+        var revision = EnsureSuccess(await CallAsync(new Request { Verb = DoozerVerb.Revision }, cancellationToken)).Rev;
         var files = new Dictionary<string, BootFile>(StringComparer.Ordinal);
         while (true)
         {
@@ -47,9 +47,9 @@ internal sealed class BootStore(DoozerUri uri) : IDisposable
                 return files;
             }
 
-            var name = Require(entry).Path;
+            var name = EnsureSuccess(entry).Path;
             var get = new Request { Verb = DoozerVerb.Get, Path = $"{directory}/{name}", Rev = revision };
-            var file = Require(await CallAsync(get, cancellationToken));
+            var file = EnsureSuccess(await CallAsync(get, cancellationToken));
             files[name] = new BootFile(file.Value.ToStringUtf8(), file.Rev);
         }
     }
@@ -63,7 +63,7 @@ internal sealed class BootStore(DoozerUri uri) : IDisposable
     public Task<bool> TryDeleteAsync(string path, long expected, CancellationToken cancellationToken) =>
         TryChangeAsync(new Request { Verb = DoozerVerb.Delete, Path = path, Rev = expected }, cancellationToken);
 
-    public void Dispose() => Drop();
+    public void Dispose() => Disconnect();
 
     private async Task<bool> TryChangeAsync(Request request, CancellationToken cancellationToken)
     {
@@ -73,11 +73,11 @@ internal sealed class BootStore(DoozerUri uri) : IDisposable
             return false;
         }
 
-        Require(response);
+        EnsureSuccess(response);
         return true;
     }
 
-    private Response Require(Response response)
+    private Response EnsureSuccess(Response response)
     {
         if (!response.HasErrCode)
         {
@@ -85,39 +85,39 @@ internal sealed class BootStore(DoozerUri uri) : IDisposable
         }
 
         // The next call tries another server, because this one may be unable to write or have lost its majority.
-        var asked = _connection?.Address;
-        Drop();
+        var server = _connection?.Address;
+        Disconnect();
         throw new BootUnavailableException(
-            $"{asked} answers {ServerError.Name(response.ErrCode)} {response.ErrDetail}".TrimEnd());
+            $"{server} answers {ServerError.Name(response.ErrCode)} {response.ErrDetail}".TrimEnd());
     }
 
     private async Task<Response> CallAsync(Request request, CancellationToken cancellationToken)
     {
-        using var patience = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        patience.CancelAfter(Patience);
-        var address = _connection is { IsOpen: true } open ? open.Address : uri.Addresses[_next++ % uri.Addresses.Count];
+        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        timeout.CancelAfter(Timeout);
+        var address = _connection is { IsOpen: true } open ? open.Address : uri.Addresses[_nextAddress++ % uri.Addresses.Count];
         try
         {
             if (_connection is not { IsOpen: true })
             {
-                Drop();
-                _connection = await WireConnection.OpenAsync(uri, address, patience.Token);
+                Disconnect();
+                _connection = await WireConnection.OpenAsync(uri, address, timeout.Token);
             }
 
-            return await _connection.CallAsync(request, patience.Token);
+            return await _connection.CallAsync(request, timeout.Token);
         }
         catch (Exception exception) when (exception is SocketException or ConnectionLostException or CommandException
             || (exception is OperationCanceledException && !cancellationToken.IsCancellationRequested))
         {
-            Drop();
+            Disconnect();
             throw new BootUnavailableException(exception switch
             {
                 SocketException socket => $"{address}: {ConnectFailure.Describe(socket)}",
-                OperationCanceledException => $"{address}: no answer within {Patience.TotalSeconds:0} s",
+                OperationCanceledException => $"{address}: no answer within {Timeout.TotalSeconds:0} s",
                 _ => exception.Message,
             });
         }
     }
 
-    private void Drop() => Interlocked.Exchange(ref _connection, null)?.Dispose();
+    private void Disconnect() => Interlocked.Exchange(ref _connection, null)?.Dispose();
 }

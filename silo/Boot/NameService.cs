@@ -15,9 +15,9 @@ internal sealed partial class NameService(DoozerUri uri, string name, TimeProvid
     : IDisposable
 {
     private static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(500);
-    private static readonly TimeSpan NoticeDelay = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan LogInterval = TimeSpan.FromSeconds(10);
     private readonly BootStore _store = new(uri);
-    private readonly SemaphoreSlim _turn = new(1);
+    private readonly SemaphoreSlim _lock = new(1);
 
     private string BootPath => ControlPaths.BootstrapNodeOf(name);
 
@@ -27,9 +27,9 @@ internal sealed partial class NameService(DoozerUri uri, string name, TimeProvid
     /// Claims the name, if it is free, for a node that has no cluster. Retries until the boot cluster responds.
     /// </summary>
     /// <returns>Whether this node is the first and bootstraps the cluster.</returns>
-    public async Task<bool> TakeAsync(NodeId self, string address, CancellationToken cancellationToken)
+    public async Task<bool> ClaimAsync(NodeId self, string address, CancellationToken cancellationToken)
     {
-        long? said = null;
+        long? loggedAt = null;
         while (true)
         {
             try
@@ -42,9 +42,9 @@ internal sealed partial class NameService(DoozerUri uri, string name, TimeProvid
             }
             catch (BootUnavailableException exception)
             {
-                if (said is not { } at || time.GetElapsedTime(at) >= NoticeDelay)
+                if (loggedAt is not { } at || time.GetElapsedTime(at) >= LogInterval)
                 {
-                    said = time.GetTimestamp();
+                    loggedAt = time.GetTimestamp();
                     LogWaiting(exception.Message);
                 }
 
@@ -59,7 +59,7 @@ internal sealed partial class NameService(DoozerUri uri, string name, TimeProvid
     /// <exception cref="NameIsFreeException">No other node holds the claim to bootstrap the cluster.</exception>
     public async Task<IReadOnlyList<string>> FindRegistersAsync(NodeId candidate, CancellationToken cancellationToken)
     {
-        await _turn.WaitAsync(cancellationToken);
+        await _lock.WaitAsync(cancellationToken);
         try
         {
             var entries = await _store.ListAsync(Directory, cancellationToken);
@@ -79,7 +79,7 @@ internal sealed partial class NameService(DoozerUri uri, string name, TimeProvid
         }
         finally
         {
-            _turn.Release();
+            _lock.Release();
         }
     }
 
@@ -90,7 +90,7 @@ internal sealed partial class NameService(DoozerUri uri, string name, TimeProvid
     public async Task PublishAsync(
         IReadOnlyDictionary<string, string> voters, Func<string, bool> isOurs, CancellationToken cancellationToken)
     {
-        await _turn.WaitAsync(cancellationToken);
+        await _lock.WaitAsync(cancellationToken);
         try
         {
             var entries = await _store.ListAsync(Directory, cancellationToken);
@@ -114,14 +114,14 @@ internal sealed partial class NameService(DoozerUri uri, string name, TimeProvid
         }
         finally
         {
-            _turn.Release();
+            _lock.Release();
         }
     }
 
     public void Dispose()
     {
         _store.Dispose();
-        _turn.Dispose();
+        _lock.Dispose();
     }
 
     /// <summary>

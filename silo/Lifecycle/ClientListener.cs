@@ -15,7 +15,7 @@ internal sealed class ClientListener(SiloSettings settings) : IAsyncDisposable
 {
     private const int MaxConnections = 4096;
     private WebApplication? _host;
-    private volatile NodeWords? _words;
+    private volatile NodeWords? _hooks;
     private volatile NodeLocator? _locator;
 
     /// <summary>Binds the port, unless it is already bound.</summary>
@@ -42,7 +42,7 @@ internal sealed class ClientListener(SiloSettings settings) : IAsyncDisposable
     /// <summary>Serves the stores of a silo that has started, and binds the port if necessary.</summary>
     public Task ServeAsync(NodeStartup startup, IServiceProvider silo, CancellationToken cancellationToken)
     {
-        (_words, _locator) = (silo.GetService<NodeWords>(), silo.GetService<NodeLocator>());
+        (_hooks, _locator) = (silo.GetService<NodeWords>(), silo.GetService<NodeLocator>());
         startup.Complete(silo.GetRequiredService<IStoreNodes>());
         return OpenAsync(startup, cancellationToken);
     }
@@ -64,9 +64,9 @@ internal sealed class ClientListener(SiloSettings settings) : IAsyncDisposable
             gateway.ReadWriteSecret = settings.ReadWriteSecret;
             gateway.ReadOnlySecret = settings.ReadOnlySecret;
             gateway.Waits = () => startup.Stores is null ? startup.WaitsFor : null;
-            gateway.Notices = () => _words?.Notices() ?? SecurityNotices.Of(settings, TimeProvider.System)
-                .Concat(DiskNotices.Of($"{settings.Name}", settings.DataDirectory));
-            gateway.MembershipKeepers = () => _words?.RegisterKeepers() ?? [];
+            gateway.Notices = () => _hooks?.Notices() ?? SecurityWarnings.Of(settings, TimeProvider.System)
+                .Concat(DiskWarnings.Of($"{settings.Name}", settings.DataDirectory));
+            gateway.MembershipKeepers = () => _hooks?.RegisterKeepers() ?? [];
             gateway.ReachableNodes = () => _locator?.ActiveNodes().Select(node => node.Value) ?? [];
         });
 

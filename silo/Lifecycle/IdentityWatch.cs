@@ -6,7 +6,7 @@ namespace Doozer.Silo;
 /// <summary>Runs the identity monitor while the node waits or serves, and stops the node at the monitor's request.</summary>
 internal sealed class IdentityWatch : IAsyncDisposable
 {
-    private readonly CancellationTokenSource _ending = new();
+    private readonly CancellationTokenSource _stopping = new();
     private readonly Task _running;
 
     public IdentityWatch(RegisterNode register, NodeFault fault) => _running = RunAsync(register, fault);
@@ -14,15 +14,15 @@ internal sealed class IdentityWatch : IAsyncDisposable
     /// <inheritdoc/>
     public async ValueTask DisposeAsync()
     {
-        await _ending.CancelAsync();
+        await _stopping.CancelAsync();
         await _running;
-        _ending.Dispose();
+        _stopping.Dispose();
     }
 
     private async Task RunAsync(RegisterNode register, NodeFault fault)
     {
         // A claim or a successor's answer can stop the node in the middle of a periodic check.
-        var monitoring = register.MonitorIdentityAsync(_ending.Token);
+        var monitoring = register.MonitorIdentityAsync(_stopping.Token);
         await Task.WhenAny(monitoring, register.Stopped);
         if (register.Stopped.IsCompleted)
         {

@@ -7,11 +7,11 @@ namespace Doozer.Silo;
 internal sealed class LateTimers : TimeProvider
 {
     private static readonly TimeSpan Slack = TimeSpan.FromMilliseconds(10);
-    private static readonly TimeSpan Longest = TimeSpan.FromHours(1);
+    private static readonly TimeSpan MaxDelay = TimeSpan.FromHours(1);
 
     public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period)
     {
-        var isDelay = period == Timeout.InfiniteTimeSpan && dueTime > TimeSpan.Zero && dueTime < Longest;
+        var isDelay = period == Timeout.InfiniteTimeSpan && dueTime > TimeSpan.Zero && dueTime < MaxDelay;
         return base.CreateTimer(callback, state, isDelay ? dueTime + Slack : dueTime, period);
     }
 }

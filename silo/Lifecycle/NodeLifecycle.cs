@@ -48,7 +48,7 @@ internal sealed class NodeLifecycle(SiloSettings settings, DoozerMetrics metrics
     /// <exception cref="SettingsException">The node is fenced, or must not start beside another cluster.</exception>
     public async Task<bool> RunAsync(CancellationToken stop)
     {
-        await using var web = await WebView.StartAsync(settings, viewer, AddLogging);
+        await using var web = await WebUi.StartAsync(settings, viewer, AddLogging);
         _webNotice = web.Notice;
         var isRestored = settings.Restore is not null && !JournalFile.Exists(settings.DataDirectory!);
         if (await RestoreOrRecoverAsync(stop) is { } done)
@@ -153,7 +153,7 @@ internal sealed class NodeLifecycle(SiloSettings settings, DoozerMetrics metrics
         if (IdentityRules.MayRejoin(fence.Decision!.Reason, isInMemory: directory is null, hasSource)
             && (directory is null || JournalFile.DeleteIfEmpty(directory)))
         {
-            settings.RequireUnderstood();
+            settings.CheckWarnings();
             return;
         }
 

@@ -29,12 +29,12 @@ internal sealed class SiloRun(
     public async Task<(bool Restarts, Exception? Fault)> RunAsync(bool isRestored, CancellationToken stop)
     {
         // The journal and the monitor may report a fault after this run has ended, so the source is not disposed.
-        var ending = new CancellationTokenSource();
-        using var stopping = stop.Register(ending.Cancel);
-        var fault = new NodeFault(ending.Cancel);
+        var shutdown = new CancellationTokenSource();
+        using var stopping = stop.Register(shutdown.Cancel);
+        var fault = new NodeFault(shutdown.Cancel);
         try
         {
-            return await WaitAndServeAsync(isRestored, fault, ending.Token);
+            return await WaitAndServeAsync(isRestored, fault, shutdown.Token);
         }
         catch (OperationCanceledException) when (fault.Reason is not null)
         {
@@ -84,13 +84,13 @@ internal sealed class SiloRun(
     private async Task<(bool Restarts, Exception? Fault)> ServeAsync(
         IHost app, RegisterNode register, NodeFault fault, CancellationToken stop)
     {
-        var death = app.Services.GetRequiredService<DeathWatch>();
+        var fatal = app.Services.GetRequiredService<FatalErrorHandler>();
         try
         {
             await app.StartAsync(stop);
         }
-        catch (Exception cut) when (cut is OperationCanceledException or OrleansLifecycleCanceledException
-            && death.HasDied && !stop.IsCancellationRequested)
+        catch (Exception error) when (error is OperationCanceledException or OrleansLifecycleCanceledException
+            && fatal.IsDeclaredDead && !stop.IsCancellationRequested)
         {
             // The silo was declared dead before it had started. The delay keeps a persistent cause from making this a busy loop.
             await Task.Delay(TimeSpan.FromSeconds(1), stop);
@@ -105,7 +105,7 @@ internal sealed class SiloRun(
         _store = app.Services.GetRequiredService<IStoreNodes>().Get("default");
         lifecycle.Serve(app.Services, register);
         var lifetime = app.Services.GetRequiredService<IHostApplicationLifetime>();
-        using (lifetime.ApplicationStopping.Register(() => OnStopping(app.Services, death, fault)))
+        using (lifetime.ApplicationStopping.Register(() => OnStopping(app.Services, fatal, fault)))
         using (stop.Register(lifetime.StopApplication))
         {
             await app.WaitForShutdownAsync(CancellationToken.None);
@@ -114,11 +114,11 @@ internal sealed class SiloRun(
         // The host stops when a background service fails, and reports that only in a log category that is silenced here.
         var failure = stop.IsCancellationRequested ? null : app.Services.GetServices<IHostedService>().OfType<BackgroundService>()
             .Select(service => service.ExecuteTask?.Exception).FirstOrDefault(found => found is not null);
-        return (death.HasDied && !stop.IsCancellationRequested,
+        return (fatal.IsDeclaredDead && !stop.IsCancellationRequested,
             fault.Reason ?? (failure is null ? null : new InvalidOperationException($"a background service failed: {failure}")));
     }
 
-    private void OnStopping(IServiceProvider silo, DeathWatch death, NodeFault fault)
+    private void OnStopping(IServiceProvider silo, FatalErrorHandler fatal, NodeFault fault)
     {
         var isFenced = fault.Reason is RegisterConfigurationException { IsReplaced: true };
         if (isFenced)
@@ -128,8 +128,8 @@ internal sealed class SiloRun(
         }
 
         lifecycle.Leave(
-            isFenced ? NodeState.Fenced : death.HasDied ? NodeState.Restarting : NodeState.Stopped,
-            fault.Reason?.Message ?? (death.HasDied
+            isFenced ? NodeState.Fenced : fatal.IsDeclaredDead ? NodeState.Restarting : NodeState.Stopped,
+            fault.Reason?.Message ?? (fatal.IsDeclaredDead
                 ? "the other nodes declared this node dead; restarting" : "the node is stopping"));
     }
 
@@ -138,12 +138,12 @@ internal sealed class SiloRun(
         StartupReporter reporter, NameService? names, bool join)
     {
         builder.Services.AddSingleton(fault).AddSingleton(identity).AddSingleton(journal).AddSingleton(metrics);
-        builder.Services.AddSingleton<DeathWatch>().AddSingleton<IFatalErrorHandler>(services =>
-            services.GetRequiredService<DeathWatch>());
+        builder.Services.AddSingleton<FatalErrorHandler>().AddSingleton<IFatalErrorHandler>(services =>
+            services.GetRequiredService<FatalErrorHandler>());
         builder.Services.Configure<HostOptions>(host => host.ShutdownTimeout = TimeSpan.FromSeconds(10));
         builder.UseOrleans(silo => silo
             .UseDoozerClustering(register)
-            .AddIncomingGrainCallFilter<Farewell>()
+            .AddIncomingGrainCallFilter<ShutdownDrain>()
             .AddDoozer(options =>
             {
                 settings.Apply(options);
@@ -167,14 +167,14 @@ internal sealed class SiloRun(
             CodecServices.Add(builder.Services);
         }
 
-        builder.Services.AddHostedService<RegisterKeeper>()
-            .AddHostedService(services => ActivatorUtilities.CreateInstance<SecurityWatch>(services, settings));
+        builder.Services.AddHostedService<RegisterReconciler>()
+            .AddHostedService(services => ActivatorUtilities.CreateInstance<SecurityMonitor>(services, settings));
         if (names is not null)
         {
-            builder.Services.AddSingleton(names).AddHostedService<NameKeeper>();
+            builder.Services.AddSingleton(names).AddHostedService<NamePublisher>();
         }
 
-        AddNodeWords(builder, register);
+        AddHostHooks(builder, register);
         builder.Services.AddHostedService(services => new ClientHandover(clients, reporter, services));
         return builder.Build();
     }
@@ -197,11 +197,11 @@ internal sealed class SiloRun(
         IdentityRules.ChooseSource(identity.ClusterId is not null, settings.Attach.Count > 0, names is not null) switch
         {
             ClusterSource.NodeList => true,
-            ClusterSource.BootCluster => !await names!.TakeAsync(identity.Self, settings.Name.ToString(), cancellationToken),
+            ClusterSource.BootCluster => !await names!.ClaimAsync(identity.Self, settings.Name.ToString(), cancellationToken),
             _ => false,
         };
 
-    private void AddNodeWords(HostApplicationBuilder builder, RegisterNode register)
+    private void AddHostHooks(HostApplicationBuilder builder, RegisterNode register)
     {
         // Both 'doozer status' and the web UIs of other nodes query these hooks.
         builder.Services.AddSingleton(services =>
@@ -209,10 +209,10 @@ internal sealed class SiloRun(
             // The stores depend on the hooks, so they are resolved lazily. The hooks may also be called while the silo stops.
             var stores = new Lazy<IStoreNodes>(services.GetRequiredService<IStoreNodes>);
             return new NodeWords(
-                () => SecurityNotices.Of(settings, TimeProvider.System)
-                    .Concat(TokenNotices.Of(settings.Identity, stores.Value.Get("default")))
-                    .Concat(NewCluster.NoticesOf(settings, stores.Value.Get("default")))
-                    .Concat(DiskNotices.Of($"{settings.Name}", settings.DataDirectory)),
+                () => SecurityWarnings.Of(settings, TimeProvider.System)
+                    .Concat(TokenWarnings.Of(settings.Identity, stores.Value.Get("default")))
+                    .Concat(NewCluster.WarningsOf(settings, stores.Value.Get("default")))
+                    .Concat(DiskWarnings.Of($"{settings.Name}", settings.DataDirectory)),
                 () => register.Acceptors.Select(acceptor => acceptor.Node.Value))
             {
                 FindReplaced = async cancellationToken => (await register.SurveyAcceptorsAsync(cancellationToken)).Replaced,

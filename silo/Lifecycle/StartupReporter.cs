@@ -13,23 +13,23 @@ internal sealed class StartupReporter : IAsyncDisposable
 {
     // A node that starts beside running peers serves sooner than this, and its port stays closed until it does.
     private static readonly TimeSpan OpenDelay = TimeSpan.FromSeconds(5);
-    private static readonly TimeSpan LookInterval = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan UpdateInterval = TimeSpan.FromSeconds(2);
     private readonly SiloSettings _settings;
     private readonly ClientListener _clients;
     private readonly ViewerNode _viewer;
     private readonly TimeProvider _time;
-    private readonly Action<string> _say;
-    private readonly CancellationTokenSource _ending = new();
+    private readonly Action<string> _log;
+    private readonly CancellationTokenSource _stopping = new();
     private readonly Task _running;
     private readonly RegisterNode? _register;
-    private string? _said;
+    private string? _lastLogged;
 
     /// <summary>Starts reporting, which continues until the reporter is disposed.</summary>
     public StartupReporter(
         SiloSettings settings, NodeStartup startup, ClientListener clients, ViewerNode viewer, TimeProvider time,
         Action<string> log, RegisterNode? register = null)
     {
-        (_settings, Startup, _clients, _viewer, _time, _say) = (settings, startup, clients, viewer, time, log);
+        (_settings, Startup, _clients, _viewer, _time, _log) = (settings, startup, clients, viewer, time, log);
         _register = register;
         viewer.Explain(startup.WaitsFor);
         _running = Task.Run(RunAsync);
@@ -74,19 +74,19 @@ internal sealed class StartupReporter : IAsyncDisposable
     /// <summary>Stops reporting. The port stays open.</summary>
     public async ValueTask DisposeAsync()
     {
-        await _ending.CancelAsync();
+        await _stopping.CancelAsync();
         await _running;
     }
 
     private async Task RunAsync()
     {
         await PauseAsync(OpenDelay);
-        while (!_ending.IsCancellationRequested)
+        while (!_stopping.IsCancellationRequested)
         {
             try
             {
-                await _clients.OpenAsync(Startup, _ending.Token);
-                await LookAsync();
+                await _clients.OpenAsync(Startup, _stopping.Token);
+                await UpdateStatusAsync();
             }
             catch (ObjectDisposedException)
             {
@@ -95,20 +95,20 @@ internal sealed class StartupReporter : IAsyncDisposable
             catch (Exception exception)
             {
                 // A failure to report must not keep the node from starting.
-                if (!_ending.IsCancellationRequested)
+                if (!_stopping.IsCancellationRequested)
                 {
-                    Say($"cannot serve startup status on {_settings.Name}; retrying: {exception.Message}");
+                    LogIfChanged($"cannot serve startup status on {_settings.Name}; retrying: {exception.Message}");
                 }
             }
 
-            await PauseAsync(LookInterval);
+            await PauseAsync(UpdateInterval);
         }
     }
 
     private async Task PauseAsync(TimeSpan time) =>
-        await Task.Delay(time, _time, _ending.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await Task.Delay(time, _time, _stopping.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
 
-    private async Task LookAsync()
+    private async Task UpdateStatusAsync()
     {
         if (_register is not { } register)
         {
@@ -122,7 +122,7 @@ internal sealed class StartupReporter : IAsyncDisposable
         }
         else if (register.ClusterId.Length > 0)
         {
-            var (here, replaced, silent) = await register.SurveyAcceptorsAsync(_ending.Token);
+            var (here, replaced, silent) = await register.SurveyAcceptorsAsync(_stopping.Token);
             var lost = LostDisks.Explain(here, replaced, silent);
             if (lost is not null && silent.FirstOrDefault(node => register.GetRejectionReason(node) is not null) is { } other)
             {
@@ -133,19 +133,19 @@ internal sealed class StartupReporter : IAsyncDisposable
             Startup.WaitsFor = lost ?? "the node is starting";
             if (lost is not null)
             {
-                Say($"this node is waiting: {lost}");
+                LogIfChanged($"this node is waiting: {lost}");
             }
         }
 
         _viewer.Explain(Startup.WaitsFor);
     }
 
-    private void Say(string text)
+    private void LogIfChanged(string text)
     {
-        if (_said != text)
+        if (_lastLogged != text)
         {
-            _said = text;
-            _say(text);
+            _lastLogged = text;
+            _log(text);
         }
     }
 }

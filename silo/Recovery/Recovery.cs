@@ -14,18 +14,18 @@ namespace Doozer.Silo;
 /// <summary>Disaster recovery: creates a new cluster from one surviving node after the permanent loss of a majority.</summary>
 internal static class Recovery
 {
-    private const string NothingHere = "--recover: this node had joined a cluster, but has none of its data; "
+    private const string NoDataMessage = "--recover: this node had joined a cluster, but has none of its data; "
         + "recover another node. If none has any, the disk of the first node was lost before the others had a copy: "
         + "delete the data directories of all nodes, and start them again without --recover";
 
     private const string Store = "default";
 
     /// <summary>Prints the consequences, asks for confirmation, and recovers the cluster.</summary>
-    /// <param name="answers">The operator's input, or null without a terminal.</param>
+    /// <param name="input">The operator's input, or null without a terminal.</param>
     /// <returns>The message for the operator.</returns>
     /// <exception cref="SettingsException">Recovery does not apply or was not confirmed. Nothing has changed.</exception>
     public static async Task<string> RunAsync(
-        SiloSettings settings, TextReader? answers, ILoggerFactory loggers, CancellationToken cancellationToken)
+        SiloSettings settings, TextReader? input, ILoggerFactory loggers, CancellationToken cancellationToken)
     {
         var directory = Path.GetFullPath(settings.DataDirectory!);
         if (!JournalFile.Exists(directory))
@@ -39,13 +39,13 @@ internal static class Recovery
 
         // A service passes the same options at every start. A second recovery therefore needs a terminal or this node's id.
         var cluster = ClusterIncarnation.Parse(identity.ClusterId ?? "");
-        if (IdentityRules.IsLeftoverRecover(cluster, identity.Self, settings.Yes, canAsk: answers is not null))
+        if (IdentityRules.IsLeftoverRecover(cluster, identity.Self, settings.Yes, canAsk: input is not null))
         {
             return DescribeDone(identity.Self);
         }
 
         var (store, decided) = (identity.ClusterId is null ? null : await ReadAsync(identity, loggers))
-            ?? throw new SettingsException(NothingHere);
+            ?? throw new SettingsException(NoDataMessage);
         var (decision, others) = await DecideAsync(store, cluster, identity.Self, settings, cancellationToken);
         if (decision.Outcome != IdentityOutcome.Continue)
         {
@@ -55,7 +55,7 @@ internal static class Recovery
 
         var file = string.Create(CultureInfo.InvariantCulture, $"before-recovery-{DateTime.UtcNow:yyyyMMdd-HHmmss}.db");
         await Console.Error.WriteAsync(Describe(store, decided, others, Path.Combine(directory, file)));
-        await RequireYesAsync(identity.Self, settings.Yes, answers, cancellationToken);
+        await RequireYesAsync(identity.Self, settings.Yes, input, cancellationToken);
         var (files, revision) = await SuccessorCluster.RunAsync(
             store, (identity.ClusterId!, file), AccessEntry.Directory, settings, loggers, cancellationToken);
         var names = string.Join(", ", others.Select(other => other.Address));
@@ -84,15 +84,15 @@ internal static class Recovery
     private static async Task<(IdentityDecision Decision, List<OtherNode> Others)> DecideAsync(
         StoreView store, ClusterIncarnation cluster, NodeId self, SiloSettings settings, CancellationToken cancellationToken)
     {
-        using var neighbours = new Neighbours(settings);
+        using var probe = new PeerProbe(settings);
         var members = ControlFiles.Nodes(store).Where(node => node != self)
             .ToDictionary(node => node, node =>
-                ControlFiles.Text(store, ControlFiles.NodeFile(node, RegisterKeeper.AddressFile)));
-        var peers = await neighbours.SurveyAsync(members.Values.OfType<string>(), cancellationToken);
+                ControlFiles.Text(store, ControlFiles.NodeFile(node, RegisterReconciler.AddressFile)));
+        var peers = await probe.ProbeAllAsync(members.Values.OfType<string>(), cancellationToken);
         var decision = IdentityRules.Recover(new(cluster, self, members.Keys, [.. ControlFiles.Voters(store)]), peers);
         if (decision.Reason != IdentityReason.OtherCluster && ControlFiles.Voters(store).Count == 0)
         {
-            throw new SettingsException(NothingHere);
+            throw new SettingsException(NoDataMessage);
         }
 
         return (decision, [.. members.Select(member => new OtherNode(
@@ -149,7 +149,7 @@ internal static class Recovery
         return text.ToString();
     }
 
-    private static async Task RequireYesAsync(NodeId self, string? yes, TextReader? answers, CancellationToken cancellationToken)
+    private static async Task RequireYesAsync(NodeId self, string? yes, TextReader? input, CancellationToken cancellationToken)
     {
         if (yes == self.Value)
         {
@@ -163,13 +163,13 @@ internal static class Recovery
                 + "If it was recovered before, leave out both options");
         }
 
-        if (answers is null)
+        if (input is null)
         {
             throw new SettingsException($"--recover: nothing has changed; if this is what you want, add --yes {self}");
         }
 
         await Console.Error.WriteAsync("Are the disks of these nodes permanently lost? Type yes or no: ");
-        var answer = await Task.Run(answers.ReadLine, cancellationToken).WaitAsync(cancellationToken);
+        var answer = await Task.Run(input.ReadLine, cancellationToken).WaitAsync(cancellationToken);
         if (answer?.Trim() != "yes")
         {
             throw new SettingsException("--recover: nothing has changed");

@@ -12,7 +12,7 @@ namespace Doozer.Silo;
 /// <summary>Bootstraps a cluster with the files of a backup.</summary>
 internal static class Restoration
 {
-    private const string MountedDirectory = "lost+found";
+    private const string LostAndFound = "lost+found";
 
     /// <summary>Restores a backup into an empty data directory.</summary>
     /// <returns>The message for the operator.</returns>
@@ -25,7 +25,7 @@ internal static class Restoration
         var directory = Path.GetFullPath(settings.DataDirectory!);
         if (Directory.Exists(directory)
             && Directory.EnumerateFileSystemEntries(directory, "*", new EnumerationOptions { AttributesToSkip = 0 })
-                .Any(entry => Path.GetFileName(entry) is not (MountedDirectory or SuccessorCluster.Workplace)))
+                .Any(entry => Path.GetFileName(entry) is not (LostAndFound or SuccessorCluster.StagingDirectory)))
         {
             // A service passes the same options at every start.
             if (JournalFile.Exists(directory)
@@ -59,8 +59,8 @@ internal static class Restoration
     /// <summary>Checks that the old cluster has stopped. Otherwise this node's peers would belong to another cluster.</summary>
     private static async Task RequireOldClusterStoppedAsync(SiloSettings settings, CancellationToken cancellationToken)
     {
-        using var neighbours = new Neighbours(settings);
-        if (IdentityRules.Restore(await neighbours.SurveyAsync([], cancellationToken)) is { Peer: { } peer } decision)
+        using var probe = new PeerProbe(settings);
+        if (IdentityRules.Restore(await probe.ProbeAllAsync([], cancellationToken)) is { Peer: { } peer } decision)
         {
             var reason = $"--restore creates a new cluster, but a cluster is still running: a node answers at {peer.Address}. "
                 + "Leave out --restore: then this node joins it, and nothing is lost. "

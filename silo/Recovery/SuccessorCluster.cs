@@ -15,7 +15,7 @@ namespace Doozer.Silo;
 internal static class SuccessorCluster
 {
     /// <summary>The subdirectory for the new journal. Leftovers of an interrupted attempt are discarded.</summary>
-    public const string Workplace = "new-cluster";
+    public const string StagingDirectory = "new-cluster";
 
     /// <summary>The record that names the backup from which a cluster was restored.</summary>
     public const string BackupRecord = "backup";
@@ -29,24 +29,24 @@ internal static class SuccessorCluster
         StoreView files, (string ClusterId, string File)? replaced, string? kept, SiloSettings settings,
         ILoggerFactory loggers, CancellationToken cancellationToken)
     {
-        var workplace = Path.Combine(settings.DataDirectory!, Workplace);
-        if (Directory.Exists(workplace))
+        var staging = Path.Combine(settings.DataDirectory!, StagingDirectory);
+        if (Directory.Exists(staging))
         {
-            Directory.Delete(workplace, recursive: true);
+            Directory.Delete(staging, recursive: true);
         }
 
         DataDirectory.MakeDirectory(settings.DataDirectory!);
-        var written = await WriteAsync(workplace, files, replaced?.ClusterId, kept, settings, loggers, cancellationToken);
-        JournalFile.Move(workplace, settings.DataDirectory!, replaced?.File);
+        var written = await WriteAsync(staging, files, replaced?.ClusterId, kept, settings, loggers, cancellationToken);
+        JournalFile.Move(staging, settings.DataDirectory!, replaced?.File);
         return written;
     }
 
     private static async Task<(long Files, Revision Revision)> WriteAsync(
-        string workplace, StoreView files, string? replaced, string? kept, SiloSettings settings,
+        string staging, StoreView files, string? replaced, string? kept, SiloSettings settings,
         ILoggerFactory loggers, CancellationToken cancellationToken)
     {
         using var metrics = DoozerMetrics.Unheard();
-        using var identity = NodeIdentity.Open(new DoozerOptions { DataDirectory = workplace });
+        using var identity = NodeIdentity.Open(new DoozerOptions { DataDirectory = staging });
         await using var journal = new NodeJournal(identity, new NodeFault(() => { }), metrics, loggers);
         IReadOnlyList<Command> genesis =
         [

@@ -3,11 +3,11 @@ using System.CommandLine;
 namespace Doozer.Silo;
 
 /// <summary>The settings from all sources. The command line takes precedence.</summary>
-internal sealed class GivenSettings(ParseResult result, OutsideSettings outside)
+internal sealed class GivenSettings(ParseResult result, ExternalSettings external)
 {
     private static readonly char[] Separators = [',', ';', ' ', '\t', '\r', '\n'];
-    private readonly List<string> _notices = [.. outside.Notices];
-    private readonly List<string> _doubts = [.. outside.Doubts];
+    private readonly List<string> _notices = [.. external.Notices];
+    private readonly List<string> _warnings = [.. external.Warnings];
 
     /// <summary>Gets the informational messages for the operator.</summary>
     public IReadOnlyList<string> Notices => _notices;
@@ -16,9 +16,9 @@ internal sealed class GivenSettings(ParseResult result, OutsideSettings outside)
     /// Gets the warnings about settings that probably do not have the intended effect. They keep the node from starting if it
     /// could bootstrap a second cluster.
     /// </summary>
-    public IReadOnlyList<string> Doubts => _doubts;
+    public IReadOnlyList<string> Warnings => _warnings;
 
-    public void Notice(string text)
+    public void AddNotice(string text)
     {
         if (!_notices.Contains(text))
         {
@@ -26,7 +26,7 @@ internal sealed class GivenSettings(ParseResult result, OutsideSettings outside)
         }
     }
 
-    public void Doubt(string text) => _doubts.Add(text);
+    public void AddWarning(string text) => _warnings.Add(text);
 
     /// <summary>Gets the value of a setting, or null if it is not set.</summary>
     public string? Text(Option<string> option, Setting setting) =>
@@ -34,13 +34,13 @@ internal sealed class GivenSettings(ParseResult result, OutsideSettings outside)
 
     /// <summary>Gets the name under which a setting was given, or the option's name if it is not set.</summary>
     public string NameOf(Option<string> option, Setting setting) =>
-        result.GetValue(option) is null && outside[setting] is { } other ? other.Name : option.Name;
+        result.GetValue(option) is null && external[setting] is { } other ? other.Name : option.Name;
 
     /// <summary>Gets the value of a setting that has no command-line option.</summary>
-    public string? Text(Setting setting) => outside[setting]?.Texts[0];
+    public string? Text(Setting setting) => external[setting]?.Texts[0];
 
     /// <summary>Gets the items of a list, split at commas, semicolons and white space; null if it is not set.</summary>
-    public IReadOnlyList<string>? Words(Option<string[]> option, Setting setting) =>
+    public IReadOnlyList<string>? GetList(Option<string[]> option, Setting setting) =>
         Choose(option, result.GetValue(option) is { Length: > 0 } given ? given : null, setting)?
             .SelectMany(text => text.Split(Separators, StringSplitOptions.RemoveEmptyEntries)).ToList();
 
@@ -50,11 +50,11 @@ internal sealed class GivenSettings(ParseResult result, OutsideSettings outside)
 
     private IReadOnlyList<string>? Choose(Option option, IReadOnlyList<string>? given, Setting setting)
     {
-        if (given is not null && outside[setting] is { } other && !other.Texts.SequenceEqual(given, StringComparer.Ordinal))
+        if (given is not null && external[setting] is { } other && !other.Texts.SequenceEqual(given, StringComparer.Ordinal))
         {
-            Notice($"{other.Name} is not used, because {option.Name} is given");
+            AddNotice($"{other.Name} is not used, because {option.Name} is given");
         }
 
-        return given ?? outside[setting]?.Texts;
+        return given ?? external[setting]?.Texts;
     }
 }

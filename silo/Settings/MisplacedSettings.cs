@@ -12,21 +12,21 @@ internal static class MisplacedSettings
     private static readonly string[] Names = [$"{Name}D", Name];
 
     // The prefix may have one letter too few or too many.
-    private static readonly int[] Surplus = [0, -1, 1];
+    private static readonly int[] LengthOffsets = [0, -1, 1];
     private static readonly string[] Sections = [SiloConfiguration.Section];
     private static readonly string[] OwnFiles = [Path.GetFileNameWithoutExtension(SiloConfiguration.FileName), "doozerd"];
     private static readonly string[] GenericFiles = ["settings", "config"];
     private static readonly string[] Files = [.. OwnFiles, .. GenericFiles];
 
     // Editors append .txt. A backup copy, such as appsettings.json.bak, is not meant to be read.
-    private static readonly string[] Endings = [".json", ".jsonc", ".txt"];
+    private static readonly string[] Extensions = [".json", ".jsonc", ".txt"];
 
     /// <summary>Describes each variable that resembles a setting but lacks the exact prefix.</summary>
     public static IEnumerable<string> OfVariables(IEnumerable<(string Name, string Value)> variables) =>
         from variable in variables
         where !variable.Name.StartsWith(SettingNames.Prefix, StringComparison.OrdinalIgnoreCase)
-            && !SettingNames.IsForOthers(variable.Name, variable.Value)
-        let setting = FindMeant(variable.Name)
+            && !SettingNames.IsForeign(variable.Name, variable.Value)
+        let setting = FindIntendedSetting(variable.Name)
         where setting is not null
         select $"{variable.Name} is not known; did you mean {setting.Value.Variable()}?";
 
@@ -76,7 +76,7 @@ internal static class MisplacedSettings
         foreach (var file in files.Order(StringComparer.Ordinal))
         {
             if (!file.Equals(SiloConfiguration.FileName, comparison)
-                && (IsMisspelt(file) || HasSettingsFileName(file))
+                && (IsMisspelled(file) || HasSettingsFileName(file))
                 && HasSection(directory, file))
             {
                 var remedy = $"move its \"{SiloConfiguration.Section}\" section to {SiloConfiguration.FileName}";
@@ -88,7 +88,7 @@ internal static class MisplacedSettings
     }
 
     private static bool HasSettingsFileName(string file) =>
-        Endings.Contains(Path.GetExtension(file), StringComparer.OrdinalIgnoreCase)
+        Extensions.Contains(Path.GetExtension(file), StringComparer.OrdinalIgnoreCase)
         && Spelling.FindNearest(file.Split('.')[0], Files) is not null;
 
     /// <summary>
@@ -125,7 +125,7 @@ internal static class MisplacedSettings
     /// Determines whether a name is within two edits of appsettings.json. A longer name, or one that does not end in a letter,
     /// such as appsettings.json~, is a backup copy.
     /// </summary>
-    private static bool IsMisspelt(string file) =>
+    private static bool IsMisspelled(string file) =>
         file.Length - SiloConfiguration.FileName.Length is >= -2 and <= 1 && char.IsLetter(file[^1])
         && Spelling.EditDistance(Spelling.Normalize(file), Spelling.Normalize(SiloConfiguration.FileName)) <= 2;
 
@@ -133,26 +133,26 @@ internal static class MisplacedSettings
     /// Finds the setting whose name follows DOOZER in a variable name. Each of the two parts may have one wrong letter; with
     /// two, DOCKER_DATA would match.
     /// </summary>
-    private static Setting? FindMeant(string name) =>
+    private static Setting? FindIntendedSetting(string name) =>
         (from start in Enumerable.Range(0, name.Length)
          where start == 0
             || !char.IsLetterOrDigit(name[start - 1])
             || name.AsSpan(start).StartsWith(Name, StringComparison.OrdinalIgnoreCase)
          let text = Spelling.Normalize(name[start..])
          from first in Names
-         from surplus in Surplus
-         let length = first.Length + surplus
+         from offset in LengthOffsets
+         let length = first.Length + offset
          where text.Length > length
-         let wrong = Spelling.EditDistance(text[..length], first)
-         where wrong <= 1
+         let prefixDistance = Spelling.EditDistance(text[..length], first)
+         where prefixDistance <= 1
          from setting in Enum.GetValues<Setting>()
          let known = Spelling.Normalize($"{setting}")
 
          // After another program's prefix, a longer name belongs to that program, as in SHOP_DOOZER_WEB_URL.
          where start == 0 || Math.Abs(text.Length - length - known.Length) <= 1
-         let more = Spelling.EditDistance(text[length..], known)
-         where more <= 1
-         orderby wrong + more
+         let nameDistance = Spelling.EditDistance(text[length..], known)
+         where nameDistance <= 1
+         orderby prefixDistance + nameDistance
          select (Setting?)setting).FirstOrDefault();
 
     /// <summary>Determines whether a file has a "Doozer" section, even if the file has a syntax error.</summary>

@@ -9,7 +9,7 @@ internal static partial class SettingNames
     public const string Prefix = "DOOZER_";
 
     // 'doozer' reads the first four, and passes the others to the commands that it runs, which may include doozerd.
-    private static readonly string[] OfTheCommandLine =
+    private static readonly string[] CliVariables =
         ["URI", "TOKEN", "TOKEN_FILE", "COMPLETE_LINE", "LOCK_FILE", "LOCK_TOKEN", "JOB_DUE", "JOB_COUNT", "JOB_ATTEMPT"];
     private static readonly Dictionary<string, Setting> Known =
         Enum.GetValues<Setting>().ToDictionary(setting => Spelling.Normalize($"{setting}"), StringComparer.Ordinal);
@@ -30,11 +30,11 @@ internal static partial class SettingNames
     /// or "doozer-web" adds about a dozen of those to every container.
     /// </summary>
     /// <param name="name">The variable's name, without its prefix.</param>
-    public static bool IsForOthers(string name, string value) =>
-        OfTheCommandLine.Contains(name, StringComparer.Ordinal) || name.StartsWith("TEST_", StringComparison.Ordinal)
-        || ServiceVariable().IsMatch(name) || (name.EndsWith("PORT", StringComparison.Ordinal) && IsPortOfAService(value));
+    public static bool IsForeign(string name, string value) =>
+        CliVariables.Contains(name, StringComparer.Ordinal) || name.StartsWith("TEST_", StringComparison.Ordinal)
+        || ServiceVariable().IsMatch(name) || (name.EndsWith("PORT", StringComparison.Ordinal) && IsServiceAddress(value));
 
-    public static bool IsPortOfAService(string value) => ServiceAddress().IsMatch(value);
+    public static bool IsServiceAddress(string value) => ServiceAddress().IsMatch(value);
 
     [GeneratedRegex("(?<=[a-z])(?=[A-Z])")]
     private static partial Regex WordBoundary();

@@ -10,7 +10,7 @@ internal static class WebCommandLine
     private const string Off = "false";
     private const string Default = "127.0.0.1:8000";
     private const int DefaultPort = 8000;
-    private static readonly string[] Words = [Off, "true", "off", "no", "none"];
+    private static readonly string[] SwitchValues = [Off, "true", "off", "no", "none"];
 
     public static readonly Option<string> Web = new("-w", "--web")
     {
@@ -49,20 +49,20 @@ internal static class WebCommandLine
                 name, name.Resolve(), given is null, settings.Flag(Remote, Setting.WebRemote),
                 [nodeName, name.Host, .. ReadHosts(settings)]);
         }
-        catch (SocketException) when (given is not null && Spelling.FindNearest(given, Words) is not null)
+        catch (SocketException) when (given is not null && Spelling.FindNearest(given, SwitchValues) is not null)
         {
             throw new SettingsException($"-w: write host:port for the web UI or false for none, not '{given}'");
         }
         catch (SocketException exception)
         {
             var message = $"-w: the host '{name.Host}' cannot be resolved: {exception.Message}";
-            throw new SettingsException(message) { MayPass = true };
+            throw new SettingsException(message) { IsTransient = true };
         }
     }
 
     private static IReadOnlyList<string> ReadHosts(GivenSettings settings)
     {
-        var hosts = settings.Words(Host, Setting.WebHost) ?? [];
+        var hosts = settings.GetList(Host, Setting.WebHost) ?? [];
         return hosts.FirstOrDefault(host => Uri.CheckHostName(host) == UriHostNameType.Unknown) is { } bad
             ? throw new SettingsException($"--web-host: '{bad}' is not a host name; write it without http:// and without a port")
             : hosts;

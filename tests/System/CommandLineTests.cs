@@ -108,7 +108,7 @@ public sealed class CommandLineTests
 
         authority.Write("late", days: -1);
         var late = Read(Options(authority.FilesOf("late")));
-        Assert.Contains("the certificate of 127.0.0.1:8046 expired on ", Assert.Single(SecurityNotices.Of(late, TimeProvider.System)), StringComparison.Ordinal);
+        Assert.Contains("the certificate of 127.0.0.1:8046 expired on ", Assert.Single(SecurityWarnings.Of(late, TimeProvider.System)), StringComparison.Ordinal);
 
         static string Refuse(IdentitySettings files) => Assert.Throws<SettingsException>(() => Read(Options(files))).Message;
 
@@ -183,7 +183,7 @@ public sealed class CommandLineTests
         Assert.Equal(["Logging"], logging.GetChildren().Select(section => section.Key));
         Assert.Equal("Debug", logging["Logging:LogLevel:Orleans.Doozer"]);
         Assert.Equal(("127.0.0.1:9000", 2, "doozerd-9000"), ($"{settings.Name}", settings.Attach.Count, settings.DataDirectory));
-        Assert.Empty(settings.Doubts);
+        Assert.Empty(settings.Warnings);
     }
 
     [Fact]
@@ -213,17 +213,17 @@ public sealed class CommandLineTests
 
     private static SiloSettings Read(params string[] arguments) => Read(Outside.Of(), arguments);
 
-    private static SiloSettings Read(OutsideSettings outside, params string[] arguments)
+    private static SiloSettings Read(ExternalSettings outside, params string[] arguments)
     {
         var parsed = SiloCommandLine.Create().Parse(arguments);
         Assert.Empty(parsed.Errors);
         return SiloCommandLine.Read(parsed, outside);
     }
 
-    private static async Task<WebView> StartAsync(SiloSettings settings)
+    private static async Task<WebUi> StartAsync(SiloSettings settings)
     {
         using var node = new ViewerNode();
-        return await WebView.StartAsync(settings, node, _ => { });
+        return await WebUi.StartAsync(settings, node, _ => { });
     }
 
     /// <summary>Every pause is over at once.</summary>

@@ -15,7 +15,7 @@ public sealed class DiskNoticesTests
     [InlineData(100, 1024, true)]
     [InlineData(20, 1024, false)]
     public void Notice_LittleSpaceIsLeft_ComesBeforeTheDiskIsFull(long free, long total, bool isTold) =>
-        Assert.Equal(isTold, DiskNotices.Describe("db1", free * MiB, total * MiB)?.Contains($"the disk of db1 has only {free} MiB left", StringComparison.Ordinal) == true);
+        Assert.Equal(isTold, DiskWarnings.Describe("db1", free * MiB, total * MiB)?.Contains($"the disk of db1 has only {free} MiB left", StringComparison.Ordinal) == true);
 
     private const string Root = "27 1 8:1 / / rw - ext4 /dev/sda1 rw\n";
 
@@ -39,5 +39,5 @@ public sealed class DiskNoticesTests
     [InlineData("/data/doozer", "/dev/sda1 / ext4 defaults\n/dev/sda2 none swap sw\n/dev/sda3 swap swap sw\ntmpfs /data tmpfs size=1G\n/data /data none bind", Root, null)]
     [InlineData("/data/doozer", "/dev/sda1 / ext4 defaults", "", null)]
     public void FindMissing_DiskOfTheDirectory_IsNamedOnlyWhileItIsNotMounted(string directory, string wanted, string mounted, string? disk) =>
-        Assert.Equal(disk, DiskNotices.FindMissing(directory, wanted, mounted, path => path == "/link" ? "/data" : path)?.Disk);
+        Assert.Equal(disk, DiskWarnings.FindUnmounted(directory, wanted, mounted, path => path == "/link" ? "/data" : path)?.Disk);
 }

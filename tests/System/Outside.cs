@@ -9,9 +9,9 @@ namespace Orleans.Doozer.SystemTests;
 internal static class Outside
 {
     /// <summary>Variables alone.</summary>
-    public static OutsideSettings Of(params (string Name, string Value)[] variables) => In("/nowhere", variables);
+    public static ExternalSettings Of(params (string Name, string Value)[] variables) => In("/nowhere", variables);
 
     /// <summary>A file as well.</summary>
-    public static OutsideSettings In(string directory, params (string Name, string Value)[] variables) =>
-        OutsideSettings.Read(directory, new Hashtable(variables.ToDictionary(variable => variable.Name, variable => variable.Value)));
+    public static ExternalSettings In(string directory, params (string Name, string Value)[] variables) =>
+        ExternalSettings.Read(directory, new Hashtable(variables.ToDictionary(variable => variable.Name, variable => variable.Value)));
 }

@@ -135,12 +135,12 @@ public sealed class RestorationTests : IDisposable
             StringComparison.Ordinal);
         using var output = new MemoryStream();
 
-        await Remains.PrintAsync(data, output, default);
+        await StoppedNodeData.PrintAsync(data, output, default);
 
         Assert.Equal("/kept a\\nb\n", System.Text.Encoding.UTF8.GetString(output.ToArray()));
-        await Assert.ThrowsAsync<SettingsException>(() => Remains.PrintAsync(_root, output, default));
+        await Assert.ThrowsAsync<SettingsException>(() => StoppedNodeData.PrintAsync(_root, output, default));
         using var running = NodeIdentity.Open(new DoozerOptions { DataDirectory = data });
-        Assert.Contains("'doozer dump'", (await Assert.ThrowsAsync<SettingsException>(() => Remains.PrintAsync(data, output, default))).Message, StringComparison.Ordinal);
+        Assert.Contains("'doozer dump'", (await Assert.ThrowsAsync<SettingsException>(() => StoppedNodeData.PrintAsync(data, output, default))).Message, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -38,14 +38,14 @@ public sealed partial class SettingsTests : IDisposable
     [InlineData("DOOZER_WEB_REMOTE", "1", "DOOZER_WEB_REMOTE: write true or false, not '1'")]
     [InlineData("DOOZER_LISTEN__0", "127.0.0.1:9000", "a single value is expected")]
     public void Variable_NotUnderstood_IsDoubted(string name, string value, string expected) =>
-        Assert.Contains(expected, Assert.Single(Read(Outside.Of((name, value))).Doubts), StringComparison.Ordinal);
+        Assert.Contains(expected, Assert.Single(Read(Outside.Of((name, value))).Warnings), StringComparison.Ordinal);
 
     [Fact]
     public void Option_EmptyListOrNameOfAnotherCluster_IsDoubted()
     {
-        Assert.Contains("is set but empty", Assert.Single(Read(Outside.Of(), "-a", "").Doubts), StringComparison.Ordinal);
-        Assert.Contains("cn=east does not name", Assert.Single(Read(Outside.Of(), "-b", "doozer:?ca=db1&cn=east").Doubts), StringComparison.Ordinal);
-        Assert.Empty(Read(Outside.Of(("DOOZER_ATTACH", "")), "-b", "doozer:?ca=db1&cn=east", "-c", "east").Doubts);
+        Assert.Contains("is set but empty", Assert.Single(Read(Outside.Of(), "-a", "").Warnings), StringComparison.Ordinal);
+        Assert.Contains("cn=east does not name", Assert.Single(Read(Outside.Of(), "-b", "doozer:?ca=db1&cn=east").Warnings), StringComparison.Ordinal);
+        Assert.Empty(Read(Outside.Of(("DOOZER_ATTACH", "")), "-b", "doozer:?ca=db1&cn=east", "-c", "east").Warnings);
     }
 
     /// <summary>What is missing may be what was misspelt. A word for no is no name to wait for.</summary>
@@ -83,7 +83,7 @@ public sealed partial class SettingsTests : IDisposable
     {
         var settings = Read(Outside.Of((name, value)));
 
-        Assert.Empty(settings.Doubts);
+        Assert.Empty(settings.Warnings);
         Assert.Empty(settings.Notices);
     }
 
@@ -97,7 +97,7 @@ public sealed partial class SettingsTests : IDisposable
         var settings = Read(Outside.Of((name, value)));
 
         Assert.Equal(["db1:23046", "db2:24000"], settings.Attach.Select(address => address.ToString()));
-        Assert.Empty(settings.Doubts);
+        Assert.Empty(settings.Warnings);
     }
 
     [Fact]
@@ -116,7 +116,7 @@ public sealed partial class SettingsTests : IDisposable
         Assert.Equal(["/none"], outside[Setting.SecretFile]!.Texts);
         Assert.Equal(["18000"], outside[Setting.SiloPort]!.Texts);
         Assert.Null(outside[Setting.Zone]);
-        Assert.Empty(outside.Doubts);
+        Assert.Empty(outside.Warnings);
     }
 
     [Theory]
@@ -130,7 +130,7 @@ public sealed partial class SettingsTests : IDisposable
     {
         Write($"{{ \"Doozer\": {{ {content} }} }}");
 
-        Assert.Contains(expected, Assert.Single(Outside.In(_root).Doubts), StringComparison.Ordinal);
+        Assert.Contains(expected, Assert.Single(Outside.In(_root).Warnings), StringComparison.Ordinal);
     }
 
     [Theory]
@@ -152,7 +152,7 @@ public sealed partial class SettingsTests : IDisposable
     {
         File.WriteAllText(Path.Combine(_root, file), content);
 
-        Assert.Contains(expected, Assert.Single(Read(Outside.In(_root)).Doubts), StringComparison.Ordinal);
+        Assert.Contains(expected, Assert.Single(Read(Outside.In(_root)).Warnings), StringComparison.Ordinal);
     }
 
     [Theory]
@@ -167,8 +167,8 @@ public sealed partial class SettingsTests : IDisposable
 
         var settings = Read(Outside.In(_root), "-d", Path.Combine(_root, "data"));
 
-        settings.RequireUnderstood();
-        Assert.Empty(settings.Doubts);
+        settings.CheckWarnings();
+        Assert.Empty(settings.Warnings);
         Assert.StartsWith($"{file} is not read", Assert.Single(settings.Notices), StringComparison.Ordinal);
     }
 
@@ -193,7 +193,7 @@ public sealed partial class SettingsTests : IDisposable
             File.WriteAllText(Path.Combine(_root, copy), """{ "Doozer": { "Attach": "db1" } }""");
         }
 
-        Assert.Empty(Read(Outside.In(_root, ("DOTNET_DATA", "x"), ("DOOR_WIDTH", "1"))).Doubts);
+        Assert.Empty(Read(Outside.In(_root, ("DOTNET_DATA", "x"), ("DOOR_WIDTH", "1"))).Warnings);
     }
 
     [Fact]
@@ -201,7 +201,7 @@ public sealed partial class SettingsTests : IDisposable
     {
         Write("""{ "Doozer": { "Attach": [] } }""");
 
-        Assert.Contains("is set but empty", Assert.Single(Read(Outside.In(_root)).Doubts), StringComparison.Ordinal);
+        Assert.Contains("is set but empty", Assert.Single(Read(Outside.In(_root)).Warnings), StringComparison.Ordinal);
     }
 
     [Fact]
@@ -218,7 +218,7 @@ public sealed partial class SettingsTests : IDisposable
     {
         Write("""{ "Doozer": { "Attach": "db1,db2" } }""");
 
-        Assert.Contains($"{Path.Combine(_root, "appsettings.json")} is not read", Assert.Single(Read(Outside.Of(), "-d", _root).Doubts), StringComparison.Ordinal);
+        Assert.Contains($"{Path.Combine(_root, "appsettings.json")} is not read", Assert.Single(Read(Outside.Of(), "-d", _root).Warnings), StringComparison.Ordinal);
     }
 
     [Fact]
@@ -249,7 +249,7 @@ public sealed partial class SettingsTests : IDisposable
         Assert.Contains($"the cluster name '{name}'", Refuse(Outside.Of(("DOOZER_CLUSTER", name)), "-b", "doozer:?ca=db1"), StringComparison.Ordinal);
         Assert.Equal("shop", Read(Outside.Of(("DOOZER_CLUSTER", "\"shop\""))).ClusterName);
 
-        static string Refuse(OutsideSettings outside, params string[] arguments) => Assert.Throws<SettingsException>(() => Read(outside, arguments)).Message;
+        static string Refuse(ExternalSettings outside, params string[] arguments) => Assert.Throws<SettingsException>(() => Read(outside, arguments)).Message;
     }
 
     [Fact]
@@ -257,10 +257,10 @@ public sealed partial class SettingsTests : IDisposable
     {
         var settings = Read(Outside.Of(("DOOZER_ATACH", "db1,db2")), "-d", Path.Combine(_root, "data"));
 
-        var refusal = Assert.Throws<SettingsException>(settings.RequireUnderstood).Message;
+        var refusal = Assert.Throws<SettingsException>(settings.CheckWarnings).Message;
         Assert.Contains("this node has no cluster yet and could bootstrap or join the wrong one: DOOZER_ATACH is not known", refusal, StringComparison.Ordinal);
         Assert.False(Directory.Exists(settings.DataDirectory));
-        Assert.Throws<SettingsException>((settings with { DataDirectory = null }).RequireUnderstood);
+        Assert.Throws<SettingsException>((settings with { DataDirectory = null }).CheckWarnings);
 
         var options = new DoozerOptions { DataDirectory = settings.DataDirectory };
         using (var identity = NodeIdentity.Open(options))
@@ -268,7 +268,7 @@ public sealed partial class SettingsTests : IDisposable
             // It has begun to look for its cluster, and was stopped.
         }
 
-        Assert.Throws<SettingsException>(settings.RequireUnderstood);
+        Assert.Throws<SettingsException>(settings.CheckWarnings);
         using (var identity = NodeIdentity.Open(options))
         {
             using var metrics = new Orleans.Doozer.Runtime.Diagnostics.DoozerMetrics();
@@ -276,7 +276,7 @@ public sealed partial class SettingsTests : IDisposable
             await journal.BootstrapAsync(join: false, default);
         }
 
-        settings.RequireUnderstood();
+        settings.CheckWarnings();
     }
 
     [Fact]
@@ -296,10 +296,10 @@ public sealed partial class SettingsTests : IDisposable
         var named = sources.SelectMany(file => Variable().Matches(File.ReadAllText(file))).Select(match => (match.Value, "x")).Distinct().ToArray();
 
         Assert.Contains(("DOOZER_LOCK_FILE", "x"), named);
-        Assert.Empty(Outside.Of(named).Doubts);
+        Assert.Empty(Outside.Of(named).Warnings);
     }
 
-    private static SiloSettings Read(OutsideSettings outside, params string[] arguments) => SiloCommandLine.Read(SiloCommandLine.Create().Parse(arguments), outside);
+    private static SiloSettings Read(ExternalSettings outside, params string[] arguments) => SiloCommandLine.Read(SiloCommandLine.Create().Parse(arguments), outside);
 
     private void Write(string text) => File.WriteAllText(Path.Combine(_root, "appsettings.json"), text);
 

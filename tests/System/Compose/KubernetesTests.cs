@@ -25,7 +25,7 @@ public sealed class KubernetesTests
         Assert.Empty(result.Errors);
         var given = new GivenSettings(result, Outside.Of());
         var own = given.Text(AddressCommandLine.Advertise, Setting.Advertise)!;
-        var nodes = given.Words(AddressCommandLine.Attach, Setting.Attach)!;
+        var nodes = given.GetList(AddressCommandLine.Attach, Setting.Attach)!;
         Assert.Equal(Enumerable.Range(0, replicas).Select(number => $"{name}-{number}.{Text(service, "metadata", "name")}"), nodes);
         Assert.Contains(HostAddress.Parse("-l", own, 8046), nodes.Select(node => HostAddress.Parse("-a", node, 8046)));
 

@@ -15,6 +15,6 @@ public sealed class SecurityNoticesTests
         using var authority = new Authority();
         var settings = SiloCommandLine.Read(SiloCommandLine.Create().Parse(["-l", "127.0.0.1:8047"]), Outside.Of());
 
-        Assert.StartsWith(expected, Assert.Single(SecurityNotices.Of(settings with { Identity = authority.Certify(days) }, TimeProvider.System)), StringComparison.Ordinal);
+        Assert.StartsWith(expected, Assert.Single(SecurityWarnings.Of(settings with { Identity = authority.Certify(days) }, TimeProvider.System)), StringComparison.Ordinal);
     }
 }

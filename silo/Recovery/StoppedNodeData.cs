@@ -9,7 +9,7 @@ using Orleans.Doozer.Runtime.Stores;
 namespace Doozer.Silo;
 
 /// <summary>The data of a stopped node. Even after its cluster was superseded, it may hold the only copy of a file.</summary>
-internal static class Remains
+internal static class StoppedNodeData
 {
     /// <summary>Prints the files in the format that 'doozer load' reads.</summary>
     /// <exception cref="SettingsException">The directory has no data, or a running node uses it.</exception>

@@ -7,16 +7,16 @@ namespace Doozer.Silo;
 /// <summary>The value of a setting from the environment or appsettings.json.</summary>
 /// <param name="Name">The name as written in its source, for messages.</param>
 /// <param name="Texts">The value, or the items of a list.</param>
-internal sealed record OutsideValue(string Name, IReadOnlyList<string> Texts);
+internal sealed record ExternalValue(string Name, IReadOnlyList<string> Texts);
 
 /// <summary>The settings in DOOZER_* variables and the "Doozer" section of appsettings.json. Variables take precedence.</summary>
-internal sealed class OutsideSettings
+internal sealed class ExternalSettings
 {
-    private readonly Dictionary<Setting, OutsideValue> _values = [];
+    private readonly Dictionary<Setting, ExternalValue> _values = [];
     private readonly List<string> _notices = [];
-    private readonly List<string> _doubts = [];
+    private readonly List<string> _warnings = [];
 
-    private OutsideSettings()
+    private ExternalSettings()
     {
     }
 
@@ -24,17 +24,17 @@ internal sealed class OutsideSettings
     public IReadOnlyList<string> Notices => _notices;
 
     /// <summary>Gets the warnings about settings that probably do not have the intended effect.</summary>
-    public IReadOnlyList<string> Doubts => _doubts;
+    public IReadOnlyList<string> Warnings => _warnings;
 
-    public OutsideValue? this[Setting setting] => _values.GetValueOrDefault(setting);
+    public ExternalValue? this[Setting setting] => _values.GetValueOrDefault(setting);
 
     /// <summary>Reads the settings from both sources.</summary>
     /// <param name="directory">The directory that may contain appsettings.json.</param>
     /// <param name="variables">All environment variables of the process.</param>
     /// <exception cref="SettingsException">The file is not valid JSON.</exception>
-    public static OutsideSettings Read(string directory, IDictionary variables)
+    public static ExternalSettings Read(string directory, IDictionary variables)
     {
-        var settings = new OutsideSettings();
+        var settings = new ExternalSettings();
         var all = variables.Cast<DictionaryEntry>()
             .Select(variable => (Name: (string)variable.Key, Value: variable.Value as string ?? ""))
             .ToList();
@@ -43,18 +43,18 @@ internal sealed class OutsideSettings
             .Select(variable => (Name: variable.Name[SettingNames.Prefix.Length..], variable.Value));
         settings.Add(Source.Variables, prefixed
             .Where(variable => !SiloConfiguration.IsForLogging(variable.Name)
-                && (SettingNames.Find(variable.Name) is not null || !SettingNames.IsForOthers(variable.Name, variable.Value)))
+                && (SettingNames.Find(variable.Name) is not null || !SettingNames.IsForeign(variable.Name, variable.Value)))
             .Select(ToEntry));
         var section = SiloConfiguration.ReadFile(directory).GetSection(SiloConfiguration.Section);
         settings.Add(Source.File, section.AsEnumerable(makePathsRelative: true)
             .Select(entry => IsNull(section, entry) ? KeyValuePair.Create(entry.Key, (string?)"") : entry));
         var entries = SiloConfiguration.ReadFile(directory).AsEnumerable().Concat(prefixed.Select(ToEntry));
         settings._notices.AddRange(SiloConfiguration.DescribeLevels(entries));
-        settings._doubts.AddRange(MisplacedSettings.OfVariables(all));
-        settings._doubts.AddRange(MisplacedSettings.OfSections(directory));
+        settings._warnings.AddRange(MisplacedSettings.OfVariables(all));
+        settings._warnings.AddRange(MisplacedSettings.OfSections(directory));
         foreach (var (text, isMistake) in MisplacedSettings.OfFiles(directory))
         {
-            (isMistake ? settings._doubts : settings._notices).Add(text);
+            (isMistake ? settings._warnings : settings._notices).Add(text);
         }
 
         return settings;
@@ -70,7 +70,7 @@ internal sealed class OutsideSettings
 
     private void Add(Source source, IEnumerable<KeyValuePair<string, string?>> entries)
     {
-        var found = new Dictionary<Setting, OutsideValue>();
+        var found = new Dictionary<Setting, ExternalValue>();
 
         // If a setting is spelled in two ways, the canonical spelling wins.
         var spellings = entries
@@ -85,25 +85,25 @@ internal sealed class OutsideSettings
             {
                 var meant = Spelling.FindNearest(spelling.Key, Enum.GetValues<Setting>().Select(source.Write));
                 var hint = meant is null ? "'doozerd -h' lists all settings" : $"did you mean {source.Prefix}{meant}?";
-                _doubts.Add($"{name} is not known; {hint}");
+                _warnings.Add($"{name} is not known; {hint}");
             }
             else if (setting.IsSecret() && source == Source.File)
             {
-                _doubts.Add($"{name} is not used, because that file is often readable by others; set {setting.Variable()}");
+                _warnings.Add($"{name} is not used, because that file is often readable by others; set {setting.Variable()}");
             }
             else if (ReadTexts(setting, [.. spelling]) is not { } texts)
             {
-                _doubts.Add($"{name} is a list or a section, but a single value is expected");
+                _warnings.Add($"{name} is a list or a section, but a single value is expected");
             }
             else if (setting.IsSwitch() && texts[0].Length > 0 && !bool.TryParse(texts[0], out _))
             {
                 // An earlier version treated any other word as false, and an existing node may depend on that.
-                _doubts.Add($"{name}: write true or false, not '{texts[0]}'");
+                _warnings.Add($"{name}: write true or false, not '{texts[0]}'");
             }
             else if (!found.TryAdd(setting, new(name, texts))
                 && !found[setting].Texts.SequenceEqual(texts, StringComparer.Ordinal))
             {
-                _doubts.Add($"{found[setting].Name} and {name} are the same setting with different values; remove one of them");
+                _warnings.Add($"{found[setting].Name} and {name} are the same setting with different values; remove one of them");
             }
         }
 
@@ -116,7 +116,7 @@ internal sealed class OutsideSettings
     /// <summary>Reads a single value, or a list if the setting accepts one. Returns null for any other shape.</summary>
     private string[]? ReadTexts(Setting setting, List<KeyValuePair<string, string?>> entries)
     {
-        var items = entries.ConvertAll(entry => (Place: PlaceOf(entry.Key), Text: Clean(setting, entry.Value!)));
+        var items = entries.ConvertAll(entry => (Place: IndexOf(entry.Key), Text: Clean(setting, entry.Value!)));
         if (items.Count == 1 && !entries[0].Key.Contains(':', StringComparison.Ordinal))
         {
             return [items[0].Text];
@@ -126,7 +126,7 @@ internal sealed class OutsideSettings
             ? [.. items.OrderBy(item => item.Place).Select(item => item.Text)]
             : null;
 
-        static int PlaceOf(string key) =>
+        static int IndexOf(string key) =>
             key.Split(':') is [_, var place]
             && int.TryParse(place, NumberStyles.None, CultureInfo.InvariantCulture, out var index) ? index : -1;
     }

@@ -5,26 +5,26 @@ using Orleans.Doozer.Security;
 namespace Doozer.Silo;
 
 /// <summary>Queries the identity of other nodes before this node starts.</summary>
-internal sealed class Neighbours(SiloSettings settings) : IDisposable
+internal sealed class PeerProbe(SiloSettings settings) : IDisposable
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(2);
-    private readonly RegisterClient _client = new(Patience, Patience, TimeProvider.System, settings.ClusterIdentity);
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(2);
+    private readonly RegisterClient _client = new(Timeout, Timeout, TimeProvider.System, settings.ClusterIdentity);
 
     /// <summary>Gathers the facts of the cluster members that answer on the node list or at further register addresses.</summary>
     /// <exception cref="SettingsException">
     /// A node rejects this one. Treating that as silence would create a second cluster.
     /// </exception>
-    public async Task<List<PeerFacts>> SurveyAsync(IEnumerable<string> further, CancellationToken cancellationToken)
+    public async Task<List<PeerFacts>> ProbeAllAsync(IEnumerable<string> further, CancellationToken cancellationToken)
     {
         var addresses = settings.Attach.Select(address => address.ToString()).Concat(further)
             .Where(address => address != settings.RegisterAddress).Distinct(StringComparer.Ordinal);
         var peers = await Task.WhenAll(addresses.Select(async address =>
-            await GreetAsync(address, cancellationToken) is { ClusterId.Length: > 0 } welcome
+            await ProbeAsync(address, cancellationToken) is { ClusterId.Length: > 0 } welcome
                 ? await IdentityMonitor.InspectAsync(_client, address, welcome, cancellationToken) : null));
         return [.. peers.OfType<PeerFacts>()];
     }
 
-    private async Task<WelcomeReply?> GreetAsync(string register, CancellationToken cancellationToken)
+    private async Task<WelcomeReply?> ProbeAsync(string register, CancellationToken cancellationToken)
     {
         try
         {

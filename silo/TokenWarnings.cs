@@ -5,7 +5,7 @@ using Orleans.Doozer.Security;
 namespace Doozer.Silo;
 
 /// <summary>Warns about access tokens that a change of the secret invalidates, before their holders notice.</summary>
-internal static class TokenNotices
+internal static class TokenWarnings
 {
     private static readonly Glob Tokens = Glob.Parse($"{AccessEntry.Directory}/*");
 

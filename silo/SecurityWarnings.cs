@@ -4,9 +4,9 @@ namespace Doozer.Silo;
 /// Security warnings for the startup log and the cluster status. They name the node, because the status lists the warnings of
 /// all nodes together.
 /// </summary>
-internal static class SecurityNotices
+internal static class SecurityWarnings
 {
-    private const int DaysBefore = 14;
+    private const int ExpiryWarningDays = 14;
 
     public static IEnumerable<string> Of(SiloSettings settings, TimeProvider time)
     {
@@ -31,20 +31,20 @@ internal static class SecurityNotices
             yield return $"peers reject the certificate of {settings.Name}: {refusal}";
         }
 
-        if (identity.Expires is not { } end)
+        if (identity.Expires is not { } expiry)
         {
             yield break;
         }
 
-        var left = end - time.GetUtcNow();
+        var left = expiry - time.GetUtcNow();
         if (left <= TimeSpan.Zero)
         {
-            yield return $"the certificate of {settings.Name} expired on {end:yyyy-MM-dd}; connections fail. "
+            yield return $"the certificate of {settings.Name} expired on {expiry:yyyy-MM-dd}; connections fail. "
                 + "Replace the file; it reloads automatically";
         }
-        else if (left < TimeSpan.FromDays(DaysBefore))
+        else if (left < TimeSpan.FromDays(ExpiryWarningDays))
         {
-            var date = left.Days > 1 ? $"in {left.Days} days, on {end:yyyy-MM-dd}" : $"on {end:yyyy-MM-dd} at {end:HH:mm} UTC";
+            var date = left.Days > 1 ? $"in {left.Days} days, on {expiry:yyyy-MM-dd}" : $"on {expiry:yyyy-MM-dd} at {expiry:HH:mm} UTC";
             yield return $"the certificate of {settings.Name} expires {date}; replace the file, which reloads automatically";
         }
     }

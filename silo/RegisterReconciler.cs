@@ -12,49 +12,49 @@ namespace Doozer.Silo;
 /// Keeps the acceptors of the membership register equal to the voters of the default store, so that membership survives every
 /// failure that the store survives. It acts on the store's leader. With a single voter, it adds the next voters in advance.
 /// </summary>
-internal sealed partial class RegisterKeeper(
-    IStoreNodes stores, RegisterNode register, IOptions<DoozerOptions> options, TimeProvider time, ILogger<RegisterKeeper> logger)
+internal sealed partial class RegisterReconciler(
+    IStoreNodes stores, RegisterNode register, IOptions<DoozerOptions> options, TimeProvider time, ILogger<RegisterReconciler> logger)
     : BackgroundService
 {
     /// <summary>The file under a node's /ctl/node entry that holds its register's address.</summary>
     public const string AddressFile = NodeFileNames.Register;
 
     // Until the register has moved, it is lost if the bootstrap node fails, so the first checks are frequent.
-    private static readonly TimeSpan Busy = TimeSpan.FromMilliseconds(50);
-    private static readonly TimeSpan Idle = TimeSpan.FromMilliseconds(250);
-    private static readonly TimeSpan Following = TimeSpan.FromSeconds(1);
-    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(500);
-    private const int FirstTurns = 200;
+    private static readonly TimeSpan BusyInterval = TimeSpan.FromMilliseconds(50);
+    private static readonly TimeSpan IdleInterval = TimeSpan.FromMilliseconds(250);
+    private static readonly TimeSpan FollowerInterval = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(500);
+    private const int StartupTicks = 200;
 
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
-        using var timer = new PeriodicTimer(Busy, time);
-        for (var turn = 0; await timer.WaitForNextTickAsync(stoppingToken); turn++)
+        using var timer = new PeriodicTimer(BusyInterval, time);
+        for (var tick = 0; await timer.WaitForNextTickAsync(stoppingToken); tick++)
         {
             try
             {
                 var node = stores.Get("default");
-                var voters = node.HasJoined && node.Leader == node.Self ? FindKeepers(node.Current) : null;
-                if (voters is { Count: > 0 } && !IsKept(voters))
+                var voters = node.HasJoined && node.Leader == node.Self ? FindDesiredAcceptors(node.Current) : null;
+                if (voters is { Count: > 0 } && !MatchesAcceptors(voters))
                 {
                     await register.SetAcceptorsAsync(voters, stoppingToken);
-                    LogKept(voters.Count);
+                    LogReconciled(voters.Count);
                 }
 
                 // The leader polls quickly while a voter has no address, and in its first seconds as the only voter.
-                timer.Period = voters is { Count: 0 } || (voters is { Count: 1 } && turn < FirstTurns) ? Busy
-                    : node.Leader.IsNone || node.Leader == node.Self ? Idle : Following;
+                timer.Period = voters is { Count: 0 } || (voters is { Count: 1 } && tick < StartupTicks) ? BusyInterval
+                    : node.Leader.IsNone || node.Leader == node.Self ? IdleInterval : FollowerInterval;
             }
             catch (RegisterUnavailableException exception)
             {
                 // A rejection is immediate, so retrying without a delay would flood the log.
                 LogFailed(exception.Message);
-                await Task.Delay(Pause, time, stoppingToken);
+                await Task.Delay(RetryDelay, time, stoppingToken);
             }
         }
     }
 
-    private List<(NodeId Node, string Address)> FindKeepers(StoreView view)
+    private List<(NodeId Node, string Address)> FindDesiredAcceptors(StoreView view)
     {
         var voters = new List<(NodeId, string)>();
         foreach (var voter in WithNextVoters(view))
@@ -91,12 +91,12 @@ internal sealed partial class RegisterKeeper(
         return next.Count == 2 ? voters.Concat(next) : voters;
     }
 
-    private bool IsKept(List<(NodeId Node, string Address)> voters) =>
+    private bool MatchesAcceptors(List<(NodeId Node, string Address)> voters) =>
         register.Acceptors.Count == voters.Count
         && register.Acceptors.All(acceptor => voters.Contains((acceptor.Node, acceptor.Address)));
 
     [LoggerMessage(1, LogLevel.Information, "The membership register is stored on {Count} nodes")]
-    private partial void LogKept(int count);
+    private partial void LogReconciled(int count);
 
     [LoggerMessage(2, LogLevel.Warning, "Could not move the membership register to the voters; retrying: {Reason}")]
     private partial void LogFailed(string reason);

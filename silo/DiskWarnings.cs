@@ -5,14 +5,14 @@ using Orleans.Doozer.Runtime.Diagnostics;
 namespace Doozer.Silo;
 
 /// <summary>Warns that a disk is nearly full or not mounted. The node's status reports a disk that is already full.</summary>
-internal static partial class DiskNotices
+internal static partial class DiskWarnings
 {
-    private const long MostBytes = 1L << 30;
-    private const int Share = 8;
+    private const long WarningBytes = 1L << 30;
+    private const int WarningDivisor = 8;
 
     // These match the space that the journal reserves (DiskReserve).
-    private const long HeldBytes = 32L << 20;
-    private const int HeldShare = 16;
+    private const long ReservedBytes = 32L << 20;
+    private const int ReservedDivisor = 16;
 
     // These file systems hold no durable data.
     private static readonly string[] Diskless = ["swap", "tmpfs"];
@@ -26,7 +26,7 @@ internal static partial class DiskNotices
     /// <summary>Returns the warning, or null if the disk has enough space or is already full.</summary>
     internal static string? Describe(string name, long free, long total)
     {
-        if (free >= Math.Min(MostBytes, total / Share) || free < Math.Min(HeldBytes, total / HeldShare))
+        if (free >= Math.Min(WarningBytes, total / WarningDivisor) || free < Math.Min(ReservedBytes, total / ReservedDivisor))
         {
             return null;
         }
@@ -39,7 +39,7 @@ internal static partial class DiskNotices
     /// <summary>
     /// Returns a warning if the directory's disk is not mounted, so that the path does not hold the node's data.
     /// </summary>
-    public static IEnumerable<string> OfMissing(string? directory)
+    public static IEnumerable<string> OfUnmounted(string? directory)
     {
         try
         {
@@ -48,7 +48,7 @@ internal static partial class DiskNotices
                 return [];
             }
 
-            var missing = FindMissing(
+            var missing = FindUnmounted(
                 Resolve(Path.GetFullPath(directory)),
                 File.ReadAllText("/etc/fstab"),
                 File.ReadAllText("/proc/self/mountinfo"),
@@ -67,13 +67,13 @@ internal static partial class DiskNotices
 
     /// <summary>Finds the unmounted disk that a directory belongs on, and its mount point; null if there is none.</summary>
     /// <param name="directory">The directory's path, without symbolic links.</param>
-    /// <param name="wanted">The text of <c>/etc/fstab</c>.</param>
-    /// <param name="mounted">The text of <c>/proc/self/mountinfo</c>.</param>
+    /// <param name="fstab">The text of <c>/etc/fstab</c>.</param>
+    /// <param name="mountInfo">The text of <c>/proc/self/mountinfo</c>.</param>
     /// <param name="resolve">Resolves the symbolic links in a path.</param>
-    internal static (string Disk, string Place)? FindMissing(
-        string directory, string wanted, string mounted, Func<string, string> resolve)
+    internal static (string Disk, string Place)? FindUnmounted(
+        string directory, string fstab, string mountInfo, Func<string, string> resolve)
     {
-        var mounts = (from fields in ReadRows(mounted)
+        var mounts = (from fields in ReadRows(mountInfo)
                       let place = fields[4].TrimEnd('/')
                       where IsBelow(directory, place)
                       orderby place.Length
@@ -82,7 +82,7 @@ internal static partial class DiskNotices
 
         // systemd bind-mounts a service's directory onto itself. Such a mount does not change the disk, so it is skipped.
         var depth = mounts.Where(mount => mount.File == mounts[^1].File).Select(mount => mount.Length).FirstOrDefault();
-        return (from fields in ReadRows(wanted)
+        return (from fields in ReadRows(fstab)
                 where fields.Length > 2 && fields[1].StartsWith('/') && fields[1] != fields[0] && !Diskless.Contains(fields[2])
                 let options = fields.ElementAtOrDefault(3)?.Split(',') ?? []
                 where !options.Contains("noauto") || options.Contains("x-systemd.automount")

@@ -4,11 +4,11 @@ using Orleans.Doozer.Viewer;
 namespace Doozer.Silo.Web;
 
 /// <summary>The web UI of this process. It outlives the silo, which may restart inside the process.</summary>
-internal sealed class WebView : IAsyncDisposable
+internal sealed class WebUi : IAsyncDisposable
 {
     private readonly ViewerHost? _host;
 
-    private WebView(ViewerHost? host, string? notice)
+    private WebUi(ViewerHost? host, string? notice)
     {
         _host = host;
         Notice = notice;
@@ -19,7 +19,7 @@ internal sealed class WebView : IAsyncDisposable
 
     /// <summary>Starts the web UI, unless it is disabled.</summary>
     /// <exception cref="SettingsException">The address given with -w cannot be bound.</exception>
-    public static async Task<WebView> StartAsync(SiloSettings settings, ViewerNode node, Action<ILoggingBuilder> logging)
+    public static async Task<WebUi> StartAsync(SiloSettings settings, ViewerNode node, Action<ILoggingBuilder> logging)
     {
         if (settings.Web is not { } web)
         {

@@ -5,20 +5,20 @@ using Orleans.Doozer.Runtime;
 namespace Doozer.Silo.Boot;
 
 /// <summary>Publishes the voters' addresses in the boot cluster while this node is the store's leader.</summary>
-internal sealed partial class NameKeeper(IStoreNodes stores, NameService names, TimeProvider time, ILogger<NameKeeper> logger)
+internal sealed partial class NamePublisher(IStoreNodes stores, NameService names, TimeProvider time, ILogger<NamePublisher> logger)
     : BackgroundService
 {
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
 
     // Other clients may change the boot cluster, so the entries are checked occasionally even if the voters are unchanged.
-    private static readonly TimeSpan LookAgain = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan RefreshInterval = TimeSpan.FromSeconds(30);
 
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
         using var timer = new PeriodicTimer(Interval, time);
         Dictionary<string, string> published = [];
-        var at = time.GetTimestamp();
-        var complained = false;
+        var publishedAt = time.GetTimestamp();
+        var hasLoggedFailure = false;
         while (await timer.WaitForNextTickAsync(stoppingToken))
         {
             var node = stores.Get("default");
@@ -30,7 +30,7 @@ internal sealed partial class NameKeeper(IStoreNodes stores, NameService names, 
 
             var view = node.Current;
             var voters = FindVoters(view);
-            if (voters.Count == 0 || (IsSame(voters, published) && time.GetElapsedTime(at) < LookAgain))
+            if (voters.Count == 0 || (IsSame(voters, published) && time.GetElapsedTime(publishedAt) < RefreshInterval))
             {
                 continue;
             }
@@ -38,13 +38,13 @@ internal sealed partial class NameKeeper(IStoreNodes stores, NameService names, 
             try
             {
                 await names.PublishAsync(voters, id => IsOurs(view, id), stoppingToken);
-                (published, at, complained) = (voters, time.GetTimestamp(), false);
+                (published, publishedAt, hasLoggedFailure) = (voters, time.GetTimestamp(), false);
             }
             catch (BootUnavailableException exception)
             {
-                if (!complained)
+                if (!hasLoggedFailure)
                 {
-                    complained = true;
+                    hasLoggedFailure = true;
                     LogFailed(exception.Message);
                 }
             }

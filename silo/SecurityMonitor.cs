@@ -4,14 +4,14 @@ using Orleans.Doozer.Runtime.Diagnostics;
 namespace Doozer.Silo;
 
 /// <summary>
-/// Logs each of the <see cref="SecurityNotices"/> when it appears and daily after that, because a certificate can expire while
+/// Logs each of the <see cref="SecurityWarnings"/> when it appears and daily after that, because a certificate can expire while
 /// a node runs.
 /// </summary>
-internal sealed partial class SecurityWatch(SiloSettings settings, TimeProvider time, ILogger<SecurityWatch> logger)
+internal sealed partial class SecurityMonitor(SiloSettings settings, TimeProvider time, ILogger<SecurityMonitor> logger)
     : BackgroundService
 {
     private static readonly TimeSpan Interval = TimeSpan.FromMinutes(1);
-    private static readonly TimeSpan Again = TimeSpan.FromDays(1);
+    private static readonly TimeSpan RepeatInterval = TimeSpan.FromDays(1);
 
     private readonly Meter _meter = new($"{DoozerMetrics.MeterName}.Security");
 
@@ -35,18 +35,18 @@ internal sealed partial class SecurityWatch(SiloSettings settings, TimeProvider 
         }
 
         // The current warnings were already printed at startup.
-        var (said, saidAt) = (SecurityNotices.Of(settings, time).ToList(), time.GetTimestamp());
+        var (logged, loggedAt) = (SecurityWarnings.Of(settings, time).ToList(), time.GetTimestamp());
         using var timer = new PeriodicTimer(Interval, time);
         while (await timer.WaitForNextTickAsync(stoppingToken))
         {
-            var notices = SecurityNotices.Of(settings, time).ToList();
-            var isDue = time.GetElapsedTime(saidAt) >= Again;
-            foreach (var notice in notices.Where(notice => isDue || !said.Contains(notice)))
+            var notices = SecurityWarnings.Of(settings, time).ToList();
+            var isDue = time.GetElapsedTime(loggedAt) >= RepeatInterval;
+            foreach (var notice in notices.Where(notice => isDue || !logged.Contains(notice)))
             {
                 LogNotice(notice);
             }
 
-            (said, saidAt) = (notices, isDue ? time.GetTimestamp() : saidAt);
+            (logged, loggedAt) = (notices, isDue ? time.GetTimestamp() : loggedAt);
         }
     }
 

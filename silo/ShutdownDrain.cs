@@ -9,23 +9,23 @@ namespace Doozer.Silo;
 /// </summary>
 [SuppressMessage("Design", "CA1001",
     Justification = "Calls may hold the token after the silo has stopped, and a canceled source holds only memory.")]
-internal sealed class Farewell : IIncomingGrainCallFilter
+internal sealed class ShutdownDrain : IIncomingGrainCallFilter
 {
     // An election takes a third of this time, so stopping one node of several loses no call.
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(1);
-    private readonly CancellationTokenSource _over = new();
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(1);
+    private readonly CancellationTokenSource _deadline = new();
 
-    public Farewell(IHostApplicationLifetime lifetime) =>
-        lifetime.ApplicationStopping.Register(() => _over.CancelAfter(Patience));
+    public ShutdownDrain(IHostApplicationLifetime lifetime) =>
+        lifetime.ApplicationStopping.Register(() => _deadline.CancelAfter(Timeout));
 
     public async Task Invoke(IIncomingGrainCallContext context)
     {
         var call = context.Invoke();
         try
         {
-            await (call.IsCompleted ? call : call.WaitAsync(_over.Token));
+            await (call.IsCompleted ? call : call.WaitAsync(_deadline.Token));
         }
-        catch (OperationCanceledException) when (_over.IsCancellationRequested)
+        catch (OperationCanceledException) when (_deadline.IsCancellationRequested)
         {
             throw new SiloUnavailableException("this node is shutting down; use another one");
         }
