@@ -21,7 +21,7 @@ internal static partial class DiskWarnings
     /// <param name="name">The node's advertised address.</param>
     /// <param name="directory">The data directory, or null for an in-memory node.</param>
     public static IEnumerable<string> Of(string name, string? directory) =>
-        DiskSpace.Room(directory) is { } room && Describe(name, room.Free, room.Total) is { } notice ? [notice] : [];
+        DiskSpace.Capacity(directory) is { } room && Describe(name, room.Free, room.Total) is { } notice ? [notice] : [];
 
     /// <summary>Returns the warning, or null if the disk has enough space or is already full.</summary>
     internal static string? Describe(string name, long free, long total)

@@ -15,7 +15,7 @@ internal sealed class ClientListener(SiloSettings settings) : IAsyncDisposable
 {
     private const int MaxConnections = 4096;
     private WebApplication? _host;
-    private volatile NodeWords? _hooks;
+    private volatile HostHooks? _hooks;
     private volatile NodeLocator? _locator;
 
     /// <summary>Binds the port, unless it is already bound.</summary>
@@ -42,7 +42,7 @@ internal sealed class ClientListener(SiloSettings settings) : IAsyncDisposable
     /// <summary>Serves the stores of a silo that has started, and binds the port if necessary.</summary>
     public Task ServeAsync(NodeStartup startup, IServiceProvider silo, CancellationToken cancellationToken)
     {
-        (_hooks, _locator) = (silo.GetService<NodeWords>(), silo.GetService<NodeLocator>());
+        (_hooks, _locator) = (silo.GetService<HostHooks>(), silo.GetService<NodeLocator>());
         startup.Complete(silo.GetRequiredService<IStoreNodes>());
         return OpenAsync(startup, cancellationToken);
     }

@@ -208,7 +208,7 @@ internal sealed class SiloRun(
         {
             // The stores depend on the hooks, so they are resolved lazily. The hooks may also be called while the silo stops.
             var stores = new Lazy<IStoreNodes>(services.GetRequiredService<IStoreNodes>);
-            return new NodeWords(
+            return new HostHooks(
                 () => SecurityWarnings.Of(settings, TimeProvider.System)
                     .Concat(TokenWarnings.Of(settings.Identity, stores.Value.Get("default")))
                     .Concat(NewCluster.WarningsOf(settings, stores.Value.Get("default")))
@@ -216,9 +216,9 @@ internal sealed class SiloRun(
                 () => register.Acceptors.Select(acceptor => acceptor.Node.Value))
             {
                 FindReplaced = async cancellationToken => (await register.SurveyAcceptorsAsync(cancellationToken)).Replaced,
-                MayGoOn = register.CheckAfterPauseAsync,
-                IsSilent = register.IsUnresponsive,
-                WhyRefused = register.GetRejectionReason,
+                MayResume = register.CheckAfterPauseAsync,
+                IsUnresponsive = register.IsUnresponsive,
+                GetRejectionReason = register.GetRejectionReason,
                 OtherClusterAt = register.OtherClusterAt,
             };
         });

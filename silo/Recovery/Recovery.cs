@@ -73,7 +73,7 @@ internal static class Recovery
     /// <summary>Reads a stopped node's store and the last revision known to be decided; null if the node has no data.</summary>
     public static async Task<(StoreView Store, Revision Decided)?> ReadAsync(NodeIdentity identity, ILoggerFactory loggers)
     {
-        using var metrics = DoozerMetrics.Unheard();
+        using var metrics = DoozerMetrics.CreateUnpublished();
         await using var journal = new NodeJournal(identity, new NodeFault(() => { }), metrics, loggers);
         return journal.Journal.LoadSnapshot(Store) is { } saved
             ? Survivor.Replay(SnapshotCodec.Decode(saved.Chunks), journal.Journal.Load(Store))

@@ -50,7 +50,7 @@ internal static class Restoration
     /// <summary>Finds the path of the backup from which a data directory was restored, or null.</summary>
     private static async Task<string?> FindBackupAsync(string directory, ILoggerFactory loggers)
     {
-        using var metrics = DoozerMetrics.Unheard();
+        using var metrics = DoozerMetrics.CreateUnpublished();
         using var identity = NodeIdentity.Open(new DoozerOptions { DataDirectory = directory });
         await using var journal = new NodeJournal(identity, new NodeFault(() => { }), metrics, loggers);
         return journal.Journal.GetRecord(SuccessorCluster.BackupRecord) is { } name ? Encoding.UTF8.GetString(name) : null;

@@ -23,7 +23,7 @@ internal static class StoppedNodeData
 
         try
         {
-            DirectoryLock.Take(directory).Dispose();
+            DirectoryLock.Acquire(directory).Dispose();
         }
         catch (JournalException exception)
         {

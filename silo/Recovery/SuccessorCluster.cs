@@ -35,7 +35,7 @@ internal static class SuccessorCluster
             Directory.Delete(staging, recursive: true);
         }
 
-        DataDirectory.MakeDirectory(settings.DataDirectory!);
+        DataDirectory.EnsureCreated(settings.DataDirectory!);
         var written = await WriteAsync(staging, files, replaced?.ClusterId, kept, settings, loggers, cancellationToken);
         JournalFile.Move(staging, settings.DataDirectory!, replaced?.File);
         return written;
@@ -45,7 +45,7 @@ internal static class SuccessorCluster
         string staging, StoreView files, string? replaced, string? kept, SiloSettings settings,
         ILoggerFactory loggers, CancellationToken cancellationToken)
     {
-        using var metrics = DoozerMetrics.Unheard();
+        using var metrics = DoozerMetrics.CreateUnpublished();
         using var identity = NodeIdentity.Open(new DoozerOptions { DataDirectory = staging });
         await using var journal = new NodeJournal(identity, new NodeFault(() => { }), metrics, loggers);
         IReadOnlyList<Command> genesis =

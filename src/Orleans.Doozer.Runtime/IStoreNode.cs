@@ -46,7 +46,7 @@ public interface IStoreNode
     Task<WriteReply> WriteAsync(WriteRequest request, CancellationToken cancellationToken);
 
     /// <summary>Renews or queries leases at the leader.</summary>
-    Task<LeaseReply> AskLeasesAsync(LeaseRequest request);
+    Task<LeaseReply> RequestLeasesAsync(LeaseRequest request);
 
     /// <summary>Returns the next matching changes, waiting at most <see cref="WatchRequest.MaxWait"/>.</summary>
     Task<WatchReply> WatchAsync(WatchRequest request, CancellationToken cancellationToken);

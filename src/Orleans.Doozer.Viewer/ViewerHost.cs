@@ -164,7 +164,7 @@ public sealed class ViewerHost : IAsyncDisposable
         }
 
         services.AddSingleton<TokenDoor>().AddSingleton<Rights>().AddSingleton<KnownHosts>();
-        services.AddSingleton<GuessLimiter>().AddSingleton<AuditTrail>().AddSingleton<SessionRoutes>();
+        services.AddSingleton<AuthenticationThrottle>().AddSingleton<AuditTrail>().AddSingleton<SessionRoutes>();
         services.AddSingleton<ReadBarrier>();
         services.AddSingleton<ReadRoutes>().AddSingleton<RecentChanges>().AddSingleton<HistoryRoutes>();
         services.AddSingleton<WriteRoutes>().AddSingleton<LeaseRoutes>().AddSingleton<CompareRoutes>();

@@ -19,9 +19,9 @@ internal sealed class SingleNodeInspector(SingleNodeStore store) : IStoreInspect
 
     public bool IsActive(NodeId node) => true;
 
-    public Task<NodeStatus> AskStatusAsync(NodeId node, CancellationToken cancellationToken) => Task.FromResult(store.Status);
+    public Task<NodeStatus> GetStatusAsync(NodeId node, CancellationToken cancellationToken) => Task.FromResult(store.Status);
 
-    public Task<ProtocolPage> AskProtocolAsync(NodeId node, long after, int limit, CancellationToken cancellationToken) =>
+    public Task<ProtocolPage> GetProtocolAsync(NodeId node, long after, int limit, CancellationToken cancellationToken) =>
         Task.FromResult(new ProtocolPage(store.Status, [], [], 0));
 
     public Task PingAsync(CancellationToken cancellationToken) => Task.CompletedTask;

@@ -144,7 +144,7 @@ internal sealed class SingleNodeStore : IStoreNode, IStoreNodes
     }
 
     /// <summary>This store keeps no time: a lease always has all of its own.</summary>
-    public Task<LeaseReply> AskLeasesAsync(LeaseRequest request) => Task.FromResult(new LeaseReply(
+    public Task<LeaseReply> RequestLeasesAsync(LeaseRequest request) => Task.FromResult(new LeaseReply(
         StatusOf(DoozerErrorCode.None),
         Array.ConvertAll(request.Leases, lease => LeaseFile.TryReadTime(Current.Get(lease.Path).Value.Span, out var timeMs) ? timeMs : -1)));
 

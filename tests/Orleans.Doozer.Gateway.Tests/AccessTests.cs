@@ -131,7 +131,7 @@ public sealed class AccessTests
     {
         var time = new FakeTimeProvider();
         await using var host = await GatewayHost.StartAsync(WithSecrets, services: services => services.AddSingleton<TimeProvider>(time));
-        for (var guesses = 0; guesses < GuessLimiter.GuessesASecond; guesses += 4)
+        for (var guesses = 0; guesses < AuthenticationThrottle.FailuresPerSecond; guesses += 4)
         {
             await using var guesser = await host.ConnectAsync();
             for (var tag = 0; tag < 4; tag++)

@@ -88,8 +88,8 @@ public sealed class WalkCursorTests
             store.Set(Name(i), "");
         }
 
-        var others = Enumerable.Range(0, Environment.ProcessorCount).Select(_ => new LongWork()).ToList();
-        var theirs = others.ConvertAll(work => work.RestAsync(default));
+        var others = Enumerable.Range(0, Environment.ProcessorCount).Select(_ => new SlowWorkLimiter()).ToList();
+        var theirs = others.ConvertAll(work => work.YieldAsync(default));
         await theirs[0];
         var found = new WalkCursor().FindAsync(store.Current, Glob.Parse("/**nothing"), 0, default);
 

@@ -65,7 +65,7 @@ public sealed class DirectoryGrainTests(SharedCluster shared)
         Assert.All(await FindGrainsAsync(), grain => Assert.Equal(node.Silo.SiloAddress, grain.SiloAddress));
         host.WatchStreams.Change(new(stream, 2, [], [_directory + "/*"]));
         await ExpectAsync(_directory + "/a/b");
-        host.WatchStreams.Forget(stream);
+        host.WatchStreams.Remove(stream);
         await ExpectAsync();
 
         async Task ExpectAsync(params string[] paths)

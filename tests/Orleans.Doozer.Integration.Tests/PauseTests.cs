@@ -11,7 +11,7 @@ public sealed class PauseTests
     public async Task Write_AfterALongPause_IsAcknowledgedOnlyIfTheOthersLetTheNodeGoOn()
     {
         var (time, mayGoOn, asked) = (new LeapingTime(), true, 0);
-        var words = new NodeWords(() => [], () => []) { MayGoOn = () => Task.FromResult(Interlocked.Increment(ref asked) > 0 && Volatile.Read(ref mayGoOn)) };
+        var words = new HostHooks(() => [], () => []) { MayResume = () => Task.FromResult(Interlocked.Increment(ref asked) > 0 && Volatile.Read(ref mayGoOn)) };
         await using var cluster = await DoozerTestCluster.StartAsync(
             1, options => options.ConfigureSilo = silo => silo.Services.AddSingleton<TimeProvider>(time).AddSingleton(words));
         var store = cluster.Node(0).Store;

@@ -189,9 +189,9 @@ public sealed class WatchStreamTests(SharedCluster shared)
         host.WatchStreams.Change(new(_stream, 1, [new("/a", next), new("/*", next)], []));
         Assert.Equal(2, host.Watches.Count);
 
-        host.WatchStreams.Forget(TimeSpan.FromMinutes(1));
+        host.WatchStreams.Remove(TimeSpan.FromMinutes(1));
         Assert.Equal(2, host.Watches.Count);
-        host.WatchStreams.Forget(TimeSpan.FromTicks(-1));
+        host.WatchStreams.Remove(TimeSpan.FromTicks(-1));
 
         await cluster.UntilAsync(() => host.Watches.Count == 0, "its globs are still watched");
         Assert.Equal(DoozerErrorCode.Unavailable, (await host.WatchStreams.FollowAsync(new(_stream, NoWait, 1), default)).Status.Error);

@@ -59,11 +59,11 @@ public sealed class ConnectionLimitTests
         var team = Enumerable.Range(0, 1001).Select(_ => Connect("10.0.0.1", "team")).ToList();
         var late = Connect("10.0.0.1");
 
-        Assert.Contains("limit of 1001 connections", late.Features.Get<ConnectionIdentity>()!.Prove("team"), StringComparison.Ordinal);
+        Assert.Contains("limit of 1001 connections", late.Features.Get<ConnectionIdentity>()!.Authenticate("team"), StringComparison.Ordinal);
 
         Assert.All([.. team, late], connection => Assert.False(connection.IsAborted));
         team[5].Done.SetResult();
-        Assert.Null(late.Features.Get<ConnectionIdentity>()!.Prove("team"));
+        Assert.Null(late.Features.Get<ConnectionIdentity>()!.Authenticate("team"));
     }
 
     private Connection Connect(string address, string? identity = null)
@@ -72,7 +72,7 @@ public sealed class ConnectionLimitTests
         _ = _limit.ServeAsync(connection, _ => connection.Done.Task, _known);
         if (identity is not null)
         {
-            connection.Features.Get<ConnectionIdentity>()!.Prove(identity);
+            connection.Features.Get<ConnectionIdentity>()!.Authenticate(identity);
         }
 
         return connection;

@@ -21,8 +21,8 @@ public sealed class DoozerMetricsTests
         listener.Start();
 
         using var heard = new DoozerMetrics();
-        using var unheard = DoozerMetrics.Unheard();
-        unheard.Synced(TimeSpan.FromSeconds(1));
+        using var unheard = DoozerMetrics.CreateUnpublished();
+        unheard.RecordSync(TimeSpan.FromSeconds(1));
 
         lock (meters)
         {
@@ -35,7 +35,7 @@ public sealed class DoozerMetricsTests
     [Fact]
     public void Gauges_StoresAreNotOpen_SayThatTheNodeDoesNotServe()
     {
-        using var metrics = new DoozerMetrics { Expected = ["default"] };
+        using var metrics = new DoozerMetrics { ExpectedStores = ["default"] };
         var told = new Dictionary<string, long>();
         using var listener = new MeterListener
         {

@@ -13,19 +13,19 @@ public sealed class LeaderNewsTests
     public void Look_NoLeader_IsToldOnceWhenItLasts()
     {
         using var lines = new LogLines();
-        var news = new LeaderNews("default", lines.CreateLogger("log"));
+        var news = new LeaderChangeLogger("default", lines.CreateLogger("log"));
         var ballot = new Ballot(1, A);
 
-        news.Look(A, ballot, Voters, 0);
-        news.Look(NodeId.None, ballot, Voters, 1_000);
-        news.Look(A, ballot, Voters, 2_000);            // it was lost for a moment only
-        news.Look(NodeId.None, ballot, Voters, 5_000);
-        news.Look(NodeId.None, ballot, Voters, 14_999);
+        news.Update(A, ballot, Voters, 0);
+        news.Update(NodeId.None, ballot, Voters, 1_000);
+        news.Update(A, ballot, Voters, 2_000);            // it was lost for a moment only
+        news.Update(NodeId.None, ballot, Voters, 5_000);
+        news.Update(NodeId.None, ballot, Voters, 14_999);
         Assert.Equal(["Store default: the leader is A, ballot 1.A"], lines.Of("log"));
 
-        news.Look(NodeId.None, ballot, Voters, 15_000);
-        news.Look(NodeId.None, ballot, Voters, 60_000);
-        news.Look(A, ballot, Voters, 61_000);
+        news.Update(NodeId.None, ballot, Voters, 15_000);
+        news.Update(NodeId.None, ballot, Voters, 60_000);
+        news.Update(A, ballot, Voters, 61_000);
         Assert.Equal(
             [
                 "Store default: the leader is A, ballot 1.A",
@@ -40,10 +40,10 @@ public sealed class LeaderNewsTests
     public void Look_NoLeaderInAnApplicationsOwnSilos_NamesTheSilos()
     {
         using var lines = new LogLines();
-        var news = new LeaderNews("default", lines.CreateLogger("log"), voter => voter == A ? "10.0.0.1:11111" : null);
+        var news = new LeaderChangeLogger("default", lines.CreateLogger("log"), voter => voter == A ? "10.0.0.1:11111" : null);
 
-        news.Look(NodeId.None, default, Voters, 0);
-        news.Look(NodeId.None, default, Voters, 10_000);
+        news.Update(NodeId.None, default, Voters, 0);
+        news.Update(NodeId.None, default, Voters, 10_000);
 
         Assert.EndsWith("reach each other. Start any of these silos that are down: 10.0.0.1:11111, B",
             Assert.Single(lines.Of("log")), StringComparison.Ordinal);

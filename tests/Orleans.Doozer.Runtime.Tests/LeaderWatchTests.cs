@@ -45,7 +45,7 @@ public sealed class LeaderWatchTests : IDisposable
         await host.ReceiveAsync(Leader, new Heartbeat(new(1, Leader), Slot.Zero, new(1), machine.ChainHash, 0));
         await FollowsAsync();
         var connections = new SiloConnections();
-        connections.Closed += new LeaderWatch(host, services).Look;
+        connections.Closed += new LeaderFailureDetector(host, services).Probe;
 
         await CloseAsync(connections);
 
@@ -84,7 +84,7 @@ public sealed class LeaderWatchTests : IDisposable
     {
         public IPeer Find(string store, NodeId node) => this;
 
-        public Task<Message> AskAsync(Envelope envelope, Message request) => isReached
+        public Task<Message> SendAsync(Envelope envelope, Message request) => isReached
             ? Task.FromResult<Message>(new HighestAccepted(0, Slot.Zero))
             : Task.FromException<Message>(new SiloUnavailableException("it has ended"));
 
@@ -92,6 +92,6 @@ public sealed class LeaderWatchTests : IDisposable
 
         public Task<ProposeReply> ProposeAsync(Envelope envelope, ProposeRequest request) => throw new NotSupportedException();
 
-        public Task<int[]?> AskLeasesAsync(Envelope envelope, LeaseRequest request) => throw new NotSupportedException();
+        public Task<int[]?> RequestLeasesAsync(Envelope envelope, LeaseRequest request) => throw new NotSupportedException();
     }
 }

@@ -9,14 +9,14 @@ public sealed class LongWorkTests
     [Fact]
     public async Task Rest_WhileHalfTheProcessorsWork_WaitsUntilOneHasDone()
     {
-        var working = Enumerable.Range(0, Math.Max(1, Environment.ProcessorCount / 2)).Select(_ => new LongWork()).ToList();
+        var working = Enumerable.Range(0, Math.Max(1, Environment.ProcessorCount / 2)).Select(_ => new SlowWorkLimiter()).ToList();
         foreach (var work in working)
         {
-            await work.RestAsync(default);
+            await work.YieldAsync(default);
         }
 
-        using var next = new LongWork();
-        var turn = next.RestAsync(default);
+        using var next = new SlowWorkLimiter();
+        var turn = next.YieldAsync(default);
         Assert.False(turn.IsCompleted);
         working.ForEach(work => work.Dispose());
         await turn;
@@ -28,10 +28,10 @@ public sealed class LongWorkTests
         var machine = StateMachine.CreateGenesis(ControlFiles.Genesis("local", NodeId.Parse("A"), "127.0.0.1:1", "host", "1"), new() { History = 30_000 });
         var change = CommandCodec.Encode(new Command(null, WriteKind.Set, "/f", default, Revision.Clobber));
         machine.Apply(machine.Applied.Next, BatchCodec.Encode([.. Enumerable.Repeat(change, 29_000)]));
-        var working = Enumerable.Range(0, Math.Max(1, Environment.ProcessorCount / 2)).Select(_ => new LongWork()).ToList();
+        var working = Enumerable.Range(0, Math.Max(1, Environment.ProcessorCount / 2)).Select(_ => new SlowWorkLimiter()).ToList();
         foreach (var work in working)
         {
-            await work.RestAsync(default);
+            await work.YieldAsync(default);
         }
 
         var range = HistoryRange.ReadAsync(machine, new(1), machine.History.Head, 1, _ => false, TimeProvider.System, default);

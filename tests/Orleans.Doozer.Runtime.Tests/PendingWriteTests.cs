@@ -11,9 +11,9 @@ public sealed class PendingWriteTests
         "the disk of node A is full; free space there; an unanswered attempt may have been applied; read the file to find out")]
     public async Task GiveUp_DiskIsFull_SaysSoWhateverBecameOfTheAttempts(bool mayHaveHappened, DoozerErrorCode code, string detail)
     {
-        var write = new PendingWrite([1], 0, _ => { }) { MayHaveHappened = mayHaveHappened };
+        var write = new PendingWrite([1], 0, _ => { }) { MayBeApplied = mayHaveHappened };
 
-        write.GiveUp(DoozerErrorCode.Unavailable, "the disk of node A is full; nothing was changed", "the disk of node A is full");
+        write.Abandon(DoozerErrorCode.Unavailable, "the disk of node A is full; nothing was changed", "the disk of node A is full");
 
         var reply = await write.Task;
         Assert.Equal((code, detail), (reply.Error, reply.Detail));

@@ -57,15 +57,15 @@ public sealed class ProtocolTapTests
     public void Tap_ThatIsFull_KeepsTheNewest()
     {
         _tap.Read(0, 100);
-        for (var slot = 1; slot <= ProtocolTap.Kept + 10; slot++)
+        for (var slot = 1; slot <= ProtocolTap.Capacity + 10; slot++)
         {
             _tap.Received(Peer, new Accepted(new(1, Peer), new(slot)));
         }
 
         var (counts, events, last) = _tap.Read(0, int.MaxValue);
-        Assert.Equal((ProtocolTap.Kept, ProtocolTap.Kept + 10L), (events.Length, last));
+        Assert.Equal((ProtocolTap.Capacity, ProtocolTap.Capacity + 10L), (events.Length, last));
         Assert.Equal(11, events[0].Number);
-        Assert.Equal(ProtocolTap.Kept + 10, counts[(int)ProtocolKind.Accepted]);
+        Assert.Equal(ProtocolTap.Capacity + 10, counts[(int)ProtocolKind.Accepted]);
     }
 
     [Fact]

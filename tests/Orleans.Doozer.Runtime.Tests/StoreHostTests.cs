@@ -51,7 +51,7 @@ public sealed class StoreHostTests : IDisposable
     public async Task Reads_TimeOutWithAFullDisk_NameTheDiskAndTheReadThatWorks()
     {
         using var scratch = new Journal.ScratchDirectory();
-        await using var open = new Journal.OpenJournal(scratch.Path, new JournalOptions { Room = () => Room.Little });
+        await using var open = new Journal.OpenJournal(scratch.Path, new JournalOptions { GetSpaceLevel = () => SpaceLevel.Little });
         var voters = new ConfigurationChange(new(1), new VotingConfiguration([_identity.Self, Other]));
         await using var host = Start(open.Journal, SnapshotCodec.Decode(SnapshotCodec.Encode(_empty, [voters])));
 
@@ -114,7 +114,7 @@ public sealed class StoreHostTests : IDisposable
     [InlineData("A", "A D", true)]
     public void NeedsHeir_ItsVoteIsForgottenWithIt_OnlyWhereAnotherNodeCanTakeIt(string voters, string active, bool waits)
     {
-        Assert.Equal(waits, NodeAgent.NeedsHeir(NodeId.Parse("A"), Nodes(voters), Nodes(active)));
+        Assert.Equal(waits, NodeAgent.MustTransferVote(NodeId.Parse("A"), Nodes(voters), Nodes(active)));
 
         static List<NodeId> Nodes(string names) => [.. names.Split(' ').Select(NodeId.Parse)];
     }
@@ -162,7 +162,7 @@ public sealed class StoreHostTests : IDisposable
         }
 
         Assert.Equal(DoozerErrorCode.Unavailable, (await node.WatchAsync(new("/**", new(1), TimeSpan.Zero, 1), default)).Status.Error);
-        Assert.Equal(DoozerErrorCode.Unavailable, (await node.AskLeasesAsync(new([], false))).Status.Error);
+        Assert.Equal(DoozerErrorCode.Unavailable, (await node.RequestLeasesAsync(new([], false))).Status.Error);
         Assert.Equal(DoozerErrorCode.ReadOnly, (await node.WriteAsync(new(node.NewRequestId(), WriteKind.Nop, "/", default, default), default)).Error);
         await Assert.ThrowsAsync<DoozerUnavailableException>(() => host.Snapshots.ReadChunkAsync(Other, 0));
         await LeaderIsAsync(NodeId.None);

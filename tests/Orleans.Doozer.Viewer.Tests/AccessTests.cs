@@ -130,7 +130,7 @@ public sealed class AccessTests(OneNode one)
     {
         var time = new FakeTimeProvider();
         await using var site = await Site.StartWithSecretsAsync(one.Node, time: time);
-        for (var i = 1; i < GuessLimiter.GuessesASecond; i++)
+        for (var i = 1; i < AuthenticationThrottle.FailuresPerSecond; i++)
         {
             using var wrong = await site.GetAsync("/api/tree", ("Authorization", $"Bearer guess {i}"));
             await RequireRefusalAsync(wrong, HttpStatusCode.Unauthorized, "signIn");

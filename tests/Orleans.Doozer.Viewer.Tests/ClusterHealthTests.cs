@@ -54,7 +54,7 @@ public sealed class ClusterHealthTests : IDisposable
     {
         _nodes.Report("other disks full");
         _metrics.HealthOf = _ => _nodes.Health;
-        _metrics.Show(() => [_nodes.Store.Status]);
+        _metrics.ObserveStores(() => [_nodes.Store.Status]);
         long writable = -1;
         using var listener = new MeterListener();
         listener.InstrumentPublished = (instrument, _) =>
@@ -112,13 +112,13 @@ public sealed class ClusterHealthTests : IDisposable
 
         public bool IsActive(NodeId node) => true;
 
-        public Task<NodeStatus> AskStatusAsync(NodeId node, CancellationToken cancellationToken)
+        public Task<NodeStatus> GetStatusAsync(NodeId node, CancellationToken cancellationToken)
         {
             Asked.TrySetResult();
             return Task.FromResult(_statuses[node]);
         }
 
-        public Task<ProtocolPage> AskProtocolAsync(NodeId node, long after, int limit, CancellationToken cancellationToken) =>
+        public Task<ProtocolPage> GetProtocolAsync(NodeId node, long after, int limit, CancellationToken cancellationToken) =>
             throw new NotSupportedException();
 
         public Task PingAsync(CancellationToken cancellationToken) => Task.CompletedTask;

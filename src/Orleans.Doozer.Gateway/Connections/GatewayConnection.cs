@@ -103,7 +103,7 @@ internal sealed class GatewayConnection
         var identity = _context.Features.Get<ConnectionIdentity>();
         if (name is null)
         {
-            _session.Surplus = identity?.Prove(Members);
+            _session.Surplus = identity?.Authenticate(Members);
             return true;
         }
 
@@ -120,7 +120,7 @@ internal sealed class GatewayConnection
             return Protest(AccessToken.Unknown);
         }
 
-        _session.Surplus = identity?.Prove(name);
+        _session.Surplus = identity?.Authenticate(name);
         _ = EndWithTokenAsync(holder);
         return true;
     }

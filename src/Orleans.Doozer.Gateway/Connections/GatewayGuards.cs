@@ -8,7 +8,7 @@ namespace Orleans.Doozer.Gateway.Connections;
 /// <param name="TokenWaits">Counts waiting requests per access token, which many clients may share.</param>
 /// <param name="Audit">Records writes and rejected clients.</param>
 internal sealed record GatewayGuards(
-    GuessLimiter Guesses, AddressCounts Waits, AddressCounts TokenWaits, AuditTrail Audit)
+    AuthenticationThrottle Guesses, AddressCounts Waits, AddressCounts TokenWaits, AuditTrail Audit)
 {
     public GatewayGuards(DoozerGatewayOptions options, AuditTrail audit, TimeProvider clock)
         : this(new(clock), new(options.MaxWaitingOfAddress), new(options.MaxWaitingOfToken), audit)

@@ -102,7 +102,7 @@ internal sealed class SessionWatches(GatewayGuards guards, EndPoint? client)
         _patterns.Clear();
         if (_name.Length > 0)
         {
-            Store?.Streams.Forget(_stream);
+            Store?.Streams.Remove(_stream);
         }
     }
 }

@@ -26,7 +26,7 @@ internal sealed class SnapshotCursor
         // Encoding is slow, and the caller is the reading loop, which must continue with other requests.
         await Task.Yield();
         await _turn.WaitAsync(cancellationToken);
-        using var work = new LongWork();
+        using var work = new SlowWorkLimiter();
         try
         {
             var message = request.Message;
@@ -35,14 +35,14 @@ internal sealed class SnapshotCursor
             {
                 var view = await request.ReadAsync();
                 _chunks?.Dispose();
-                await work.RestAsync(cancellationToken);
+                await work.YieldAsync(cancellationToken);
                 _chunks = Backup.Encode(view, glob).GetEnumerator();
                 (_pattern, _revision, _next) = (glob.Pattern, view.Revision, 0);
             }
 
             for (; _next <= message.Offset; _next++)
             {
-                await work.RestAsync(cancellationToken);
+                await work.YieldAsync(cancellationToken);
                 if (!_chunks.MoveNext())
                 {
                     _chunks.Dispose();

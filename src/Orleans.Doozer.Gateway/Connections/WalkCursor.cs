@@ -32,12 +32,12 @@ internal sealed class WalkCursor
             Begin(view, glob);
         }
 
-        using var work = new LongWork();
+        using var work = new SlowWorkLimiter();
         while (_first + _passed.Count <= offset)
         {
-            if (work.IsRestDue)
+            if (work.ShouldYield)
             {
-                await work.RestAsync(cancellationToken);
+                await work.YieldAsync(cancellationToken);
             }
 
             if (!_files!.MoveNext())

@@ -43,13 +43,13 @@ internal static class StreamVerbs
             session.Watches.Remove(pattern);
         }
 
-        using (var work = new LongWork())
+        using (var work = new SlowWorkLimiter())
         {
             foreach (var pattern in call.Added)
             {
-                if (work.IsRestDue)
+                if (work.ShouldYield)
                 {
-                    await work.RestAsync(session.Aborted);
+                    await work.YieldAsync(session.Aborted);
                 }
 
                 if (Refuse(pattern.Glob, session) is { } reason)

@@ -10,23 +10,23 @@ namespace Orleans.Doozer.Runtime.Access;
 public sealed partial class AuditTrail
 {
     private const string Category = "Orleans.Doozer.Audit";
-    private const int ChangesAMinute = 100;
-    private const int RefusalsAMinute = 5;
-    private const int PathsALine = 10;
+    private const int ChangesPerMinute = 100;
+    private const int DenialsPerMinute = 5;
+    private const int PathsPerLine = 10;
     private readonly ILogger _logger;
     private readonly Quota _changes;
-    private readonly Quota _refusals;
+    private readonly Quota _denials;
 
     /// <summary>Creates an audit trail. If <paramref name="time"/> is null, it uses the system clock.</summary>
     public AuditTrail(ILoggerFactory loggers, TimeProvider? time = null)
     {
         _logger = loggers.CreateLogger(Category);
-        _changes = new(ChangesAMinute, time ?? TimeProvider.System, (who, count) => MoreChanges(_logger, who, count));
-        _refusals = new(RefusalsAMinute, time ?? TimeProvider.System, (who, count) => MoreRefusals(_logger, who, count));
+        _changes = new(ChangesPerMinute, time ?? TimeProvider.System, (who, count) => MoreChanges(_logger, who, count));
+        _denials = new(DenialsPerMinute, time ?? TimeProvider.System, (who, count) => MoreRefusals(_logger, who, count));
     }
 
     /// <summary>Logs a client's write if it affects control files.</summary>
-    public void Wrote(WriteRequest request, WriteReply reply)
+    public void RecordWrite(WriteRequest request, WriteReply reply)
     {
         ArgumentNullException.ThrowIfNull(request);
         ArgumentNullException.ThrowIfNull(reply);
@@ -42,9 +42,9 @@ public sealed partial class AuditTrail
             return;
         }
 
-        var isOther = reply.Error == DoozerErrorCode.RevisionMismatch && transaction.Else.Length > 0;
-        var changes = Describe(isOther ? transaction.Else : transaction.Then);
-        if (reply.Error == DoozerErrorCode.None || isOther)
+        var ranElse = reply.Error == DoozerErrorCode.RevisionMismatch && transaction.Else.Length > 0;
+        var changes = Describe(ranElse ? transaction.Else : transaction.Then);
+        if (reply.Error == DoozerErrorCode.None || ranElse)
         {
             Changed(_logger, who, reply.Revision.Value, changes);
         }
@@ -59,15 +59,15 @@ public sealed partial class AuditTrail
     /// <param name="what">The attempted action.</param>
     public void Refused(string who, string what)
     {
-        if (_logger.IsEnabled(LogLevel.Warning) && _refusals.TryTake(who))
+        if (_logger.IsEnabled(LogLevel.Warning) && _denials.TryTake(who))
         {
             Refused(_logger, who, what);
         }
     }
 
     private static string Describe(DoozerWrite[] writes) =>
-        string.Join(", ", writes.Take(PathsALine).Select(write => $"{write.Kind} {write.Path}"))
-        + (writes.Length > PathsALine ? ", ..." : "");
+        string.Join(", ", writes.Take(PathsPerLine).Select(write => $"{write.Kind} {write.Path}"))
+        + (writes.Length > PathsPerLine ? ", ..." : "");
 
     [LoggerMessage(1, LogLevel.Information, "{Who} changed at revision {Revision}: {Changes}")]
     private static partial void Changed(ILogger logger, string who, long revision, string changes);
@@ -88,9 +88,9 @@ public sealed partial class AuditTrail
     /// Limits each caller's lines per minute. Callers are hashed onto a fixed set of counters, so an attacker with many addresses
     /// uses no additional memory.
     /// </summary>
-    private sealed class Quota(int most, TimeProvider time, Action<string, int> tellRest)
+    private sealed class Quota(int limit, TimeProvider time, Action<string, int> reportSuppressed)
     {
-        private static readonly TimeSpan Span = TimeSpan.FromMinutes(1);
+        private static readonly TimeSpan Window = TimeSpan.FromMinutes(1);
         private readonly int[] _counts = new int[256];
 
         public bool TryTake(string who)
@@ -99,19 +99,19 @@ public sealed partial class AuditTrail
             var count = Interlocked.Increment(ref _counts[counter]);
             if (count == 1)
             {
-                _ = EndAsync(who, counter);
+                _ = CloseWindowAsync(who, counter);
             }
 
-            return count <= most;
+            return count <= limit;
         }
 
-        private async Task EndAsync(string who, int counter)
+        private async Task CloseWindowAsync(string who, int counter)
         {
-            await Task.Delay(Span, time).ConfigureAwait(false);
+            await Task.Delay(Window, time).ConfigureAwait(false);
             var count = Interlocked.Exchange(ref _counts[counter], 0);
-            if (count > most)
+            if (count > limit)
             {
-                tellRest(who, count - most);
+                reportSuppressed(who, count - limit);
             }
         }
     }

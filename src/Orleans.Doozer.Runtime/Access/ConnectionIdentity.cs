@@ -6,35 +6,35 @@ namespace Orleans.Doozer.Runtime.Access;
 public sealed class ConnectionIdentity
 {
     private readonly ConnectionContext _connection;
-    private readonly ConnectionLimit? _known;
-    private (ConnectionLimit Limit, object Group, LinkedListNode<ConnectionContext> Node) _place;
+    private readonly ConnectionLimit? _authenticated;
+    private (ConnectionLimit Limit, object Group, LinkedListNode<ConnectionContext> Node) _entry;
 
-    internal ConnectionIdentity(ConnectionContext connection, ConnectionLimit nameless, ConnectionLimit? known)
+    internal ConnectionIdentity(ConnectionContext connection, ConnectionLimit anonymous, ConnectionLimit? authenticated)
     {
-        (_connection, _known) = (connection, known);
+        (_connection, _authenticated) = (connection, authenticated);
         var address = AddressGroup.Of(connection.RemoteEndPoint);
-        _place = (nameless, address, nameless.Enter(address, connection));
+        _entry = (anonymous, address, anonymous.Enter(address, connection));
     }
 
     /// <summary>Moves the connection to the limit for authenticated clients.</summary>
-    /// <param name="who">The client's identity. Connections with equal identities form a group.</param>
+    /// <param name="identity">The client's identity. Connections with equal identities form a group.</param>
     /// <returns>The reason why the connection is rejected, or null if it is admitted.</returns>
-    public string? Prove(object who)
+    public string? Authenticate(object identity)
     {
-        if (_known is null)
+        if (_authenticated is null)
         {
             return null;
         }
 
-        if (_known.TryEnter(who, _connection, replacesItsLike: false) is not { } place)
+        if (_authenticated.TryEnter(identity, _connection, evictOwnGroup: false) is not { } entry)
         {
-            return _known.Problem;
+            return _authenticated.RejectionMessage;
         }
 
         Leave();
-        _place = (_known, who, place);
+        _entry = (_authenticated, identity, entry);
         return null;
     }
 
-    internal void Leave() => _place.Limit.Leave(_place.Group, _place.Node);
+    internal void Leave() => _entry.Limit.Leave(_entry.Group, _entry.Node);
 }

@@ -16,7 +16,7 @@ namespace Orleans.Doozer.Runtime.Diagnostics;
 /// <param name="Since">When the health status last changed, in Unix milliseconds; null if it never has.</param>
 internal sealed record ClusterObservation(
     StoreView? View, NodeReply<NodeStatus>[] Replies, ClusterState State, HealthSummary Summary,
-    IReadOnlyDictionary<string, Absence> Unreachable, long? Since);
+    IReadOnlyDictionary<string, NodeOutage> Unreachable, long? Since);
 
 /// <summary>
 /// Evaluates a store's health across all nodes, for the metrics, the readiness check and the web UI. One node cannot tell alone
@@ -32,7 +32,7 @@ internal sealed partial class ClusterHealthMonitor(IStoreNode store, IStoreInspe
     private static readonly Glob NodeFiles = Glob.Parse(MemberFiles.NodesGlob);
 
     private readonly CachedQuery<ClusterObservation> _observations = new(TimeSpan.Zero, time);
-    private readonly Absences _absences = new(time);
+    private readonly OutageTracker _outages = new(time);
     private volatile HealthSummary? _summary;
     private int _isPolling;
     private long? _polledAt;
@@ -45,7 +45,7 @@ internal sealed partial class ClusterHealthMonitor(IStoreNode store, IStoreInspe
     public bool AreWritesUnavailable => _summary is { Status: ClusterHealth.Stopped };
 
     /// <summary>Asks all nodes now. Concurrent callers share one observation.</summary>
-    public Task<ClusterObservation> ObserveAsync() => _observations.GetAsync(this, AskAllNodesAsync);
+    public Task<ClusterObservation> ObserveAsync() => _observations.GetAsync(this, QueryAllNodesAsync);
 
     /// <summary>Refreshes <see cref="Summary"/> if local information suggests a problem. The task never fails.</summary>
     public async Task PollAsync()
@@ -118,7 +118,7 @@ internal sealed partial class ClusterHealthMonitor(IStoreNode store, IStoreInspe
         return (_polledAt is null && store.HasJoined) || store.Leader.IsNone || HasMissingNode() || SuspectsDisks();
     }
 
-    private bool HasMissingNode() => _absences.Any || inspector.Nodes.Any(node => !inspector.IsActive(node));
+    private bool HasMissingNode() => _outages.Any || inspector.Nodes.Any(node => !inspector.IsActive(node));
 
     /// <summary>Returns whether a node reports a bad disk, or writes stall as they do when most disks fill up at once.</summary>
     private bool SuspectsDisks()
@@ -129,15 +129,15 @@ internal sealed partial class ClusterHealthMonitor(IStoreNode store, IStoreInspe
             || (store.HasJoined && inspector.Nodes.Any(node => ControlFiles.IsDiskBad(store.Current, node)));
     }
 
-    private async Task<ClusterObservation> AskAllNodesAsync()
+    private async Task<ClusterObservation> QueryAllNodesAsync()
     {
         var view = store.HasJoined ? store.Current : null;
 
         // Both queries run in parallel, because each can take its whole timeout while nodes are down.
         var search = HasMissingNode() ? FindReplacedAsync() : Task.FromResult<IReadOnlyList<string>>([]);
-        var replies = await NodeQuery.AskAllAsync(inspector.Nodes, inspector.AskStatusAsync, time);
-        List<string> silent = [.. replies.Where(reply => reply.Answer is null).Select(reply => reply.Node.Value)];
-        var replaced = silent.Count == 0 ? [] : await search;
+        var replies = await NodeQuery.QueryAllAsync(inspector.Nodes, inspector.GetStatusAsync, time);
+        List<string> unresponsive = [.. replies.Where(reply => reply.Answer is null).Select(reply => reply.Node.Value)];
+        var replaced = unresponsive.Count == 0 ? [] : await search;
 
         var state = await ClusterState.EvaluateAsync(
             view is null ? MemberFiles.None : ReadMembers(view),
@@ -146,7 +146,7 @@ internal sealed partial class ClusterHealthMonitor(IStoreNode store, IStoreInspe
             witness: view is null || store.Leader.IsNone ? null : this,
             CancellationToken.None);
         var summary = _summary = HealthSummary.Of(state);
-        var (unreachable, since) = _absences.Look(silent, summary.StatusName);
+        var (unreachable, since) = _outages.Observe(unresponsive, summary.StatusName);
         return new(view, replies, state, summary, unreachable, since);
     }
 

@@ -24,10 +24,10 @@ internal static class DiskSpace
     }
 
     /// <summary>Returns the free space, or null if the node is in memory or the disk cannot be queried.</summary>
-    public static long? FreeBytes(string? directory) => Room(directory)?.Free;
+    public static long? FreeBytes(string? directory) => Capacity(directory)?.Free;
 
     /// <summary>Returns the free and total space, or null if the node is in memory or the disk cannot be queried.</summary>
-    public static (long Free, long Total)? Room(string? directory)
+    public static (long Free, long Total)? Capacity(string? directory)
     {
         if (directory is null)
         {

@@ -52,14 +52,14 @@ public sealed class DoozerMetrics : IDisposable
 
     /// <summary>Creates the meter and its instruments.</summary>
     public DoozerMetrics()
-        : this(isHeard: true)
+        : this(isPublished: true)
     {
     }
 
-    private DoozerMetrics(bool isHeard)
+    private DoozerMetrics(bool isPublished)
     {
         Meter = new Meter(new MeterOptions(MeterName) { Scope = this });
-        if (!isHeard)
+        if (!isPublished)
         {
             Meter.Dispose();
         }
@@ -82,13 +82,13 @@ public sealed class DoozerMetrics : IDisposable
         Gauge("doozer.ballot.round", "The round of the leader's ballot.", status => status.BallotRound);
         Gauge("doozer.voters.missing", "Voters that are unreachable from this node or were declared dead.",
             status => status.Voters.Count(IsMissing));
-        Sign("doozer.joined", "1 if the node has joined the store.", status => status.HasJoined);
-        Sign("doozer.voter", "1 if the node is a voter.", status => status.IsVoter);
-        Sign("doozer.leader", "1 if the node is the leader.", status => status.Leader == status.Node);
-        Sign("doozer.leader.known", "1 if the node knows the current leader.", status => !status.Leader.IsNone);
+        Flag("doozer.joined", "1 if the node has joined the store.", status => status.HasJoined);
+        Flag("doozer.voter", "1 if the node is a voter.", status => status.IsVoter);
+        Flag("doozer.leader", "1 if the node is the leader.", status => status.Leader == status.Node);
+        Flag("doozer.leader.known", "1 if the node knows the current leader.", status => !status.Leader.IsNone);
         Gauge("doozer.behind", "1 if the node has not applied all slots that it knows to be decided.",
             status => status.IsBehind ? 1 : 0);
-        Sign(
+        Flag(
             "doozer.writable",
             "1 if the node accepts writes: there is a leader, a majority has free disk space, and this node has free disk space, "
                 + "is below its store size limit and has not faulted.",
@@ -106,7 +106,7 @@ public sealed class DoozerMetrics : IDisposable
     /// Creates metrics that are never published, for a component that runs beside the node. Exporters merge meters with the same
     /// name, so disposing a second live meter would drop the node's own metrics.
     /// </summary>
-    public static DoozerMetrics Unheard() => new(isHeard: false);
+    public static DoozerMetrics CreateUnpublished() => new(isPublished: false);
 
     /// <summary>Gets the meter, by which a listener distinguishes several nodes in one process.</summary>
     public Meter Meter { get; }
@@ -115,7 +115,7 @@ public sealed class DoozerMetrics : IDisposable
     public void Dispose() => Meter.Dispose();
 
     /// <summary>Gets or sets the names of the stores that this node will host once it serves.</summary>
-    internal IEnumerable<string> Expected { get; set; } = [];
+    internal IEnumerable<string> ExpectedStores { get; set; } = [];
 
     /// <summary>Gets or sets the function that determines whether a node is unreachable or was declared dead.</summary>
     internal Func<NodeId, bool> IsMissing { get; set; } = _ => false;
@@ -124,22 +124,22 @@ public sealed class DoozerMetrics : IDisposable
     internal Func<string, ClusterHealthMonitor>? HealthOf { get; set; }
 
     /// <summary>Sets the source of the store gauges. Pass null while no store is open.</summary>
-    internal void Show(Func<IEnumerable<NodeStatus>>? stores) => _stores = stores;
+    internal void ObserveStores(Func<IEnumerable<NodeStatus>>? stores) => _stores = stores;
 
     /// <summary>Sets the source of the free disk space, which returns null for an in-memory node.</summary>
-    internal void ShowDisk(Func<long?> freeBytes) => _freeBytes = freeBytes;
+    internal void ObserveDisk(Func<long?> freeBytes) => _freeBytes = freeBytes;
 
-    internal void Wrote(TimeSpan took, DoozerErrorCode error) => _writes.Record(took.TotalSeconds, Outcome(error));
+    internal void RecordWrite(TimeSpan elapsed, DoozerErrorCode error) => _writes.Record(elapsed.TotalSeconds, Outcome(error));
 
-    internal void Read(TimeSpan took, DoozerErrorCode error) => _reads.Record(took.TotalSeconds, Outcome(error));
+    internal void RecordRead(TimeSpan elapsed, DoozerErrorCode error) => _reads.Record(elapsed.TotalSeconds, Outcome(error));
 
-    internal void Synced(TimeSpan took) => _syncs.Record(took.TotalSeconds);
+    internal void RecordSync(TimeSpan elapsed) => _syncs.Record(elapsed.TotalSeconds);
 
-    internal void Watched(int events) => _watchEvents.Add(events);
+    internal void RecordWatchEvents(int events) => _watchEvents.Add(events);
 
-    internal void LeaderChanged() => _leaderChanges.Add(1);
+    internal void RecordLeaderChange() => _leaderChanges.Add(1);
 
-    internal void Rejected() => _rejected.Add(1);
+    internal void RecordRejection() => _rejected.Add(1);
 
     private static KeyValuePair<string, object?> Outcome(DoozerErrorCode error) =>
         new(OutcomeTag, error == DoozerErrorCode.None ? OutcomeOk : error.ToString());
@@ -160,11 +160,11 @@ public sealed class DoozerMetrics : IDisposable
     /// <summary>
     /// Creates a 0-or-1 gauge for alerts. It reports 0 while the stores are not open, because a missing series triggers no alert.
     /// </summary>
-    private void Sign(string name, string description, Func<NodeStatus, bool> read) => Meter.CreateObservableGauge(
+    private void Flag(string name, string description, Func<NodeStatus, bool> read) => Meter.CreateObservableGauge(
         name,
         () => _stores is { } open
             ? open().Select(status => Measure(status.Store, read(status) ? 1 : 0))
-            : Expected.Select(store => Measure(store, 0)),
+            : ExpectedStores.Select(store => Measure(store, 0)),
         description: description);
 
     private static Measurement<long> Measure(string store, long value) =>

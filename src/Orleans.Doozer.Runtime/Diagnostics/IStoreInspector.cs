@@ -23,7 +23,7 @@ public interface IStoreInspector
 
     /// <summary>Queries a node's status, including its disk usage.</summary>
     /// <exception cref="DoozerException">The node is unreachable or rejects the query.</exception>
-    Task<NodeStatus> AskStatusAsync(NodeId node, CancellationToken cancellationToken);
+    Task<NodeStatus> GetStatusAsync(NodeId node, CancellationToken cancellationToken);
 
     /// <summary>Finds the member addresses at which a different node now runs because the disk was replaced.</summary>
     Task<IReadOnlyList<string>> FindReplacedAsync(CancellationToken cancellationToken) =>
@@ -37,7 +37,7 @@ public interface IStoreInspector
     /// while it is queried at least every 5 s.
     /// </summary>
     /// <exception cref="DoozerException">The node is unreachable or rejects the query.</exception>
-    Task<ProtocolPage> AskProtocolAsync(NodeId node, long after, int limit, CancellationToken cancellationToken);
+    Task<ProtocolPage> GetProtocolAsync(NodeId node, long after, int limit, CancellationToken cancellationToken);
 
     /// <summary>Completes when the store's replica on this node has taken a new input, which shows that it still steps.</summary>
     Task PingAsync(CancellationToken cancellationToken);

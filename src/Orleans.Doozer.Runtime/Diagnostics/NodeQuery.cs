@@ -15,18 +15,18 @@ internal static class NodeQuery
 {
     public static readonly TimeSpan Timeout = TimeSpan.FromSeconds(1);
 
-    public static Task<NodeReply<T>[]> AskAllAsync<T>(
-        IReadOnlyList<NodeId> nodes, Func<NodeId, CancellationToken, Task<T>> ask, TimeProvider time)
-        where T : class => Task.WhenAll(nodes.Select(node => AskAsync(node, ask, time)));
+    public static Task<NodeReply<T>[]> QueryAllAsync<T>(
+        IReadOnlyList<NodeId> nodes, Func<NodeId, CancellationToken, Task<T>> query, TimeProvider time)
+        where T : class => Task.WhenAll(nodes.Select(node => QueryAsync(node, query, time)));
 
-    private static async Task<NodeReply<T>> AskAsync<T>(
-        NodeId node, Func<NodeId, CancellationToken, Task<T>> ask, TimeProvider time)
+    private static async Task<NodeReply<T>> QueryAsync<T>(
+        NodeId node, Func<NodeId, CancellationToken, Task<T>> query, TimeProvider time)
         where T : class
     {
         using var timeout = new CancellationTokenSource(Timeout, time);
         try
         {
-            return new(node, await ask(node, timeout.Token), null);
+            return new(node, await query(node, timeout.Token), null);
         }
         catch (OperationCanceledException)
         {

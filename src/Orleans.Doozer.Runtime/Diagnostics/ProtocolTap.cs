@@ -9,9 +9,9 @@ namespace Orleans.Doozer.Runtime.Diagnostics;
 internal sealed class ProtocolTap(TimeProvider time)
 {
     /// <summary>The number of events that are retained.</summary>
-    public const int Kept = 2048;
+    public const int Capacity = 2048;
 
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan IdleTimeout = TimeSpan.FromSeconds(5);
     private static readonly int Kinds = Enum.GetValues<ProtocolKind>().Length;
     private readonly Lock _lock = new();
     private long[] _counts = [];
@@ -31,19 +31,19 @@ internal sealed class ProtocolTap(TimeProvider time)
             _readAt = time.GetTimestamp();
             if (!_isOn)
             {
-                _ring = new ProtocolEvent[Kept];
+                _ring = new ProtocolEvent[Capacity];
                 _counts = new long[Kinds];
                 _isOn = true;
             }
 
             // A number from before the node's last restart may be higher than any that it has assigned since.
             var known = after > _last ? 0 : after;
-            var first = Math.Max(Math.Max(known + 1, _last - Math.Min(limit, Kept) + 1), 1);
+            var first = Math.Max(Math.Max(known + 1, _last - Math.Min(limit, Capacity) + 1), 1);
             var events = new List<ProtocolEvent>();
             for (var number = first; number <= _last; number++)
             {
                 // Events from before recording last stopped were discarded.
-                if (_ring[number % Kept] is { } kept)
+                if (_ring[number % Capacity] is { } kept)
                 {
                     events.Add(kept);
                 }
@@ -63,7 +63,7 @@ internal sealed class ProtocolTap(TimeProvider time)
 
         lock (_lock)
         {
-            if (time.GetElapsedTime(_readAt) > Patience)
+            if (time.GetElapsedTime(_readAt) > IdleTimeout)
             {
                 _isOn = false;
                 _ring = [];
@@ -123,15 +123,15 @@ internal sealed class ProtocolTap(TimeProvider time)
         _ => null,
     };
 
-    private void Add(ProtocolEvent? happened, bool incoming, NodeId peer)
+    private void Add(ProtocolEvent? item, bool incoming, NodeId peer)
     {
-        if (happened is not null)
+        if (item is not null)
         {
-            Add(happened with { IsIncoming = incoming, Peer = peer });
+            Add(item with { IsIncoming = incoming, Peer = peer });
         }
     }
 
-    private void Add(ProtocolEvent happened)
+    private void Add(ProtocolEvent item)
     {
         lock (_lock)
         {
@@ -140,13 +140,13 @@ internal sealed class ProtocolTap(TimeProvider time)
                 return;
             }
 
-            _counts[(int)happened.Kind]++;
+            _counts[(int)item.Kind]++;
 
             // Heartbeats and queries occur several times per second, and would push all other events out of the ring.
-            if (happened.Kind < ProtocolKind.Heartbeat)
+            if (item.Kind < ProtocolKind.Heartbeat)
             {
                 _last++;
-                _ring[_last % Kept] = happened with { Number = _last, At = time.GetUtcNow() };
+                _ring[_last % Capacity] = item with { Number = _last, At = time.GetUtcNow() };
             }
         }
     }

@@ -8,10 +8,10 @@ using Orleans.Doozer.Runtime.Stores;
 namespace Orleans.Doozer.Runtime.Diagnostics;
 
 /// <summary>Queries the other nodes through their key store grains, and this node directly.</summary>
-internal sealed class StoreInspector(StoreHost host, StoreNode node, StoreHostServices services, NodeWords? words)
+internal sealed class StoreInspector(StoreHost host, StoreNode node, StoreHostServices services, HostHooks? hooks)
     : IStoreInspector
 {
-    private const int EventsMax = 1000;
+    private const int MaxEvents = 1000;
 
     private ClusterHealthMonitor? _health;
 
@@ -36,19 +36,19 @@ internal sealed class StoreInspector(StoreHost host, StoreNode node, StoreHostSe
 
     public bool IsActive(NodeId other) => other == Self || services.Locator.Find(other.Value) is not null;
 
-    public Task<NodeStatus> AskStatusAsync(NodeId other, CancellationToken cancellationToken) => other == Self
+    public Task<NodeStatus> GetStatusAsync(NodeId other, CancellationToken cancellationToken) => other == Self
         ? Task.FromResult(ReadStatus())
-        : AskAsync(other, grain => grain.Status(Envelope), cancellationToken);
+        : QueryAsync(other, grain => grain.Status(Envelope), cancellationToken);
 
-    public Task<ProtocolPage> AskProtocolAsync(NodeId other, long after, int limit, CancellationToken cancellationToken) =>
+    public Task<ProtocolPage> GetProtocolAsync(NodeId other, long after, int limit, CancellationToken cancellationToken) =>
         other == Self
             ? Task.FromResult(ReadProtocol(after, limit))
-            : AskAsync(other, grain => grain.Protocol(Envelope, after, limit), cancellationToken);
+            : QueryAsync(other, grain => grain.Protocol(Envelope, after, limit), cancellationToken);
 
     public Task<IReadOnlyList<string>> FindReplacedAsync(CancellationToken cancellationToken) =>
-        words?.FindReplaced(cancellationToken) ?? Task.FromResult<IReadOnlyList<string>>([]);
+        hooks?.FindReplaced(cancellationToken) ?? Task.FromResult<IReadOnlyList<string>>([]);
 
-    public string? FindOtherCluster(NodeId other) => AddressOf(other) is { } address ? words?.OtherClusterAt(address) : null;
+    public string? FindOtherCluster(NodeId other) => AddressOf(other) is { } address ? hooks?.OtherClusterAt(address) : null;
 
     public Task PingAsync(CancellationToken cancellationToken)
     {
@@ -60,43 +60,43 @@ internal sealed class StoreInspector(StoreHost host, StoreNode node, StoreHostSe
     /// <summary>Returns this node's status, including its disk usage and the information from its host.</summary>
     public NodeStatus ReadStatus() => DiskSpace.AddTo(node.Status, services.Identity.Directory?.Path) with
     {
-        Notices = words is null ? null : [.. words.Notices()],
-        RegisterKeepers = words is null ? null : [.. words.RegisterKeepers()],
+        Notices = hooks is null ? null : [.. hooks.Notices()],
+        RegisterKeepers = hooks is null ? null : [.. hooks.RegisterKeepers()],
     };
 
     /// <summary>Returns this node's protocol events.</summary>
     public ProtocolPage ReadProtocol(long after, int limit)
     {
-        var (counts, events, last) = host.Tap.Read(after, Math.Clamp(limit, 0, EventsMax));
+        var (counts, events, last) = host.Tap.Read(after, Math.Clamp(limit, 0, MaxEvents));
         return new(node.Status, counts, events, last);
     }
 
     private Envelope Envelope => new(services.ClusterId, Self);
 
-    private async Task<T> AskAsync<T>(NodeId other, Func<IKeyStoreGrain, Task<T>> ask, CancellationToken cancellationToken)
+    private async Task<T> QueryAsync<T>(NodeId other, Func<IKeyStoreGrain, Task<T>> query, CancellationToken cancellationToken)
     {
         // A call to a node that is down would only fail with an exception and add a line to the Orleans log.
         if (!IsActive(other))
         {
-            throw DescribeSilence(other);
+            throw CreateUnreachableError(other);
         }
 
         try
         {
             var grain = services.Grains.GetGrain<IKeyStoreGrain>(NodeGrainKeys.Create(host.Store, other.Value));
-            return await ask(grain).WaitAsync(cancellationToken);
+            return await query(grain).WaitAsync(cancellationToken);
         }
         catch (Exception exception) when (exception is not DoozerException
-            && (exception is not OperationCanceledException || DescribeSilence(other).Code == DoozerErrorCode.AccessDenied))
+            && (exception is not OperationCanceledException || CreateUnreachableError(other).Code == DoozerErrorCode.AccessDenied))
         {
-            throw DescribeSilence(other);
+            throw CreateUnreachableError(other);
         }
     }
 
     private string? AddressOf(NodeId other) => host.Machine is { } machine ? ControlFiles.Address(machine.Current, other) : null;
 
-    private DoozerException DescribeSilence(NodeId other) =>
-        AddressOf(other) is { } address && words?.WhyRefused(address) is { } reason
+    private DoozerException CreateUnreachableError(NodeId other) =>
+        AddressOf(other) is { } address && hooks?.GetRejectionReason(address) is { } reason
             ? new DoozerException(DoozerErrorCode.AccessDenied, reason)
             : new DoozerUnavailableException("it does not answer");
 }

@@ -7,7 +7,7 @@ internal static class BatchRequests
 {
     public static async Task<WriteReply[]> WriteAsync(IStoreNode node, WriteRequest[] requests)
     {
-        if (TooMany(requests.Length) is { } problem)
+        if (DescribeExcess(requests.Length) is { } problem)
         {
             return Array.ConvertAll(requests, _ => new WriteReply(DoozerErrorCode.LimitExceeded, problem, default, 0));
         }
@@ -18,7 +18,7 @@ internal static class BatchRequests
 
     public static async Task<GetReply?[]> ReadAsync(ReadRequests reads, PathRequest[] requests)
     {
-        if (TooMany(requests.Length) is { } problem)
+        if (DescribeExcess(requests.Length) is { } problem)
         {
             return Array.ConvertAll(
                 requests, _ => new GetReply(new ReadStatus(DoozerErrorCode.LimitExceeded, problem, default, 0), null));
@@ -39,7 +39,7 @@ internal static class BatchRequests
         return answered;
     }
 
-    private static string? TooMany(int count) => count <= StoreBatches.MaxRequests
+    private static string? DescribeExcess(int count) => count <= StoreBatches.MaxRequests
         ? null
         : $"the call has {count} requests; at most {StoreBatches.MaxRequests} are allowed (StoreBatches.MaxRequests)";
 }

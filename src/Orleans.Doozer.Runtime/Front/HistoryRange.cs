@@ -10,14 +10,14 @@ namespace Orleans.Doozer.Runtime.Front;
 internal readonly record struct HistoryRange(bool TooLate, IReadOnlyList<DoozerEvent> Events, Revision Next)
 {
     private const int PageEvents = 1024;
-    private const int BytesMax = 1 << 20;
+    private const int MaxBytes = 1 << 20;
 
     /// <summary>Reads a range of revisions, and stops early at the limit of events or bytes.</summary>
     public static async ValueTask<HistoryRange> ReadAsync(
         StateMachine machine, Revision from, Revision to, int limit, Func<DoozerEvent, bool> matches, TimeProvider time,
         CancellationToken cancellationToken)
     {
-        using var work = new LongWork(time);
+        using var work = new SlowWorkLimiter(time);
         var events = new List<DoozerEvent>();
         long bytes = 0;
         var next = from;
@@ -31,13 +31,13 @@ internal readonly record struct HistoryRange(bool TooLate, IReadOnlyList<DoozerE
 
             foreach (var change in page.Events)
             {
-                if (work.IsRestDue)
+                if (work.ShouldYield)
                 {
-                    await work.RestAsync(cancellationToken).ConfigureAwait(false);
+                    await work.YieldAsync(cancellationToken).ConfigureAwait(false);
                 }
 
                 // A range ends only between revisions, so all changes of one revision are returned together.
-                if (change.Revision > to || (change.Revision > next && (events.Count >= limit || bytes > BytesMax)))
+                if (change.Revision > to || (change.Revision > next && (events.Count >= limit || bytes > MaxBytes)))
                 {
                     return new(false, events, change.Revision);
                 }

@@ -9,20 +9,20 @@ namespace Orleans.Doozer.Runtime.Front;
 internal sealed class LeaseForwarder(StoreHost host, StoreHostServices services)
 {
     private static readonly TimeSpan CallTimeout = TimeSpan.FromSeconds(2);
-    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(20);
+    private static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(20);
 
     public async Task<LeaseReply> SendAsync(LeaseRequest request)
     {
         if (request.Leases.Length > StoreBatches.MaxLeases)
         {
-            return Refusal(
+            return Reject(
                 DoozerErrorCode.LimitExceeded,
                 $"the call names {request.Leases.Length} leases; "
                     + $"at most {StoreBatches.MaxLeases} are allowed (StoreBatches.MaxLeases)");
         }
 
         var started = services.Time.GetTimestamp();
-        while (host.Broken is null && services.Time.GetElapsedTime(started) < services.Options.RequestTimeout)
+        while (host.Failure is null && services.Time.GetElapsedTime(started) < services.Options.RequestTimeout)
         {
             if (await TrySendAsync(request).ConfigureAwait(false) is { } remaining)
             {
@@ -31,16 +31,16 @@ internal sealed class LeaseForwarder(StoreHost host, StoreHostServices services)
                     new ReadStatus(DoozerErrorCode.None, null, now?.Revision ?? default, now?.Position.Value ?? 0), remaining);
             }
 
-            await Task.Delay(Pause, services.Time, host.Leader.Changed).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await Task.Delay(RetryDelay, services.Time, host.Leader.Changed).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
 
-        var detail = host.Broken is not null
-            ? host.WhyNotServed
+        var detail = host.Failure is not null
+            ? host.UnavailableReason
             : "no leader with a quorum is reachable; no lease was renewed; try again later";
-        return Refusal(DoozerErrorCode.Unavailable, detail);
+        return Reject(DoozerErrorCode.Unavailable, detail);
     }
 
-    private static LeaseReply Refusal(DoozerErrorCode error, string detail) => new(new ReadStatus(error, detail, default, 0), []);
+    private static LeaseReply Reject(DoozerErrorCode error, string detail) => new(new ReadStatus(error, detail, default, 0), []);
 
     private async Task<int[]?> TrySendAsync(LeaseRequest request)
     {
@@ -48,8 +48,8 @@ internal sealed class LeaseForwarder(StoreHost host, StoreHostServices services)
         try
         {
             var call = leader.Node == host.Self
-                ? host.AskLeasesAsync(request)
-                : services.Peers.Find(host.Store, leader.Node)?.AskLeasesAsync(services.Envelope, request);
+                ? host.RequestLeasesAsync(request)
+                : services.Peers.Find(host.Store, leader.Node)?.RequestLeasesAsync(services.Envelope, request);
             return call is null ? null : await call.WaitAsync(CallTimeout, services.Time, leader.Changed).ConfigureAwait(false);
         }
         catch (Exception exception) when (exception is not OutOfMemoryException)

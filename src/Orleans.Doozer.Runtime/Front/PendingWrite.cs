@@ -6,11 +6,11 @@ namespace Orleans.Doozer.Runtime.Front;
 /// <summary>A write that this node has received and whose outcome is not known yet.</summary>
 /// <param name="command">The encoded command.</param>
 /// <param name="deadlineMs">The time after which it is no longer retried.</param>
-/// <param name="done">Called once, with the command's size, when the write completes.</param>
+/// <param name="onCompleted">Called once, with the command's size, when the write completes.</param>
 /// <remarks>
 /// Continuations of its task run inline in the forwarder's call, so the replies of a batch do not need one work item each.
 /// </remarks>
-internal sealed class PendingWrite(byte[] command, long deadlineMs, Action<int> done) : TaskCompletionSource<WriteReply>
+internal sealed class PendingWrite(byte[] command, long deadlineMs, Action<int> onCompleted) : TaskCompletionSource<WriteReply>
 {
     private int _finished;
 
@@ -19,7 +19,7 @@ internal sealed class PendingWrite(byte[] command, long deadlineMs, Action<int> 
     public long DeadlineMs => deadlineMs;
 
     /// <summary>Gets or sets whether a leader may have proposed it. If so, abandoning it makes its outcome unknown.</summary>
-    public bool MayHaveHappened { get; set; }
+    public bool MayBeApplied { get; set; }
 
     /// <summary>
     /// Completes the write with the leader's result. <paramref name="atLeader"/> specifies whether this node is that leader.
@@ -40,9 +40,9 @@ internal sealed class PendingWrite(byte[] command, long deadlineMs, Action<int> 
     /// <param name="error">The error to report if no attempt can have succeeded.</param>
     /// <param name="detail">The message for that error.</param>
     /// <param name="badDisks">Describes full disks, or null if none is known. Its remedy applies whatever the outcome.</param>
-    public void GiveUp(DoozerErrorCode error, string detail, string? badDisks = null)
+    public void Abandon(DoozerErrorCode error, string detail, string? badDisks = null)
     {
-        if (MayHaveHappened)
+        if (MayBeApplied)
         {
             const string Unknown = "an unanswered attempt may have been applied; read the file to find out";
             Fail(DoozerErrorCode.OutcomeUnknown, badDisks is null ? Unknown : $"{badDisks}; free space there; {Unknown}");
@@ -60,7 +60,7 @@ internal sealed class PendingWrite(byte[] command, long deadlineMs, Action<int> 
         // Release the capacity first, because the caller may send its next write before SetResult returns.
         if (Interlocked.Exchange(ref _finished, 1) == 0)
         {
-            done(command.Length);
+            onCompleted(command.Length);
             SetResult(reply);
         }
     }

@@ -12,7 +12,7 @@ internal sealed class ReadRequests(IStoreNode node, TimeProvider time)
     private const int NamesPerPage = 4096;
     private const int EntriesPerPage = 1000;
     private const int BytesPerPage = 1 << 20;
-    private static readonly TimeSpan RevisionWait = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan RevisionTimeout = TimeSpan.FromSeconds(5);
 
     public async Task<GetReply> GetAsync(PathRequest request, CancellationToken cancellationToken)
     {
@@ -70,12 +70,12 @@ internal sealed class ReadRequests(IStoreNode node, TimeProvider time)
         var limit = request.Limit <= 0 ? EntriesPerPage : Math.Min(request.Limit, EntriesPerPage);
         var entries = new List<DoozerEntry>();
         long bytes = 0;
-        using var work = new LongWork(time);
+        using var work = new SlowWorkLimiter(time);
         foreach (var step in view.WalkSteps(glob, request.After))
         {
-            if (work.IsRestDue)
+            if (work.ShouldYield)
             {
-                await work.RestAsync(cancellationToken).ConfigureAwait(false);
+                await work.YieldAsync(cancellationToken).ConfigureAwait(false);
             }
 
             if (step is not { } entry)
@@ -126,8 +126,8 @@ internal sealed class ReadRequests(IStoreNode node, TimeProvider time)
     /// </summary>
     private async Task<StoreView> ReadRevisionAsync(DoozerRead read, CancellationToken cancellationToken)
     {
-        using var patience = new CancellationTokenSource(RevisionWait, time);
-        using var either = CancellationTokenSource.CreateLinkedTokenSource(patience.Token, cancellationToken);
+        using var timeout = new CancellationTokenSource(RevisionTimeout, time);
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, cancellationToken);
         try
         {
             return await node.ReadAsync(read, either.Token).ConfigureAwait(false);

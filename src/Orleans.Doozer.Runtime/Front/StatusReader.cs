@@ -44,7 +44,7 @@ internal sealed class StatusReader(StoreHost host, StoreHostServices services)
             Files = view?.FileCount ?? 0,
             Bytes = view?.SizeBytes ?? 0,
             IsDiskFull = services.Journal.IsFull,
-            Broken = host.Broken?.Message,
+            Broken = host.Failure?.Message,
             IsLeaving = host.IsLeaving,
             DiskProblem = services.Journal.Problem,
             VotersWanted = services.Options.Voters,

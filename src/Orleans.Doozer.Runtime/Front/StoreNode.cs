@@ -15,7 +15,7 @@ internal sealed class StoreNode(StoreHost host, StoreHostServices services, Audi
     private readonly WatchReader _watches = new(host, services.Time);
     private readonly StatusReader _status = new(host, services);
     private readonly Guid _client = Guid.NewGuid();
-    private readonly CachedQuery<long> _leadersRoom = new(TimeSpan.FromSeconds(1), services.Time);
+    private readonly CachedQuery<long> _leaderLimit = new(TimeSpan.FromSeconds(1), services.Time);
     private long _sequence;
 
     public string Store => host.Store;
@@ -32,7 +32,7 @@ internal sealed class StoreNode(StoreHost host, StoreHostServices services, Audi
 
     public WatchStreams Streams => host.WatchStreams;
 
-    private StateMachine Machine => host.Served;
+    private StateMachine Machine => host.RequiredMachine;
 
     public RequestId NewRequestId() =>
         new(_client, Interlocked.Increment(ref _sequence), host.Machine?.Current.Position.Value ?? 0);
@@ -43,7 +43,7 @@ internal sealed class StoreNode(StoreHost host, StoreHostServices services, Audi
         var outcome = DoozerErrorCode.None;
         try
         {
-            return await ReadUncountedAsync(read, cancellationToken).ConfigureAwait(false);
+            return await ReadCoreAsync(read, cancellationToken).ConfigureAwait(false);
         }
         catch (DoozerException exception)
         {
@@ -52,15 +52,15 @@ internal sealed class StoreNode(StoreHost host, StoreHostServices services, Audi
         }
         finally
         {
-            services.Metrics.Read(services.Time.GetElapsedTime(started), outcome);
+            services.Metrics.RecordRead(services.Time.GetElapsedTime(started), outcome);
         }
     }
 
     public async Task<WriteReply> WriteAsync(WriteRequest request, CancellationToken cancellationToken)
     {
-        if (host.Broken is not null)
+        if (host.Failure is not null)
         {
-            return new(DoozerErrorCode.ReadOnly, host.WhyNotServed, default, 0);
+            return new(DoozerErrorCode.ReadOnly, host.UnavailableReason, default, 0);
         }
 
         var view = host.Machine?.Current;
@@ -70,7 +70,7 @@ internal sealed class StoreNode(StoreHost host, StoreHostServices services, Audi
         }
 
         if (view?.SizeBytes > services.Options.MaxStoreBytes
-            && WriteLimits.Adds(request)
+            && WriteLimits.MayGrowStore(request)
             && !await HasRoomAsync(view.SizeBytes).ConfigureAwait(false))
         {
             return new(
@@ -86,10 +86,10 @@ internal sealed class StoreNode(StoreHost host, StoreHostServices services, Audi
         var author = host.Format >= StoreFormat.Stamps ? request.Author : null;
         var command = CommandCodec.Encode(new Command(request.Id, request.Transaction) { Author = author });
         var reply = await _forwarder.WriteAsync(command, cancellationToken).ConfigureAwait(false);
-        services.Metrics.Wrote(services.Time.GetElapsedTime(started), reply.Error);
-        audit.Wrote(request, reply);
+        services.Metrics.RecordWrite(services.Time.GetElapsedTime(started), reply.Error);
+        audit.RecordWrite(request, reply);
         return request.Read is { Length: > 0 } && reply.Error is DoozerErrorCode.None or DoozerErrorCode.RevisionMismatch
-            ? reply with { Found = await FindAsync(request.Read!, reply.Revision, cancellationToken).ConfigureAwait(false) }
+            ? reply with { Found = await ReadPathsAsync(request.Read!, reply.Revision, cancellationToken).ConfigureAwait(false) }
             : reply;
     }
 
@@ -101,24 +101,24 @@ internal sealed class StoreNode(StoreHost host, StoreHostServices services, Audi
         string path, ReadOnlyMemory<byte> value, Revision expected, CancellationToken cancellationToken) =>
         _forwarder.WriteAsync(CommandCodec.Encode(new Command(null, WriteKind.Set, path, value, expected)), cancellationToken);
 
-    public Task<LeaseReply> AskLeasesAsync(LeaseRequest request) => _leases.SendAsync(request);
+    public Task<LeaseReply> RequestLeasesAsync(LeaseRequest request) => _leases.SendAsync(request);
 
     public async ValueTask<bool> HasRoomAsync(long bytes)
     {
         var leader = host.Leader;
         return bytes <= services.Options.MaxStoreBytes
             || (leader.Node != Self
-                && bytes <= await _leadersRoom.GetAsync(leader, () => AskRoomAsync(leader)).ConfigureAwait(false));
+                && bytes <= await _leaderLimit.GetAsync(leader, () => QueryLimitAsync(leader)).ConfigureAwait(false));
     }
 
     public async Task<WatchReply> WatchAsync(WatchRequest request, CancellationToken cancellationToken)
     {
         var reply = await _watches.ReadAsync(request, cancellationToken);
-        services.Metrics.Watched(reply.Events.Length);
+        services.Metrics.RecordWatchEvents(reply.Events.Length);
         return reply;
     }
 
-    private async Task<long> AskRoomAsync(LeaderView leader)
+    private async Task<long> QueryLimitAsync(LeaderView leader)
     {
         // Without a leader, the write is admitted. It waits for a leader and fails with that reason if none is elected.
         if (leader.Node.IsNone || services.Locator.Find(leader.Node.Value) is null)
@@ -138,7 +138,7 @@ internal sealed class StoreNode(StoreHost host, StoreHostServices services, Audi
         }
     }
 
-    private async Task<StoreView> ReadUncountedAsync(DoozerRead read, CancellationToken cancellationToken)
+    private async Task<StoreView> ReadCoreAsync(DoozerRead read, CancellationToken cancellationToken)
     {
         switch (read.Consistency)
         {
@@ -185,15 +185,15 @@ internal sealed class StoreNode(StoreHost host, StoreHostServices services, Audi
     /// Reads paths as of a transaction's revision, so that a retry gets the same results. Returns null if the revision has left
     /// the history, or if this node does not reach it in time, for example because it is partitioned.
     /// </summary>
-    private async Task<DoozerFound[]?> FindAsync(string[] paths, Revision revision, CancellationToken cancellationToken)
+    private async Task<DoozerFound[]?> ReadPathsAsync(string[] paths, Revision revision, CancellationToken cancellationToken)
     {
         if (Current.Revision < revision)
         {
             using var timeout = new CancellationTokenSource(services.Options.RequestTimeout, services.Time);
-            using var patience = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, timeout.Token);
+            using var linked = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, timeout.Token);
             try
             {
-                await WaitForAsync(revision, patience.Token).ConfigureAwait(false);
+                await WaitForAsync(revision, linked.Token).ConfigureAwait(false);
             }
             catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
             {

@@ -10,18 +10,18 @@ namespace Orleans.Doozer.Runtime.Front;
 /// </summary>
 internal sealed class WatchReader(StoreHost host, TimeProvider time)
 {
-    private const int EventsMax = 1000;
+    private const int MaxEvents = 1000;
 
     public async Task<WatchReply> ReadAsync(WatchRequest request, CancellationToken cancellationToken)
     {
         if (!Glob.TryParse(request.Glob, out var glob))
         {
-            return Refusal(DoozerErrorCode.BadPath, $"invalid glob pattern: {request.Glob}");
+            return Reject(DoozerErrorCode.BadPath, $"invalid glob pattern: {request.Glob}");
         }
 
         if (host.Machine is null)
         {
-            return Refusal(DoozerErrorCode.Unavailable, host.WhyNotServed);
+            return Reject(DoozerErrorCode.Unavailable, host.UnavailableReason);
         }
 
         var from = Revision.Max(request.From, new(1));
@@ -43,7 +43,7 @@ internal sealed class WatchReader(StoreHost host, TimeProvider time)
         }
         catch (DoozerException exception)
         {
-            return Refusal(exception.Code, exception.Message);
+            return Reject(exception.Code, exception.Message);
         }
         finally
         {
@@ -58,12 +58,12 @@ internal sealed class WatchReader(StoreHost host, TimeProvider time)
         Subscriber subscriber, Glob glob, WatchRequest request, CancellationToken cancellationToken)
     {
         var started = time.GetTimestamp();
-        var limit = Math.Clamp(request.Limit, 1, EventsMax);
+        var limit = Math.Clamp(request.Limit, 1, MaxEvents);
         Func<DoozerEvent, bool> matches = change => glob.IsMatch(change.Path);
         for (var isLast = request.MaxWait <= TimeSpan.Zero; ;)
         {
             var (from, through, woken) = host.Watches.Take(subscriber);
-            var machine = host.Served;
+            var machine = host.RequiredMachine;
             var page = await HistoryRange.ReadAsync(machine, from, through, limit, matches, time, cancellationToken);
             if (isLast || page.TooLate || page.Events.Count > 0)
             {
@@ -71,13 +71,13 @@ internal sealed class WatchReader(StoreHost host, TimeProvider time)
             }
 
             // A linked token source would allocate five more objects per watch, and 100,000 watches may be waiting.
-            var rest = TimeSpan.FromTicks(Math.Max(0, (request.MaxWait - time.GetElapsedTime(started)).Ticks));
-            await woken.WaitAsync(rest, time, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            var remaining = TimeSpan.FromTicks(Math.Max(0, (request.MaxWait - time.GetElapsedTime(started)).Ticks));
+            await woken.WaitAsync(remaining, time, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             cancellationToken.ThrowIfCancellationRequested();
-            isLast = rest == TimeSpan.Zero || !woken.IsCompleted;
+            isLast = remaining == TimeSpan.Zero || !woken.IsCompleted;
         }
     }
 
-    private WatchReply Refusal(DoozerErrorCode error, string detail) =>
+    private WatchReply Reject(DoozerErrorCode error, string detail) =>
         new(HistoryRange.StatusOf(host.Machine, error, detail), [], default);
 }

@@ -8,22 +8,22 @@ namespace Orleans.Doozer.Runtime.Front;
 /// <summary>All watches of one client on this node. They share one subscriber, so each change is read only once.</summary>
 internal sealed class WatchStream(StoreHost host, TimeProvider time)
 {
-    private const int EventsMax = 1000;
+    private const int MaxEvents = 1000;
 
     // An election takes less time than this, so a normal leader change does not move streams to other nodes.
-    private static readonly TimeSpan LeaderlessMax = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan MaxLeaderless = TimeSpan.FromSeconds(2);
     private readonly Lock _lock = new();
     private readonly Dictionary<string, Subscription> _subscriptions = new(StringComparer.Ordinal);
     private readonly GlobMap<bool> _wildcards = new();
     private readonly Subscriber _subscriber = new(host.Machine?.History.Head.Next ?? default);
     private bool _isClosed;
     private long _changes;
-    private int _asking;
-    private long _lastAsked = time.GetTimestamp();
+    private int _requests;
+    private long _lastRequest = time.GetTimestamp();
 
     /// <summary>Gets the time since the last request completed, or zero while a request is pending.</summary>
-    public TimeSpan Silence =>
-        Volatile.Read(ref _asking) > 0 ? TimeSpan.Zero : time.GetElapsedTime(Volatile.Read(ref _lastAsked));
+    public TimeSpan IdleTime =>
+        Volatile.Read(ref _requests) > 0 ? TimeSpan.Zero : time.GetElapsedTime(Volatile.Read(ref _lastRequest));
 
     /// <summary>Adds and removes globs. Returns null if the change is out of sequence or the stream is closed.</summary>
     public RefusedGlob[]? TryChange(WatchStreamChange change)
@@ -54,17 +54,17 @@ internal sealed class WatchStream(StoreHost host, TimeProvider time)
     /// <exception cref="DoozerUnavailableException">This node has stopped serving.</exception>
     public async Task<WatchStreamReply> FollowAsync(WatchStreamRequest request, CancellationToken cancellationToken)
     {
-        Interlocked.Increment(ref _asking);
+        Interlocked.Increment(ref _requests);
         try
         {
-            using var patience = new CancellationTokenSource(request.MaxWait, time);
+            using var timeout = new CancellationTokenSource(request.MaxWait, time);
             using var canceled = cancellationToken.UnsafeRegister(
-                static source => ((CancellationTokenSource)source!).Cancel(), patience);
-            var limit = Math.Clamp(request.Limit, 1, EventsMax);
+                static source => ((CancellationTokenSource)source!).Cancel(), timeout);
+            var limit = Math.Clamp(request.Limit, 1, MaxEvents);
             while (true)
             {
                 var (unread, changes) = Take();
-                var machine = host.Served;
+                var machine = host.RequiredMachine;
                 if (unread.From <= unread.Through)
                 {
                     var reply = await ReadAsync(machine, unread, limit, changes, cancellationToken).ConfigureAwait(false);
@@ -74,28 +74,28 @@ internal sealed class WatchStream(StoreHost host, TimeProvider time)
                     }
                 }
 
-                if (host.Leaderless >= LeaderlessMax || host.IsBacklogged)
+                if (host.Leaderless >= MaxLeaderless || host.IsBacklogged)
                 {
                     // This node cannot know that nothing has changed. The client reopens the stream at another node.
                     var detail = $"node {host.Self} may be missing changes: "
                         + "it has no leader, or its disk is stalled; use another node";
                     return new(HistoryRange.StatusOf(machine, DoozerErrorCode.Unavailable, detail), [], default, 0);
                 }
-                else if (patience.IsCancellationRequested)
+                else if (timeout.IsCancellationRequested)
                 {
                     cancellationToken.ThrowIfCancellationRequested();
                     return new(HistoryRange.StatusOf(machine), [], unread.Through.Next, changes);
                 }
                 else
                 {
-                    await unread.Woken.WaitAsync(patience.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                    await unread.Woken.WaitAsync(timeout.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
                 }
             }
         }
         finally
         {
-            Volatile.Write(ref _lastAsked, time.GetTimestamp());
-            Interlocked.Decrement(ref _asking);
+            Volatile.Write(ref _lastRequest, time.GetTimestamp());
+            Interlocked.Decrement(ref _requests);
         }
     }
 
@@ -133,7 +133,7 @@ internal sealed class WatchStream(StoreHost host, TimeProvider time)
             return new(added.Glob, DoozerErrorCode.BadPath, $"invalid glob pattern: {added.Glob}");
         }
 
-        var machine = host.Served;
+        var machine = host.RequiredMachine;
         var from = Revision.Max(added.From, new(1));
         if (from < machine.History.Oldest)
         {

@@ -10,8 +10,8 @@ namespace Orleans.Doozer.Runtime.Front;
 /// </summary>
 internal sealed class WatchStreams : IDisposable
 {
-    private static readonly TimeSpan SilenceMax = TimeSpan.FromSeconds(15);
-    private static readonly TimeSpan SweepEvery = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan IdleTimeout = TimeSpan.FromSeconds(15);
+    private static readonly TimeSpan SweepInterval = TimeSpan.FromSeconds(5);
     private readonly ConcurrentDictionary<Guid, WatchStream> _streams = [];
     private readonly StoreHost _host;
     private readonly StoreHostServices _services;
@@ -20,7 +20,7 @@ internal sealed class WatchStreams : IDisposable
     public WatchStreams(StoreHost host, StoreHostServices services)
     {
         (_host, _services) = (host, services);
-        _sweep = services.Time.CreateTimer(_ => Forget(SilenceMax), null, SweepEvery, SweepEvery);
+        _sweep = services.Time.CreateTimer(_ => Remove(IdleTimeout), null, SweepInterval, SweepInterval);
     }
 
     /// <summary>Applies a change to a stream. The first change opens the stream.</summary>
@@ -28,12 +28,12 @@ internal sealed class WatchStreams : IDisposable
     {
         if (_host.Machine is null)
         {
-            return Refusal(DoozerErrorCode.Unavailable, _host.WhyNotServed);
+            return Reject(DoozerErrorCode.Unavailable, _host.UnavailableReason);
         }
 
         if (change.Added.Length > WatchStreamChange.MaxGlobs || change.Removed.Length > WatchStreamChange.MaxGlobs)
         {
-            return Refusal(
+            return Reject(
                 DoozerErrorCode.LimitExceeded, $"one call can add or remove at most {WatchStreamChange.MaxGlobs} globs");
         }
 
@@ -41,14 +41,14 @@ internal sealed class WatchStreams : IDisposable
         {
             if (change.Number != 1)
             {
-                return Refusal(
+                return Reject(
                     DoozerErrorCode.Unavailable,
                     $"node {_host.Self} does not have the watch stream {change.Stream}; open a new one");
             }
 
             if (_streams.Count >= _services.Options.MaxWatchers)
             {
-                return Refusal(
+                return Reject(
                     DoozerErrorCode.LimitExceeded,
                     $"node {_host.Self} has {_streams.Count} watch streams, its limit (MaxWatchers)");
             }
@@ -58,7 +58,7 @@ internal sealed class WatchStreams : IDisposable
 
         var refused = stream.TryChange(change);
         return refused is null
-            ? Refusal(
+            ? Reject(
                 DoozerErrorCode.Unavailable,
                 $"watch stream {change.Stream} missed a change before change {change.Number}; open a new one")
             : new(HistoryRange.StatusOf(_host.Machine), refused);
@@ -74,10 +74,10 @@ internal sealed class WatchStreams : IDisposable
         }
 
         var reply = await FollowAsync(stream, request, cancellationToken).ConfigureAwait(false);
-        _services.Metrics.Watched(reply.Events.Length);
+        _services.Metrics.RecordWatchEvents(reply.Events.Length);
         if (reply.Status.Error != DoozerErrorCode.None)
         {
-            Forget(request.Stream);
+            Remove(request.Stream);
         }
 
         return reply;
@@ -97,14 +97,14 @@ internal sealed class WatchStreams : IDisposable
         }
     }
 
-    /// <summary>Closes the streams that have had no request for longer than <paramref name="silence"/>.</summary>
-    public void Forget(TimeSpan silence)
+    /// <summary>Closes the streams that have had no request for longer than <paramref name="idleTimeout"/>.</summary>
+    public void Remove(TimeSpan idleTimeout)
     {
         foreach (var (id, stream) in _streams)
         {
-            if (stream.Silence > silence)
+            if (stream.IdleTime > idleTimeout)
             {
-                Forget(id);
+                Remove(id);
             }
         }
     }
@@ -112,7 +112,7 @@ internal sealed class WatchStreams : IDisposable
     public void Dispose() => _sweep.Dispose();
 
     /// <summary>Closes and removes a stream, for example because its client has disconnected.</summary>
-    public void Forget(Guid id)
+    public void Remove(Guid id)
     {
         if (_streams.TryRemove(id, out var stream))
         {
@@ -120,6 +120,6 @@ internal sealed class WatchStreams : IDisposable
         }
     }
 
-    private WatchStreamChanged Refusal(DoozerErrorCode error, string detail) =>
+    private WatchStreamChanged Reject(DoozerErrorCode error, string detail) =>
         new(HistoryRange.StatusOf(_host.Machine, error, detail), []);
 }

@@ -14,13 +14,13 @@ internal sealed class WriteForwarder
 {
     private const int CommandsPerCall = 2048;
     private const int BytesPerCall = 1 << 20;
-    private const long PatienceToHearMs = 2_000;
+    private const long JoinGraceMs = 2_000;
     private static readonly TimeSpan CallTimeout = TimeSpan.FromSeconds(3);
-    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(20);
-    private static readonly TimeSpan FullLeaderPause = TimeSpan.FromMilliseconds(250);
+    private static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(20);
+    private static readonly TimeSpan OverloadDelay = TimeSpan.FromMilliseconds(250);
     private readonly StoreHost _host;
     private readonly StoreHostServices _services;
-    private readonly RequestBatcher<PendingWrite> _gathering;
+    private readonly RequestBatcher<PendingWrite> _batcher;
     private readonly Action<int> _release;
     private readonly long _started;
     private long _pendingBytes;
@@ -29,7 +29,7 @@ internal sealed class WriteForwarder
     public WriteForwarder(StoreHost host, StoreHostServices services)
     {
         (_host, _services, _release) = (host, services, Release);
-        _gathering = new(
+        _batcher = new(
             CommandsPerCall, BytesPerCall, write => write.Command.Length, writes => _ = CallAsync(writes), services.Time,
             isLocal: () => host.Leader.Node == host.Self);
         _started = services.Time.GetTimestamp();
@@ -57,7 +57,7 @@ internal sealed class WriteForwarder
 
         // A write counts as pending until it completes, even if its caller cancels, so that abandoned writes are bounded too.
         var write = new PendingWrite(command, NowMs + (long)options.RequestTimeout.TotalMilliseconds, _release);
-        _gathering.Add(write);
+        _batcher.Add(write);
         return write.Task.WaitAsync(cancellationToken);
     }
 
@@ -78,16 +78,16 @@ internal sealed class WriteForwarder
         {
             // The call failed or timed out, or the leader changed. The commands may or may not have been proposed.
             StoreLog.MessageLost(_services.Logger, _host.Store, _host.Leader.Node, exception.Message);
-            batch.ForEach(write => write.MayHaveHappened = true);
+            batch.ForEach(write => write.MayBeApplied = true);
         }
 
-        retry = GiveUpLate(retry);
-        _gathering.Complete(batch.Count - retry.Count);
+        retry = AbandonExpired(retry);
+        _batcher.Complete(batch.Count - retry.Count);
         if (retry.Count > 0)
         {
-            await Task.Delay(Pause, _services.Time, _host.Leader.Changed).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            _gathering.Complete(retry.Count);
-            retry.ForEach(_gathering.Add);
+            await Task.Delay(RetryDelay, _services.Time, _host.Leader.Changed).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            _batcher.Complete(retry.Count);
+            retry.ForEach(_batcher.Add);
         }
     }
 
@@ -116,20 +116,20 @@ internal sealed class WriteForwarder
                     batch[i].Complete(result, isLeader);
                     break;
                 case CommandFate.Unreadable:
-                    batch[i].GiveUp(
+                    batch[i].Abandon(
                         DoozerErrorCode.UnknownVerb,
                         "some nodes run an older version that cannot read this write; nothing was changed; "
                         + "upgrade them first (/ctl/node/*/version shows which)");
                     break;
                 // The leader may not have heard from a newly joined node yet, so this result is retried for a short time.
-                case CommandFate.LosesQuorum when NowMs > SubmittedAtMs(batch[i]) + PatienceToHearMs:
-                    batch[i].GiveUp(
+                case CommandFate.LosesQuorum when NowMs > SubmittedAtMs(batch[i]) + JoinGraceMs:
+                    batch[i].Abandon(
                         DoozerErrorCode.VoteNeeded,
                         "a majority of the resulting voters is unreachable, so the store would become unavailable; "
                         + "nothing was changed; start those nodes, or choose others with 'doozer members'");
                     break;
                 default:
-                    batch[i].MayHaveHappened |= result.Fate == CommandFate.Unknown;
+                    batch[i].MayBeApplied |= result.Fate == CommandFate.Unknown;
                     again.Add(batch[i]);
                     break;
             }
@@ -139,7 +139,7 @@ internal sealed class WriteForwarder
         {
             // Either the node is no longer the leader, and the leader change cancels this delay, or it is overloaded, and
             // immediate retries would only slow it down.
-            await Task.Delay(FullLeaderPause, _services.Time, leader.Changed)
+            await Task.Delay(OverloadDelay, _services.Time, leader.Changed)
                 .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
 
@@ -149,20 +149,20 @@ internal sealed class WriteForwarder
     private long SubmittedAtMs(PendingWrite write) => write.DeadlineMs - (long)_services.Options.RequestTimeout.TotalMilliseconds;
 
     /// <summary>Fails the writes whose deadline has passed, or all if this node has failed, and returns the others.</summary>
-    private List<PendingWrite> GiveUpLate(List<PendingWrite> writes)
+    private List<PendingWrite> AbandonExpired(List<PendingWrite> writes)
     {
         var now = NowMs;
         return writes.FindAll(write =>
         {
-            if (now < write.DeadlineMs && _host.Broken is null)
+            if (now < write.DeadlineMs && _host.Failure is null)
             {
                 return true;
             }
 
             var badDisks = DiskProblems.Describe(_host, _services);
-            write.GiveUp(
+            write.Abandon(
                 DoozerErrorCode.Unavailable,
-                _host.Broken is not null ? _host.WhyNotServed
+                _host.Failure is not null ? _host.UnavailableReason
                     : badDisks is not null ? $"{badDisks}; nothing was changed; free space there"
                     : "no leader with a quorum is reachable, or the leader is overloaded; nothing was changed; try again later",
                 badDisks);

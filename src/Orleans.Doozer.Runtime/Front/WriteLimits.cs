@@ -44,7 +44,7 @@ internal static class WriteLimits
     }
 
     /// <summary>Determines whether a write may enlarge the store. A full store must still accept deletes.</summary>
-    public static bool Adds(WriteRequest request) =>
+    public static bool MayGrowStore(WriteRequest request) =>
         request.Transaction.Then.Concat(request.Transaction.Else).Any(write => write.Kind is WriteKind.Set or WriteKind.Append);
 
     /// <summary>Returns an error message if the total size of some values exceeds a limit; otherwise null.</summary>

@@ -13,10 +13,10 @@ namespace Orleans.Doozer.Runtime.Grains;
 [AcceptorQuorumPlacement, GrainDirectory(NodeGrainDirectory.Name), KeepAlive, Orleans.Placement.Immovable, Reentrant]
 internal sealed class AcceptorGrain(StoreHosts stores) : NodeGrain(stores), IAcceptorGrain
 {
-    public Task<Message> Prepare(Envelope envelope, Prepare prepare) => Host.ReceiveAsync(Checked(envelope), prepare);
+    public Task<Message> Prepare(Envelope envelope, Prepare prepare) => Host.ReceiveAsync(RequireMember(envelope), prepare);
 
-    public Task<Message[]> Accept(Envelope envelope, Accept[] accepts) => Host.AcceptAsync(Checked(envelope), accepts);
+    public Task<Message[]> Accept(Envelope envelope, Accept[] accepts) => Host.AcceptAsync(RequireMember(envelope), accepts);
 
     public Task<Message> HighestAccepted(Envelope envelope, HighestAcceptedQuery query) =>
-        Host.ReceiveAsync(Checked(envelope), query);
+        Host.ReceiveAsync(RequireMember(envelope), query);
 }

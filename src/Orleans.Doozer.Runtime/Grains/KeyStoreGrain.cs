@@ -16,17 +16,17 @@ namespace Orleans.Doozer.Runtime.Grains;
 [AcceptorQuorumPlacement, GrainDirectory(NodeGrainDirectory.Name), KeepAlive, Orleans.Placement.Immovable, Reentrant]
 internal sealed class KeyStoreGrain(StoreHosts stores) : NodeGrain(stores), IKeyStoreGrain
 {
-    public Task<Message> Heartbeat(Envelope envelope, Heartbeat heartbeat) => Host.ReceiveAsync(Checked(envelope), heartbeat);
+    public Task<Message> Heartbeat(Envelope envelope, Heartbeat heartbeat) => Host.ReceiveAsync(RequireMember(envelope), heartbeat);
 
-    public Task<Message> Applied(Envelope envelope, AppliedQuery query) => Host.ReceiveAsync(Checked(envelope), query);
+    public Task<Message> Applied(Envelope envelope, AppliedQuery query) => Host.ReceiveAsync(RequireMember(envelope), query);
 
-    public Task<Message> PreVote(Envelope envelope, PreVote preVote) => Host.ReceiveAsync(Checked(envelope), preVote);
+    public Task<Message> PreVote(Envelope envelope, PreVote preVote) => Host.ReceiveAsync(RequireMember(envelope), preVote);
 
-    public Task<Message> Fetch(Envelope envelope, Fetch fetch) => Host.ReceiveAsync(CheckedOrJoining(envelope), fetch);
+    public Task<Message> Fetch(Envelope envelope, Fetch fetch) => Host.ReceiveAsync(RequireMemberOrJoining(envelope), fetch);
 
     public Task<ProposeReply> Propose(Envelope envelope, ProposeRequest request)
     {
-        var (from, bytes) = (Checked(envelope), 0L);
+        var (from, bytes) = (RequireMember(envelope), 0L);
         foreach (var command in request?.Commands ?? throw Incomplete())
         {
             bytes += command?.Length ?? throw Incomplete();
@@ -37,24 +37,24 @@ internal sealed class KeyStoreGrain(StoreHosts stores) : NodeGrain(stores), IKey
 
     public Task<int[]?> Leases(Envelope envelope, LeaseRequest request)
     {
-        var from = Checked(envelope);
+        var from = RequireMember(envelope);
         return request is { Leases.Length: <= StoreBatches.MaxLeases and var count }
-            ? Host.Peers.RunAsync(from, count * sizeof(long), () => Host.AskLeasesAsync(request))
+            ? Host.Peers.RunAsync(from, count * sizeof(long), () => Host.RequestLeasesAsync(request))
             : throw Incomplete();
     }
 
     public Task<SnapshotChunk> FetchSnapshot(Envelope envelope, int chunk) =>
-        Host.Snapshots.ReadChunkAsync(CheckedOrJoining(envelope), chunk);
+        Host.Snapshots.ReadChunkAsync(RequireMemberOrJoining(envelope), chunk);
 
     public Task<NodeStatus> Status(Envelope envelope)
     {
-        CheckedOrJoining(envelope);
+        RequireMemberOrJoining(envelope);
         return Task.FromResult(Stores.GetInspector(Host.Store).ReadStatus());
     }
 
     public Task<ProtocolPage> Protocol(Envelope envelope, long after, int limit)
     {
-        CheckedOrJoining(envelope);
+        RequireMemberOrJoining(envelope);
         return Task.FromResult(Stores.GetInspector(Host.Store).ReadProtocol(after, limit));
     }
 

@@ -27,7 +27,7 @@ internal abstract class NodeGrain(StoreHosts stores) : Grain
     }
 
     /// <summary>Returns the sender, or throws if it does not belong to this node's cluster.</summary>
-    protected NodeId Checked(Envelope envelope)
+    protected NodeId RequireMember(Envelope envelope)
     {
         if (stores.ClusterId is not { } own || envelope.ClusterId != own)
         {
@@ -37,14 +37,14 @@ internal abstract class NodeGrain(StoreHosts stores) : Grain
                     + $"'{stores.ClusterId}'");
         }
 
-        return Named(envelope);
+        return RequireValidSender(envelope);
     }
 
     /// <summary>Returns the sender, or throws if it belongs to another cluster. A joining node has no cluster yet.</summary>
-    protected NodeId CheckedOrJoining(Envelope envelope) => envelope.ClusterId is null ? Named(envelope) : Checked(envelope);
+    protected NodeId RequireMemberOrJoining(Envelope envelope) => envelope.ClusterId is null ? RequireValidSender(envelope) : RequireMember(envelope);
 
     // The sender's id is retained in several places, so its length is bounded. No valid id is longer.
-    private static NodeId Named(Envelope envelope) => envelope.From.Value.Length <= NodeId.MostCharacters
+    private static NodeId RequireValidSender(Envelope envelope) => envelope.From.Value.Length <= NodeId.MostCharacters
         ? envelope.From
         : throw new DoozerException(DoozerErrorCode.Other, "the node id is too long");
 }

@@ -24,12 +24,12 @@ internal sealed class StoreGrain(IStoreNodes? stores = null, NodeLocator? locato
     private ReadRequests Reads => _reads ??= new ReadRequests(Node, time!);
 
     public Task<WriteReply> Write(WriteRequest request, CancellationToken cancellationToken) =>
-        Node.WriteAsync(Checked(request), cancellationToken);
+        Node.WriteAsync(SanitizeAuthor(request), cancellationToken);
 
     public Task<WriteReply[]> WriteAll(WriteRequest[] requests) =>
-        BatchRequests.WriteAsync(Node, Array.ConvertAll(requests, Checked));
+        BatchRequests.WriteAsync(Node, Array.ConvertAll(requests, SanitizeAuthor));
 
-    public Task<LeaseReply> Leases(LeaseRequest request) => Node.AskLeasesAsync(request);
+    public Task<LeaseReply> Leases(LeaseRequest request) => Node.RequestLeasesAsync(request);
 
     public Task<GetReply?[]> GetAll(PathRequest[] requests) => BatchRequests.ReadAsync(Reads, requests);
 
@@ -65,7 +65,7 @@ internal sealed class StoreGrain(IStoreNodes? stores = null, NodeLocator? locato
     }
 
     /// <summary>Sanitizes the author, which the client declares and the node has not authenticated.</summary>
-    private static WriteRequest Checked(WriteRequest request)
+    private static WriteRequest SanitizeAuthor(WriteRequest request)
     {
         var author = AuthorName.SanitizeClaimed(request.Author);
         return ReferenceEquals(author, request.Author) ? request : request with { Author = author };

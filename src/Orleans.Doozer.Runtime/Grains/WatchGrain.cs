@@ -11,7 +11,7 @@ namespace Orleans.Doozer.Runtime.Grains;
 internal sealed class WatchGrain(StoreHosts stores) : NodeGrain(stores), IWatchGrain
 {
     // Orleans treats a long call as lost, so a client that wants to wait longer polls again.
-    private static readonly TimeSpan WaitMax = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan MaxPollTime = TimeSpan.FromSeconds(5);
 
     public Task<WatchReply> Wait(WatchRequest request, CancellationToken cancellationToken) =>
         Stores.Get(Host.Store).WatchAsync(request with { MaxWait = Bounded(request.MaxWait) }, cancellationToken);
@@ -21,5 +21,5 @@ internal sealed class WatchGrain(StoreHosts stores) : NodeGrain(stores), IWatchG
     public Task<WatchStreamReply> Follow(WatchStreamRequest request, CancellationToken cancellationToken) =>
         Host.WatchStreams.FollowAsync(request with { MaxWait = Bounded(request.MaxWait) }, cancellationToken);
 
-    private static TimeSpan Bounded(TimeSpan wait) => TimeSpan.FromTicks(Math.Clamp(wait.Ticks, 0, WaitMax.Ticks));
+    private static TimeSpan Bounded(TimeSpan wait) => TimeSpan.FromTicks(Math.Clamp(wait.Ticks, 0, MaxPollTime.Ticks));
 }

@@ -49,11 +49,11 @@ public sealed class DataDirectory : IDisposable
             throw new JournalException($"The data directory '{path}' is a file. Specify a directory.");
         }
 
-        DirectoryLock? taken = null;
+        DirectoryLock? directoryLock = null;
         try
         {
-            MakeDirectory(path);
-            taken = DirectoryLock.Take(path);
+            EnsureCreated(path);
+            directoryLock = DirectoryLock.Acquire(path);
             var wasMigrated = Format3Migration.Run(path);
             using var connection = JournalDatabase.OpenWriter(path, out var isNew);
             if (isNew)
@@ -63,11 +63,11 @@ public sealed class DataDirectory : IDisposable
 
             var reader = new SqliteReader(connection, path);
             var cluster = reader.Record(JournalRecords.Cluster) is { } value ? Encoding.UTF8.GetString(value) : null;
-            return new DataDirectory(path, taken, ReadNode(reader, path), cluster) { WasMigrated = wasMigrated };
+            return new DataDirectory(path, directoryLock, ReadNode(reader, path), cluster) { WasMigrated = wasMigrated };
         }
         catch (Exception error)
         {
-            taken?.Dispose();
+            directoryLock?.Dispose();
             if (error is IOException or UnauthorizedAccessException)
             {
                 throw new JournalException(
@@ -154,7 +154,7 @@ public sealed class DataDirectory : IDisposable
     }
 
     /// <summary>Creates the directory if it does not exist. On Unix, only the current user can access it.</summary>
-    public static void MakeDirectory(string path)
+    public static void EnsureCreated(string path)
     {
         if (OperatingSystem.IsWindows())
         {

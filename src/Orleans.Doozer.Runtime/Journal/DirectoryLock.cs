@@ -19,11 +19,11 @@ internal sealed class DirectoryLock : IDisposable
 
     private DirectoryLock(FileStream file) => _file = file;
 
-    public static DirectoryLock Take(string directory)
+    public static DirectoryLock Acquire(string directory)
     {
         var path = Path.Combine(directory, FileName);
         var file = TryOpen(path) ?? throw new JournalException(
-            $"The data directory '{directory}' is in use by {Holder(path)}. Stop it, or give this node another data directory.");
+            $"The data directory '{directory}' is in use by {DescribeHolder(path)}. Stop it, or give this node another data directory.");
         try
         {
             // On some file systems, and with DOTNET_SYSTEM_IO_DISABLEFILELOCKING, .NET silently continues without a lock.
@@ -66,7 +66,7 @@ internal sealed class DirectoryLock : IDisposable
         }
     }
 
-    private static string Holder(string path)
+    private static string DescribeHolder(string path)
     {
         var pid = ReadUnlocked(path);
         return pid.Length == 0 ? "another process"

@@ -70,7 +70,7 @@ internal sealed class Format3Migration
                 return false;
             }
 
-            DataDirectory.MakeDirectory(work);
+            DataDirectory.EnsureCreated(work);
             stepDone?.Invoke();
             Build(directory, old, work, stepDone);
         }

@@ -7,7 +7,7 @@ namespace Orleans.Doozer.Runtime.Journal;
 internal interface IJournalStorage : IDisposable
 {
     /// <summary>Gets whether obsolete data is waiting for removal: truncated log entries or replaced snapshots.</summary>
-    bool HasCleaning { get; }
+    bool HasObsoleteData { get; }
 
     /// <summary>Gets a problem that does not yet prevent writes, or null if none is known. Any thread may read it.</summary>
     string? Problem { get; }

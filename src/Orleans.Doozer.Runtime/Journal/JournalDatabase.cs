@@ -16,7 +16,7 @@ internal static class JournalDatabase
     private const long ApplicationId = 0x446F6F7A;
 
     // A WAL frame is a page and its header.
-    private const int LogFrameBytes = 4096 + 24;
+    private const int WalFrameBytes = 4096 + 24;
 
     // Keys are never NULL. Small rows are clustered by key (WITHOUT ROWID). Batches and chunks are not, because in such a table
     // SQLite reads a row's overflow pages to compare its key, which cost 100 reads per append. The batch is the last column, so
@@ -47,10 +47,10 @@ internal static class JournalDatabase
     public static SqliteConnection OpenWriter(string directory, out bool isNew, long alsoAccepted = Format)
     {
         var file = Path.Combine(directory, FileName);
-        PrivateFile.Require(file);
-        foreach (var beside in new[] { file + "-wal", file + "-shm", file + "-journal" })
+        PrivateFile.EnsureCreated(file);
+        foreach (var sidecar in new[] { file + "-wal", file + "-shm", file + "-journal" })
         {
-            PrivateFile.RequireIfThere(beside);
+            PrivateFile.RestrictIfExists(sidecar);
         }
 
         var connection = Connect(directory, SqliteOpenMode.ReadWriteCreate);
@@ -114,12 +114,12 @@ internal static class JournalDatabase
     /// are harmless, because SQLite reads no further than the last complete commit.</summary>
     /// <param name="directory">The data directory. Its database must not be written during the call.</param>
     /// <param name="pages">The number of pages after which the WAL is checkpointed and restarts.</param>
-    public static void FillLog(string directory, int pages)
+    public static void PreallocateWal(string directory, int pages)
     {
         using var log = File.OpenHandle(
             Path.Combine(directory, FileName + "-wal"), FileMode.Open, FileAccess.Write, FileShare.ReadWrite);
-        var zeros = new byte[LogFrameBytes * 64];
-        for (var (at, end) = (RandomAccess.GetLength(log), (long)LogFrameBytes * pages); at < end; at += zeros.Length)
+        var zeros = new byte[WalFrameBytes * 64];
+        for (var (at, end) = (RandomAccess.GetLength(log), (long)WalFrameBytes * pages); at < end; at += zeros.Length)
         {
             RandomAccess.Write(log, zeros, at);
         }
@@ -199,7 +199,7 @@ internal static class JournalDatabase
         if (isEmpty || format != Format)
         {
             throw new JournalException(
-                $"The database of the journal in '{directory}' is missing its tables. {JournalErrors.Replace}");
+                $"The database of the journal in '{directory}' is missing its tables. {JournalErrors.ReplaceNodeAdvice}");
         }
 
         return false;

@@ -11,9 +11,9 @@ public static class JournalFile
     /// </summary>
     /// <param name="from">The source directory, which is deleted afterwards.</param>
     /// <param name="to">The target directory.</param>
-    /// <param name="kept">The file name under which the target's old journal is kept, or null if it has none.</param>
+    /// <param name="backupName">The file name under which the target's old journal is kept, or null if it has none.</param>
     /// <exception cref="JournalException">A journal is still open; nothing has changed.</exception>
-    public static void Move(string from, string to, string? kept)
+    public static void Move(string from, string to, string? backupName)
     {
         var (file, next) = (PathIn(to), PathIn(from));
         if (Array.Find([file + "-wal", next + "-wal"], File.Exists) is { } open)
@@ -23,13 +23,13 @@ public static class JournalFile
         }
 
         // The first commit in the new journal syncs the directory, because it creates a WAL file.
-        if (kept is null)
+        if (backupName is null)
         {
             File.Move(next, file);
         }
         else
         {
-            File.Replace(next, file, Path.Combine(to, kept));
+            File.Replace(next, file, Path.Combine(to, backupName));
         }
 
         Directory.Delete(from, recursive: true);
@@ -41,7 +41,7 @@ public static class JournalFile
     /// <exception cref="JournalException">The directory is in use, or its journal is damaged.</exception>
     public static bool DeleteIfEmpty(string directory)
     {
-        using var taken = DirectoryLock.Take(directory);
+        using var directoryLock = DirectoryLock.Acquire(directory);
         using (var connection = JournalDatabase.OpenReader(directory))
         {
             if (new SqliteReader(connection, directory).Heads().Any())

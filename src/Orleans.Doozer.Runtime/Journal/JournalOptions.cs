@@ -21,10 +21,10 @@ internal sealed record JournalOptions
     public int MaxPages { get; init; }
 
     /// <summary>Reports how much disk space is left. If it is null, the journal queries the file system.</summary>
-    public Func<Room>? Room { get; init; }
+    public Func<SpaceLevel>? GetSpaceLevel { get; init; }
 
     /// <summary>How often a journal with a full disk checks for free space.</summary>
-    public TimeSpan RoomPause { get; init; } = TimeSpan.FromMilliseconds(500);
+    public TimeSpan SpacePollInterval { get; init; } = TimeSpan.FromMilliseconds(500);
 
     /// <summary>Called on the journal's thread with the duration of each sync. It must return quickly.</summary>
     public Action<TimeSpan>? Synced { get; init; }

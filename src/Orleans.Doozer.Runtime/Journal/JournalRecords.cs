@@ -16,7 +16,7 @@ internal static class JournalRecords
     public const string Put = "INSERT OR REPLACE INTO record(name, value, checksum) VALUES (?1, ?2, ?3)";
 
     /// <summary>Rejects empty and reserved names.</summary>
-    public static void RequireName(string name)
+    public static void ValidateName(string name)
     {
         ArgumentException.ThrowIfNullOrEmpty(name);
         if (name.StartsWith(Reserved, StringComparison.Ordinal))

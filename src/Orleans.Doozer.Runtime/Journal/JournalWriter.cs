@@ -8,12 +8,12 @@ namespace Orleans.Doozer.Runtime.Journal;
 /// priority: between two vote commits, it writes at most one piece of a snapshot or removes a little obsolete data.
 /// </summary>
 internal sealed class JournalWriter(
-    IJournalStorage storage, string place, JournalOptions options, ILogger logger, Action<JournalException>? faulted)
+    IJournalStorage storage, string path, JournalOptions options, ILogger logger, Action<JournalException>? faulted)
 {
     private static readonly TimeSpan SlowSync = TimeSpan.FromMilliseconds(500);
 
     // A full disk is logged again after this many pauses, which is every 30 seconds.
-    private const int FullNotice = 60;
+    private const int PausesPerFullLog = 60;
 
     // The approximate memory of a queued write apart from its payload, including the replies that wait for it.
     private const long WorkBytes = 1024;
@@ -22,7 +22,7 @@ internal sealed class JournalWriter(
     // This is an object instead of a Lock because the thread calls Monitor.Wait on it.
     private readonly object _gate = new();
     private readonly Queue<Work> _pieces = new();
-    private readonly SyncClock _clock = new(place, TimeProvider.System);
+    private readonly SyncLatency _latency = new(path, TimeProvider.System);
     private readonly Action _commit = storage.Commit;
     private List<Work> _queue = new(256);
     private List<Work> _batch = new(256);
@@ -35,16 +35,16 @@ internal sealed class JournalWriter(
     private JournalException? _fault;
 
     // After an error, the disk's contents are unknown. A node that is stopping leaves the cleanup to its next start.
-    private bool NeedsCleaning => !_stopping && _fault is null && storage.HasCleaning;
+    private bool NeedsCleaning => !_stopping && _fault is null && storage.HasObsoleteData;
 
     /// <summary>See <see cref="IJournal.IsFull"/>.</summary>
-    public bool IsFull => AskForRoom() != Room.Enough;
+    public bool IsFull => GetSpaceLevel() != SpaceLevel.Enough;
 
     /// <summary>See <see cref="IJournal.IsBacklogged"/>.</summary>
     public bool IsBacklogged => Volatile.Read(ref _backlogBytes) > options.MaxBacklogBytes;
 
     /// <summary>See <see cref="IJournal.Problem"/>.</summary>
-    public string? Problem => storage.Problem ?? _clock.Problem;
+    public string? Problem => storage.Problem ?? _latency.Problem;
 
     public void Start() => new Thread(Run) { IsBackground = true, Name = "doozer-journal" }.Start();
 
@@ -107,7 +107,7 @@ internal sealed class JournalWriter(
     {
         if (Volatile.Read(ref _stopping))
         {
-            throw JournalErrors.Closed(place);
+            throw JournalErrors.Closed(path);
         }
     }
 
@@ -125,12 +125,12 @@ internal sealed class JournalWriter(
 
     private void Run()
     {
-        while (Take(out var piece))
+        while (WaitForWork(out var piece))
         {
             if (_batch.Count == 0)
             {
                 // A full disk should be logged even while there are no writes.
-                LookForRoom();
+                CheckSpace();
             }
 
             Commit(_batch, JournalStep.BeforeCommit, JournalStep.AfterCommit);
@@ -153,14 +153,14 @@ internal sealed class JournalWriter(
         catch (Exception error)
         {
             // Everything that was acknowledged is committed, and the next start recovers from a failed close.
-            JournalLog.CallbackThrew(logger, place, error);
+            JournalLog.CallbackThrew(logger, path, error);
         }
 
         _stopped.SetResult();
     }
 
     // Waits until there is work or the lazy flush is due. Returns false when the writer is stopping and has no work left.
-    private bool Take(out Work? piece)
+    private bool WaitForWork(out Work? piece)
     {
         lock (_gate)
         {
@@ -188,7 +188,7 @@ internal sealed class JournalWriter(
         {
             try
             {
-                WaitForRoom();
+                WaitForSpace();
                 batch.ForEach(work => work.Write(storage));
                 if (before is { } step)
                 {
@@ -210,48 +210,48 @@ internal sealed class JournalWriter(
     }
 
     // No completion runs during the wait, because a vote counts only once it is durable.
-    private void WaitForRoom()
+    private void WaitForSpace()
     {
-        for (var pauses = 1; LookForRoom() == Room.None && !Volatile.Read(ref _stopping); pauses++)
+        for (var pauses = 1; CheckSpace() == SpaceLevel.None && !Volatile.Read(ref _stopping); pauses++)
         {
-            if (pauses % FullNotice == 0)
+            if (pauses % PausesPerFullLog == 0)
             {
-                JournalLog.Full(logger, place);
+                JournalLog.Full(logger, path);
             }
 
             lock (_gate)
             {
-                Monitor.Wait(_gate, options.RoomPause);
+                Monitor.Wait(_gate, options.SpacePollInterval);
             }
         }
     }
 
-    private Room AskForRoom() => options.Room?.Invoke() ?? Room.Enough;
+    private SpaceLevel GetSpaceLevel() => options.GetSpaceLevel?.Invoke() ?? SpaceLevel.Enough;
 
-    private Room LookForRoom()
+    private SpaceLevel CheckSpace()
     {
-        var room = AskForRoom();
-        var isFull = room != Room.Enough;
+        var level = GetSpaceLevel();
+        var isFull = level != SpaceLevel.Enough;
         if (isFull && !_isFull)
         {
-            JournalLog.Full(logger, place);
+            JournalLog.Full(logger, path);
         }
         else if (!isFull && _isFull)
         {
-            JournalLog.HasRoom(logger, place);
+            JournalLog.HasRoom(logger, path);
         }
 
         _isFull = isFull;
-        return room;
+        return level;
     }
 
     private void Sync()
     {
-        var took = _clock.Measure(_commit);
-        options.Synced?.Invoke(took);
-        if (took > SlowSync)
+        var elapsed = _latency.Measure(_commit);
+        options.Synced?.Invoke(elapsed);
+        if (elapsed > SlowSync)
         {
-            JournalLog.SlowSync(logger, place, (long)took.TotalMilliseconds);
+            JournalLog.SlowSync(logger, path, (long)elapsed.TotalMilliseconds);
         }
     }
 
@@ -264,7 +264,7 @@ internal sealed class JournalWriter(
         }
         catch (Exception error)
         {
-            JournalLog.CallbackThrew(logger, place, error);
+            JournalLog.CallbackThrew(logger, path, error);
             if (!_stopping)
             {
                 Stop(error);
@@ -281,7 +281,7 @@ internal sealed class JournalWriter(
             return;
         }
 
-        _fault = JournalErrors.From(error, place);
+        _fault = JournalErrors.From(error, path);
         storage.Abandon();
         JournalLog.Faulted(logger, _fault.Message, _fault);
         try
@@ -290,7 +290,7 @@ internal sealed class JournalWriter(
         }
         catch (Exception thrown)
         {
-            JournalLog.CallbackThrew(logger, place, thrown);
+            JournalLog.CallbackThrew(logger, path, thrown);
         }
     }
 

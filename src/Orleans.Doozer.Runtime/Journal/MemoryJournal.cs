@@ -53,7 +53,7 @@ public sealed class MemoryJournal : IJournal
     /// <inheritdoc/>
     public Task PutRecordAsync(string name, byte[] value, CancellationToken cancellationToken)
     {
-        JournalRecords.RequireName(name);
+        JournalRecords.ValidateName(name);
         return _writer.AppendAsync(storage => storage.PutRecord(name, value)).WaitAsync(cancellationToken);
     }
 

@@ -10,7 +10,7 @@ internal sealed class MemoryStorage : IJournalStorage
     private readonly Dictionary<string, Store> _stores = new(StringComparer.Ordinal);
     private readonly Dictionary<string, byte[]> _records = new(StringComparer.Ordinal);
 
-    public bool HasCleaning => false;
+    public bool HasObsoleteData => false;
 
     public string? Problem => null;
 
@@ -117,7 +117,7 @@ internal sealed class MemoryStorage : IJournalStorage
         lock (_gate)
         {
             var target = Get(store);
-            target.Coming = [];
+            target.PendingChunks = [];
             return slot < target.Snapshot?.Slot ? null : 0;
         }
     }
@@ -127,7 +127,7 @@ internal sealed class MemoryStorage : IJournalStorage
         lock (_gate)
         {
             var target = Get(store);
-            target.Coming = target.Coming.Add(bytes);
+            target.PendingChunks = target.PendingChunks.Add(bytes);
         }
     }
 
@@ -136,8 +136,8 @@ internal sealed class MemoryStorage : IJournalStorage
         lock (_gate)
         {
             var target = Get(store);
-            target.Snapshot = (slot, target.Coming);
-            target.Coming = [];
+            target.Snapshot = (slot, target.PendingChunks);
+            target.PendingChunks = [];
         }
     }
 
@@ -145,7 +145,7 @@ internal sealed class MemoryStorage : IJournalStorage
     {
         lock (_gate)
         {
-            Get(store).Coming = [];
+            Get(store).PendingChunks = [];
         }
     }
 
@@ -176,6 +176,6 @@ internal sealed class MemoryStorage : IJournalStorage
         public (Slot Slot, ImmutableList<byte[]> Chunks)? Snapshot { get; set; }
 
         /// <summary>The chunks of the snapshot that is being written; saves of one store never overlap.</summary>
-        public ImmutableList<byte[]> Coming { get; set; } = [];
+        public ImmutableList<byte[]> PendingChunks { get; set; } = [];
     }
 }

@@ -30,9 +30,9 @@ internal static class PrivateFile
 
     /// <summary>Creates a file if it does not exist, and makes it private to its owner.</summary>
     /// <exception cref="JournalException">The path is a symbolic link. Nothing was written.</exception>
-    public static void Require(string path)
+    public static void EnsureCreated(string path)
     {
-        RequireIfThere(path);
+        RestrictIfExists(path);
         if (!File.Exists(path))
         {
             Open(path).Dispose();
@@ -41,7 +41,7 @@ internal static class PrivateFile
 
     /// <summary>Makes a file private to its owner if it exists and is world-readable or world-writable.</summary>
     /// <exception cref="JournalException">The path is a symbolic link. Nothing was written.</exception>
-    public static void RequireIfThere(string path)
+    public static void RestrictIfExists(string path)
     {
         RequireNoLink(path);
         if (File.Exists(path) && !OperatingSystem.IsWindows() && (File.GetUnixFileMode(path) & Others) != 0)

@@ -29,16 +29,16 @@ public sealed class SqliteJournal : IJournal
         DataDirectory directory, ILogger<SqliteJournal> logger, Action<JournalException>? faulted, JournalOptions options)
     {
         _directory = directory;
-        options = options with { Room = options.Room ?? new DiskRoom(directory.Path).Ask };
+        options = options with { GetSpaceLevel = options.GetSpaceLevel ?? new DiskReserve(directory.Path).GetLevel };
         SqliteConnection? connection = null;
         try
         {
             connection = JournalDatabase.OpenWriter(directory.Path, out _);
             _writer = new JournalWriter(
                 new SqliteStorage(connection, directory.Path, options, _pins), directory.Path, options, logger, faulted);
-            if (options.Room() == Room.Enough)
+            if (options.GetSpaceLevel() == SpaceLevel.Enough)
             {
-                JournalDatabase.FillLog(directory.Path, options.CheckpointPages);
+                JournalDatabase.PreallocateWal(directory.Path, options.CheckpointPages);
             }
 
             _saver = new SnapshotSaver(_writer);
@@ -111,7 +111,7 @@ public sealed class SqliteJournal : IJournal
     /// <remarks>After a cancellation, the record may or may not be written.</remarks>
     public Task PutRecordAsync(string name, byte[] value, CancellationToken cancellationToken)
     {
-        JournalRecords.RequireName(name);
+        JournalRecords.ValidateName(name);
         return _writer.AppendAsync(storage => storage.PutRecord(name, value)).WaitAsync(cancellationToken);
     }
 

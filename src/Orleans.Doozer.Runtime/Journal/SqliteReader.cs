@@ -5,7 +5,7 @@ using Orleans.Doozer.Consensus;
 namespace Orleans.Doozer.Runtime.Journal;
 
 /// <summary>The reading half of <see cref="SqliteJournal"/>. It verifies each record's checksum before returning it.</summary>
-internal sealed class SqliteReader(SqliteConnection connection, string place)
+internal sealed class SqliteReader(SqliteConnection connection, string path)
 {
     private readonly RecordHash _hash = new();
 
@@ -61,7 +61,7 @@ internal sealed class SqliteReader(SqliteConnection connection, string place)
 
         return found;
 
-        JournalException Missing(int number) => JournalErrors.Missing(place, $"acceptor(number {number})");
+        JournalException Missing(int number) => JournalErrors.Missing(path, $"acceptor(number {number})");
     }
 
     /// <summary>Lists the visible snapshot of each store.</summary>
@@ -73,7 +73,7 @@ internal sealed class SqliteReader(SqliteConnection connection, string place)
             var head = new SnapshotHead(heads.Text(0), heads.Long(1), new Slot(heads.Long(2)), heads.Long(3));
             yield return _hash.Head(heads.Bytes(0), head.Generation, head.Slot.Value, head.Chunks) == heads.Long(4)
                 ? head
-                : throw JournalErrors.Damaged(place, $"snapshot_head(store '{head.Store}', slot {head.Slot})");
+                : throw JournalErrors.Damaged(path, $"snapshot_head(store '{head.Store}', slot {head.Slot})");
         }
     }
 
@@ -95,13 +95,13 @@ internal sealed class SqliteReader(SqliteConnection connection, string place)
         var record = $"snapshot(store '{head.Store}', generation {head.Generation}, chunk {chunk}, slot {head.Slot})";
         if (!chunks.BindText(1, store).Bind(2, head.Generation).Bind(3, chunk).Step())
         {
-            throw JournalErrors.Missing(place, record);
+            throw JournalErrors.Missing(path, record);
         }
 
         var bytes = chunks.Bytes(1).ToArray();
         var isIntact = chunks.Long(0) == head.Slot.Value
             && _hash.Chunk(store, head.Generation, chunk, head.Slot.Value, bytes) == chunks.Long(2);
-        return isIntact ? bytes : throw JournalErrors.Damaged(place, record);
+        return isIntact ? bytes : throw JournalErrors.Damaged(path, record);
     }
 
     /// <summary>Reads a named record, or returns null if it does not exist.</summary>
@@ -116,7 +116,7 @@ internal sealed class SqliteReader(SqliteConnection connection, string place)
         var value = records.Bytes(0).ToArray();
         return records.Long(1) == _hash.Record(name, value)
             ? value
-            : throw JournalErrors.Damaged(place, $"record(name '{name}')");
+            : throw JournalErrors.Damaged(path, $"record(name '{name}')");
     }
 
     private static NodeId Node(string text) => text.Length == 0 ? NodeId.None : NodeId.Parse(text);
@@ -134,7 +134,7 @@ internal sealed class SqliteReader(SqliteConnection connection, string place)
             var (truncated, decided) = (rows.Long(4), rows.Long(5));
             if (_hash.Acceptor(rows.Bytes(0), number, round, rows.Bytes(3), truncated, decided) != rows.Long(6))
             {
-                throw JournalErrors.Damaged(place, $"acceptor(store '{name}')");
+                throw JournalErrors.Damaged(path, $"acceptor(store '{name}')");
             }
 
             var marks = new StoreMarks(new Ballot(round, Node(rows.Text(3))), new Slot(truncated), new Slot(decided));
@@ -161,7 +161,7 @@ internal sealed class SqliteReader(SqliteConnection connection, string place)
             var (key, round, name, decided, batch) = (log.Long(0), log.Long(1), log.Text(2), log.Long(3), log.Bytes(5).ToArray());
             if (_hash.Log(utf8, key, round, log.Bytes(2), decided, batch) != log.Long(4))
             {
-                throw JournalErrors.Damaged(place, $"log(store '{store.Store}', slot {LogKey.SlotOf(key)})");
+                throw JournalErrors.Damaged(path, $"log(store '{store.Store}', slot {LogKey.SlotOf(key)})");
             }
 
             // Consecutive entries nearly always have the same leader, so they share one instance of its id.

@@ -17,7 +17,7 @@ internal sealed partial class SqliteStorage
     private SqliteStatement _deleteLog;
     private SqliteStatement _deleteChunks;
 
-    public bool HasCleaning =>
+    public bool HasObsoleteData =>
         _truncated.Count > 0 || (_replaced.Count > 0 && _replaced.Exists(old => _pins.IsFree(old.Store.Name, old.Generation)));
 
     public long? NewGeneration(string store, Slot slot)

@@ -12,7 +12,7 @@ internal sealed partial class SqliteStorage : IJournalStorage
 
     private readonly SqliteConnection _connection;
     private readonly JournalOptions _options;
-    private readonly LogCopy _copy;
+    private readonly WalCheckpointer _checkpointer;
     private readonly SnapshotPins _pins;
     private readonly RecordHash _hash = new();
     private readonly Dictionary<string, Store> _stores = new(StringComparer.Ordinal);
@@ -22,15 +22,15 @@ internal sealed partial class SqliteStorage : IJournalStorage
     private readonly SqliteStatement _log;
     private readonly SqliteStatement _marks;
     private readonly SqliteStatement _record;
-    private bool _isBegun;
+    private bool _inTransaction;
     private int _nextNumber;
 
-    public SqliteStorage(SqliteConnection connection, string place, JournalOptions options, SnapshotPins pins)
+    public SqliteStorage(SqliteConnection connection, string path, JournalOptions options, SnapshotPins pins)
     {
         _connection = connection;
         _options = options;
         _pins = pins;
-        _copy = new LogCopy(connection, place, options);
+        _checkpointer = new WalCheckpointer(connection, path, options);
         JournalDatabase.Pragma(connection, "wal_autocheckpoint=0");
         if (options.MaxPages > 0)
         {
@@ -47,10 +47,10 @@ internal sealed partial class SqliteStorage : IJournalStorage
             + "VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7)");
         _record = new SqliteStatement(connection, JournalRecords.Put);
         PrepareSnapshots(connection);
-        ReadStores(new SqliteReader(connection, place));
+        ReadStores(new SqliteReader(connection, path));
     }
 
-    public string? Problem => _copy.Problem;
+    public string? Problem => _checkpointer.Problem;
 
     public void Write(string store, IReadOnlyList<JournalWrite> writes)
     {
@@ -80,11 +80,11 @@ internal sealed partial class SqliteStorage : IJournalStorage
         }
 
         _touched.Clear();
-        if (_isBegun)
+        if (_inTransaction)
         {
             _commit.Execute();
-            _isBegun = false;
-            _copy.Committed();
+            _inTransaction = false;
+            _checkpointer.CheckpointIfDue();
         }
     }
 
@@ -108,10 +108,10 @@ internal sealed partial class SqliteStorage : IJournalStorage
     // The first change begins the transaction, so a commit without changes costs nothing.
     private int Run(SqliteStatement change)
     {
-        if (!_isBegun)
+        if (!_inTransaction)
         {
             _begin.Execute();
-            _isBegun = true;
+            _inTransaction = true;
         }
 
         return change.Execute();

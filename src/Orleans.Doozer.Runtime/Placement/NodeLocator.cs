@@ -9,7 +9,7 @@ namespace Orleans.Doozer.Runtime.Placement;
 /// </summary>
 public sealed class NodeLocator(IClusterMembershipService membership)
 {
-    private volatile Found _found = new(null, []);
+    private volatile SiloCache _cache = new(null, []);
 
     /// <summary>Returns the silo of the node in a grain's key.</summary>
     /// <exception cref="DoozerUnavailableException">That node is not active now.</exception>
@@ -31,13 +31,13 @@ public sealed class NodeLocator(IClusterMembershipService membership)
     {
         // The result is cached because this runs for every message, and the membership changes only a few times a day.
         var snapshot = membership.CurrentSnapshot;
-        var found = _found;
-        if (!ReferenceEquals(found.Snapshot, snapshot))
+        var cache = _cache;
+        if (!ReferenceEquals(cache.Snapshot, snapshot))
         {
-            _found = found = new(snapshot, FindActive(snapshot));
+            _cache = cache = new(snapshot, FindActive(snapshot));
         }
 
-        return found.Silos.GetValueOrDefault(node);
+        return cache.Silos.GetValueOrDefault(node);
     }
 
     /// <summary>Lists the nodes that are currently active.</summary>
@@ -70,5 +70,5 @@ public sealed class NodeLocator(IClusterMembershipService membership)
         return silos;
     }
 
-    private sealed record Found(ClusterMembershipSnapshot? Snapshot, Dictionary<string, SiloAddress> Silos);
+    private sealed record SiloCache(ClusterMembershipSnapshot? Snapshot, Dictionary<string, SiloAddress> Silos);
 }

@@ -13,7 +13,7 @@ internal sealed class ReplicaPublisher(StoreHost host, StoreHostServices service
     private readonly long _created = services.Time.GetTimestamp();
 
     // An application's own silo has no client port for 'doozer status', so its log names the voters' addresses.
-    private readonly LeaderNews _leaderLog = new(
+    private readonly LeaderChangeLogger _leaderLog = new(
         host.Store,
         services.Logger,
         services.Options.RefuseOtherGrains
@@ -64,12 +64,12 @@ internal sealed class ReplicaPublisher(StoreHost host, StoreHostServices service
         if (_leader.Node != replica.Leader || _leader.Ballot != replica.Ballot)
         {
             SetLeader(replica.Leader, replica.Ballot);
-            services.Metrics.LeaderChanged();
+            services.Metrics.RecordLeaderChange();
             host.Tap.LeaderChanged(replica.Leader, replica.Ballot);
         }
 
         var nowMs = (long)services.Time.GetElapsedTime(_created).TotalMilliseconds;
-        _leaderLog.Look(replica.Leader, replica.Ballot, replica.Voters, nowMs);
+        _leaderLog.Update(replica.Leader, replica.Ballot, replica.Voters, nowMs);
     }
 
     private void SetLeader(NodeId node, Ballot ballot)

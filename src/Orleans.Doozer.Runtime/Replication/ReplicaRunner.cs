@@ -83,7 +83,7 @@ internal sealed class ReplicaRunner : IAsyncDisposable
             // Nodes that were paused together still form a majority. If the operator has replaced their cluster in the
             // meantime, every write that they acknowledge is lost.
             var wasPaused = _clock.IsStarted && _clock.NowMs - _lastStepMs > LongPauseMs;
-            if (wasPaused && _host.Broken is null && _services.MayGoOn is { } mayContinue && !await mayContinue())
+            if (wasPaused && _host.Failure is null && _services.MayResume is { } mayContinue && !await mayContinue())
             {
                 _host.Stop(new DoozerUnavailableException("it was paused, and the other nodes continued without it"));
             }
@@ -97,7 +97,7 @@ internal sealed class ReplicaRunner : IAsyncDisposable
             _host.Fault(exception);
         }
 
-        if (_host.Broken is not null)
+        if (_host.Failure is not null)
         {
             AbandonQueuedInputs();
         }
@@ -107,12 +107,12 @@ internal sealed class ReplicaRunner : IAsyncDisposable
     {
         _lastStepMs = _clock.NowMs;
         _replica.WallMs = _services.Time.GetUtcNow().ToUnixTimeMilliseconds();
-        for (var taken = 0; taken < InputsPerStep && _host.Broken is null && _stepper.TryTake(out var input); taken++)
+        for (var taken = 0; taken < InputsPerStep && _host.Failure is null && _stepper.TryTake(out var input); taken++)
         {
             Take(input, _clock.NowMs, _driver.Effects);
         }
 
-        if (_host.Broken is null)
+        if (_host.Failure is null)
         {
             _driver.Finish(_clock.NowMs);
 
@@ -127,7 +127,7 @@ internal sealed class ReplicaRunner : IAsyncDisposable
         {
             case MessageInput { Message: Fetched { Entries.Length: > 0 } } fetched when _services.Journal.IsBacklogged:
                 // Dropped like a lost reply, so that catching up proceeds at the speed of the disk.
-                fetched.Taken();
+                fetched.ReleaseShare();
                 break;
             case MessageInput message:
                 Receive(message, nowMs, effects);
@@ -168,13 +168,13 @@ internal sealed class ReplicaRunner : IAsyncDisposable
 
     private void Receive(MessageInput input, long nowMs, Effects effects)
     {
-        input.Taken();
+        input.ReleaseShare();
         var reply = _replica.Receive(input.From, input.Message, nowMs, effects);
         if (reply is not Untrue)
         {
             if (input.Message is Rejected)
             {
-                _services.Metrics.Rejected();
+                _services.Metrics.RecordRejection();
             }
 
             if (_host.Tap.IsOn)
@@ -194,7 +194,7 @@ internal sealed class ReplicaRunner : IAsyncDisposable
         }
         finally
         {
-            if (_host.Broken is not null)
+            if (_host.Failure is not null)
             {
                 // A faulted node may have been the leader, so it names none.
                 _publisher.ForgetLeader();

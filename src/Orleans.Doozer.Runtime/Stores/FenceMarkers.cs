@@ -46,7 +46,7 @@ public static class FenceMarkers
         var file = PathIn(directory);
         try
         {
-            DataDirectory.MakeDirectory(directory);
+            DataDirectory.EnsureCreated(directory);
 
             // The file's existence is the marker, so a crash that truncates its text still leaves the node fenced.
             await using var stream =

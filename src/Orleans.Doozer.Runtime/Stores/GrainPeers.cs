@@ -35,7 +35,7 @@ internal sealed class GrainPeers(IGrainFactory grains, NodeLocator locator) : IP
 
         public Task<Message[]> AcceptAsync(Envelope envelope, Accept[] accepts) => _acceptor.Accept(envelope, accepts);
 
-        public Task<Message> AskAsync(Envelope envelope, Message request) => request switch
+        public Task<Message> SendAsync(Envelope envelope, Message request) => request switch
         {
             Prepare prepare => _acceptor.Prepare(envelope, prepare),
             HighestAcceptedQuery query => _acceptor.HighestAccepted(envelope, query),
@@ -48,6 +48,6 @@ internal sealed class GrainPeers(IGrainFactory grains, NodeLocator locator) : IP
 
         public Task<ProposeReply> ProposeAsync(Envelope envelope, ProposeRequest request) => _keyStore.Propose(envelope, request);
 
-        public Task<int[]?> AskLeasesAsync(Envelope envelope, LeaseRequest request) => _keyStore.Leases(envelope, request);
+        public Task<int[]?> RequestLeasesAsync(Envelope envelope, LeaseRequest request) => _keyStore.Leases(envelope, request);
     }
 }

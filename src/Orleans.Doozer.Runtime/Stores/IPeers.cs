@@ -16,9 +16,9 @@ internal interface IPeer
 {
     Task<Message[]> AcceptAsync(Envelope envelope, Accept[] accepts);
 
-    Task<Message> AskAsync(Envelope envelope, Message request);
+    Task<Message> SendAsync(Envelope envelope, Message request);
 
     Task<ProposeReply> ProposeAsync(Envelope envelope, ProposeRequest request);
 
-    Task<int[]?> AskLeasesAsync(Envelope envelope, LeaseRequest request);
+    Task<int[]?> RequestLeasesAsync(Envelope envelope, LeaseRequest request);
 }

@@ -16,35 +16,35 @@ internal sealed class NodeAgent(StoreHost host, StoreNode node, StoreHostService
 {
     private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(200);
     private static readonly TimeSpan JoinInterval = TimeSpan.FromMilliseconds(20);
-    private static readonly TimeSpan DiskPatience = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan DiskStateDelay = TimeSpan.FromSeconds(5);
     private static readonly string Version =
         typeof(NodeAgent).Assembly.GetName().Version?.ToString(3) ?? "0";
 
     // The leader assigns a vote within 2 s.
-    private static readonly TimeSpan VotePatience = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan VoteTimeout = TimeSpan.FromSeconds(10);
 
     // The host allows 30 s for the whole shutdown.
-    private static readonly TimeSpan HeirPatience = TimeSpan.FromSeconds(15);
-    private static readonly TimeSpan HeirPause = TimeSpan.FromMilliseconds(50);
+    private static readonly TimeSpan VoteTransferTimeout = TimeSpan.FromSeconds(15);
+    private static readonly TimeSpan VotePollInterval = TimeSpan.FromMilliseconds(50);
 
     private readonly CancellationTokenSource _stop = new();
     private readonly PlacementMonitor _placement = new(host.Store, services.Options.Placement, services.Time, services.Logger);
     private Task _loop = Task.CompletedTask;
-    private long _pulsed = services.Time.GetTimestamp();
-    private int _turn;
+    private long _appliedPublishedAt = services.Time.GetTimestamp();
+    private int _nextPeer;
     private bool _hasProblem;
     private bool _isFull;
     private string _disk = "ok";
     private long _diskSince;
 
     /// <summary>Gets whether all of the store's bootstrap entries are written.</summary>
-    public bool HasFounded => node.Current.Revision.Value >= Genesis().Count;
+    public bool IsBootstrapped => node.Current.Revision.Value >= Genesis().Count;
 
     private string Address => services.Options.Address;
 
     /// <summary>Writes the first entries of a store that this node bootstraps. No other write can precede the last of them, so
     /// the revision shows how many exist, and a bootstrap node that crashed partway resumes from there.</summary>
-    public async Task FoundAsync(CancellationToken cancellationToken)
+    public async Task BootstrapAsync(CancellationToken cancellationToken)
     {
         var genesis = Genesis();
         for (var i = (int)Math.Min(node.Current.Revision.Value, genesis.Count); i < genesis.Count; i++)
@@ -64,35 +64,35 @@ internal sealed class NodeAgent(StoreHost host, StoreNode node, StoreHostService
     /// permanently.</summary>
     public async Task AwaitVoteAsync(CancellationToken cancellationToken)
     {
-        using var patience = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        patience.CancelAfter(VotePatience);
-        while (!patience.IsCancellationRequested && LacksVote())
+        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        timeout.CancelAfter(VoteTimeout);
+        while (!timeout.IsCancellationRequested && LacksVote())
         {
-            await Task.Delay(HeirPause, services.Time, patience.Token)
+            await Task.Delay(VotePollInterval, services.Time, timeout.Token)
                 .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }
 
     /// <summary>Determines whether an in-memory voter must transfer its vote before it stops, because the store would otherwise
     /// lose its majority permanently.</summary>
-    public static bool NeedsHeir(NodeId self, IReadOnlyList<NodeId> voters, IReadOnlyList<NodeId> active) =>
+    public static bool MustTransferVote(NodeId self, IReadOnlyList<NodeId> voters, IReadOnlyList<NodeId> active) =>
         voters.Contains(self)
         && active.Any(node => !voters.Contains(node))
         && !new VotingConfiguration(voters).IsQuorum(voter => voter != self && active.Contains(voter));
 
     /// <summary>Transfers an in-memory node's vote to a non-voter, and waits for the change to take effect. The leader would do
     /// the same, but only after it has known the other node for a while.</summary>
-    public async Task GiveVoteAwayAsync(CancellationToken cancellationToken)
+    public async Task TransferVoteAsync(CancellationToken cancellationToken)
     {
-        using var patience = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        patience.CancelAfter(HeirPatience);
+        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        timeout.CancelAfter(VoteTransferTimeout);
         while (services.Options.InMemory
-            && !patience.IsCancellationRequested
-            && NeedsHeir(host.Self, host.Status.Voters, services.Locator.ActiveNodes()))
+            && !timeout.IsCancellationRequested
+            && MustTransferVote(host.Self, host.Status.Voters, services.Locator.ActiveNodes()))
         {
             try
             {
-                await TryGiveVoteAwayAsync(patience.Token);
+                await TryTransferVoteAsync(timeout.Token);
             }
             catch (Exception exception)
             {
@@ -101,7 +101,7 @@ internal sealed class NodeAgent(StoreHost host, StoreNode node, StoreHostService
                 StoreLog.RegistrationFailed(services.Logger, host.Store, exception.Message);
             }
 
-            await Task.Delay(HeirPause, services.Time, patience.Token)
+            await Task.Delay(VotePollInterval, services.Time, timeout.Token)
                 .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }
@@ -160,7 +160,7 @@ internal sealed class NodeAgent(StoreHost host, StoreNode node, StoreHostService
     }
 
     /// <summary>Logs disk problems, which a hung journal thread cannot do. The journal logs a full disk itself.</summary>
-    private void LookAtDisk()
+    private void CheckDisk()
     {
         var problem = services.Journal.IsFull ? null : services.Journal.Problem;
         if (problem is not null && !_hasProblem)
@@ -175,7 +175,7 @@ internal sealed class NodeAgent(StoreHost host, StoreNode node, StoreHostService
         _hasProblem = problem is not null;
     }
 
-    private void LookAtStore()
+    private void CheckStoreSize()
     {
         var size = host.Machine?.Current.SizeBytes ?? 0;
         var isFull = size > services.Options.MaxStoreBytes;
@@ -189,8 +189,8 @@ internal sealed class NodeAgent(StoreHost host, StoreNode node, StoreHostService
 
     private async Task TryStepAsync()
     {
-        LookAtDisk();
-        LookAtStore();
+        CheckDisk();
+        CheckStoreSize();
         try
         {
             await StepAsync(_stop.Token);
@@ -206,7 +206,7 @@ internal sealed class NodeAgent(StoreHost host, StoreNode node, StoreHostService
     {
         if (host.Machine is null)
         {
-            AskForState();
+            RequestState();
             return;
         }
 
@@ -217,7 +217,7 @@ internal sealed class NodeAgent(StoreHost host, StoreNode node, StoreHostService
             if (host.Leader.Node.IsNone)
             {
                 // This applies to a voter too, because all the peers that it knows may have been replaced while it was down.
-                AskForState();
+                RequestState();
             }
 
             return;
@@ -229,29 +229,29 @@ internal sealed class NodeAgent(StoreHost host, StoreNode node, StoreHostService
         }
 
         await RegisterAsync(status.IsVoter, cancellationToken);
-        await PulseAsync(cancellationToken);
+        await PublishAppliedAsync(cancellationToken);
     }
 
-    private async Task TryGiveVoteAwayAsync(CancellationToken cancellationToken)
+    private async Task TryTransferVoteAsync(CancellationToken cancellationToken)
     {
         var view = node.Current;
         var slots = ControlFiles.VoterSlots(view);
-        var heir = services.Locator.ActiveNodes().FirstOrDefault(other =>
+        var successor = services.Locator.ActiveNodes().FirstOrDefault(other =>
             slots.All(slot => slot.Voter != other)
             && ControlFiles.Address(view, other) is not null
             && !ControlFiles.IsStandby(view, other));
-        if (slots.FirstOrDefault(slot => slot.Voter == host.Self) is { Path: not null } own && !heir.IsNone)
+        if (slots.FirstOrDefault(slot => slot.Voter == host.Self) is { Path: not null } own && !successor.IsNone)
         {
-            await SetAsync(own.Path, Encoding.UTF8.GetBytes(heir.Value), own.Revision, cancellationToken);
+            await SetAsync(own.Path, Encoding.UTF8.GetBytes(successor.Value), own.Revision, cancellationToken);
         }
     }
 
-    private void AskForState()
+    private void RequestState()
     {
         var others = services.Locator.ActiveNodes().Where(other => other != host.Self).ToList();
         if (others.Count > 0)
         {
-            var other = others[_turn++ % others.Count];
+            var other = others[_nextPeer++ % others.Count];
             host.Post(new ActionInput((replica, _, effects) => replica.FetchFrom(other, effects)));
         }
     }
@@ -280,7 +280,7 @@ internal sealed class NodeAgent(StoreHost host, StoreNode node, StoreHostService
             await WriteOwnAsync(name, text, cancellationToken);
         }
 
-        await TellDiskAsync(cancellationToken);
+        await PublishDiskStateAsync(cancellationToken);
         if (isVoter)
         {
             await WriteOwnAsync(NodeFileNames.Writable, "true", cancellationToken);
@@ -294,7 +294,7 @@ internal sealed class NodeAgent(StoreHost host, StoreNode node, StoreHostService
 
     /// <summary>Publishes the disk's state for the leader, which assigns the votes. The state must have lasted for a while,
     /// because each change uses a revision.</summary>
-    private async Task TellDiskAsync(CancellationToken cancellationToken)
+    private async Task PublishDiskStateAsync(CancellationToken cancellationToken)
     {
         var disk = services.Journal.IsFull ? "full" : services.Journal.Problem is null ? "ok" : "failing";
         if (disk != _disk)
@@ -303,7 +303,7 @@ internal sealed class NodeAgent(StoreHost host, StoreNode node, StoreHostService
         }
 
         var isKnown = disk == "ok" && !node.Current.Get(ControlFiles.NodeFile(host.Self, ControlFiles.DiskState)).Revision.IsFile;
-        if (!isKnown && services.Time.GetElapsedTime(_diskSince) > DiskPatience)
+        if (!isKnown && services.Time.GetElapsedTime(_diskSince) > DiskStateDelay)
         {
             await WriteOwnAsync(ControlFiles.DiskState, disk, cancellationToken);
         }
@@ -318,18 +318,18 @@ internal sealed class NodeAgent(StoreHost host, StoreNode node, StoreHostService
     private async Task WriteAsync(string path, string text, CancellationToken cancellationToken)
     {
         var value = Encoding.UTF8.GetBytes(text);
-        var held = node.Current.Get(path);
-        if (!held.Revision.IsFile || !held.Value.Span.SequenceEqual(value))
+        var current = node.Current.Get(path);
+        if (!current.Revision.IsFile || !current.Value.Span.SequenceEqual(value))
         {
-            await SetAsync(path, value, held.Revision, cancellationToken);
+            await SetAsync(path, value, current.Revision, cancellationToken);
         }
     }
 
-    private async Task PulseAsync(CancellationToken cancellationToken)
+    private async Task PublishAppliedAsync(CancellationToken cancellationToken)
     {
-        if (services.Options.Pulse > TimeSpan.Zero && services.Time.GetElapsedTime(_pulsed) >= services.Options.Pulse)
+        if (services.Options.Pulse > TimeSpan.Zero && services.Time.GetElapsedTime(_appliedPublishedAt) >= services.Options.Pulse)
         {
-            _pulsed = services.Time.GetTimestamp();
+            _appliedPublishedAt = services.Time.GetTimestamp();
             await WriteOwnAsync(
                 NodeFileNames.Applied, node.Current.Revision.Value.ToString(CultureInfo.InvariantCulture), cancellationToken);
         }

@@ -18,13 +18,13 @@ public sealed class NodeJournal : INodeRecords, IAsyncDisposable
     public NodeJournal(NodeIdentity identity, NodeFault fault, DoozerMetrics metrics, ILoggerFactory loggers)
     {
         _identity = identity;
-        metrics.ShowDisk(() => DiskSpace.FreeBytes(identity.Directory?.Path));
+        metrics.ObserveDisk(() => DiskSpace.FreeBytes(identity.Directory?.Path));
         Journal = identity.Directory is { } directory
             ? new SqliteJournal(
                 directory,
                 loggers.CreateLogger<SqliteJournal>(),
                 fault.Report,
-                JournalOptions.Default with { Synced = metrics.Synced })
+                JournalOptions.Default with { Synced = metrics.RecordSync })
             : new MemoryJournal(loggers.CreateLogger<MemoryJournal>(), fault.Report);
     }
 

@@ -13,10 +13,10 @@ internal sealed class PeerQueue
     /// data.</summary>
     public static readonly long Limit = ProcessLimits.ShareOfMemory(8, 128L << 20);
 
-    private const int MostPeers = 1024;
+    private const int MaxPeers = 1024;
     private const int Overhead = 1024;
     private readonly ConcurrentDictionary<NodeId, Share> _shares = [];
-    private readonly Share _rest = new();       // Shared by all ids beyond the peer limit, which must be made up.
+    private readonly Share _overflow = new();       // Shared by all ids beyond the peer limit, which must be made up.
 
     /// <summary>Runs a peer's request, and counts its <paramref name="length"/> in bytes against the peer's limit.</summary>
     /// <exception cref="DoozerUnavailableException">The peer's limit is exceeded.</exception>
@@ -40,7 +40,7 @@ internal sealed class PeerQueue
     {
         if (!_shares.TryGetValue(from, out var share))
         {
-            share = _shares.Count < MostPeers ? _shares.GetOrAdd(from, _ => new()) : _rest;
+            share = _shares.Count < MaxPeers ? _shares.GetOrAdd(from, _ => new()) : _overflow;
         }
 
         var bytes = Overhead + length;

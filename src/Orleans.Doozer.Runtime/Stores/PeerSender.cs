@@ -8,7 +8,7 @@ namespace Orleans.Doozer.Runtime.Stores;
 /// </summary>
 internal sealed class PeerSender(StoreHost host, StoreHostServices services)
 {
-    private const int OutstandingCalls = 256;
+    private const int MaxOutstandingCalls = 256;
     private readonly Dictionary<NodeId, Peer> _peers = [];
     private readonly List<Peer> _touched = [];
 
@@ -55,16 +55,16 @@ internal sealed class PeerSender(StoreHost host, StoreHostServices services)
                 continue;
             }
 
-            if (peer.Accepts.Count > 0 && peer.Begin(OutstandingCalls))
+            if (peer.Accepts.Count > 0 && peer.TryBeginCall(MaxOutstandingCalls))
             {
                 _ = ReceiveAllAsync(peer, proxy.AcceptAsync(envelope, [.. peer.Accepts]));
             }
 
             foreach (var message in peer.Others)
             {
-                if (peer.Begin(OutstandingCalls))
+                if (peer.TryBeginCall(MaxOutstandingCalls))
                 {
-                    _ = ReceiveAsync(peer, proxy.AskAsync(envelope, message));
+                    _ = ReceiveAsync(peer, proxy.SendAsync(envelope, message));
                 }
             }
 
@@ -87,7 +87,7 @@ internal sealed class PeerSender(StoreHost host, StoreHostServices services)
         }
         finally
         {
-            peer.End();
+            peer.EndCall();
         }
     }
 
@@ -103,7 +103,7 @@ internal sealed class PeerSender(StoreHost host, StoreHostServices services)
         }
         finally
         {
-            peer.End();
+            peer.EndCall();
         }
     }
 
@@ -135,7 +135,7 @@ internal sealed class PeerSender(StoreHost host, StoreHostServices services)
         public List<Message> Others { get; } = [];
 
         /// <summary>Counts a call, or returns false at the limit, so that calls to an unresponsive peer cannot pile up.</summary>
-        public bool Begin(int limit)
+        public bool TryBeginCall(int limit)
         {
             if (Interlocked.Increment(ref _outstanding) <= limit)
             {
@@ -146,6 +146,6 @@ internal sealed class PeerSender(StoreHost host, StoreHostServices services)
             return false;
         }
 
-        public void End() => Interlocked.Decrement(ref _outstanding);
+        public void EndCall() => Interlocked.Decrement(ref _outstanding);
     }
 }

@@ -14,16 +14,16 @@ internal sealed class SnapshotTransfer(StoreHost host, StoreHostServices service
     // to about 32 MiB per second because its link also carries votes.
     private const int ChunkBytes = 128 * 1024;
     private const int ChunksPerSecond = 256;
-    private const long SmallStore = 64 << 20;
-    private static readonly TimeSpan ReaderSilence = TimeSpan.FromSeconds(3);
+    private const long MinStoreLimitBytes = 64 << 20;
+    private static readonly TimeSpan ReaderIdleTimeout = TimeSpan.FromSeconds(3);
     private readonly CancellationTokenSource _stop = new();
     private readonly SemaphoreSlim _reading = new(1);
-    private Task _underWay = Task.CompletedTask;
+    private Task _transfers = Task.CompletedTask;
     private IEnumerator<byte[]>? _chunks;
     private NodeId _reader;
     private Slot _slot;
     private int _next;
-    private long _asked;
+    private long _lastReadAt;
 
     /// <summary>Starts saving a base snapshot. The log below it is truncated once it is durable.</summary>
     public void BeginSave(CapturedState state, IReadOnlyList<ConfigurationChange> configurations) =>
@@ -38,15 +38,15 @@ internal sealed class SnapshotTransfer(StoreHost host, StoreHostServices service
         await _reading.WaitAsync(_stop.Token);
         try
         {
-            if (host.Broken is not null)
+            if (host.Failure is not null)
             {
-                throw new DoozerUnavailableException(host.WhyNotServed);
+                throw new DoozerUnavailableException(host.UnavailableReason);
             }
 
             if (chunk == 0)
             {
                 // Readers that preempt each other would restart forever, so an active reader keeps the snapshot.
-                if (_chunks is not null && _reader != reader && services.Time.GetElapsedTime(_asked) < ReaderSilence)
+                if (_chunks is not null && _reader != reader && services.Time.GetElapsedTime(_lastReadAt) < ReaderIdleTimeout)
                 {
                     throw new DoozerUnavailableException(
                         $"node {_reader} is copying the snapshot of node {host.Self}; try again shortly");
@@ -64,7 +64,7 @@ internal sealed class SnapshotTransfer(StoreHost host, StoreHostServices service
             }
 
             _next++;
-            _asked = services.Time.GetTimestamp();
+            _lastReadAt = services.Time.GetTimestamp();
             var bytes = await Task.Run(() => _chunks.MoveNext() ? _chunks.Current : null);
             if (bytes is null)
             {
@@ -91,7 +91,7 @@ internal sealed class SnapshotTransfer(StoreHost host, StoreHostServices service
     public async ValueTask DisposeAsync()
     {
         await _stop.CancelAsync();
-        await _underWay;
+        await _transfers;
 
         // The token source and the semaphore are not disposed, so that late callers see a cancellation.
         await _reading.WaitAsync();
@@ -99,7 +99,7 @@ internal sealed class SnapshotTransfer(StoreHost host, StoreHostServices service
     }
 
     private void Begin(Task transfer, Action<Replica> failed) =>
-        _underWay = Task.WhenAll(_underWay, FinishAsync(transfer, failed));
+        _transfers = Task.WhenAll(_transfers, FinishAsync(transfer, failed));
 
     private async Task FinishAsync(Task transfer, Action<Replica> failed)
     {
@@ -161,14 +161,14 @@ internal sealed class SnapshotTransfer(StoreHost host, StoreHostServices service
     private async Task<(Slot Slot, string ClusterId, List<byte[]> Chunks)> CopyAsync(NodeId source)
     {
         var grain = services.Grains.GetGrain<IKeyStoreGrain>(NodeGrainKeys.Create(host.Store, source.Value));
-        var there = await grain.Status(new Envelope(services.ClusterId, host.Self)).WaitAsync(_stop.Token);
-        if (ProcessLimits.DescribeShortage(there.Files, there.Bytes) is { } lack)
+        var status = await grain.Status(new Envelope(services.ClusterId, host.Self)).WaitAsync(_stop.Token);
+        if (ProcessLimits.DescribeShortage(status.Files, status.Bytes) is { } shortage)
         {
-            throw new OrleansConfigurationException(lack);
+            throw new OrleansConfigurationException(shortage);
         }
 
         var chunks = new List<byte[]>();
-        var room = Math.Max(services.Options.MaxStoreBytes, SmallStore) * 4;
+        var remainingBytes = Math.Max(services.Options.MaxStoreBytes, MinStoreLimitBytes) * 4;
         while (true)
         {
             var chunk = await grain.FetchSnapshot(new Envelope(services.ClusterId, host.Self), chunks.Count)
@@ -180,8 +180,8 @@ internal sealed class SnapshotTransfer(StoreHost host, StoreHostServices service
             }
 
             chunks.Add(chunk.Bytes);
-            room -= chunk.Bytes.Length;
-            if (room < 0)
+            remainingBytes -= chunk.Bytes.Length;
+            if (remainingBytes < 0)
             {
                 throw new DoozerException(
                     DoozerErrorCode.LimitExceeded,

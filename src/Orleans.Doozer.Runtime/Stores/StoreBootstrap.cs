@@ -16,10 +16,10 @@ internal sealed class StoreBootstrap(
     IMembershipTable table, NodeIdentity identity, IGrainFactory grains, NodeLocator locator, DoozerOptions options,
     TimeProvider time, ILogger logger)
 {
-    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(100);
 
     // This type is internal to Orleans, so it is matched by name.
-    private const string TableOfOneSilo = "SystemTargetBasedMembershipTable";
+    private const string DevelopmentTableType = "SystemTargetBasedMembershipTable";
 
     private enum Answer
     {
@@ -40,7 +40,7 @@ internal sealed class StoreBootstrap(
     {
         var silentSince = time.GetTimestamp();
         var lastHeartbeat = DateTime.MinValue;
-        for (; ; await Task.Delay(Pause, time, cancellationToken))
+        for (; ; await Task.Delay(RetryDelay, time, cancellationToken))
         {
             var rows = await ReadAsync(store, cancellationToken);
             var row = StoreRows.Find(rows, store);
@@ -67,7 +67,7 @@ internal sealed class StoreBootstrap(
 
         async Task<StoreSurvey> SurveyAsync(MembershipTableData rows, StoreRow? found)
         {
-            var answers = await AskOthersAsync(store);
+            var answers = await QueryPeersAsync(store);
             var silent = answers.Keys.Where(node => answers[node] == Answer.Silent).ToList();
             var heartbeat = LastHeartbeat(rows, silent);
             if (heartbeat > lastHeartbeat)
@@ -91,7 +91,7 @@ internal sealed class StoreBootstrap(
                 "the list of silos names only this one",
                 "give UseDoozerClustering the same list of all silos on each of them");
         }
-        else if (table.GetType().Name == TableOfOneSilo && !options.InMemory)
+        else if (table.GetType().Name == DevelopmentTableType && !options.InMemory)
         {
             StoreLog.FoundedAlone(
                 logger,
@@ -121,7 +121,7 @@ internal sealed class StoreBootstrap(
             {
                 // The table responded a moment ago, so retry. An exception here would stop the silo.
                 StoreLog.TableSilent(logger, store, exception.Message);
-                await Task.Delay(Pause, time, cancellationToken);
+                await Task.Delay(RetryDelay, time, cancellationToken);
             }
         }
     }
@@ -151,14 +151,14 @@ internal sealed class StoreBootstrap(
         }
     }
 
-    private async Task<Dictionary<NodeId, Answer>> AskOthersAsync(string store)
+    private async Task<Dictionary<NodeId, Answer>> QueryPeersAsync(string store)
     {
         var others = locator.ActiveNodes().Where(node => node != identity.Self).Distinct().ToList();
-        var answers = await Task.WhenAll(others.Select(node => AskAsync(store, node)));
+        var answers = await Task.WhenAll(others.Select(node => QueryPeerAsync(store, node)));
         return others.Zip(answers).ToDictionary();
     }
 
-    private async Task<Answer> AskAsync(string store, NodeId node)
+    private async Task<Answer> QueryPeerAsync(string store, NodeId node)
     {
         try
         {

@@ -70,15 +70,15 @@ internal sealed class StoreHost : IAsyncDisposable
 
     /// <summary>Gets the applied state to answer a request from.</summary>
     /// <exception cref="DoozerUnavailableException"><see cref="Machine"/> is null.</exception>
-    public StateMachine Served => Machine ?? throw new DoozerUnavailableException(WhyNotServed);
+    public StateMachine RequiredMachine => Machine ?? throw new DoozerUnavailableException(UnavailableReason);
 
     /// <summary>Gets the error message for requests while <see cref="Machine"/> is null.</summary>
-    public string WhyNotServed => _fault is null
+    public string UnavailableReason => _fault is null
         ? $"node {Self} has not joined store '{Store}' yet; use another node"
         : $"node {Self} has faulted and no longer serves requests; use another node";
 
     /// <summary>Gets the reason why this node no longer votes or serves, or null while it does.</summary>
-    public Exception? Broken => _fault;
+    public Exception? Failure => _fault;
 
     /// <summary>Gets whether this node is about to stop and must not lead.</summary>
     public bool IsLeaving => _isLeaving;
@@ -161,7 +161,7 @@ internal sealed class StoreHost : IAsyncDisposable
     }
 
     /// <summary>Renews or queries leases with this node as the leader. The result is null if it is not the leader.</summary>
-    public Task<int[]?> AskLeasesAsync(LeaseRequest request)
+    public Task<int[]?> RequestLeasesAsync(LeaseRequest request)
     {
         var input = new LeaseInput(request);
         Post(input);

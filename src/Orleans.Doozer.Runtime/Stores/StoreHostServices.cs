@@ -27,7 +27,7 @@ internal sealed class StoreHostServices(
 
     /// <summary>Gets the check whether this node may resume after a long pause, or null if no other cluster can replace its
     /// own.</summary>
-    public Func<Task<bool>>? MayGoOn { get; init; }
+    public Func<Task<bool>>? MayResume { get; init; }
 
     /// <summary>Gets the store's directory grains. Without them, watches read the history after every write.</summary>
     public IDirectoryGrains? Directories { get; init; }

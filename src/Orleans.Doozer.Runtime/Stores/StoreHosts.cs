@@ -42,8 +42,8 @@ internal sealed class StoreHosts : IStoreNodes, IStoreInspectors, ILifecyclePart
     private readonly AuditTrail _audit;
     private readonly ILogger _logger;
     private readonly ISiloList? _silos;
-    private readonly NodeWords? _words;
-    private readonly StoreBootstrap _founding;
+    private readonly HostHooks? _hooks;
+    private readonly StoreBootstrap _bootstrap;
 
     public StoreHosts(
         NodeIdentity identity,
@@ -60,7 +60,7 @@ internal sealed class StoreHosts : IStoreNodes, IStoreInspectors, ILifecyclePart
         ILocalSiloDetails silo,
         ILogger<StoreHosts> logger,
         ISiloList? silos = null,
-        NodeWords? words = null)
+        HostHooks? hooks = null)
     {
         _identity = identity;
         _journal = journal;
@@ -73,12 +73,12 @@ internal sealed class StoreHosts : IStoreNodes, IStoreInspectors, ILifecyclePart
         _time = time;
         _fault = fault;
         _metrics = metrics;
-        _metrics.Expected = _options.Stores;
+        _metrics.ExpectedStores = _options.Stores;
         _audit = audit;
         _logger = logger;
         _silos = silos;
-        _words = words;
-        _founding = new StoreBootstrap(table, identity, grains, locator, _options, time, logger);
+        _hooks = hooks;
+        _bootstrap = new StoreBootstrap(table, identity, grains, locator, _options, time, logger);
     }
 
     public NodeId Self => _identity.Self;
@@ -102,7 +102,7 @@ internal sealed class StoreHosts : IStoreNodes, IStoreInspectors, ILifecyclePart
 
     public async ValueTask DisposeAsync()
     {
-        _metrics.Show(null);
+        _metrics.ObserveStores(null);
         foreach (var host in _hosts.Values)
         {
             _fault.Reported -= host.Stop;
@@ -114,23 +114,23 @@ internal sealed class StoreHosts : IStoreNodes, IStoreInspectors, ILifecyclePart
 
     private async Task OpenAsync(CancellationToken cancellationToken)
     {
-        var isFounder = await _journal.BootstrapAsync(join: true, cancellationToken);
+        var isBootstrapNode = await _journal.BootstrapAsync(join: true, cancellationToken);
         foreach (var store in _options.Stores.Distinct(StringComparer.Ordinal))
         {
             var services = new StoreHostServices(
                 _identity, _grains, _locator, _journal.Journal, _options, _time, _logger, _metrics, NewSeed(), Fault)
             {
-                MayGoOn = _words?.MayGoOn,
+                MayResume = _hooks?.MayResume,
                 Directories = new DirectoryGrains(_grains, _locator, _address, store, Self),
             };
-            var (host, founds) = await OpenWithinMemoryAsync(store, services, isFounder, cancellationToken);
+            var (host, bootstraps) = await OpenWithinMemoryAsync(store, services, isBootstrapNode, cancellationToken);
             var node = new StoreNode(host, services, _audit);
             _hosts.Add(store, host);
             _fault.Reported += host.Stop;
             _nodes.Add(store, node);
-            _inspectors.Add(store, new StoreInspector(host, node, services, _words));
+            _inspectors.Add(store, new StoreInspector(host, node, services, _hooks));
             host.Start();
-            _connections.Closed += new LeaderWatch(host, services).Look;
+            _connections.Closed += new LeaderFailureDetector(host, services).Probe;
             var agent = new NodeAgent(host, node, services);
             _agents.Add(agent);
             if (host.Machine is null)
@@ -138,25 +138,25 @@ internal sealed class StoreHosts : IStoreNodes, IStoreInspectors, ILifecyclePart
                 _joining.Add(agent);
             }
 
-            if (founds && !agent.HasFounded)
+            if (bootstraps && !agent.IsBootstrapped)
             {
                 // This node is the only voter, so it can elect itself before the silo is active.
                 host.StartClock();
-                await agent.FoundAsync(cancellationToken);
+                await agent.BootstrapAsync(cancellationToken);
             }
         }
 
-        _metrics.IsMissing = voter => voter != Self && (_locator.Find(voter.Value) is null || _words?.IsSilent(voter) == true);
+        _metrics.IsMissing = voter => voter != Self && (_locator.Find(voter.Value) is null || _hooks?.IsUnresponsive(voter) == true);
         _metrics.HealthOf = store => GetInspector(store).Health;
-        _metrics.Show(() => _nodes.Values.Select(node => node.Status));
+        _metrics.ObserveStores(() => _nodes.Values.Select(node => node.Status));
     }
 
     private async Task<(StoreHost Host, bool Bootstraps)> OpenWithinMemoryAsync(
-        string store, StoreHostServices services, bool isFounder, CancellationToken cancellationToken)
+        string store, StoreHostServices services, bool isBootstrapNode, CancellationToken cancellationToken)
     {
         try
         {
-            return await OpenAsync(store, services, isFounder, cancellationToken);
+            return await OpenAsync(store, services, isBootstrapNode, cancellationToken);
         }
         catch (Exception exception) when (exception.GetBaseException() is OutOfMemoryException)
         {
@@ -166,10 +166,10 @@ internal sealed class StoreHosts : IStoreNodes, IStoreInspectors, ILifecyclePart
     }
 
     private async Task<(StoreHost Host, bool Bootstraps)> OpenAsync(
-        string store, StoreHostServices services, bool isFounder, CancellationToken cancellationToken)
+        string store, StoreHostServices services, bool isBootstrapNode, CancellationToken cancellationToken)
     {
         // The log must not fill a small disk, because users cannot free the space that it takes.
-        var disk = DiskSpace.Room(_identity.Directory?.Path)?.Total ?? long.MaxValue;
+        var disk = DiskSpace.Capacity(_identity.Directory?.Path)?.Total ?? long.MaxValue;
         var historyBytes = Math.Min(_options.HistoryBytes, Math.Max(1L << 20, disk / 8));
         var options = new ReplicaOptions
         {
@@ -200,23 +200,23 @@ internal sealed class StoreHosts : IStoreNodes, IStoreInspectors, ILifecyclePart
         if (saved is { } kept)
         {
             var (files, bytes) = SnapshotCodec.ReadSize(kept.Chunks);
-            if (ProcessLimits.DescribeShortage(files, bytes) is { } lack)
+            if (ProcessLimits.DescribeShortage(files, bytes) is { } shortage)
             {
-                throw new OrleansConfigurationException(lack);
+                throw new OrleansConfigurationException(shortage);
             }
         }
 
         var persisted = _journal.Journal.Load(store);
-        var entry = await _founding.DecideAsync(store, saved is not null, isFounder, cancellationToken);
-        var founds = entry is not null && entry.BootstrapNode == Self;
-        var isNew = saved is null && founds;
+        var entry = await _bootstrap.DecideAsync(store, saved is not null, isBootstrapNode, cancellationToken);
+        var bootstraps = entry is not null && entry.BootstrapNode == Self;
+        var isNew = saved is null && bootstraps;
         if (isNew)
         {
             await _journal.BootstrapAsync(entry!.ClusterId, cancellationToken);
             await _journal.SaveFirstStateAsync(store, new StateMachine(options.State).CaptureAt(Slot.Zero), cancellationToken);
             saved = _journal.Journal.LoadSnapshot(store);
             StoreLog.Founded(_logger, store, ClusterId, Self);
-            _founding.WarnIfAlone(store, _silos);
+            _bootstrap.WarnIfAlone(store, _silos);
         }
 
         var snapshot = saved is { } found ? SnapshotCodec.Decode(found.Chunks) : null;
@@ -230,7 +230,7 @@ internal sealed class StoreHosts : IStoreNodes, IStoreInspectors, ILifecyclePart
             StoreLog.Continued(_logger, store, Self, machine.Applied, machine.Current.Revision);
         }
 
-        return (host, founds);
+        return (host, bootstraps);
     }
 
     private async Task StartAgentsAsync(CancellationToken cancellationToken)
@@ -246,7 +246,7 @@ internal sealed class StoreHosts : IStoreNodes, IStoreInspectors, ILifecyclePart
 
     private async Task StopAgentsAsync(CancellationToken cancellationToken)
     {
-        await Task.WhenAll(_agents.Select(agent => agent.GiveVoteAwayAsync(cancellationToken)));
+        await Task.WhenAll(_agents.Select(agent => agent.TransferVoteAsync(cancellationToken)));
         await Task.WhenAll(_agents.Select(agent => agent.DisposeAsync().AsTask()));
         await Task.WhenAll(_hosts.Values.Select(host => host.LeaveAsync(cancellationToken)));
     }

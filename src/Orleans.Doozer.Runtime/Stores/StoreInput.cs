@@ -28,7 +28,7 @@ internal sealed class MessageInput(
     public TaskCompletionSource<Message>? Caller => caller;
 
     /// <summary>Releases the message's share of its sender's queue limit.</summary>
-    public void Taken()
+    public void ReleaseShare()
     {
         if (share is not null)
         {
@@ -44,7 +44,7 @@ internal sealed class ProposeInput(byte[][] commands) : StoreInput
 {
     private readonly TaskCompletionSource<ProposeReply> _reply = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly CommandResult[] _results = new CommandResult[commands.Length];
-    private int _open = commands.Length;
+    private int _remaining = commands.Length;
 
     public byte[][] Commands => commands;
 
@@ -54,7 +54,7 @@ internal sealed class ProposeInput(byte[][] commands) : StoreInput
     {
         _results[index] = new CommandResult(
             completion.Fate, completion.Outcome.Error, completion.Outcome.Revision, completion.Slot, completion.Outcome.TimeMs);
-        if (--_open == 0)
+        if (--_remaining == 0)
         {
             _reply.TrySetResult(new ProposeReply(_results));
         }
@@ -63,7 +63,7 @@ internal sealed class ProposeInput(byte[][] commands) : StoreInput
     /// <summary>Reports the unanswered commands as unknown, because they may still be applied.</summary>
     public override void Abandon()
     {
-        for (var i = 0; i < _results.Length && _open > 0; i++)
+        for (var i = 0; i < _results.Length && _remaining > 0; i++)
         {
             if (_results[i] == default)
             {

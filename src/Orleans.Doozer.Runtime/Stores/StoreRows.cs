@@ -14,7 +14,7 @@ internal static class StoreRows
     private const string Memory = "memory";
 
     // Orleans deletes the row of a dead silo a week after its last heartbeat, so the heartbeat is in the far future.
-    private static readonly DateTime Always = new(9999, 1, 1, 0, 0, 0, DateTimeKind.Utc);
+    private static readonly DateTime FarFuture = new(9999, 1, 1, 0, 0, 0, DateTimeKind.Utc);
 
     /// <summary>Finds the newest row of a store.</summary>
     public static StoreRow? Find(MembershipTableData table, string store) =>
@@ -30,8 +30,8 @@ internal static class StoreRows
         HostName = $"{row.ClusterId}/{row.BootstrapNode.Value}/{(row.IsInMemory ? Memory : "")}",
         RoleName = "doozer",
         Status = SiloStatus.Dead,
-        StartTime = Always,
-        IAmAliveTime = Always,
+        StartTime = FarFuture,
+        IAmAliveTime = FarFuture,
     };
 
     private static IEnumerable<MembershipEntry> Entries(MembershipTableData table) => table.Members.Select(member => member.Item1)

@@ -20,7 +20,7 @@ internal sealed class ObserverSubscriptions(StoreHost host, StoreHostServices se
     {
         if (host.Machine is not { } machine)
         {
-            return HistoryRange.StatusOf(null, DoozerErrorCode.Unavailable, host.WhyNotServed);
+            return HistoryRange.StatusOf(null, DoozerErrorCode.Unavailable, host.UnavailableReason);
         }
 
         Unsubscribe(request.Id);
@@ -78,7 +78,7 @@ internal sealed class ObserverSubscriptions(StoreHost host, StoreHostServices se
                 // A stream also reports the changes before a starting revision that is still to come.
                 var events = Array.FindAll(reply.Events, change => change.Revision >= request.From);
                 var batch = new DirectoryChanges(request.Id, reply.Status, events, Revision.Max(reply.Next, request.From));
-                services.Metrics.Watched(events.Length);
+                services.Metrics.RecordWatchEvents(events.Length);
                 isOpen = await TryDeliverAsync(observer, batch, stop.Token).ConfigureAwait(false)
                     && reply.Status.Error == DoozerErrorCode.None;
             }

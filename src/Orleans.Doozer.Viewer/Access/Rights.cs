@@ -7,7 +7,7 @@ namespace Orleans.Doozer.Viewer.Access;
 
 /// <summary>Determines a caller's access level from its secret, access token and network address.</summary>
 internal sealed class Rights(
-    DoozerViewerOptions options, TokenDoor tokens, GuessLimiter guesses, AuditTrail audit)
+    DoozerViewerOptions options, TokenDoor tokens, AuthenticationThrottle guesses, AuditTrail audit)
 {
     private readonly StoreSecrets _secrets = new(options.ReadWriteSecret, options.ReadOnlySecret);
 

@@ -44,7 +44,7 @@ internal sealed class LeaseRoutes(ViewerNode node)
     private async Task ProlongAsync(HttpContext context, string? lease)
     {
         var id = Parse(lease);
-        var reply = await node.Require().Store.AskLeasesAsync(new LeaseRequest([id], Prolong: true));
+        var reply = await node.Require().Store.RequestLeasesAsync(new LeaseRequest([id], Prolong: true));
         if (reply.Status.Error != DoozerErrorCode.None)
         {
             throw ViewerException.From(reply.Status.Error, reply.Status.Detail);

@@ -74,12 +74,12 @@ internal sealed class ReadRoutes(ViewerNode node, ReadBarrier barrier)
     {
         var files = new List<FoundFile>();
         var more = false;
-        using var work = new LongWork();
+        using var work = new SlowWorkLimiter();
         foreach (var step in view.WalkSteps(glob, after))
         {
-            if (work.IsRestDue)
+            if (work.ShouldYield)
             {
-                await work.RestAsync(cancellationToken);
+                await work.YieldAsync(cancellationToken);
             }
 
             if (step is not { } file)

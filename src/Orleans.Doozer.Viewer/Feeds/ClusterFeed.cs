@@ -45,7 +45,7 @@ internal sealed class ClusterFeed(TimeProvider time)
         var health = seen.State.Find(node.Node);
         if (seen.Unreachable.TryGetValue(node.Node, out var absence) && health is not { IsReplaced: true })
         {
-            node = node with { AwaySince = absence.Since, AwayLonger = absence.IsLonger ? true : null };
+            node = node with { AwaySince = absence.Since, AwayLonger = absence.MayBeOlder ? true : null };
         }
 
         return health is null ? node : node with

@@ -37,7 +37,7 @@ internal sealed class LockFeed(TimeProvider time)
         LeaseId[] ids = [.. leases.Select(name => LeaseId.TryParse(name, out var id) ? id : LeaseId.None)];
         try
         {
-            var reply = await serving.Store.AskLeasesAsync(new LeaseRequest(ids, Prolong: false)).WaitAsync(Patience, time);
+            var reply = await serving.Store.RequestLeasesAsync(new LeaseRequest(ids, Prolong: false)).WaitAsync(Patience, time);
             return reply.Status.Error == DoozerErrorCode.None
                 ? (leases.Zip(reply.RemainingMs).ToDictionary(pair => pair.First, pair => pair.Second), null)
                 : ([], reply.Status.Detail);

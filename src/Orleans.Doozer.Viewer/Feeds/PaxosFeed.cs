@@ -26,9 +26,9 @@ internal sealed class PaxosFeed(TimeProvider time)
         // Only one query runs at a time, so the state is not modified concurrently.
         var known = time.GetElapsedTime(_askedAt) < Memory ? _accounts.ToDictionary(account => account.Node) : [];
         _askedAt = time.GetTimestamp();
-        var answers = await NodeQuery.AskAllAsync(
+        var answers = await NodeQuery.QueryAllAsync(
             serving.Inspector.Nodes,
-            (node, cancellationToken) => serving.Inspector.AskProtocolAsync(
+            (node, cancellationToken) => serving.Inspector.GetProtocolAsync(
                 node, known.GetValueOrDefault(node)?.Last ?? 0, EventsPerRead, cancellationToken),
             time);
         return _accounts =

@@ -38,7 +38,7 @@ internal static class EmbeddedSilo
         var inspectors = StoreNames(stores).Select(host.Services.GetRequiredService<IStoreInspectors>().Inspect).ToList();
         while (await Console.In.ReadLineAsync(cancellationToken) is not null)
         {
-            var statuses = await Task.WhenAll(inspectors.Select(store => store.AskStatusAsync(store.Self, cancellationToken)));
+            var statuses = await Task.WhenAll(inspectors.Select(store => store.GetStatusAsync(store.Self, cancellationToken)));
             Console.WriteLine(string.Join(
                 ' ',
                 statuses.Count(status => status.HasJoined),

@@ -20,7 +20,7 @@ internal sealed record NodeProcess(
 internal sealed class Node(World world, NodeId id) : IPeers
 {
     public const string StoreName = "default";
-    private static readonly DoozerMetrics Metrics = DoozerMetrics.Unheard();
+    private static readonly DoozerMetrics Metrics = DoozerMetrics.CreateUnpublished();
 
     // Heartbeats are four times rarer than the default, because they would take most of a run's time.
     private static readonly ConsensusTimes Times = new() { HeartbeatMs = 300, ElectionMinMs = 700, ElectionMaxMs = 1200 };
@@ -73,14 +73,14 @@ internal sealed class Node(World world, NodeId id) : IPeers
             Send(host => Task.WhenAll(accepts.Select(accept => host.ReceiveAsync(from.Id, accept))))
             ?? Task.FromResult<Message[]>([]);
 
-        public Task<Message> AskAsync(Envelope envelope, Message request) =>
+        public Task<Message> SendAsync(Envelope envelope, Message request) =>
             Send(host => host.ReceiveAsync(from.Id, (PeerRequest)request)) ?? Task.FromResult<Message>(null!);
 
         public Task<ProposeReply> ProposeAsync(Envelope envelope, ProposeRequest request) =>
             Send(host => host.ProposeAsync(request)) ?? new TaskCompletionSource<ProposeReply>().Task;
 
-        public Task<int[]?> AskLeasesAsync(Envelope envelope, LeaseRequest request) =>
-            Send(host => host.AskLeasesAsync(request)) ?? new TaskCompletionSource<int[]?>().Task;
+        public Task<int[]?> RequestLeasesAsync(Envelope envelope, LeaseRequest request) =>
+            Send(host => host.RequestLeasesAsync(request)) ?? new TaskCompletionSource<int[]?>().Task;
 
         private Task<T>? Send<T>(Func<StoreHost, Task<T>> call) =>
             network.Connects(from, to)

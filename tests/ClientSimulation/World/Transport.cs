@@ -23,7 +23,7 @@ internal sealed class Transport(World world, Machine client) : IStoreTransport
 
         public Task<WriteReply[]> WriteAll(WriteRequest[] requests) => Call(to => BatchRequests.WriteAsync(to.Store, requests));
 
-        public Task<LeaseReply> Leases(LeaseRequest request) => Call(to => to.Store.AskLeasesAsync(request));
+        public Task<LeaseReply> Leases(LeaseRequest request) => Call(to => to.Store.RequestLeasesAsync(request));
 
         public Task<GetReply> Get(PathRequest request, CancellationToken cancellationToken) =>
             Call(to => to.Reads.GetAsync(request, default));

@@ -231,7 +231,7 @@ public sealed class DataDirectoryTests : IDisposable
         File.WriteAllText(_scratch.Below("journal.db"), new string('x', 5_000));
         var error = Assert.Throws<JournalException>(() => DataDirectory.Open(_scratch.Path));
         Assert.Contains("is damaged", error.Message, StringComparison.Ordinal);
-        Assert.Contains(JournalErrors.Replace, error.Message, StringComparison.Ordinal);
+        Assert.Contains(JournalErrors.ReplaceNodeAdvice, error.Message, StringComparison.Ordinal);
     }
 
     private static Process StartPython(string script, string argument)

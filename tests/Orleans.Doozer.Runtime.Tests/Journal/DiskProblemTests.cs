@@ -63,7 +63,7 @@ public sealed class DiskProblemTests : IDisposable
     public void Commit_DiskTakesSeconds_IsToldMeanwhileAndForAWhile()
     {
         var time = new FakeTimeProvider();
-        var clock = new SyncClock("data", time);
+        var clock = new SyncLatency("data", time);
         clock.Measure(() => time.Advance(TimeSpan.FromSeconds(1)));
         Assert.Null(clock.Problem);
 

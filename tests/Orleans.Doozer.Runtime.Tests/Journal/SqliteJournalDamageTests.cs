@@ -42,7 +42,7 @@ public sealed class SqliteJournalDamageTests : IDisposable
         var error = await Assert.ThrowsAsync<JournalException>(ReadAllAsync);
 
         Assert.Contains(record, error.Message, StringComparison.Ordinal);
-        Assert.Contains(JournalErrors.Replace, error.Message, StringComparison.Ordinal);
+        Assert.Contains(JournalErrors.ReplaceNodeAdvice, error.Message, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -85,23 +85,23 @@ public sealed class SqliteJournalDamageTests : IDisposable
     [Fact]
     public async Task Write_DiskFull_WaitsForRoomAndGoesOnByItself()
     {
-        var room = Room.Enough;
-        var options = new JournalOptions { Room = () => room, RoomPause = TimeSpan.FromMilliseconds(1), LazyFlush = TimeSpan.FromMilliseconds(1) };
+        var room = SpaceLevel.Enough;
+        var options = new JournalOptions { GetSpaceLevel = () => room, SpacePollInterval = TimeSpan.FromMilliseconds(1), LazyFlush = TimeSpan.FromMilliseconds(1) };
         await using var open = new OpenJournal(_scratch.Path, options, fault => Assert.Fail(fault.Message));
         await open.Journal.AppendAsync("a", Accept(1));
         Assert.False(open.Journal.IsFull);
 
         // What is under way is finished.
-        room = Room.Little;
+        room = SpaceLevel.Little;
         Assert.True(SpinWait.SpinUntil(() => open.Journal.IsFull, TimeSpan.FromSeconds(20)));
         await open.Journal.AppendAsync("a", Accept(2));
 
-        room = Room.None;
+        room = SpaceLevel.None;
         var waiting = open.Journal.AppendAsync("a", Accept(3));
         Assert.Equal(2, open.Journal.Load("a").Entries.Count);
         Assert.False(waiting.IsCompleted);
 
-        room = Room.Enough;
+        room = SpaceLevel.Enough;
         await waiting.WaitAsync(TimeSpan.FromSeconds(20));
         Assert.Equal(3, open.Journal.Load("a").Entries.Count);
         Assert.False(open.Journal.IsFull);
@@ -111,7 +111,7 @@ public sealed class SqliteJournalDamageTests : IDisposable
     public async Task Log_DiskIsFullAtOnceWhileNobodyWrites_SaysSo()
     {
         using var log = new LogLines();
-        var options = new JournalOptions { Room = () => Room.None, LazyFlush = TimeSpan.FromMilliseconds(1) };
+        var options = new JournalOptions { GetSpaceLevel = () => SpaceLevel.None, LazyFlush = TimeSpan.FromMilliseconds(1) };
         await using var open = new OpenJournal(_scratch.Path, options, log: log);
 
         await log.UntilAsync(line => line.StartsWith($"The disk of '{_scratch.Path}' is full.", StringComparison.Ordinal));
@@ -124,10 +124,10 @@ public sealed class SqliteJournalDamageTests : IDisposable
         var asked = new TaskCompletionSource();
         var options = new JournalOptions
         {
-            Room = () =>
+            GetSpaceLevel = () =>
             {
                 asked.TrySetResult();
-                return Room.None;
+                return SpaceLevel.None;
             },
             LazyFlush = TimeSpan.FromMinutes(10),
         };
@@ -145,11 +145,11 @@ public sealed class SqliteJournalDamageTests : IDisposable
     [Fact]
     public async Task Write_DiskFullAndTooMuchWaits_IsBackloggedUntilThereIsRoom()
     {
-        var room = Room.None;
+        var room = SpaceLevel.None;
         var options = new JournalOptions
         {
-            Room = () => room,
-            RoomPause = TimeSpan.FromMilliseconds(1),
+            GetSpaceLevel = () => room,
+            SpacePollInterval = TimeSpan.FromMilliseconds(1),
             MaxBacklogBytes = 1 << 20,
         };
         await using var open = new OpenJournal(_scratch.Path, options);
@@ -157,7 +157,7 @@ public sealed class SqliteJournalDamageTests : IDisposable
         var writes = Enumerable.Range(1, 20)
             .Select(slot => open.Journal.AppendAsync("a", Accept(slot, batch: new byte[1 << 16]))).ToList();
         Assert.True(open.Journal.IsBacklogged);
-        room = Room.Enough;
+        room = SpaceLevel.Enough;
 
         await Task.WhenAll(writes);
         Assert.True(SpinWait.SpinUntil(() => !open.Journal.IsBacklogged, Patience));

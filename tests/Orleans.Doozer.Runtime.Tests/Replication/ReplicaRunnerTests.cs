@@ -70,7 +70,7 @@ public sealed class ReplicaRunnerTests : IAsyncLifetime
             new DoozerOptions(),
             _steps,
             NullLogger.Instance,
-            DoozerMetrics.Unheard(),
+            DoozerMetrics.CreateUnpublished(),
             seed: 1,
             error => Assert.Fail(error.ToString()));
         var state = new StateMachine(new StateMachineOptions()).CaptureAt(Slot.Zero);

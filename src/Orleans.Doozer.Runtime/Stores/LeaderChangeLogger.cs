@@ -8,27 +8,27 @@ namespace Orleans.Doozer.Runtime.Stores;
 /// <param name="logger">Receives the messages.</param>
 /// <param name="locate">Finds a voter's address. It is set for an application's own silos, which have no client port for
 /// 'doozer status'.</param>
-internal sealed class LeaderNews(string store, ILogger logger, Func<NodeId, string?>? locate = null)
+internal sealed class LeaderChangeLogger(string store, ILogger logger, Func<NodeId, string?>? locate = null)
 {
-    private const long LongMs = 10_000;
-    private (NodeId Leader, Ballot Ballot) _told;
+    private const long WarnAfterMs = 10_000;
+    private (NodeId Leader, Ballot Ballot) _logged;
     private long? _missingSinceMs;
     private bool _hasWarned;
 
     /// <summary>Compares the replica's current leader with the last one logged.</summary>
-    public void Look(NodeId leader, Ballot ballot, VotingConfiguration? voters, long nowMs)
+    public void Update(NodeId leader, Ballot ballot, VotingConfiguration? voters, long nowMs)
     {
         if (!leader.IsNone)
         {
             _missingSinceMs = null;
-            if (_hasWarned || _told != (leader, ballot))
+            if (_hasWarned || _logged != (leader, ballot))
             {
                 _hasWarned = false;
-                _told = (leader, ballot);
+                _logged = (leader, ballot);
                 StoreLog.LeaderChanged(logger, store, leader, ballot);
             }
         }
-        else if (voters is not null && !_hasWarned && nowMs - (_missingSinceMs ??= nowMs) >= LongMs)
+        else if (voters is not null && !_hasWarned && nowMs - (_missingSinceMs ??= nowMs) >= WarnAfterMs)
         {
             _hasWarned = true;
             StoreLog.LeaderMissing(logger, store, voters, Advise(voters));

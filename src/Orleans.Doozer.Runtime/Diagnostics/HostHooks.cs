@@ -5,21 +5,21 @@ namespace Orleans.Doozer.Runtime.Diagnostics;
 /// <summary>Callbacks through which the host supplies information that the store lacks, mostly for the node's status.</summary>
 /// <param name="Notices">Returns notices for the operator.</param>
 /// <param name="RegisterKeepers">Returns the ids of the nodes that host the membership register.</param>
-internal sealed record NodeWords(Func<IEnumerable<string>> Notices, Func<IEnumerable<string>> RegisterKeepers)
+internal sealed record HostHooks(Func<IEnumerable<string>> Notices, Func<IEnumerable<string>> RegisterKeepers)
 {
     /// <summary>Finds the member addresses at which a different node now runs because the disk was replaced.</summary>
     public Func<CancellationToken, Task<IReadOnlyList<string>>> FindReplaced { get; init; } =
         _ => Task.FromResult<IReadOnlyList<string>>([]);
 
     /// <summary>Returns why the running node at an address rejects this node, or null if that is unknown.</summary>
-    public Func<string, string?> WhyRefused { get; init; } = _ => null;
+    public Func<string, string?> GetRejectionReason { get; init; } = _ => null;
 
     /// <summary>Returns the id of another cluster whose node runs at an address, or null if none is known.</summary>
     public Func<string, string?> OtherClusterAt { get; init; } = _ => null;
 
     /// <summary>Returns whether a node is unresponsive. Without a majority, the membership declares no node dead.</summary>
-    public Func<NodeId, bool> IsSilent { get; init; } = _ => false;
+    public Func<NodeId, bool> IsUnresponsive { get; init; } = _ => false;
 
     /// <summary>Checks with the other nodes, after this node was paused, that its cluster has not been superseded.</summary>
-    public Func<Task<bool>>? MayGoOn { get; init; }
+    public Func<Task<bool>>? MayResume { get; init; }
 }

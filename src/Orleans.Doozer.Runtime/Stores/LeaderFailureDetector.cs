@@ -7,19 +7,19 @@ namespace Orleans.Doozer.Runtime.Stores;
 /// milliseconds. Whenever a silo connection closes, it probes the leader. A live leader is reachable, over a new connection if
 /// necessary, while the port of a dead one is closed.
 /// </summary>
-internal sealed class LeaderWatch(StoreHost host, StoreHostServices services)
+internal sealed class LeaderFailureDetector(StoreHost host, StoreHostServices services)
 {
-    private const int Questions = 10;
-    private static readonly TimeSpan Patience = TimeSpan.FromMilliseconds(25);
+    private const int MaxProbes = 10;
+    private static readonly TimeSpan ProbeTimeout = TimeSpan.FromMilliseconds(25);
 
-    public void Look() => _ = LookAsync();
+    public void Probe() => _ = ProbeAsync();
 
     /// <summary>Probes until the leader replies or changes. One probe is not enough: it may be lost with a closing connection,
     /// and a delayed message from the dead leader may make the replica follow it again.</summary>
-    private async Task LookAsync()
+    private async Task ProbeAsync()
     {
         var leader = host.Leader;
-        for (var asked = 0; asked < Questions && leader.Node != host.Self && !leader.Changed.IsCancellationRequested; asked++)
+        for (var probes = 0; probes < MaxProbes && leader.Node != host.Self && !leader.Changed.IsCancellationRequested; probes++)
         {
             if (services.Peers.Find(host.Store, leader.Node) is not { } peer)
             {
@@ -28,15 +28,15 @@ internal sealed class LeaderWatch(StoreHost host, StoreHostServices services)
 
             try
             {
-                await peer.AskAsync(services.Envelope, new HighestAcceptedQuery(0))
-                    .WaitAsync(Patience, services.Time, leader.Changed);
+                await peer.SendAsync(services.Envelope, new HighestAcceptedQuery(0))
+                    .WaitAsync(ProbeTimeout, services.Time, leader.Changed);
                 return;
             }
             catch (OrleansMessageRejectionException)
             {
                 // The probe was undeliverable. A leader that is merely slow would cause a timeout instead.
                 host.Post(new ActionInput((replica, nowMs, effects) => replica.PeerEnded(leader.Node, nowMs, effects)));
-                await Task.Delay(Patience, services.Time, leader.Changed)
+                await Task.Delay(ProbeTimeout, services.Time, leader.Changed)
                     .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             }
             catch (Exception exception)

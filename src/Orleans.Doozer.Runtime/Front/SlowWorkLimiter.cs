@@ -6,46 +6,46 @@ namespace Orleans.Doozer.Runtime.Front;
 /// in time, regardless of the requests and the number of clients.
 /// </summary>
 /// <remarks>Not thread-safe. Dispose it as soon as the work is done, and never wait for a client before that.</remarks>
-public sealed class LongWork : IDisposable
+public sealed class SlowWorkLimiter : IDisposable
 {
-    private static readonly TimeSpan Piece = TimeSpan.FromMilliseconds(0.5);
-    private static readonly SemaphoreSlim Places = new(Math.Max(1, Environment.ProcessorCount / 2));
+    private static readonly TimeSpan TimeSlice = TimeSpan.FromMilliseconds(0.5);
+    private static readonly SemaphoreSlim Permits = new(Math.Max(1, Environment.ProcessorCount / 2));
     private readonly TimeProvider _time;
-    private long _begun;
-    private bool _hasPlace;
+    private long _sliceStart;
+    private bool _hasPermit;
 
     /// <summary>Begins work that is timed by the system's clock.</summary>
-    public LongWork()
+    public SlowWorkLimiter()
         : this(TimeProvider.System)
     {
     }
 
-    internal LongWork(TimeProvider time) => (_time, _begun) = (time, time.GetTimestamp());
+    internal SlowWorkLimiter(TimeProvider time) => (_time, _sliceStart) = (time, time.GetTimestamp());
 
     /// <summary>Gets whether the current time slice is used up. Check it after each small step.</summary>
-    public bool IsRestDue => _time.GetElapsedTime(_begun) > Piece;
+    public bool ShouldYield => _time.GetElapsedTime(_sliceStart) > TimeSlice;
 
     /// <summary>Yields to other work, and waits for a permit for the next time slice.</summary>
-    public async Task RestAsync(CancellationToken cancellationToken)
+    public async Task YieldAsync(CancellationToken cancellationToken)
     {
         Dispose();
 
         // A caller that runs on a grain's scheduler leaves that scheduler here.
-        await Places.WaitAsync(cancellationToken).ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
-        _hasPlace = true;
+        await Permits.WaitAsync(cancellationToken).ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
+        _hasPermit = true;
 
         // A pool thread prefers its local queue. Only Task.Yield queues this work behind pending consensus work.
         await Task.Yield();
-        _begun = _time.GetTimestamp();
+        _sliceStart = _time.GetTimestamp();
     }
 
     /// <inheritdoc/>
     public void Dispose()
     {
-        if (_hasPlace)
+        if (_hasPermit)
         {
-            _hasPlace = false;
-            Places.Release();
+            _hasPermit = false;
+            Permits.Release();
         }
     }
 }

@@ -1,7 +1,7 @@
 namespace Orleans.Doozer.Runtime.Journal;
 
 /// <summary>How much disk space the journal has left.</summary>
-internal enum Room
+internal enum SpaceLevel
 {
     /// <summary>Writes are not restricted.</summary>
     Enough,
@@ -15,30 +15,30 @@ internal enum Room
 }
 
 /// <summary>Keeps some disk space in reserve, so that writes that began before the disk filled up can finish.</summary>
-internal sealed class DiskRoom
+internal sealed class DiskReserve
 {
-    private const long MostBytes = 32L << 20;
-    private const int Share = 16;
+    private const long MaxReserveBytes = 32L << 20;
+    private const int DiskSizeDivisor = 16;
     private readonly DriveInfo _disk;
-    private readonly long _held;
+    private readonly long _reserveBytes;
 
-    public DiskRoom(string directory)
+    public DiskReserve(string directory)
     {
         _disk = new DriveInfo(directory);
-        _held = Math.Min(MostBytes, _disk.TotalSize / Share);
+        _reserveBytes = Math.Min(MaxReserveBytes, _disk.TotalSize / DiskSizeDivisor);
     }
 
-    public Room Ask()
+    public SpaceLevel GetLevel()
     {
         try
         {
             var free = _disk.AvailableFreeSpace;
-            return free >= _held ? Room.Enough : free >= _held / 4 ? Room.Little : Room.None;
+            return free >= _reserveBytes ? SpaceLevel.Enough : free >= _reserveBytes / 4 ? SpaceLevel.Little : SpaceLevel.None;
         }
         catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
         {
             // The free space is unknown. If there is a real problem, the write reports it.
-            return Room.Enough;
+            return SpaceLevel.Enough;
         }
     }
 }
