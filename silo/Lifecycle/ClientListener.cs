@@ -72,7 +72,7 @@ internal sealed class ClientListener(SiloSettings settings) : IAsyncDisposable
 
         // The gateway never blocks, and waking another thread would cost more than handling the request.
         builder.WebHost.UseKestrelCore().UseSockets(sockets => sockets.UnsafePreferInlineScheduling = true)
-            .MindFewFiles(MaxConnections);
+            .UseFileDescriptorLimit(MaxConnections);
         builder.WebHost.ConfigureKestrel(kestrel => kestrel.Listen(settings.Listen, listen =>
         {
             ConnectionLimit.Use(listen, MaxConnections);

@@ -105,7 +105,7 @@ public sealed class ViewerHost : IAsyncDisposable
     private static void Listen(IWebHostBuilder web, DoozerViewerOptions options) => web
         .UseKestrelCore()
         .UseKestrelHttpsConfiguration()
-        .MindFewFiles(MaxConnections)
+        .UseFileDescriptorLimit(MaxConnections)
         .ConfigureKestrel(kestrel =>
         {
             kestrel.AddServerHeader = false;
@@ -139,7 +139,7 @@ public sealed class ViewerHost : IAsyncDisposable
         services.AddRoutingCore();
         services.Configure<RouteHandlerOptions>(routes => routes.ThrowOnBadRequest = true);
 
-        ProcessKeys.Add(services);
+        InMemoryKeyRepository.Add(services);
         services.AddSingleton<SessionStore>();
         services.AddAuthentication(SessionHandler.SchemeName)
             .AddScheme<AuthenticationSchemeOptions, SessionHandler>(SessionHandler.SchemeName, null);
@@ -147,7 +147,7 @@ public sealed class ViewerHost : IAsyncDisposable
         {
             antiforgery.HeaderName = CsrfHeader;
             antiforgery.SuppressXFrameOptionsHeader = true;
-            SessionHandler.Describe(antiforgery.Cookie, options, "csrf");
+            SessionHandler.ConfigureCookie(antiforgery.Cookie, options, "csrf");
         });
         var telemetry = services.AddOpenTelemetry()
             .ConfigureResource(resource => resource.AddService("doozerd").AddEnvironmentVariableDetector())
@@ -163,7 +163,7 @@ public sealed class ViewerHost : IAsyncDisposable
             services.AddLogging(logs => logs.AddFilter<OpenTelemetryLoggerProvider>(category: null, LogLevel.None));
         }
 
-        services.AddSingleton<TokenDoor>().AddSingleton<Rights>().AddSingleton<KnownHosts>();
+        services.AddSingleton<TokenAuthenticator>().AddSingleton<AccessPolicy>().AddSingleton<KnownHosts>();
         services.AddSingleton<AuthenticationThrottle>().AddSingleton<AuditTrail>().AddSingleton<SessionRoutes>();
         services.AddSingleton<ReadBarrier>();
         services.AddSingleton<ReadRoutes>().AddSingleton<RecentChanges>().AddSingleton<HistoryRoutes>();
@@ -172,12 +172,12 @@ public sealed class ViewerHost : IAsyncDisposable
         services.AddSingleton<FeedRoutes>().AddSingleton<LiveRoutes>();
         services.AddSingleton<EmbeddedFiles>().AddSingleton<PageRoutes>();
         services.AddHostedService<SeriesClock>();
-        Checks.Add(services);
+        HealthChecks.Add(services);
     }
 
     private static void Use(WebApplication app)
     {
-        app.UseMiddleware<SafeHeaders>();
+        app.UseMiddleware<SecurityHeaders>();
         app.UseMiddleware<ErrorWriter>();
         app.UseRouting();
         app.UseAuthentication();
@@ -198,7 +198,7 @@ public sealed class ViewerHost : IAsyncDisposable
         services.GetRequiredService<LiveRoutes>().Map(app);
         ApiRouting.MapUnknown(app);
         HealthRoutes.Map(app);
-        app.MapPrometheusScrapingEndpoint("/metrics").WithMetadata(Needs.ReadMetrics);
+        app.MapPrometheusScrapingEndpoint("/metrics").WithMetadata(AccessRequirement.ReadMetrics);
         services.GetRequiredService<PageRoutes>().Map(app);
     }
 }

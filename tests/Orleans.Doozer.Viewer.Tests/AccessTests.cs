@@ -50,7 +50,7 @@ public sealed class AccessTests(OneNode one)
     internal void Rights_OfWhoHasNotSignedIn_FollowPlaceAndSecrets(string? remote, bool allowed, string? readSecret, AccessLevel expected)
     {
         using var node = new ViewerNode();
-        var rights = new Rights(
+        var rights = new AccessPolicy(
             new() { AllowRemote = allowed, ReadOnlySecret = readSecret, ReadWriteSecret = "rw" }, new(node, null!), new(TimeProvider.System), new(NullLoggerFactory.Instance));
         var context = new DefaultHttpContext();
         context.Connection.RemoteIpAddress = remote is null ? null : IPAddress.Parse(remote);
@@ -69,7 +69,7 @@ public sealed class AccessTests(OneNode one)
     {
         var options = new DoozerViewerOptions { ReadWriteSecret = readWrite, ReadOnlySecret = readOnly, Cluster = isPrivate ? ClusterIdentity.FromSecret(ClusterSecret.Create()) : null };
 
-        Assert.Contains(expected, new Rights(options, null!, null!, null!).RemedyFor(needed), StringComparison.Ordinal);
+        Assert.Contains(expected, new AccessPolicy(options, null!, null!, null!).RemedyFor(needed), StringComparison.Ordinal);
     }
 
     [Fact]
@@ -294,7 +294,7 @@ public sealed class AccessTests(OneNode one)
         using var sessions = new SessionStore(new(), TimeProvider.System);
         var names = Enumerable.Range(0, SessionStore.MaxSessions + 1).Select(_ => Begin(sessions)).ToList();
         Assert.Null(sessions.Find(names[0]));
-        Assert.True(sessions.EndOf(names[0]).IsCancellationRequested);
+        Assert.True(sessions.GetExpiryToken(names[0]).IsCancellationRequested);
         Assert.NotNull(sessions.Find(names[1]));
         Assert.NotNull(sessions.Find(names[^1]));
     }
@@ -305,7 +305,7 @@ public sealed class AccessTests(OneNode one)
         var time = new FakeTimeProvider();
         using var sessions = new SessionStore(new() { SessionTime = TimeSpan.FromHours(1) }, time);
         var name = Begin(sessions);
-        var end = sessions.EndOf(name);
+        var end = sessions.GetExpiryToken(name);
         time.Advance(TimeSpan.FromMinutes(59));
         Assert.NotNull(sessions.Find(name));
         time.Advance(TimeSpan.FromMinutes(2));
@@ -319,7 +319,7 @@ public sealed class AccessTests(OneNode one)
     {
         var principal = SessionStore.CreatePrincipal(AccessLevel.Read);
         sessions.Begin(principal);
-        return SessionStore.NameOf(principal)!;
+        return SessionStore.IdOf(principal)!;
     }
 
     internal static async Task<JsonElement> RequireRefusalAsync(HttpResponseMessage response, HttpStatusCode status, string code)

@@ -9,7 +9,7 @@ namespace Orleans.Doozer.Viewer.Access;
 /// permissions. It runs after routing and cookie authentication, and before every route handler.
 /// </summary>
 internal sealed class AccessGuard(
-    RequestDelegate next, Rights rights, KnownHosts hosts, IAntiforgery antiforgery)
+    RequestDelegate next, AccessPolicy policy, KnownHosts hosts, IAntiforgery antiforgery)
 {
     private const string BearerScheme = "Bearer ";
 
@@ -23,43 +23,43 @@ internal sealed class AccessGuard(
         }
 
         hosts.Require(context.Request.Host);
-        if (!rights.CanSignIn && !rights.IsNear(context) && !HasBearer(context.Request))
+        if (!policy.CanSignIn && !policy.IsAddressAllowed(context) && !HasBearer(context.Request))
         {
             throw ViewerException.Forbidden(
                 "remote", "remote access is disabled; start doozerd with DOOZER_RWSECRET, DOOZER_ROSECRET or --web-remote");
         }
 
         var bearer = await FindBearerAsync(context);
-        var caller = bearer ?? SessionStore.FindCaller(context.User) ?? rights.Anonymous(context);
+        var caller = bearer ?? SessionStore.FindCaller(context.User) ?? policy.Anonymous(context);
         context.Features.Set(caller);
-        var needs = metadata?.GetMetadata<Needs>();
-        var lacksSecret = needs?.Level == AccessLevel.Write && caller.Session is null;
-        await RequireOwnPageAsync(context, isProgram: bearer is not null, lacksSecret);
-        if (caller.Token is not null && needs is { TakesTokens: false })
+        var requirement = metadata?.GetMetadata<AccessRequirement>();
+        var lacksSecret = requirement?.Level == AccessLevel.Write && caller.Session is null;
+        await RequireSameOriginAsync(context, hasBearer: bearer is not null, lacksSecret);
+        if (caller.Token is not null && requirement is { AcceptsTokens: false })
         {
             throw ViewerException.Forbidden(
                 "token",
                 "access tokens are accepted only for files, transactions, leases and metrics; this route requires a secret");
         }
 
-        RequireRights(caller, needs?.Level ?? AccessLevel.None);
+        RequireLevel(caller, requirement?.Level ?? AccessLevel.None);
         await next(context);
     }
 
     private async Task<Caller?> FindBearerAsync(HttpContext context) => !HasBearer(context.Request) ? null
-        : await rights.IdentifyAsync(context, context.Request.Headers.Authorization.ToString()[BearerScheme.Length..].Trim())
+        : await policy.IdentifyAsync(context, context.Request.Headers.Authorization.ToString()[BearerScheme.Length..].Trim())
             ?? throw new ViewerException(StatusCodes.Status401Unauthorized, "signIn",
-                $"the Authorization header has a wrong secret or an unknown access token; {rights.RemedyFor(AccessLevel.Read)}");
+                $"the Authorization header has a wrong secret or an unknown access token; {policy.RemedyFor(AccessLevel.Read)}");
 
     private static bool HasBearer(HttpRequest request) =>
         request.Headers.Authorization.ToString().StartsWith(BearerScheme, StringComparison.OrdinalIgnoreCase);
 
     /// <summary>Checks Origin and the CSRF token, because a browser also sends cookies with requests from other sites.</summary>
-    private async Task RequireOwnPageAsync(HttpContext context, bool isProgram, bool lacksSecret)
+    private async Task RequireSameOriginAsync(HttpContext context, bool hasBearer, bool lacksSecret)
     {
         var request = context.Request;
-        var changes = !request.IsRead();
-        if (!changes && !context.WebSockets.IsWebSocketRequest)
+        var isMutation = !request.IsRead();
+        if (!isMutation && !context.WebSockets.IsWebSocketRequest)
         {
             return;
         }
@@ -76,18 +76,18 @@ internal sealed class AccessGuard(
                 + "send it from this node's web UI or without Origin. A proxy must forward Host unchanged, including the port");
         }
 
-        if (changes && !isProgram && !await antiforgery.IsRequestValidAsync(context))
+        if (isMutation && !hasBearer && !await antiforgery.IsRequestValidAsync(context))
         {
             // A valid CSRF header would not help a caller who has not signed in.
             throw ViewerException.Forbidden("csrf", lacksSecret
-                ? $"writing requires a secret, and the request has none; {rights.RemedyFor(AccessLevel.Write)}"
+                ? $"writing requires a secret, and the request has none; {policy.RemedyFor(AccessLevel.Write)}"
                 : $"the header {ViewerHost.CsrfHeader} is missing or has expired; send the csrf value from GET /api/session");
         }
     }
 
     private static string? Shorten(string? header) => header is { Length: > 100 } ? header[..100] : header;
 
-    private void RequireRights(Caller caller, AccessLevel needed)
+    private void RequireLevel(Caller caller, AccessLevel needed)
     {
         if (caller.Level >= needed)
         {
@@ -95,7 +95,7 @@ internal sealed class AccessGuard(
         }
 
         throw caller.Level == AccessLevel.None
-            ? new ViewerException(StatusCodes.Status401Unauthorized, "signIn", $"sign in first: {rights.RemedyFor(needed)}")
-            : ViewerException.Forbidden("readOnly", $"access is read-only; to write, {rights.RemedyFor(needed)}");
+            ? new ViewerException(StatusCodes.Status401Unauthorized, "signIn", $"sign in first: {policy.RemedyFor(needed)}")
+            : ViewerException.Forbidden("readOnly", $"access is read-only; to write, {policy.RemedyFor(needed)}");
     }
 }

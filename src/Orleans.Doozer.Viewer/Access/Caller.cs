@@ -28,21 +28,21 @@ internal sealed record Caller(AccessLevel Level, string? Session)
 }
 
 /// <summary>Endpoint metadata that specifies the access that a route requires.</summary>
-internal sealed record Needs(AccessLevel Level)
+internal sealed record AccessRequirement(AccessLevel Level)
 {
-    public static Needs Read { get; } = new(AccessLevel.Read);
+    public static AccessRequirement Read { get; } = new(AccessLevel.Read);
 
     /// <summary>Requires read access and accepts access tokens. The route checks each path with
-    /// <see cref="TokenLimits"/>.</summary>
-    public static Needs ReadFiles { get; } = new(AccessLevel.Read) { TakesTokens = true };
+    /// <see cref="TokenAuthorization"/>.</summary>
+    public static AccessRequirement ReadFiles { get; } = new(AccessLevel.Read) { AcceptsTokens = true };
 
     /// <summary>Requires write access and accepts access tokens. The route checks each path.</summary>
-    public static Needs WriteFiles { get; } = new(AccessLevel.Write) { TakesTokens = true };
+    public static AccessRequirement WriteFiles { get; } = new(AccessLevel.Write) { AcceptsTokens = true };
 
     /// <summary>Open to every access token that can read something: metrics contain no paths or values.</summary>
-    public static Needs ReadMetrics { get; } = new(AccessLevel.Read) { TakesTokens = true };
+    public static AccessRequirement ReadMetrics { get; } = new(AccessLevel.Read) { AcceptsTokens = true };
 
-    public bool TakesTokens { get; private init; }
+    public bool AcceptsTokens { get; private init; }
 }
 
 /// <summary>Endpoint metadata for health probes. They skip authentication and the host name check, because they reveal no store

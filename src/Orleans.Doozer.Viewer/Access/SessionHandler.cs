@@ -18,7 +18,7 @@ internal sealed class SessionHandler(
 
     /// <summary>Configures a cookie that scripts and other sites cannot use. Browsers send cookies to all ports of a host, so the
     /// name includes the port.</summary>
-    public static void Describe(CookieBuilder cookie, DoozerViewerOptions options, string name)
+    public static void ConfigureCookie(CookieBuilder cookie, DoozerViewerOptions options, string name)
     {
         var isSecure = options.Identity is not null;
         cookie.Name = $"{(isSecure ? "__Host-" : "")}doozer-{name}-{options.Address.Port}";
@@ -37,7 +37,7 @@ internal sealed class SessionHandler(
     {
         EndCurrent();
         sessions.Begin(user);
-        Response.Cookies.Append(Cookie.Name!, SessionStore.NameOf(user)!, Cookie.Build(Context));
+        Response.Cookies.Append(Cookie.Name!, SessionStore.IdOf(user)!, Cookie.Build(Context));
         return Task.CompletedTask;
     }
 
@@ -53,7 +53,7 @@ internal sealed class SessionHandler(
         get
         {
             var cookie = new CookieBuilder { MaxAge = options.SessionTime };
-            Describe(cookie, options, "session");
+            ConfigureCookie(cookie, options, "session");
             return cookie;
         }
     }

@@ -11,7 +11,7 @@ namespace Orleans.Doozer.Viewer.Access;
 
 /// <summary>The routes that sign in, sign out and return the session state that the page needs at startup.</summary>
 internal sealed class SessionRoutes(
-    ViewerNode node, Rights rights, SessionStore sessions, IAntiforgery antiforgery)
+    ViewerNode node, AccessPolicy policy, SessionStore sessions, IAntiforgery antiforgery)
 {
     public void Map(IEndpointRouteBuilder routes)
     {
@@ -29,7 +29,7 @@ internal sealed class SessionRoutes(
         {
             Access = Name(caller.Level),
             SignedIn = caller.Session is not null,
-            CanSignIn = rights.CanSignIn,
+            CanSignIn = policy.CanSignIn,
             Csrf = csrf,
             State = state.Name,
         };
@@ -72,10 +72,10 @@ internal sealed class SessionRoutes(
     private async Task<IResult> SignInAsync(HttpContext context)
     {
         var body = await ViewerJson.ReadAsync(context.Request, ViewerJson.Shapes.SignIn);
-        var level = await rights.JudgeAsync(context, body.Secret);
+        var level = await policy.CheckSecretAsync(context, body.Secret);
         if (level == AccessLevel.None)
         {
-            var message = rights.SecretsFor(AccessLevel.Read) is { Length: > 0 } names
+            var message = policy.SecretsFor(AccessLevel.Read) is { Length: > 0 } names
                 ? $"wrong secret; enter this node's {names}"
                 : "this node has no secret; start doozerd with DOOZER_RWSECRET or DOOZER_ROSECRET";
             throw new ViewerException(StatusCodes.Status401Unauthorized, "signIn", message);
@@ -85,9 +85,9 @@ internal sealed class SessionRoutes(
         await context.SignInAsync(principal);
         context.User = principal;
         var caller = SessionStore.FindCaller(principal)!;
-        if (rights.WhileAllowed(body.Secret!, () => sessions.End(caller.Session!)) is { } registration)
+        if (policy.RegisterRevocation(body.Secret!, () => sessions.End(caller.Session!)) is { } registration)
         {
-            sessions.EndOf(caller.Session!).Register(registration.Dispose);
+            sessions.GetExpiryToken(caller.Session!).Register(registration.Dispose);
         }
 
         return Answer(context, caller);
@@ -97,7 +97,7 @@ internal sealed class SessionRoutes(
     {
         await context.SignOutAsync();
         context.User = new();
-        return Answer(context, rights.Anonymous(context));
+        return Answer(context, policy.Anonymous(context));
     }
 
     private JsonHttpResult<SessionInfo> Answer(HttpContext context, Caller caller) =>

@@ -10,7 +10,7 @@ namespace Orleans.Doozer.Viewer.Access;
 internal sealed class SessionStore(DoozerViewerOptions options, TimeProvider time) : IDisposable
 {
     public const int MaxSessions = 1000;
-    private const int NameBytes = 32;
+    private const int IdBytes = 32;
     private readonly Lock _lock = new();
     private readonly Dictionary<string, Session> _sessions = new(StringComparer.Ordinal);
     private readonly Queue<string> _order = new();
@@ -18,24 +18,24 @@ internal sealed class SessionStore(DoozerViewerOptions options, TimeProvider tim
     /// <summary>Creates the principal for a new session, with an unguessable ID and an access level.</summary>
     public static ClaimsPrincipal CreatePrincipal(AccessLevel level)
     {
-        var name = Convert.ToHexString(RandomNumberGenerator.GetBytes(NameBytes));
+        var name = Convert.ToHexString(RandomNumberGenerator.GetBytes(IdBytes));
         Claim[] claims = [new(ClaimTypes.NameIdentifier, name), new(ClaimTypes.Role, level.ToString())];
         return new(new ClaimsIdentity(claims, SessionHandler.SchemeName));
     }
 
     /// <summary>Returns the caller of a principal's session, or null without a session.</summary>
     public static Caller? FindCaller(ClaimsPrincipal principal) =>
-        NameOf(principal) is { } name && Enum.TryParse<AccessLevel>(principal.FindFirstValue(ClaimTypes.Role), out var level)
+        IdOf(principal) is { } name && Enum.TryParse<AccessLevel>(principal.FindFirstValue(ClaimTypes.Role), out var level)
             ? new(level, name)
             : null;
 
     /// <summary>Returns a principal's session ID.</summary>
-    public static string? NameOf(ClaimsPrincipal principal) => principal.FindFirstValue(ClaimTypes.NameIdentifier);
+    public static string? IdOf(ClaimsPrincipal principal) => principal.FindFirstValue(ClaimTypes.NameIdentifier);
 
     /// <summary>Starts a session.</summary>
     public void Begin(ClaimsPrincipal principal)
     {
-        var name = NameOf(principal) ?? throw new ArgumentException("The principal has no session name.", nameof(principal));
+        var name = IdOf(principal) ?? throw new ArgumentException("The principal has no session name.", nameof(principal));
         lock (_lock)
         {
             _sessions.Add(name, new(principal, new CancellationTokenSource(options.SessionTime, time)));
@@ -59,7 +59,7 @@ internal sealed class SessionStore(DoozerViewerOptions options, TimeProvider tim
     }
 
     /// <summary>Returns a token that is canceled when the session expires or is closed.</summary>
-    public CancellationToken EndOf(string name)
+    public CancellationToken GetExpiryToken(string name)
     {
         lock (_lock)
         {

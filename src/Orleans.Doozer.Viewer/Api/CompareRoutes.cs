@@ -13,7 +13,7 @@ internal sealed class CompareRoutes(ViewerNode node, ReadBarrier barrier)
     private const int FilesMax = 500;
 
     public void Map(IEndpointRouteBuilder routes) =>
-        routes.MapMethods("/api/compare", ApiRouting.ReadMethods, CompareAsync).WithMetadata(Needs.ReadFiles);
+        routes.MapMethods("/api/compare", ApiRouting.ReadMethods, CompareAsync).WithMetadata(AccessRequirement.ReadFiles);
 
     private async Task<IResult> CompareAsync(HttpContext context, string? path, long? revision, long? since)
     {
@@ -39,11 +39,11 @@ internal sealed class CompareRoutes(ViewerNode node, ReadBarrier barrier)
         var (from, isShort) = await CollectAsync(serving, files, baseline, since, view, changed, context.RequestAborted);
 
         // Ephemeral files would never expire if they were restored, and restoring control files would harm the cluster.
-        var then = from >= oldest ? await StoreReader.ReadAsync(serving, from.Value, context.RequestAborted) : null;
+        var baselineView = from >= oldest ? await StoreReader.ReadAsync(serving, from.Value, context.RequestAborted) : null;
         var different = changed
             .Where(file => !ControlFiles.Contains(file.Key)
                 && view.LeaseOf(file.Key).IsNone
-                && then?.LeaseOf(file.Key).IsNone != false)
+                && baselineView?.LeaseOf(file.Key).IsNone != false)
             .Where(file => !IsSame(file.Value, view.GetEntry(file.Key)))
             .OrderBy(static file => file.Key, StringComparer.Ordinal)
             .ToList();

@@ -12,7 +12,7 @@ namespace Orleans.Doozer.Viewer.Api;
 
 /// <summary>The routes that read the history of one file or of many.</summary>
 internal sealed class HistoryRoutes(
-    ViewerNode node, ReadBarrier barrier, RecentChanges changes, TokenDoor tokens, TimeProvider time)
+    ViewerNode node, ReadBarrier barrier, RecentChanges changes, TokenAuthenticator tokens, TimeProvider time)
 {
     private const int VersionsPage = 50;
     private const int VersionsMax = 200;
@@ -23,9 +23,9 @@ internal sealed class HistoryRoutes(
 
     public void Map(IEndpointRouteBuilder routes)
     {
-        routes.MapMethods("/api/history", ApiRouting.ReadMethods, HistoryAsync).WithMetadata(Needs.ReadFiles);
-        routes.MapMethods("/api/events", ApiRouting.ReadMethods, EventsAsync).WithMetadata(Needs.ReadFiles);
-        routes.MapMethods("/api/changes", ApiRouting.ReadMethods, ChangesAsync).WithMetadata(Needs.ReadFiles);
+        routes.MapMethods("/api/history", ApiRouting.ReadMethods, HistoryAsync).WithMetadata(AccessRequirement.ReadFiles);
+        routes.MapMethods("/api/events", ApiRouting.ReadMethods, EventsAsync).WithMetadata(AccessRequirement.ReadFiles);
+        routes.MapMethods("/api/changes", ApiRouting.ReadMethods, ChangesAsync).WithMetadata(AccessRequirement.ReadFiles);
     }
 
     private async Task<IResult> HistoryAsync(HttpContext context, string? path, int? limit, long? before)
@@ -58,18 +58,18 @@ internal sealed class HistoryRoutes(
     private static List<FileVersion> Describe(IEnumerable<DoozerEvent> newestFirst, DoozerEntry? beforeHistory)
     {
         var versions = new List<FileVersion>();
-        var room = BytesMax;
+        var budget = BytesMax;
         foreach (var change in newestFirst)
         {
             var timeMs = change.Time?.ToUnixTimeMilliseconds();
             versions.Add(change.Kind == DoozerEventKind.Delete
                 ? new(change.Revision.Value, "delete", Time: timeMs, Author: change.Author)
-                : Describe(change.Revision, change.Value.Span, ref room) with { Time = timeMs, Author = change.Author });
+                : Describe(change.Revision, change.Value.Span, ref budget) with { Time = timeMs, Author = change.Author });
         }
 
         if (beforeHistory is { } file)
         {
-            versions.Add(Describe(file.Revision, file.Value.Span, ref room) with
+            versions.Add(Describe(file.Revision, file.Value.Span, ref budget) with
             {
                 BeforeHistory = true,
                 Time = file.Time?.ToUnixTimeMilliseconds(),
@@ -80,17 +80,17 @@ internal sealed class HistoryRoutes(
         return versions;
     }
 
-    private static FileVersion Describe(Revision revision, ReadOnlySpan<byte> bytes, ref int room)
+    private static FileVersion Describe(Revision revision, ReadOnlySpan<byte> bytes, ref int budget)
     {
-        var value = ValuePreview.Of(bytes, Math.Min(bytes.Length, ValuePreview.FileBytes) <= room ? ValuePreview.FileBytes : 0);
-        room -= value.Value.Length;
+        var value = ValuePreview.Of(bytes, Math.Min(bytes.Length, ValuePreview.FileBytes) <= budget ? ValuePreview.FileBytes : 0);
+        budget -= value.Value.Length;
         return new(revision.Value, "set", value.Length, value.Encoding, value.Value, value.Truncated);
     }
 
     private async Task<IResult> ChangesAsync(HttpContext context, string? glob, int? limit)
     {
         var serving = node.Require();
-        var count = StoreReader.RequireLimit(limit, RecentChanges.Usual, RecentChanges.Most);
+        var count = StoreReader.RequireLimit(limit, RecentChanges.DefaultLimit, RecentChanges.MaxLimit);
         var files = glob is null ? null : StoreReader.RequireGlob(glob);
         context.RequireRead(files ?? Glob.Everything);
         var view = await barrier.ReadLatestAsync(context, serving);
@@ -113,16 +113,16 @@ internal sealed class HistoryRoutes(
         var defaultFrom = wait is null ? oldest : at.Next;
         var first = from is { } wanted ? new Revision(Math.Max(wanted, 1)) : defaultFrom;
         var reply = await WaitAsync(serving, pattern.Pattern, first, timeout, count, context.RequestAborted);
-        if (TokenLimits.CallerOf(context) is { Token: not null, Secret: { } token })
+        if (TokenAuthorization.CallerOf(context) is { Token: not null, Secret: { } token })
         {
             // The token may have been revoked meanwhile. The local state is at least as new as every event in the reply.
             var rights = tokens.Find(token, serving.Store.Current)
                 ?? throw ViewerException.Forbidden("token", AccessToken.Unknown);
-            TokenLimits.Require(rights.AuthorizeRead(pattern));
+            TokenAuthorization.Require(rights.AuthorizeRead(pattern));
         }
 
-        var room = BytesMax;
-        var events = reply.Events.Select(change => EventWriter.Describe(change, ref room)).ToList();
+        var budget = BytesMax;
+        var events = reply.Events.Select(change => EventWriter.Describe(change, ref budget)).ToList();
         var newest = reply.Events.Length > 0 ? Revision.Max(at, reply.Events[^1].Revision) : at;
         return TypedResults.Json(
             new EventsReply(newest.Value, oldest.Value, first.Value, reply.Next.Value, events), ViewerJson.Shapes.EventsReply);
@@ -132,12 +132,12 @@ internal sealed class HistoryRoutes(
     private async Task<WatchReply> WaitAsync(
         ServingNode serving, string glob, Revision from, TimeSpan timeout, int limit, CancellationToken cancellationToken)
     {
-        using var either = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, serving.Stopped);
+        using var linked = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, serving.Stopped);
         var started = time.GetTimestamp();
         while (true)
         {
             var left = timeout - time.GetElapsedTime(started);
-            var reply = await ReadAsync(serving, glob, from, left > TimeSpan.Zero ? left : TimeSpan.Zero, limit, either.Token);
+            var reply = await ReadAsync(serving, glob, from, left > TimeSpan.Zero ? left : TimeSpan.Zero, limit, linked.Token);
             if (reply.Events.Length > 0 || left <= TimeSpan.Zero)
             {
                 return reply;

@@ -13,9 +13,9 @@ internal sealed class LeaseRoutes(ViewerNode node)
 
     public void Map(IEndpointRouteBuilder routes)
     {
-        routes.MapPost("/api/lease", TakeAsync).WithMetadata(Needs.WriteFiles);
-        routes.MapPut("/api/lease", ProlongAsync).WithMetadata(Needs.WriteFiles);
-        routes.MapDelete("/api/lease", EndAsync).WithMetadata(Needs.WriteFiles);
+        routes.MapPost("/api/lease", GrantAsync).WithMetadata(AccessRequirement.WriteFiles);
+        routes.MapPut("/api/lease", RenewAsync).WithMetadata(AccessRequirement.WriteFiles);
+        routes.MapDelete("/api/lease", RevokeAsync).WithMetadata(AccessRequirement.WriteFiles);
     }
 
     /// <exception cref="ViewerException">The text is not a lease ID.</exception>
@@ -23,7 +23,7 @@ internal sealed class LeaseRoutes(ViewerNode node)
         ? lease
         : throw ViewerException.BadRequest("invalid lease ID; use the ID that POST /api/lease returned");
 
-    private async Task TakeAsync(HttpContext context, double? seconds, string? owner)
+    private async Task GrantAsync(HttpContext context, double? seconds, string? owner)
     {
         var serving = node.Require();
         var time = TimeSpan.FromSeconds(double.IsFinite(seconds ?? 30) ? Math.Clamp(seconds ?? 30, 0, LeaseFile.LongestMs) : 0);
@@ -41,7 +41,7 @@ internal sealed class LeaseRoutes(ViewerNode node)
         await AnswerAsync(context, lease, (int)time.TotalMilliseconds);
     }
 
-    private async Task ProlongAsync(HttpContext context, string? lease)
+    private async Task RenewAsync(HttpContext context, string? lease)
     {
         var id = Parse(lease);
         var reply = await node.Require().Store.RequestLeasesAsync(new LeaseRequest([id], Prolong: true));
@@ -50,20 +50,20 @@ internal sealed class LeaseRoutes(ViewerNode node)
             throw ViewerException.From(reply.Status.Error, reply.Status.Detail);
         }
 
-        await (reply.RemainingMs[0] >= 0 ? AnswerAsync(context, id, reply.RemainingMs[0]) : throw Ended(id));
+        await (reply.RemainingMs[0] >= 0 ? AnswerAsync(context, id, reply.RemainingMs[0]) : throw LeaseNotFound(id));
     }
 
-    private async Task EndAsync(HttpContext context, string? lease)
+    private async Task RevokeAsync(HttpContext context, string? lease)
     {
         var (serving, id) = (node.Require(), Parse(lease));
         var view = await serving.Store.ReadAsync(DoozerRead.Linearizable, context.RequestAborted);
-        var file = view.GetEntry(id.Path) ?? throw Ended(id);
+        var file = view.GetEntry(id.Path) ?? throw LeaseNotFound(id);
         _ = await StoreWriter.WriteAsync(context, serving, [new(id.Path, file.Revision.Value, null)], [])
-            ?? throw Ended(id);
+            ?? throw LeaseNotFound(id);
         await AnswerAsync(context, id, 0);
     }
 
-    private static ViewerException Ended(LeaseId lease) =>
+    private static ViewerException LeaseNotFound(LeaseId lease) =>
         ViewerException.NotFound($"the lease {lease} has expired or was revoked, and its files were deleted");
 
     private static Task AnswerAsync(HttpContext context, LeaseId lease, int leftMs) =>

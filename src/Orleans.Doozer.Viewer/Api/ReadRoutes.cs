@@ -16,10 +16,10 @@ internal sealed class ReadRoutes(ViewerNode node, ReadBarrier barrier)
 
     public void Map(IEndpointRouteBuilder routes)
     {
-        routes.MapMethods("/api/tree", ApiRouting.ReadMethods, ListAsync).WithMetadata(Needs.ReadFiles);
-        routes.MapMethods("/api/find", ApiRouting.ReadMethods, FindAsync).WithMetadata(Needs.ReadFiles);
-        routes.MapMethods("/api/file", ApiRouting.ReadMethods, GetAsync).WithMetadata(Needs.ReadFiles);
-        routes.MapMethods("/api/raw", ApiRouting.ReadMethods, GetRawAsync).WithMetadata(Needs.ReadFiles);
+        routes.MapMethods("/api/tree", ApiRouting.ReadMethods, ListAsync).WithMetadata(AccessRequirement.ReadFiles);
+        routes.MapMethods("/api/find", ApiRouting.ReadMethods, FindAsync).WithMetadata(AccessRequirement.ReadFiles);
+        routes.MapMethods("/api/file", ApiRouting.ReadMethods, GetAsync).WithMetadata(AccessRequirement.ReadFiles);
+        routes.MapMethods("/api/raw", ApiRouting.ReadMethods, GetRawAsync).WithMetadata(AccessRequirement.ReadFiles);
     }
 
     private async Task<IResult> ListAsync(

@@ -5,17 +5,17 @@ namespace Orleans.Doozer.Viewer.Api;
 /// <summary>Finds the most recently changed files. It scans backward from the newest change until it has enough.</summary>
 internal sealed class RecentChanges(TimeProvider time)
 {
-    public const int Usual = 20;
-    public const int Most = 200;
-    private const int FirstWidth = 1000;
-    private const int Wider = 8;
+    public const int DefaultLimit = 20;
+    public const int MaxLimit = 200;
+    private const int InitialWindow = 1000;
+    private const int WindowGrowth = 8;
 
     /// <summary>The directories that the cluster, locks and jobs write constantly. They have their own pages.</summary>
-    private static readonly string[] Others =
+    private static readonly string[] SystemPrefixes =
         [ControlPaths.Root + "/", LockFile.Locks + "/", LockFile.Semaphores + "/", JobFiles.Directory + "/"];
 
     // Every open page sends the same query, so the result is cached.
-    private readonly CachedQuery<ChangesReply> _shared = new(TimeSpan.FromSeconds(1), time);
+    private readonly CachedQuery<ChangesReply> _cache = new(TimeSpan.FromSeconds(1), time);
 
     /// <summary>Returns the newest change of each file.</summary>
     /// <param name="serving">The node.</param>
@@ -29,29 +29,29 @@ internal sealed class RecentChanges(TimeProvider time)
     {
         if (files is not null)
         {
-            return await LookBackAsync(serving, head, files.Pattern, static _ => true, limit, cancellationToken);
+            return await ScanAsync(serving, head, files.Pattern, static _ => true, limit, cancellationToken);
         }
 
-        var all = await _shared
+        var all = await _cache
             .GetAsync(
-                serving, () => LookBackAsync(serving, head, Glob.Everything.Pattern, IsOfApplication, Most, serving.Stopped))
+                serving, () => ScanAsync(serving, head, Glob.Everything.Pattern, IsAppFile, MaxLimit, serving.Stopped))
             .WaitAsync(cancellationToken);
         return all.At >= atLeast.Value && all.At <= head.Value
             ? all with { Changes = [.. all.Changes.Take(limit)] }
-            : await LookBackAsync(serving, head, Glob.Everything.Pattern, IsOfApplication, limit, cancellationToken);
+            : await ScanAsync(serving, head, Glob.Everything.Pattern, IsAppFile, limit, cancellationToken);
     }
 
-    private static bool IsOfApplication(string path) =>
-        !Array.Exists(Others, other => path.StartsWith(other, StringComparison.Ordinal));
+    private static bool IsAppFile(string path) =>
+        !Array.Exists(SystemPrefixes, other => path.StartsWith(other, StringComparison.Ordinal));
 
-    private static async Task<ChangesReply> LookBackAsync(
+    private static async Task<ChangesReply> ScanAsync(
         ServingNode serving, Revision head, string glob, Func<string, bool> isWanted, int limit,
         CancellationToken cancellationToken)
     {
         var newest = new Dictionary<string, (DoozerEvent Change, int Count)>(StringComparer.Ordinal);
         var oldest = serving.Store.Status.OldestRevision;
         var end = head.Next;
-        for (long width = FirstWidth; end > oldest && newest.Count < limit; width *= Wider)
+        for (long width = InitialWindow; end > oldest && newest.Count < limit; width *= WindowGrowth)
         {
             var from = Revision.Max(oldest, new(end.Value - width));
             var found = new Dictionary<string, (DoozerEvent Change, int Count)>(StringComparer.Ordinal);
@@ -70,11 +70,11 @@ internal sealed class RecentChanges(TimeProvider time)
             end = from;
         }
 
-        var room = 0;
+        var budget = 0;
         var changes = newest.Values
             .OrderByDescending(entry => entry.Change.Revision)
             .Take(limit)
-            .Select(entry => EventWriter.Describe(entry.Change, ref room) with { Changes = entry.Count });
+            .Select(entry => EventWriter.Describe(entry.Change, ref budget) with { Changes = entry.Count });
         return new(head.Value, oldest.Value, [.. changes]);
     }
 }

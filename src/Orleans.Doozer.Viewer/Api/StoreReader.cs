@@ -93,11 +93,11 @@ internal static class StoreReader
         "invalid glob; use a path in which ? matches one character, * any characters except /, and ** any characters");
 
     /// <exception cref="ViewerException">The limit is out of range.</exception>
-    public static int RequireLimit(int? limit, int usual, int most) => limit switch
+    public static int RequireLimit(int? limit, int defaultLimit, int max) => limit switch
     {
-        null => usual,
-        >= 1 when limit <= most => limit.Value,
-        _ => throw ViewerException.BadRequest($"the limit must be between 1 and {most}"),
+        null => defaultLimit,
+        >= 1 when limit <= max => limit.Value,
+        _ => throw ViewerException.BadRequest($"the limit must be between 1 and {max}"),
     };
 
     /// <summary>Returns a file's JSON representation, or null if the file does not exist.</summary>

@@ -23,12 +23,12 @@ internal static class StoreWriter
         HttpContext context, ServingNode serving, IReadOnlyList<FileChange> changes,
         IReadOnlyList<(string Path, long Revision)> checks)
     {
-        var token = TokenLimits.CallerOf(context).Token;
+        var token = TokenAuthorization.CallerOf(context).Token;
         var request = CreateRequest(context, serving, token?.Token, ToTransaction(changes, checks));
         if (token is not null)
         {
             (request, var denial) = await token.AuthorizeAsync(request, serving.Store, context.RequestAborted);
-            TokenLimits.Require(denial);
+            TokenAuthorization.Require(denial);
         }
 
         var reply = await serving.Store.WriteAsync(request, CancellationToken.None);

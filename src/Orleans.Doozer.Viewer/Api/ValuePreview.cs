@@ -14,15 +14,15 @@ internal readonly record struct ValuePreview(int Length, string Encoding, string
 
     private const string Text = "text";
     private const string Base64 = "base64";
-    private const int LongestRune = 4;
+    private const int MaxRuneBytes = 4;
 
     /// <summary>Creates a preview of at most <paramref name="bytes"/> bytes.</summary>
     public static ValuePreview Of(ReadOnlySpan<byte> value, int bytes)
     {
         var truncated = value.Length > bytes;
         var shown = truncated ? value[..bytes] : value;
-        var text = truncated ? WithoutBrokenEnd(shown) : shown;
-        return Utf8.IsValid(text) && !HoldsControls(text)
+        var text = truncated ? TrimPartialRune(shown) : shown;
+        return Utf8.IsValid(text) && !HasControlCharacters(text)
             ? new(value.Length, Text, System.Text.Encoding.UTF8.GetString(text), truncated)
             : new(value.Length, Base64, Convert.ToBase64String(shown), truncated);
     }
@@ -46,9 +46,9 @@ internal readonly record struct ValuePreview(int Length, string Encoding, string
     }
 
     /// <summary>Removes a trailing UTF-8 sequence that truncation has left incomplete.</summary>
-    private static ReadOnlySpan<byte> WithoutBrokenEnd(ReadOnlySpan<byte> cut)
+    private static ReadOnlySpan<byte> TrimPartialRune(ReadOnlySpan<byte> cut)
     {
-        for (var back = 1; back <= LongestRune && back <= cut.Length; back++)
+        for (var back = 1; back <= MaxRuneBytes && back <= cut.Length; back++)
         {
             if ((cut[^back] & 0xC0) != 0x80)
             {
@@ -61,7 +61,7 @@ internal readonly record struct ValuePreview(int Length, string Encoding, string
         return cut;
     }
 
-    private static bool HoldsControls(ReadOnlySpan<byte> text)
+    private static bool HasControlCharacters(ReadOnlySpan<byte> text)
     {
         foreach (var value in text)
         {

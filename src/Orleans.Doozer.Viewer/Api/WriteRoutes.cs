@@ -14,11 +14,11 @@ internal sealed class WriteRoutes(ViewerNode node)
 
     public void Map(IEndpointRouteBuilder routes)
     {
-        routes.MapPut("/api/file", PutAsync).WithMetadata(Needs.WriteFiles);
-        routes.MapPut("/api/raw", PutRawAsync).WithMetadata(Needs.WriteFiles);
-        routes.MapDelete("/api/file", DeleteAsync).WithMetadata(Needs.WriteFiles);
-        routes.MapPost("/api/transaction", CommitAsync).WithMetadata(Needs.WriteFiles);
-        routes.MapPost("/api/restore", RestoreAsync).WithMetadata(Needs.WriteFiles);
+        routes.MapPut("/api/file", PutAsync).WithMetadata(AccessRequirement.WriteFiles);
+        routes.MapPut("/api/raw", PutRawAsync).WithMetadata(AccessRequirement.WriteFiles);
+        routes.MapDelete("/api/file", DeleteAsync).WithMetadata(AccessRequirement.WriteFiles);
+        routes.MapPost("/api/transaction", CommitAsync).WithMetadata(AccessRequirement.WriteFiles);
+        routes.MapPost("/api/restore", RestoreAsync).WithMetadata(AccessRequirement.WriteFiles);
     }
 
     private async Task PutAsync(HttpContext context, string? path)
@@ -41,12 +41,12 @@ internal sealed class WriteRoutes(ViewerNode node)
         var serving = node.Require();
         var file = StoreReader.RequirePath(serving, path);
         RequireWholeValue(context.Request);
-        var seen = revision ?? throw ViewerException.BadRequest(
+        var expected = revision ?? throw ViewerException.BadRequest(
             "the parameter revision is missing; send the file's current revision, or 0 to create it");
         using var value = new MemoryStream();
         await context.Request.Body.CopyToAsync(value, context.RequestAborted);
         var content = value.GetBuffer().AsMemory(0, (int)value.Length);
-        await WriteAsync(context, serving, new(file, seen, content, ParseLease(lease)));
+        await WriteAsync(context, serving, new(file, expected, content, ParseLease(lease)));
     }
 
     private async Task DeleteAsync(HttpContext context, string? path, long? revision)
@@ -63,7 +63,7 @@ internal sealed class WriteRoutes(ViewerNode node)
 
     private static async Task WriteAsync(HttpContext context, ServingNode serving, FileChange change)
     {
-        RequireSeen(change.Revision);
+        RequireValidRevision(change.Revision);
         if (await StoreWriter.WriteAsync(context, serving, [change], []) is { } revision)
         {
             await AnswerAsync(context, revision);
@@ -94,14 +94,14 @@ internal sealed class WriteRoutes(ViewerNode node)
             throw ViewerException.BadRequest($"a transaction has 1 to {ChangesMax} changes; two checks count as one change");
         }
 
-        checks.ForEach(static check => RequireSeen(check.Revision));
+        checks.ForEach(static check => RequireValidRevision(check.Revision));
         await WriteAllAsync(context, serving, changes, checks);
     }
 
     private static FileChange Parse(ServingNode serving, ChangeBody? change)
     {
         var path = StoreReader.RequirePath(serving, change?.Path);
-        RequireSeen(change!.Revision);
+        RequireValidRevision(change!.Revision);
         if (change.Delete == true ? change.Value is not null || change.Revision == 0 : change.Value is null)
         {
             throw ViewerException.BadRequest(
@@ -138,21 +138,21 @@ internal sealed class WriteRoutes(ViewerNode node)
         foreach (var file in files)
         {
             var path = StoreReader.RequirePath(serving, file?.Path);
-            RequireSeen(file!.Revision);
+            RequireValidRevision(file!.Revision);
             context.RequireRead(path);
-            var (then, lease) = await StoreReader.FindStateAsync(serving, path, body.Revision, context.RequestAborted);
+            var (previous, lease) = await StoreReader.FindStateAsync(serving, path, body.Revision, context.RequestAborted);
             if (ControlFiles.Contains(path) || !lease.IsNone)
             {
                 var reason = lease.IsNone ? "it is a cluster control file" : "it was ephemeral and would never expire";
                 throw ViewerException.BadRequest($"cannot restore {path}: {reason}");
             }
 
-            if (then is null && file.Revision == 0)
+            if (previous is null && file.Revision == 0)
             {
                 throw ViewerException.NotFound($"{path} did not exist at revision {body.Revision}, and does not exist now");
             }
 
-            changes.Add(new(path, file.Revision, then?.Value));
+            changes.Add(new(path, file.Revision, previous?.Value));
         }
 
         await WriteAllAsync(context, serving, changes, []);
@@ -169,8 +169,8 @@ internal sealed class WriteRoutes(ViewerNode node)
 
         var view = await serving.Store.ReadAsync(DoozerRead.Linearizable, context.RequestAborted);
         var conflicts = changes.Select(static change => (change.Path, change.Revision)).Concat(checks)
-            .Where(seen => view.Stat(seen.Path).Revision.Value != seen.Revision)
-            .Select(static seen => seen.Path)
+            .Where(expected => view.Stat(expected.Path).Revision.Value != expected.Revision)
+            .Select(static expected => expected.Path)
             .Take(5)
             .ToList();
         var message = conflicts.Count == 0
@@ -194,7 +194,7 @@ internal sealed class WriteRoutes(ViewerNode node)
         }
     }
 
-    private static void RequireSeen(long revision)
+    private static void RequireValidRevision(long revision)
     {
         if (revision < 0)
         {

@@ -10,11 +10,11 @@ namespace Orleans.Doozer.Viewer.Feeds;
 internal sealed class ClusterFeed(TimeProvider time)
 {
     private const int TextMax = 256;
-    private readonly CachedQuery<ClusterFrame> _shared = new(TimeSpan.FromMilliseconds(900), time);
+    private readonly CachedQuery<ClusterFrame> _cache = new(TimeSpan.FromMilliseconds(900), time);
 
-    public Task<ClusterFrame> ReadAsync(ServingNode serving) => _shared.GetAsync(serving, () => AskAsync(serving));
+    public Task<ClusterFrame> ReadAsync(ServingNode serving) => _cache.GetAsync(serving, () => BuildAsync(serving));
 
-    private async Task<ClusterFrame> AskAsync(ServingNode serving)
+    private async Task<ClusterFrame> BuildAsync(ServingNode serving)
     {
         var seen = await serving.Health.ObserveAsync();
         var slots = seen.View is null ? [] : ControlFiles.VoterSlots(seen.View);

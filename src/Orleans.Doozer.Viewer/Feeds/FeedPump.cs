@@ -13,77 +13,77 @@ internal sealed class FeedPump(
     private readonly Feed _lockFeed = new(FeedKinds.Locks, TimeSpan.FromSeconds(1));
     private readonly Feed _paxosFeed = new(FeedKinds.Paxos, TimeSpan.FromMilliseconds(250));
     private readonly Feed _seriesFeed = new(FeedKinds.Series, TimeSpan.FromSeconds(1));
-    private long _seriesTold;
+    private long _lastPointAt;
 
     /// <summary>Starts the queries that are due and collects the results of completed ones.</summary>
     /// <param name="wanted">The feeds that the page has subscribed to.</param>
     /// <param name="wake">Receives the queries that are still in flight.</param>
-    /// <param name="rest">The time that the caller may sleep; reduced to when the next query is due.</param>
+    /// <param name="delay">The time that the caller may sleep; reduced to when the next query is due.</param>
     /// <returns>The frames to send.</returns>
-    public List<byte[]> Step(FeedKinds wanted, List<Task> wake, ref TimeSpan rest)
+    public List<byte[]> Step(FeedKinds wanted, List<Task> wake, ref TimeSpan delay)
     {
         var frames = new List<byte[]>();
-        Step(_clusterFeed, wanted, AskClusterAsync, frames, wake, ref rest);
-        Step(_lockFeed, wanted, AskLocksAsync, frames, wake, ref rest);
-        Step(_paxosFeed, wanted, AskPaxosAsync, frames, wake, ref rest);
-        Step(_seriesFeed, wanted, () => Task.FromResult(TakeSeries()), frames, wake, ref rest);
+        Step(_clusterFeed, wanted, QueryClusterAsync, frames, wake, ref delay);
+        Step(_lockFeed, wanted, QueryLocksAsync, frames, wake, ref delay);
+        Step(_paxosFeed, wanted, QueryPaxosAsync, frames, wake, ref delay);
+        Step(_seriesFeed, wanted, () => Task.FromResult(TakeSeries()), frames, wake, ref delay);
         return frames;
     }
 
     private void Step(
-        Feed feed, FeedKinds wanted, Func<Task<byte[]?>> ask, List<byte[]> frames, List<Task> wake, ref TimeSpan rest)
+        Feed feed, FeedKinds wanted, Func<Task<byte[]?>> query, List<byte[]> frames, List<Task> wake, ref TimeSpan delay)
     {
         if (!wanted.HasFlag(feed.Kind))
         {
-            feed.Asked = null;
-            feed.BegunAt = null;
+            feed.Pending = null;
+            feed.StartedAt = null;
             return;
         }
 
-        if (feed.Asked is null && (feed.BegunAt is not { } begun || time.GetElapsedTime(begun) >= feed.Interval))
+        if (feed.Pending is null && (feed.StartedAt is not { } started || time.GetElapsedTime(started) >= feed.Interval))
         {
-            feed.BegunAt = time.GetTimestamp();
-            feed.Asked = ask();
+            feed.StartedAt = time.GetTimestamp();
+            feed.Pending = query();
         }
 
-        if (feed.Asked is { IsCompleted: false } asked)
+        if (feed.Pending is { IsCompleted: false } pending)
         {
-            wake.Add(asked);
+            wake.Add(pending);
             return;
         }
 
         // An exception here is a bug, so it propagates and closes the page's connection.
-        if (feed.Asked?.GetAwaiter().GetResult() is { } frame)
+        if (feed.Pending?.GetAwaiter().GetResult() is { } frame)
         {
             frames.Add(frame);
         }
 
-        feed.Asked = null;
-        var next = feed.Interval - time.GetElapsedTime(feed.BegunAt!.Value);
-        rest = next < rest ? next : rest;
+        feed.Pending = null;
+        var next = feed.Interval - time.GetElapsedTime(feed.StartedAt!.Value);
+        delay = next < delay ? next : delay;
     }
 
-    private async Task<byte[]?> AskClusterAsync() =>
+    private async Task<byte[]?> QueryClusterAsync() =>
         JsonSerializer.SerializeToUtf8Bytes(await cluster.ReadAsync(serving), ViewerJson.Shapes.ClusterFrame);
 
-    private async Task<byte[]?> AskLocksAsync() =>
+    private async Task<byte[]?> QueryLocksAsync() =>
         JsonSerializer.SerializeToUtf8Bytes(await locks.ReadAsync(serving), ViewerJson.Shapes.LocksFrame);
 
-    private async Task<byte[]?> AskPaxosAsync()
+    private async Task<byte[]?> QueryPaxosAsync()
     {
-        var accounts = await paxos.ReadAsync(serving);
-        return JsonSerializer.SerializeToUtf8Bytes(_paxos.Next(accounts, time.GetUtcNow()), ViewerJson.Shapes.PaxosFrame);
+        var traces = await paxos.ReadAsync(serving);
+        return JsonSerializer.SerializeToUtf8Bytes(_paxos.Next(traces, time.GetUtcNow()), ViewerJson.Shapes.PaxosFrame);
     }
 
     private byte[]? TakeSeries()
     {
-        var frame = series.After(_seriesTold);
+        var frame = series.After(_lastPointAt);
         if (frame.Points.Count == 0)
         {
             return null;
         }
 
-        _seriesTold = frame.Points[^1].At;
+        _lastPointAt = frame.Points[^1].At;
         return JsonSerializer.SerializeToUtf8Bytes(frame, ViewerJson.Shapes.SeriesFrame);
     }
 
@@ -94,9 +94,9 @@ internal sealed class FeedPump(
         public TimeSpan Interval => interval;
 
         /// <summary>Gets or sets the in-flight query.</summary>
-        public Task<byte[]?>? Asked { get; set; }
+        public Task<byte[]?>? Pending { get; set; }
 
         /// <summary>Gets or sets the timestamp at which the last query started.</summary>
-        public long? BegunAt { get; set; }
+        public long? StartedAt { get; set; }
     }
 }

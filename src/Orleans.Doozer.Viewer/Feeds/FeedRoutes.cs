@@ -11,12 +11,12 @@ internal sealed class FeedRoutes(ViewerNode node, ReadBarrier barrier, ClusterFe
 {
     public void Map(IEndpointRouteBuilder routes)
     {
-        routes.MapMethods("/api/cluster", ApiRouting.ReadMethods, ClusterAsync).WithMetadata(Needs.Read);
-        routes.MapMethods("/api/locks", ApiRouting.ReadMethods, (Delegate)LocksAsync).WithMetadata(Needs.Read);
+        routes.MapMethods("/api/cluster", ApiRouting.ReadMethods, ClusterAsync).WithMetadata(AccessRequirement.Read);
+        routes.MapMethods("/api/locks", ApiRouting.ReadMethods, (Delegate)LocksAsync).WithMetadata(AccessRequirement.Read);
         routes
             .MapMethods(
                 "/api/series", ApiRouting.ReadMethods, () => TypedResults.Json(series.After(0), ViewerJson.Shapes.SeriesFrame))
-            .WithMetadata(Needs.Read);
+            .WithMetadata(AccessRequirement.Read);
     }
 
     private async Task<IResult> LocksAsync(HttpContext context)

@@ -9,7 +9,7 @@ namespace Orleans.Doozer.Viewer.Feeds;
 internal sealed class LockReader(StoreView view)
 {
     private const int LocksMax = 100;
-    private const int PlacesMax = 10;
+    private const int EntriesMax = 10;
     private const int CountedMax = 10_000;
     private const int TextMax = 256;
     private const string Elections = LockQueueFiles.EscapedElectionPrefix;
@@ -55,7 +55,7 @@ internal sealed class LockReader(StoreView view)
         var isElection = queue.Waiting is not null && directory.StartsWith(Elections, StringComparison.Ordinal);
         var paths = ListFirst(queue.Path).Concat(queue.Waiting is null ? [] : ListFirst(LockQueueFiles.SharedBelow(queue.Path)));
         var files = LockQueueFiles.Decode(paths.Select(path => view.GetEntry(path)).OfType<DoozerEntry>(), file => file.Path)
-            .Take(PlacesMax).ToList();
+            .Take(EntriesMax).ToList();
         return new(
             DoozerPath.Unescape(isElection ? directory[Elections.Length..] : directory),
             queue.Waiting is null ? "semaphore" : isElection ? "election" : "lock",
@@ -67,7 +67,7 @@ internal sealed class LockReader(StoreView view)
     }
 
     private IEnumerable<string> ListFirst(string directory) =>
-        view.List(directory, null, PlacesMax).Names.Select(name => DoozerPath.Combine(directory, name));
+        view.List(directory, null, EntriesMax).Names.Select(name => DoozerPath.Combine(directory, name));
 
     private LockPlace Describe(DoozerEntry file, LockState state)
     {

@@ -11,43 +11,43 @@ internal sealed class PaxosCursor
     private static readonly string[] Names =
         [.. Enum.GetNames<ProtocolKind>().Select(JsonNamingPolicy.CamelCase.ConvertName)];
 
-    private readonly Dictionary<NodeId, (long Last, IReadOnlyList<long> Counts)> _told = [];
+    private readonly Dictionary<NodeId, (long Last, IReadOnlyList<long> Counts)> _sent = [];
 
-    public PaxosFrame Next(IReadOnlyList<PaxosAccount> accounts, DateTimeOffset now)
+    public PaxosFrame Next(IReadOnlyList<PaxosTrace> traces, DateTimeOffset now)
     {
-        var nodes = accounts.Select(Next).ToList();
-        foreach (var gone in _told.Keys.Except(accounts.Select(account => account.Node)).ToList())
+        var nodes = traces.Select(Next).ToList();
+        foreach (var gone in _sent.Keys.Except(traces.Select(trace => trace.Node)).ToList())
         {
-            _told.Remove(gone);
+            _sent.Remove(gone);
         }
 
         return new("paxos", now.ToUnixTimeMilliseconds(), nodes);
     }
 
-    private PaxosNode Next(PaxosAccount account)
+    private PaxosNode Next(PaxosTrace trace)
     {
         var node = new PaxosNode
         {
-            Node = account.Node.Value,
-            Self = account.IsSelf,
-            Reachable = account.Status is not null,
-            Problem = account.Problem,
+            Node = trace.Node.Value,
+            Self = trace.IsSelf,
+            Reachable = trace.Status is not null,
+            Problem = trace.Problem,
         };
-        if (account.Status is not { } status)
+        if (trace.Status is not { } status)
         {
             return node;
         }
 
         // The first frame starts with the retained events. So does the first after a silo restart, which resets the numbers.
-        var told = _told.TryGetValue(account.Node, out var before) && before.Last <= account.Last
+        var sent = _sent.TryGetValue(trace.Node, out var before) && before.Last <= trace.Last
             ? before
-            : (Last: account.Last - account.Events.Count, Counts: account.Counts);
-        var fresh = account.Events
-            .Where(happened => happened.Number > told.Last)
+            : (Last: trace.Last - trace.Events.Count, Counts: trace.Counts);
+        var fresh = trace.Events
+            .Where(item => item.Number > sent.Last)
             .TakeLast(EventsPerNode)
             .Select(Describe)
             .ToList();
-        _told[account.Node] = (account.Last, account.Counts);
+        _sent[trace.Node] = (trace.Last, trace.Counts);
         return node with
         {
             Leader = JsonNames.Of(status.Leader),
@@ -57,8 +57,8 @@ internal sealed class PaxosCursor
             Decided = status.Decided.Value,
             Applied = status.Applied.Value,
             Voter = status.IsVoter,
-            Counts = Subtract(account.Counts, told.Counts),
-            Dropped = account.Last - told.Last - fresh.Count,
+            Counts = Subtract(trace.Counts, sent.Counts),
+            Dropped = trace.Last - sent.Last - fresh.Count,
             Events = fresh,
         };
     }
@@ -79,18 +79,18 @@ internal sealed class PaxosCursor
         return counts;
     }
 
-    private static PaxosEvent Describe(ProtocolEvent happened) => new(
-        happened.Number,
-        happened.At.ToUnixTimeMilliseconds(),
+    private static PaxosEvent Describe(ProtocolEvent item) => new(
+        item.Number,
+        item.At.ToUnixTimeMilliseconds(),
         // A newer version may know kinds that this one does not.
-        (int)happened.Kind < Names.Length ? Names[(int)happened.Kind] : "unknown",
-        happened.IsIncoming switch { true => "in", false => "out", null => null },
-        JsonNames.Of(happened.Peer),
-        JsonNames.Of(happened.Ballot),
-        happened.Slot == Slot.Zero ? null : happened.Slot.Value,
-        JsonNames.Of(happened.Promised),
-        happened.Bytes,
-        happened.Entries,
-        happened.IsGranted,
-        happened.Voters is { } voters ? [.. voters.Select(voter => voter.Value)] : null);
+        (int)item.Kind < Names.Length ? Names[(int)item.Kind] : "unknown",
+        item.IsIncoming switch { true => "in", false => "out", null => null },
+        JsonNames.Of(item.Peer),
+        JsonNames.Of(item.Ballot),
+        item.Slot == Slot.Zero ? null : item.Slot.Value,
+        JsonNames.Of(item.Promised),
+        item.Bytes,
+        item.Entries,
+        item.IsGranted,
+        item.Voters is { } voters ? [.. voters.Select(voter => voter.Value)] : null);
 }

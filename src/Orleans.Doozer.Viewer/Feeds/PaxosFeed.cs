@@ -13,33 +13,33 @@ internal sealed class PaxosFeed(TimeProvider time)
     private const int EventsKept = 2048;
 
     // The nodes also discard their events when they are not polled.
-    private static readonly TimeSpan Memory = TimeSpan.FromSeconds(5);
-    private readonly CachedQuery<IReadOnlyList<PaxosAccount>> _shared = new(TimeSpan.FromMilliseconds(200), time);
-    private IReadOnlyList<PaxosAccount> _accounts = [];
-    private long _askedAt;
+    private static readonly TimeSpan Retention = TimeSpan.FromSeconds(5);
+    private readonly CachedQuery<IReadOnlyList<PaxosTrace>> _cache = new(TimeSpan.FromMilliseconds(200), time);
+    private IReadOnlyList<PaxosTrace> _traces = [];
+    private long _polledAt;
 
     /// <summary>Returns each node's recent protocol activity.</summary>
-    public Task<IReadOnlyList<PaxosAccount>> ReadAsync(ServingNode serving) => _shared.GetAsync(serving, () => AskAsync(serving));
+    public Task<IReadOnlyList<PaxosTrace>> ReadAsync(ServingNode serving) => _cache.GetAsync(serving, () => PollAsync(serving));
 
-    private async Task<IReadOnlyList<PaxosAccount>> AskAsync(ServingNode serving)
+    private async Task<IReadOnlyList<PaxosTrace>> PollAsync(ServingNode serving)
     {
         // Only one query runs at a time, so the state is not modified concurrently.
-        var known = time.GetElapsedTime(_askedAt) < Memory ? _accounts.ToDictionary(account => account.Node) : [];
-        _askedAt = time.GetTimestamp();
+        var known = time.GetElapsedTime(_polledAt) < Retention ? _traces.ToDictionary(trace => trace.Node) : [];
+        _polledAt = time.GetTimestamp();
         var answers = await NodeQuery.QueryAllAsync(
             serving.Inspector.Nodes,
             (node, cancellationToken) => serving.Inspector.GetProtocolAsync(
                 node, known.GetValueOrDefault(node)?.Last ?? 0, EventsPerRead, cancellationToken),
             time);
-        return _accounts =
-            [.. answers.Select(answer => Continue(known.GetValueOrDefault(answer.Node), answer, serving.Inspector.Self))];
+        return _traces =
+            [.. answers.Select(answer => Merge(known.GetValueOrDefault(answer.Node), answer, serving.Inspector.Self))];
     }
 
-    private static PaxosAccount Continue(PaxosAccount? before, NodeReply<ProtocolPage> answer, NodeId self)
+    private static PaxosTrace Merge(PaxosTrace? before, NodeReply<ProtocolPage> answer, NodeId self)
     {
         if (answer.Answer is not { } page)
         {
-            var known = before ?? new PaxosAccount(answer.Node);
+            var known = before ?? new PaxosTrace(answer.Node);
             return known with { IsSelf = answer.Node == self, Status = null, Problem = answer.Problem };
         }
 
@@ -58,7 +58,7 @@ internal sealed class PaxosFeed(TimeProvider time)
 }
 
 /// <summary>The protocol activity that one node has reported so far.</summary>
-internal sealed record PaxosAccount(NodeId Node)
+internal sealed record PaxosTrace(NodeId Node)
 {
     public bool IsSelf { get; init; }
 

@@ -12,7 +12,7 @@ internal sealed record SeriesPoint(
 /// <summary>Records this node's <see cref="DoozerMetrics"/> for the last five minutes, with one point per second.</summary>
 internal sealed class Series : IDisposable
 {
-    private const int Kept = 300;
+    private const int MaxPoints = 300;
     private readonly LatencyWindow _writes = new();
     private readonly LatencyWindow _reads = new();
     private readonly LatencyWindow _syncs = new();
@@ -58,7 +58,7 @@ internal sealed class Series : IDisposable
         lock (_lock)
         {
             _points.Enqueue(point);
-            if (_points.Count > Kept)
+            if (_points.Count > MaxPoints)
             {
                 _points.Dequeue();
             }

@@ -9,7 +9,7 @@ namespace Orleans.Doozer.Viewer.Live;
 internal sealed class HistoryCursor(ServingNode serving, string glob, Revision next, TimeProvider time)
 {
     private long _caughtUpAt = time.GetTimestamp();
-    private long _toldAt = time.GetTimestamp();
+    private long _progressSentAt = time.GetTimestamp();
 
     /// <summary>Gets the first revision that has not been sent to the page.</summary>
     public Revision Next { get; private set; } = next;
@@ -18,7 +18,7 @@ internal sealed class HistoryCursor(ServingNode serving, string glob, Revision n
     public long Behind => Math.Max(0, serving.Store.Current.Revision.Value - Next.Value + 1);
 
     /// <summary>Gets whether it is time to notify the page of its position again.</summary>
-    public bool IsProgressDue => time.GetElapsedTime(_toldAt) > TimeSpan.FromSeconds(5);
+    public bool IsProgressDue => time.GetElapsedTime(_progressSentAt) > TimeSpan.FromSeconds(5);
 
     /// <summary>Returns the time since the page was last seen to be caught up. It is called at least once a second.</summary>
     public TimeSpan MeasureLag()
@@ -55,5 +55,5 @@ internal sealed class HistoryCursor(ServingNode serving, string glob, Revision n
     public void MoveTo(Revision revision) => Next = revision;
 
     /// <summary>Records that the page has been notified of its position.</summary>
-    public void Told() => _toldAt = time.GetTimestamp();
+    public void MarkProgressSent() => _progressSentAt = time.GetTimestamp();
 }

@@ -18,12 +18,12 @@ internal sealed class LiveConnection(
     private static readonly TimeSpan FrameInterval = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan StateInterval = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan LiveLag = TimeSpan.FromSeconds(2);
-    private static readonly TimeSpan LongestWait = TimeSpan.FromSeconds(5);
-    private readonly Subscriptions _wanted = new(serving, time);
-    private readonly Channel<ErrorFrame> _refusals =
+    private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(5);
+    private readonly Subscriptions _subscriptions = new(serving, time);
+    private readonly Channel<ErrorFrame> _errors =
         Channel.CreateBounded<ErrorFrame>(new BoundedChannelOptions(16) { FullMode = BoundedChannelFullMode.DropWrite });
 
-    private Task? _news;
+    private Task? _nextChange;
     private long? _framedAt;
     private long? _stateAt;
     private string _state = "";
@@ -35,9 +35,9 @@ internal sealed class LiveConnection(
         var reader = new PageReader(socket);
         while (await reader.ReadAsync(abort) is { } message)
         {
-            if (_wanted.Take(message) is { } refusal)
+            if (_subscriptions.Apply(message) is { } refusal)
             {
-                _refusals.Writer.TryWrite(refusal);
+                _errors.Writer.TryWrite(refusal);
             }
         }
     }
@@ -49,23 +49,23 @@ internal sealed class LiveConnection(
         while (!cancellationToken.IsCancellationRequested)
         {
             // The task is captured before any state is read, so a concurrent change interrupts the wait immediately.
-            List<Task> wake = [_wanted.Changed];
-            while (_refusals.Reader.TryRead(out var refusal))
+            List<Task> wake = [_subscriptions.Changed];
+            while (_errors.Reader.TryRead(out var refusal))
             {
                 await SendFrameAsync(JsonSerializer.SerializeToUtf8Bytes(refusal, ViewerJson.Shapes.ErrorFrame));
             }
 
-            var rest = StateInterval;
+            var delay = StateInterval;
             await SendStateAsync();
-            rest = Shorter(rest, await SendSourcesAsync(wake, cancellationToken));
+            delay = Shorter(delay, await SendSourcesAsync(wake, cancellationToken));
             await SendStateAsync();
-            foreach (var frame in feeds.Step(_wanted.Feeds, wake, ref rest))
+            foreach (var frame in feeds.Step(_subscriptions.Feeds, wake, ref delay))
             {
                 await SendFrameAsync(frame);
             }
 
-            rest = Shorter(rest, StateInterval - time.GetElapsedTime(_stateAt!.Value));
-            await WaitAsync(wake, rest, cancellationToken);
+            delay = Shorter(delay, StateInterval - time.GetElapsedTime(_stateAt!.Value));
+            await WaitAsync(wake, delay, cancellationToken);
         }
     }
 
@@ -74,29 +74,29 @@ internal sealed class LiveConnection(
     /// <returns>The time that the loop may sleep.</returns>
     private async Task<TimeSpan> SendSourcesAsync(List<Task> wake, CancellationToken cancellationToken)
     {
-        var sources = _wanted.Sources;
+        var sources = _subscriptions.Sources;
         if (sources.Count == 0)
         {
             return StateInterval;
         }
 
-        var rest = FrameInterval - (_framedAt is { } framed ? time.GetElapsedTime(framed) : FrameInterval);
+        var delay = FrameInterval - (_framedAt is { } framed ? time.GetElapsedTime(framed) : FrameInterval);
         if (sources.All(source => source.Cursor.Behind == 0) && sources.All(source => !source.Cursor.IsProgressDue))
         {
             // A pending wait for the store's next change is reused across iterations.
-            if (_news is not { IsCompleted: false })
+            if (_nextChange is not { IsCompleted: false })
             {
-                await (_news ?? Task.CompletedTask);
-                _news = WaitForNewsAsync(sources.Min(source => source.Cursor.Next.Value), cancellationToken);
+                await (_nextChange ?? Task.CompletedTask);
+                _nextChange = WaitForChangeAsync(sources.Min(source => source.Cursor.Next.Value), cancellationToken);
             }
 
-            wake.Add(_news);
+            wake.Add(_nextChange);
             return StateInterval;
         }
 
-        if (rest > TimeSpan.Zero)
+        if (delay > TimeSpan.Zero)
         {
-            return rest;
+            return delay;
         }
 
         _framedAt = time.GetTimestamp();
@@ -119,14 +119,14 @@ internal sealed class LiveConnection(
         }
         catch (DoozerTooLateException)
         {
-            _wanted.Remove(source);
+            _subscriptions.Remove(source);
             var status = serving.Store.Status;
             var frame = new TooLateFrame("tooLate", source.Id, status.OldestRevision.Value, status.Revision.Value);
             await SendFrameAsync(JsonSerializer.SerializeToUtf8Bytes(frame, ViewerJson.Shapes.TooLateFrame));
         }
         catch (DoozerException exception)
         {
-            _wanted.Remove(source);
+            _subscriptions.Remove(source);
             var code = ViewerException.From(exception.Code, exception.Message).Code;
             var frame = new ErrorFrame("error", source.Id, code, exception.Message);
             await SendFrameAsync(JsonSerializer.SerializeToUtf8Bytes(frame, ViewerJson.Shapes.ErrorFrame));
@@ -134,9 +134,9 @@ internal sealed class LiveConnection(
     }
 
     /// <summary>Waits for the first unsent revision. Watching from that revision catches changes since the last check.</summary>
-    private async Task WaitForNewsAsync(long next, CancellationToken cancellationToken)
+    private async Task WaitForChangeAsync(long next, CancellationToken cancellationToken)
     {
-        var request = new WatchRequest(Glob.Everything.Pattern, new(next), LongestWait, 1);
+        var request = new WatchRequest(Glob.Everything.Pattern, new(next), MaxWait, 1);
         var reply = await serving.Store.WatchAsync(request, cancellationToken);
         if (reply.Status.Error is not (DoozerErrorCode.None or DoozerErrorCode.TooLate))
         {
@@ -146,7 +146,7 @@ internal sealed class LiveConnection(
 
     private async Task SendStateAsync()
     {
-        var sources = _wanted.Sources;
+        var sources = _subscriptions.Sources;
         var isBehind = sources.Any(source => source.Cursor.MeasureLag() > LiveLag);
         var state = isBehind ? "behind" : "live";
         if (state == _state && _stateAt is { } sent && time.GetElapsedTime(sent) < StateInterval)
@@ -162,12 +162,12 @@ internal sealed class LiveConnection(
         await SendFrameAsync(JsonSerializer.SerializeToUtf8Bytes(frame, ViewerJson.Shapes.StateFrame));
     }
 
-    private async Task WaitAsync(List<Task> wake, TimeSpan rest, CancellationToken cancellationToken)
+    private async Task WaitAsync(List<Task> wake, TimeSpan delay, CancellationToken cancellationToken)
     {
-        if (rest > TimeSpan.Zero)
+        if (delay > TimeSpan.Zero)
         {
             using var done = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-            wake.Add(Task.Delay(rest, time, done.Token));
+            wake.Add(Task.Delay(delay, time, done.Token));
             await Task.WhenAny(wake);
             await done.CancelAsync();
         }
@@ -176,8 +176,8 @@ internal sealed class LiveConnection(
     private async Task SendFrameAsync(byte[] frame)
     {
         // Canceling a send aborts the socket, so a page that does not read must reconnect.
-        using var patience = CancellationTokenSource.CreateLinkedTokenSource(abort);
-        patience.CancelAfter(sendTimeout);
-        await socket.SendAsync(frame.AsMemory(), WebSocketMessageType.Text, endOfMessage: true, patience.Token);
+        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(abort);
+        timeout.CancelAfter(sendTimeout);
+        await socket.SendAsync(frame.AsMemory(), WebSocketMessageType.Text, endOfMessage: true, timeout.Token);
     }
 }

@@ -13,17 +13,17 @@ namespace Orleans.Doozer.Viewer.Live;
 
 /// <summary>Accepts the pages' WebSocket connections, and closes them with a status code that gives the reason.</summary>
 internal sealed partial class LiveRoutes(
-    DoozerViewerOptions options, ViewerNode node, Rights rights, SessionStore sessions, SessionRoutes session,
+    DoozerViewerOptions options, ViewerNode node, AccessPolicy policy, SessionStore sessions, SessionRoutes session,
     ClusterFeed cluster, LockFeed locks, PaxosFeed paxos, Series series, TimeProvider time, IHostApplicationLifetime lifetime,
     ILogger<LiveRoutes> logger)
 {
-    private const int NotAMessage = 4400;
+    private const int InvalidMessage = 4400;
     private const int SessionEnded = 4401;
     private const int TryAgainLater = 1013;
     private static readonly TimeSpan CloseTimeout = TimeSpan.FromSeconds(2);
     private int _sockets;
 
-    public void Map(IEndpointRouteBuilder routes) => routes.MapGet("/api/live", ServeAsync).WithMetadata(Needs.Read);
+    public void Map(IEndpointRouteBuilder routes) => routes.MapGet("/api/live", ServeAsync).WithMetadata(AccessRequirement.Read);
 
     private async Task ServeAsync(HttpContext context)
     {
@@ -55,8 +55,8 @@ internal sealed partial class LiveRoutes(
     {
         // The source is not disposed, because the secret may be revoked as the page disconnects. It holds only memory.
         var revoked = new CancellationTokenSource();
-        using var registration = caller.Secret is { } secret ? rights.WhileAllowed(secret, revoked.Cancel) : null;
-        var sessionEnd = caller.Session is { } name ? sessions.EndOf(name) : revoked.Token;
+        using var registration = caller.Secret is { } secret ? policy.RegisterRevocation(secret, revoked.Cancel) : null;
+        var sessionEnd = caller.Session is { } name ? sessions.GetExpiryToken(name) : revoked.Token;
         using var socket = await context.WebSockets.AcceptWebSocketAsync();
         using var end = CancellationTokenSource.CreateLinkedTokenSource(
             context.RequestAborted, sessionEnd, serving.Stopped, lifetime.ApplicationStopping);
@@ -73,7 +73,7 @@ internal sealed partial class LiveRoutes(
         var code = sessionEnd.IsCancellationRequested ? SessionEnded
             : serving.Stopped.IsCancellationRequested ? TryAgainLater
             : lifetime.ApplicationStopping.IsCancellationRequested ? (int)WebSocketCloseStatus.EndpointUnavailable
-            : receiving.Exception?.InnerException is JsonException ? NotAMessage
+            : receiving.Exception?.InnerException is JsonException ? InvalidMessage
             : receiving.IsCompletedSuccessfully ? (int)WebSocketCloseStatus.NormalClosure
             : (int)WebSocketCloseStatus.InternalServerError;
         abort.CancelAfter(CloseTimeout);

@@ -43,14 +43,14 @@ internal sealed class Subscriptions(ServingNode serving, TimeProvider time)
     /// <summary>Applies a message from the page.</summary>
     /// <returns>The error frame to send, or null if the message was accepted.</returns>
     /// <exception cref="JsonException">The message type is unknown.</exception>
-    public ErrorFrame? Take(PageMessage message)
+    public ErrorFrame? Apply(PageMessage message)
     {
         var refusal = message.Type switch
         {
-            "tree" => TakeTree(message),
-            "watch" => TakeWatch(message),
-            "unwatch" => TakeUnwatch(message),
-            "feeds" => TakeFeeds(message),
+            "tree" => ApplyTree(message),
+            "watch" => ApplyWatch(message),
+            "unwatch" => ApplyUnwatch(message),
+            "feeds" => ApplyFeeds(message),
             _ => throw new JsonException("the type must be tree, watch, unwatch or feeds"),
         };
         Interlocked.Exchange(ref _changed, new(TaskCreationOptions.RunContinuationsAsynchronously)).TrySetResult();
@@ -73,25 +73,25 @@ internal sealed class Subscriptions(ServingNode serving, TimeProvider time)
         }
     }
 
-    private static ErrorFrame Refuse(string? id, string code, string message) => new("error", id, code, message);
+    private static ErrorFrame Error(string? id, string code, string message) => new("error", id, code, message);
 
-    private ErrorFrame? TakeTree(PageMessage message)
+    private ErrorFrame? ApplyTree(PageMessage message)
     {
         var directories = message.Directories ?? [];
         if (directories.Length > DirectoriesMax)
         {
-            return Refuse(null, "limit", $"at most {DirectoriesMax} directories may be open");
+            return Error(null, "limit", $"at most {DirectoriesMax} directories may be open");
         }
 
         if (Array.Find(directories, directory => !DoozerPath.IsValid(directory, serving.Options.MaxPathLength)) is { } bad)
         {
-            return Refuse(null, "badPath", DoozerPath.Describe(bad)!);
+            return Error(null, "badPath", DoozerPath.Describe(bad)!);
         }
 
         lock (_lock)
         {
             // Without a start revision, the subscription resumes from the position of the previous one.
-            var next = message.From is { } from ? new Revision(Math.Max(from, 1)) : _tree?.Cursor.Next ?? Now;
+            var next = message.From is { } from ? new Revision(Math.Max(from, 1)) : _tree?.Cursor.Next ?? NextRevision;
             _tree = directories.Length == 0
                 ? null
                 : new TreeSource(serving, new HistoryCursor(serving, Glob.Everything.Pattern, next, time), directories);
@@ -100,21 +100,21 @@ internal sealed class Subscriptions(ServingNode serving, TimeProvider time)
         return null;
     }
 
-    private ErrorFrame? TakeWatch(PageMessage message)
+    private ErrorFrame? ApplyWatch(PageMessage message)
     {
         if (message.Id is not { Length: > 0 and <= IdMax } id)
         {
-            return Refuse(null, "badRequest", $"a watch needs an id of at most {IdMax} characters");
+            return Error(null, "badRequest", $"a watch needs an id of at most {IdMax} characters");
         }
 
         if (message.Mode is not ("all" or "latest" or null))
         {
-            return Refuse(id, "badRequest", "the mode must be all or latest");
+            return Error(id, "badRequest", "the mode must be all or latest");
         }
 
         if (!Glob.TryParse(message.Glob, out var glob))
         {
-            return Refuse(
+            return Error(
                 id,
                 "badPath",
                 "invalid glob; use a path in which ? matches one character, * any characters except /, and ** any characters");
@@ -124,10 +124,10 @@ internal sealed class Subscriptions(ServingNode serving, TimeProvider time)
         {
             if (_watches.Count >= WatchesMax && !_watches.ContainsKey(id))
             {
-                return Refuse(id, "limit", $"a connection can have at most {WatchesMax} watches");
+                return Error(id, "limit", $"a connection can have at most {WatchesMax} watches");
             }
 
-            var next = message.From is { } from ? new Revision(Math.Max(from, 1)) : Now;
+            var next = message.From is { } from ? new Revision(Math.Max(from, 1)) : NextRevision;
             _watches[id] = new WatchSource(
                 serving, new HistoryCursor(serving, glob.Pattern, next, time), id, isLatestOnly: message.Mode == "latest");
         }
@@ -135,7 +135,7 @@ internal sealed class Subscriptions(ServingNode serving, TimeProvider time)
         return null;
     }
 
-    private ErrorFrame? TakeUnwatch(PageMessage message)
+    private ErrorFrame? ApplyUnwatch(PageMessage message)
     {
         lock (_lock)
         {
@@ -145,7 +145,7 @@ internal sealed class Subscriptions(ServingNode serving, TimeProvider time)
         return null;
     }
 
-    private ErrorFrame? TakeFeeds(PageMessage message)
+    private ErrorFrame? ApplyFeeds(PageMessage message)
     {
         var feeds = FeedKinds.None;
         foreach (var name in message.On ?? [])
@@ -160,7 +160,7 @@ internal sealed class Subscriptions(ServingNode serving, TimeProvider time)
             };
             if (kind is null)
             {
-                return Refuse(null, "badRequest", "the feeds must be cluster, locks, paxos or series");
+                return Error(null, "badRequest", "the feeds must be cluster, locks, paxos or series");
             }
 
             feeds |= kind.Value;
@@ -174,7 +174,7 @@ internal sealed class Subscriptions(ServingNode serving, TimeProvider time)
         return null;
     }
 
-    private Revision Now => serving.Store.Current.Revision.Next;
+    private Revision NextRevision => serving.Store.Current.Revision.Next;
 }
 
 /// <summary>The feeds, which are sent periodically.</summary>

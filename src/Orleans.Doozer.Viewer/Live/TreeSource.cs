@@ -41,7 +41,7 @@ internal sealed class TreeSource(ServingNode serving, HistoryCursor cursor, IRea
             return [];
         }
 
-        cursor.Told();
+        cursor.MarkProgressSent();
         var view = serving.Store.Current;
         var frame = new TreeFrame("tree", cursor.Next.Value, view.Revision.Value, Describe(view, touched));
         return [JsonSerializer.SerializeToUtf8Bytes(frame, ViewerJson.Shapes.TreeFrame)];
@@ -73,13 +73,13 @@ internal sealed class TreeSource(ServingNode serving, HistoryCursor cursor, IRea
     private static List<DirectoryChange> Describe(StoreView view, Dictionary<string, HashSet<string>> touched)
     {
         var changes = new List<DirectoryChange>();
-        var room = EntriesPerFrame;
+        var budget = EntriesPerFrame;
         foreach (var (directory, names) in touched)
         {
             var stat = view.Stat(directory);
             var count = stat.IsDirectory ? stat.Length : 0;
-            var many = names.Count > EntriesPerDirectory || names.Count > room;
-            room -= many ? 0 : names.Count;
+            var many = names.Count > EntriesPerDirectory || names.Count > budget;
+            budget -= many ? 0 : names.Count;
             IReadOnlyList<TreeEntry>? entries = many
                 ? null
                 : [.. names.Order(StringComparer.Ordinal).Select(name => StoreReader.Describe(view, directory, name))];

@@ -11,7 +11,7 @@ internal sealed class WatchSource(ServingNode serving, HistoryCursor cursor, str
     private const int BytesPerFrame = 384 * 1024;
 
     // This is about one second of a busy store, and more than a person can read. The page is notified of skipped revisions.
-    private const int WaitingMax = 5000;
+    private const int BacklogMax = 5000;
 
     public string Id => id;
 
@@ -19,21 +19,21 @@ internal sealed class WatchSource(ServingNode serving, HistoryCursor cursor, str
 
     public async Task<IReadOnlyList<byte[]>> ReadAsync(CancellationToken cancellationToken)
     {
-        var room = BytesPerFrame;
+        var budget = BytesPerFrame;
         var events = isLatestOnly
-            ? await ReadLatestAsync(room, cancellationToken)
+            ? await ReadLatestAsync(budget, cancellationToken)
             : [.. (await cursor.ReadAsync(EventsPerFrame, cancellationToken))
-                .Select(change => EventWriter.Describe(change, ref room))];
+                .Select(change => EventWriter.Describe(change, ref budget))];
         var frames = new List<byte[]>();
         if (events.Count > 0 || cursor.IsProgressDue)
         {
-            cursor.Told();
+            cursor.MarkProgressSent();
             frames.Add(JsonSerializer.SerializeToUtf8Bytes(
                 new("events", id, cursor.Next.Value, serving.Store.Current.Revision.Value, events),
                 ViewerJson.Shapes.EventsFrame));
         }
 
-        if (!isLatestOnly && cursor.Behind > WaitingMax)
+        if (!isLatestOnly && cursor.Behind > BacklogMax)
         {
             var from = cursor.Next;
             cursor.MoveTo(serving.Store.Current.Revision.Next);
@@ -44,7 +44,7 @@ internal sealed class WatchSource(ServingNode serving, HistoryCursor cursor, str
         return frames;
     }
 
-    private async Task<List<EventInfo>> ReadLatestAsync(int room, CancellationToken cancellationToken)
+    private async Task<List<EventInfo>> ReadLatestAsync(int budget, CancellationToken cancellationToken)
     {
         var latest = new Dictionary<string, (DoozerEvent Event, int Count)>(StringComparer.Ordinal);
         for (var read = 0; read < ReadsPerFrame && latest.Count < EventsPerFrame; read++)
@@ -63,7 +63,7 @@ internal sealed class WatchSource(ServingNode serving, HistoryCursor cursor, str
         var events = new List<EventInfo>();
         foreach (var (change, count) in latest.Values.OrderBy(found => found.Event.Revision))
         {
-            events.Add(EventWriter.Describe(change, ref room) with { Changes = count });
+            events.Add(EventWriter.Describe(change, ref budget) with { Changes = count });
         }
 
         return events;

@@ -12,7 +12,7 @@ internal sealed class EmbeddedFiles
 {
     private const string Folder = "wwwroot/";
     private const string Page = "index.html";
-    private const string Description = "http-api.md";
+    private const string ApiReference = "http-api.md";
     private readonly Dictionary<string, EmbeddedFile> _files = new(StringComparer.Ordinal);
 
     public EmbeddedFiles()
@@ -20,13 +20,13 @@ internal sealed class EmbeddedFiles
         var assembly = typeof(EmbeddedFiles).Assembly;
         var types = new FileExtensionContentTypeProvider();
         foreach (var name in assembly.GetManifestResourceNames().Where(
-            name => name == Description || name.StartsWith(Folder, StringComparison.Ordinal)))
+            name => name == ApiReference || name.StartsWith(Folder, StringComparison.Ordinal)))
         {
             using var stream = assembly.GetManifestResourceStream(name)!;
             var bytes = new byte[stream.Length];
             stream.ReadExactly(bytes);
             var type = types.TryGetContentType(name, out var known) ? known : "application/octet-stream";
-            if (name == Description)
+            if (name == ApiReference)
             {
                 type = "text/plain";
             }
@@ -34,7 +34,7 @@ internal sealed class EmbeddedFiles
             var isText = type.StartsWith("text/", StringComparison.Ordinal) || type.EndsWith("json", StringComparison.Ordinal);
             var tag = new EntityTagHeaderValue($"\"{Convert.ToHexString(SHA256.HashData(bytes), 0, 12)}\"");
             _files.Add(
-                name == Description ? name : name[Folder.Length..], new(bytes, isText ? type + "; charset=utf-8" : type, tag));
+                name == ApiReference ? name : name[Folder.Length..], new(bytes, isText ? type + "; charset=utf-8" : type, tag));
         }
     }
 
@@ -42,11 +42,11 @@ internal sealed class EmbeddedFiles
     public IResult Index => Answer(_files[Page]);
 
     /// <summary>Gets the response for the API reference, http-api.md.</summary>
-    public IResult Api => Answer(_files[Description]);
+    public IResult Api => Answer(_files[ApiReference]);
 
     /// <summary>Returns the response for a file, given its path relative to wwwroot.</summary>
     /// <exception cref="ViewerException">The file does not exist.</exception>
-    public IResult Get(string name) => name != Description && _files.TryGetValue(name, out var file)
+    public IResult Get(string name) => name != ApiReference && _files.TryGetValue(name, out var file)
         ? Answer(file)
         : throw ViewerException.NotFound("this page does not exist");
 

@@ -3,7 +3,7 @@ using Microsoft.AspNetCore.Http;
 namespace Orleans.Doozer.Viewer.Pages;
 
 /// <summary>Adds security headers to every response: only same-origin resources, no framing and no MIME sniffing.</summary>
-internal sealed class SafeHeaders(RequestDelegate next)
+internal sealed class SecurityHeaders(RequestDelegate next)
 {
     private const string Policy =
         "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self' data:; font-src 'self'; connect-src 'self'; "

@@ -8,7 +8,7 @@ namespace Orleans.Doozer.Viewer.Access;
 
 /// <summary>Keeps the Data Protection keys for cookies in memory. They are never written to disk, and users sign in again after a
 /// restart.</summary>
-internal sealed class ProcessKeys : IXmlRepository
+internal sealed class InMemoryKeyRepository : IXmlRepository
 {
     private readonly Lock _lock = new();
     private readonly List<XElement> _keys = [];
@@ -18,7 +18,7 @@ internal sealed class ProcessKeys : IXmlRepository
         services.AddDataProtection();
         services.Configure<KeyManagementOptions>(keys =>
         {
-            keys.XmlRepository = new ProcessKeys();
+            keys.XmlRepository = new InMemoryKeyRepository();
             keys.XmlEncryptor = new NullXmlEncryptor();
         });
     }

@@ -6,22 +6,22 @@ using Orleans.Doozer.Runtime.Access;
 namespace Orleans.Doozer.Viewer.Access;
 
 /// <summary>Determines a caller's access level from its secret, access token and network address.</summary>
-internal sealed class Rights(
-    DoozerViewerOptions options, TokenDoor tokens, AuthenticationThrottle guesses, AuditTrail audit)
+internal sealed class AccessPolicy(
+    DoozerViewerOptions options, TokenAuthenticator tokens, AuthenticationThrottle throttle, AuditTrail audit)
 {
     private readonly StoreSecrets _secrets = new(options.ReadWriteSecret, options.ReadOnlySecret);
 
     /// <summary>Gets whether any secret is configured for signing in.</summary>
-    public bool CanSignIn => _secrets.HasReadOnly || _secrets.HasReadWrite || IsPrivate;
+    public bool CanSignIn => _secrets.HasReadOnly || _secrets.HasReadWrite || HasClusterSecret;
 
-    private bool IsPrivate => options.Cluster?.Secret is not null;
+    private bool HasClusterSecret => options.Cluster?.Secret is not null;
 
     /// <summary>Returns whether the caller's address may read without signing in.</summary>
-    public bool IsNear(HttpContext context) => options.AllowRemote || IsLocal(context);
+    public bool IsAddressAllowed(HttpContext context) => options.AllowRemote || IsLocal(context);
 
     /// <summary>Returns the caller for an unauthenticated request. It can never write, even if no secret is set.</summary>
     public Caller Anonymous(HttpContext context) =>
-        new(!_secrets.HasReadOnly && !IsPrivate && IsNear(context) ? AccessLevel.Read : AccessLevel.None, null);
+        new(!_secrets.HasReadOnly && !HasClusterSecret && IsAddressAllowed(context) ? AccessLevel.Read : AccessLevel.None, null);
 
     /// <summary>Names the environment variables whose secrets grant a level; empty if none does.</summary>
     public string SecretsFor(AccessLevel level)
@@ -31,7 +31,7 @@ internal sealed class Rights(
         [
             ("DOOZER_ROSECRET", _secrets.HasReadOnly && !isWrite),
             ("DOOZER_RWSECRET", _secrets.HasReadWrite),
-            ("DOOZER_SECRET", IsPrivate && !(_secrets.HasReadWrite && (isWrite || _secrets.HasReadOnly))),
+            ("DOOZER_SECRET", HasClusterSecret && !(_secrets.HasReadWrite && (isWrite || _secrets.HasReadOnly))),
         ];
         return string.Join(" or ", secrets.Where(secret => secret.Grants).Select(secret => secret.Name));
     }
@@ -43,10 +43,10 @@ internal sealed class Rights(
             + "secret, or sign in with it in a browser";
 
     /// <summary>Returns the level that a secret grants. Clients that send wrong secrets are throttled.</summary>
-    public async Task<AccessLevel> JudgeAsync(HttpContext context, string? secret)
+    public async Task<AccessLevel> CheckSecretAsync(HttpContext context, string? secret)
     {
         var level = LevelOf(secret);
-        await TryAsync(context, () => new(level != AccessLevel.None));
+        await ThrottleAsync(context, () => new(level != AccessLevel.None));
         return level;
     }
 
@@ -55,7 +55,7 @@ internal sealed class Rights(
     {
         var level = LevelOf(text);
         Caller? caller = level == AccessLevel.None ? null : new(level, null) { Secret = text };
-        await TryAsync(context, async () =>
+        await ThrottleAsync(context, async () =>
         {
             if (caller is null && await tokens.FindAsync(context, text) is { } token)
             {
@@ -74,19 +74,19 @@ internal sealed class Rights(
         _ => AccessLevel.None,
     };
 
-    private async Task TryAsync(HttpContext context, Func<ValueTask<bool>> isRight)
+    private async Task ThrottleAsync(HttpContext context, Func<ValueTask<bool>> isValid)
     {
         var address = context.Connection.RemoteIpAddress;
-        if (!await guesses.TryAsync(new IPEndPoint(address ?? IPAddress.None, 0), isRight, context.RequestAborted))
+        if (!await throttle.TryAsync(new IPEndPoint(address ?? IPAddress.None, 0), isValid, context.RequestAborted))
         {
             audit.Refused($"{address} in the web UI", "a wrong secret");
         }
     }
 
-    /// <summary>Calls <paramref name="end"/> when a cluster secret is revoked. Returns null for the read-only and read-write
+    /// <summary>Calls <paramref name="onRevoked"/> when a cluster secret is revoked. Returns null for the read-only and read-write
     /// secrets, which stay valid until the node restarts.</summary>
-    public IDisposable? WhileAllowed(string secret, Action end) =>
-        _secrets.Match(Encoding.UTF8.GetBytes(secret)).CanRead ? null : options.Cluster?.WhileSecret(secret, end);
+    public IDisposable? RegisterRevocation(string secret, Action onRevoked) =>
+        _secrets.Match(Encoding.UTF8.GetBytes(secret)).CanRead ? null : options.Cluster?.WhileSecret(secret, onRevoked);
 
     /// <summary>Returns a secret's level. Unlike in the TCP protocol, an empty secret never matches an unset one.</summary>
     private AccessLevel LevelOf(string? secret)

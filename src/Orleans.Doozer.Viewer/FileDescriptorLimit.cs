@@ -13,15 +13,15 @@ namespace Orleans.Doozer.Viewer;
 /// another has closed. <see cref="ConnectionLimit"/> closes excess connections, but a burst can outpace it, and a process without
 /// a free file descriptor cannot load its assemblies and crashes.
 /// </summary>
-internal static class FewFiles
+internal static class FileDescriptorLimit
 {
     // Headroom for excess connections that are about to be closed.
-    private const int Surplus = 8;
+    private const int Headroom = 8;
 
     /// <summary>Wraps the socket transport if the open-file limit allows fewer connections than the server's maximum.</summary>
-    public static IWebHostBuilder MindFewFiles(this IWebHostBuilder web, int most)
+    public static IWebHostBuilder UseFileDescriptorLimit(this IWebHostBuilder web, int max)
     {
-        if (ProcessLimits.MaxConnections(most) == most)
+        if (ProcessLimits.MaxConnections(max) == max)
         {
             return web;
         }
@@ -29,27 +29,27 @@ internal static class FewFiles
         return web.ConfigureServices(services => services.Replace(
             ServiceDescriptor.Singleton<IConnectionListenerFactory>(provider => new Factory(
                 ActivatorUtilities.CreateInstance<SocketTransportFactory>(provider),
-                ProcessLimits.MaxConnections(most) + Surplus))));
+                ProcessLimits.MaxConnections(max) + Headroom))));
     }
 
-    private sealed class Factory(SocketTransportFactory sockets, int most) : IConnectionListenerFactory
+    private sealed class Factory(SocketTransportFactory sockets, int max) : IConnectionListenerFactory
     {
         public async ValueTask<IConnectionListener> BindAsync(EndPoint endpoint, CancellationToken cancellationToken = default) =>
-            new Listener(await sockets.BindAsync(endpoint, cancellationToken), most);
+            new Listener(await sockets.BindAsync(endpoint, cancellationToken), max);
     }
 
-    private sealed class Listener(IConnectionListener listener, int most) : IConnectionListener
+    private sealed class Listener(IConnectionListener listener, int max) : IConnectionListener
     {
         // Connections can outlive the listener, so the semaphore is never disposed. It holds only memory.
-        private readonly SemaphoreSlim _room = new(most);
+        private readonly SemaphoreSlim _capacity = new(max);
 
         public EndPoint EndPoint => listener.EndPoint;
 
         public async ValueTask<ConnectionContext?> AcceptAsync(CancellationToken cancellationToken = default)
         {
-            await _room.WaitAsync(cancellationToken);
+            await _capacity.WaitAsync(cancellationToken);
             var connection = await listener.AcceptAsync(cancellationToken);
-            connection?.ConnectionClosed.Register(() => _room.Release());
+            connection?.ConnectionClosed.Register(() => _capacity.Release());
             return connection;
         }
 
@@ -58,7 +58,7 @@ internal static class FewFiles
             await listener.UnbindAsync(cancellationToken);
 
             // This unblocks an accept that waits for capacity, as unbinding does for one that waits on the socket.
-            _room.Release();
+            _capacity.Release();
         }
 
         public ValueTask DisposeAsync() => listener.DisposeAsync();

@@ -8,7 +8,7 @@ using Orleans.Doozer.Viewer.Api;
 namespace Orleans.Doozer.Viewer.Access;
 
 /// <summary>Authenticates access tokens against the state that the request reads; a write always needs a quorum.</summary>
-internal sealed class TokenDoor(ViewerNode node, ReadBarrier barrier)
+internal sealed class TokenAuthenticator(ViewerNode node, ReadBarrier barrier)
 {
     private const int KeysMax = 1000;
 

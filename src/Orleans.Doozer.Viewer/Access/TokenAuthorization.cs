@@ -5,7 +5,7 @@ using Orleans.Doozer.Runtime.Access;
 namespace Orleans.Doozer.Viewer.Access;
 
 /// <summary>Enforces an access token's path permissions. <see cref="AccessGuard"/> has authorized all other callers.</summary>
-internal static class TokenLimits
+internal static class TokenAuthorization
 {
     /// <exception cref="ViewerException">The token does not allow reading the file.</exception>
     public static void RequireRead(this HttpContext context, string path) =>

@@ -6,17 +6,17 @@ using Orleans.Doozer.Runtime.Diagnostics;
 namespace Orleans.Doozer.Viewer.Health;
 
 /// <summary>The named health checks. Probes are unauthenticated, so expensive checks run at most once a second.</summary>
-internal sealed class Checks(ViewerNode node, DoozerViewerOptions options, TimeProvider time)
+internal sealed class HealthChecks(ViewerNode node, DoozerViewerOptions options, TimeProvider time)
 {
     // A healthy follower always lags by a few slots. This is the same lag that disqualifies a candidate.
     private const long LagSlots = 1024;
-    private static readonly TimeSpan Fresh = TimeSpan.FromSeconds(1);
-    private readonly CachedQuery<HealthCheckResult> _loop = new(Fresh, time);
-    private readonly CachedQuery<HealthCheckResult> _quorum = new(Fresh, time);
+    private static readonly TimeSpan CacheDuration = TimeSpan.FromSeconds(1);
+    private readonly CachedQuery<HealthCheckResult> _loop = new(CacheDuration, time);
+    private readonly CachedQuery<HealthCheckResult> _quorum = new(CacheDuration, time);
 
     public static void Add(IServiceCollection services)
     {
-        services.AddSingleton<Checks>();
+        services.AddSingleton<HealthChecks>();
         var checks = services.AddHealthChecks();
         Add(checks, "loop", HealthRoutes.Live, check => check.LoopAsync());
         Add(checks, "silo", HealthRoutes.Ready, check => Task.FromResult(check.Silo()));
@@ -30,29 +30,29 @@ internal sealed class Checks(ViewerNode node, DoozerViewerOptions options, TimeP
     }
 
     private static void Add(
-        IHealthChecksBuilder checks, string name, string tag, Func<Checks, Task<HealthCheckResult>> check) =>
+        IHealthChecksBuilder checks, string name, string tag, Func<HealthChecks, Task<HealthCheckResult>> check) =>
         checks.Add(new HealthCheckRegistration(name, services => new Check(check, services), failureStatus: null, tags: [tag]));
 
-    private static HealthCheckResult NotReady => Bad("the node is not ready");
+    private static HealthCheckResult NotReady => Unhealthy("the node is not ready");
 
-    private static HealthCheckResult Bad(string reason) => HealthCheckResult.Unhealthy(reason);
+    private static HealthCheckResult Unhealthy(string reason) => HealthCheckResult.Unhealthy(reason);
 
     /// <summary>Checks that the replica still steps. A process without a silo has none, and must not be killed for it.</summary>
     private Task<HealthCheckResult> LoopAsync() => node.State.Serving is { } serving
         ? _loop.GetAsync(serving, async () =>
         {
-            using var patience = new CancellationTokenSource(options.CheckTimeout, time);
-            using var either = CancellationTokenSource.CreateLinkedTokenSource(patience.Token, serving.Stopped);
+            using var timeout = new CancellationTokenSource(options.CheckTimeout, time);
+            using var linked = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, serving.Stopped);
             try
             {
-                await serving.Inspector.PingAsync(either.Token);
+                await serving.Inspector.PingAsync(linked.Token);
                 return HealthCheckResult.Healthy();
             }
             catch (OperationCanceledException)
             {
                 return serving.Stopped.IsCancellationRequested
                     ? HealthCheckResult.Healthy()
-                    : Bad($"the replica has not responded for {options.CheckTimeout.TotalSeconds:0.#} s");
+                    : Unhealthy($"the replica has not responded for {options.CheckTimeout.TotalSeconds:0.#} s");
             }
         })
         : Task.FromResult(HealthCheckResult.Healthy());
@@ -60,19 +60,19 @@ internal sealed class Checks(ViewerNode node, DoozerViewerOptions options, TimeP
     /// <summary>Fails if this node has one of the given problems.</summary>
     private static HealthCheckResult HasNone(ServingNode serving, params NodeProblem[] problems) =>
         NodeProblems.ExplainOwn(StatusReports.Of(serving.Store.Status), problems) is { } problem
-            ? Bad(problem)
+            ? Unhealthy(problem)
             : HealthCheckResult.Healthy();
 
     private HealthCheckResult Silo() => node.State switch
     {
         { Serving: { } serving } => HasNone(serving, NodeProblems.Broken),
-        var state => state.Reason is { } reason ? Bad(reason) : NotReady,
+        var state => state.Reason is { } reason ? Unhealthy(reason) : NotReady,
     };
 
     private HealthCheckResult Joined() => node.State.Serving is { } serving ? HasNone(serving, NodeProblems.Joining) : NotReady;
 
     private HealthCheckResult Leader() => node.State.Serving?.Store.Leader.IsNone == false
-        ? HealthCheckResult.Healthy() : Bad("this node knows no leader");
+        ? HealthCheckResult.Healthy() : Unhealthy("this node knows no leader");
 
     /// <summary>A full store only degrades readiness: if no node were ready, no client could delete files.</summary>
     private HealthCheckResult Writes() => node.State.Serving switch
@@ -98,38 +98,38 @@ internal sealed class Checks(ViewerNode node, DoozerViewerOptions options, TimeP
         }
 
         var lag = status.Decided - status.Applied;
-        return lag > LagSlots ? Bad($"this node is {lag} slots behind") : HealthCheckResult.Healthy();
+        return lag > LagSlots ? Unhealthy($"this node is {lag} slots behind") : HealthCheckResult.Healthy();
     }
 
     private HealthCheckResult Certificate() => options.Cluster?.Expires is { } end && end <= time.GetUtcNow()
-        ? Bad($"this node's certificate expired on {end:yyyy-MM-dd}; connections fail. "
+        ? Unhealthy($"this node's certificate expired on {end:yyyy-MM-dd}; connections fail. "
             + "Replace the file; it reloads automatically")
         : HealthCheckResult.Healthy();
 
     private Task<HealthCheckResult> QuorumAsync() => node.State.Serving is { } serving
         ? _quorum.GetAsync(serving, async () =>
         {
-            using var patience = new CancellationTokenSource(options.CheckTimeout, time);
+            using var timeout = new CancellationTokenSource(options.CheckTimeout, time);
             try
             {
-                await serving.Store.ReadAsync(DoozerRead.Linearizable, patience.Token);
+                await serving.Store.ReadAsync(DoozerRead.Linearizable, timeout.Token);
                 return HealthCheckResult.Healthy();
             }
             catch (OperationCanceledException)
             {
-                return Bad($"no majority of the voters answered within {options.CheckTimeout.TotalSeconds:0.#} s");
+                return Unhealthy($"no majority of the voters answered within {options.CheckTimeout.TotalSeconds:0.#} s");
             }
             catch (DoozerException exception)
             {
-                return Bad(exception.Message);
+                return Unhealthy(exception.Message);
             }
         })
         : Task.FromResult(NotReady);
 
-    private sealed class Check(Func<Checks, Task<HealthCheckResult>> check, IServiceProvider services) : IHealthCheck
+    private sealed class Check(Func<HealthChecks, Task<HealthCheckResult>> check, IServiceProvider services) : IHealthCheck
     {
         public Task<HealthCheckResult> CheckHealthAsync(
             HealthCheckContext context, CancellationToken cancellationToken = default) =>
-            check(services.GetRequiredService<Checks>());
+            check(services.GetRequiredService<HealthChecks>());
     }
 }
