@@ -76,7 +76,7 @@ internal static class Recovery
         using var metrics = DoozerMetrics.CreateUnpublished();
         await using var journal = new NodeJournal(identity, new NodeFault(() => { }), metrics, loggers);
         return journal.Journal.LoadSnapshot(Store) is { } saved
-            ? Survivor.Replay(SnapshotCodec.Decode(saved.Chunks), journal.Journal.Load(Store))
+            ? SurvivingReplica.Replay(SnapshotCodec.Decode(saved.Chunks), journal.Journal.Load(Store))
             : null;
     }
 

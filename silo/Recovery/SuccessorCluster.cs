@@ -51,10 +51,10 @@ internal static class SuccessorCluster
         IReadOnlyList<Command> genesis =
         [
             .. ControlFiles.Genesis(settings.ClusterName, identity.Self, settings.Name.ToString(), Environment.MachineName, ""),
-            ControlFiles.Reads(identity.Self),
+            ControlFiles.RecordFormat(identity.Self),
         ];
         var microseconds = (DateTimeOffset.UtcNow - DateTimeOffset.UnixEpoch).Ticks / TimeSpan.TicksPerMicrosecond;
-        var state = Backup.Refound(files, microseconds, genesis, kept);
+        var state = Backup.CreateSuccessor(files, microseconds, genesis, kept);
         var epoch = state.Revision.Value;
         var clusterId = (replaced is null
             ? ClusterIncarnation.Restore(DataDirectory.NewClusterId(), epoch, settings.Attach.Select(address =>

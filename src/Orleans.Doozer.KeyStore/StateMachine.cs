@@ -81,7 +81,7 @@ public sealed class StateMachine
     public StateMachineOptions Options { get; }
 
     /// <summary>Gets whether a client has written since the store was created. Only the applying thread may read it.</summary>
-    internal bool IsUsed => _requests.Window.Count > 0;
+    internal bool HasClientWrites => _requests.Window.Count > 0;
 
     /// <summary>Gets the leases as of <see cref="Applied"/>. Only the applying thread may read them.</summary>
     internal LeaseTable Leases { get; } = new();
@@ -204,7 +204,7 @@ public sealed class StateMachine
         var outcomes = new CommandOutcome[commands.Length];
         for (var i = 0; i < commands.Length; i++)
         {
-            History.Count(encoded[i].Length);
+            History.CountBytes(encoded[i].Length);
             outcomes[i] = ApplyOnce(commands[i], slot, ref view);
         }
 
@@ -245,17 +245,17 @@ public sealed class StateMachine
     private CommandOutcome Apply(Command command, Slot slot, ref StoreView view)
     {
         var transaction = command.Transaction;
-        var holds = CommandRules.Hold(view, transaction.If);
+        var holds = CommandRules.AllHold(view, transaction.If);
         var writes = holds ? transaction.Then : transaction.Else;
 
         // A transaction is atomic, so the original tree must stay unchanged until its last write is validated.
-        var edit = writes is [var only] && !IsEndOfLease(only, out _) && !ControlRules.IsVote(only.Path) ? Edit : 0;
+        var edit = writes is [var only] && !IsLeaseDelete(only, out _) && !ControlRules.IsVoterSlot(only.Path) ? Edit : 0;
         var after = view;
-        var stamp = new Stamp(TimeMs, writes.Length > 0 ? _authors.NumberOf(command.Author, view.Revision.Next) : 0);
+        var stamp = new Stamp(TimeMs, writes.Length > 0 ? _authors.GetOrAssignId(command.Author, view.Revision.Next) : 0);
         _changes.Clear();
         foreach (var write in writes)
         {
-            if (IsEndOfLease(write, out var lease))
+            if (IsLeaseDelete(write, out var lease))
             {
                 foreach (var path in BoundTo(lease))
                 {
@@ -291,7 +291,7 @@ public sealed class StateMachine
 
     private DoozerErrorCode Change(DoozerWrite write, Slot slot, uint edit, Command command, Stamp stamp, ref StoreView view)
     {
-        var error = CommandRules.Judge(view, write, slot, Leases, command, stamp, out var change);
+        var error = CommandRules.Evaluate(view, write, slot, Leases, command, stamp, out var change);
         if (change is not null)
         {
             view = change.ApplyTo(view, edit);
@@ -301,7 +301,7 @@ public sealed class StateMachine
         return error;
     }
 
-    private static bool IsEndOfLease(DoozerWrite write, out LeaseId lease)
+    private static bool IsLeaseDelete(DoozerWrite write, out LeaseId lease)
     {
         lease = LeaseId.None;
         return write.Kind == WriteKind.Delete && LeaseId.TryParsePath(write.Path, out lease);
@@ -339,7 +339,7 @@ public sealed class StateMachine
     private void AdvanceCandidate()
     {
         var head = Current.Revision.Value;
-        while (_slots.TryFindKeptAfter(SnapshotCandidate, out var next)
+        while (_slots.TryFindRetainedAfter(SnapshotCandidate, out var next)
             && (head - next.View.Revision.Value >= Options.History
                 || History.LogBytes - next.LogBytes > Options.HistoryBytes
                 || Applied - SnapshotCandidate > Options.LogSlots))

@@ -19,7 +19,7 @@ public sealed class BackupTests
     {
         var old = Filled();
 
-        var restored = Backup.Refound(Copy(old.Current), Microseconds, Genesis);
+        var restored = Backup.CreateSuccessor(Copy(old.Current), Microseconds, Genesis);
 
         Assert.Equal(
             [
@@ -42,7 +42,7 @@ public sealed class BackupTests
         var old = Filled();
         var append = Append(Request(1, since: old.Applied.Value));
         old.Apply(append);
-        var machine = Start(Backup.Refound(isBackup ? Copy(old.Current) : old.Current, microseconds, Genesis));
+        var machine = Start(Backup.CreateSuccessor(isBackup ? Copy(old.Current) : old.Current, microseconds, Genesis));
         var position = machine.Applied.Value;
 
         Assert.Equal(DoozerErrorCode.OutcomeUnknown, machine.ApplyOne(append).Error);
@@ -53,9 +53,9 @@ public sealed class BackupTests
     [Fact]
     public void Refound_BackupOfARestoredCluster_StartsAboveThatClustersSlots()
     {
-        var first = Backup.Refound(Copy(Filled().Current), Microseconds, Genesis);
+        var first = Backup.CreateSuccessor(Copy(Filled().Current), Microseconds, Genesis);
 
-        var second = Backup.Refound(Copy(first.View), Microseconds + Second, Genesis);
+        var second = Backup.CreateSuccessor(Copy(first.View), Microseconds + Second, Genesis);
 
         Assert.Equal(4_000, second.Slot - first.Slot);
     }
@@ -63,12 +63,12 @@ public sealed class BackupTests
     [Fact]
     public void Refound_RestoreSoonAfterARecovery_DoesNotApplyARetryAgain()
     {
-        var restored = Backup.Refound(Copy(Filled().Current), Microseconds, Genesis);
-        var recovered = Start(Backup.Refound(restored.View, Microseconds + Second, Genesis));
+        var restored = Backup.CreateSuccessor(Copy(Filled().Current), Microseconds, Genesis);
+        var recovered = Start(Backup.CreateSuccessor(restored.View, Microseconds + Second, Genesis));
         var append = Append(Request(1, since: recovered.Applied.Value));
         Assert.Equal(DoozerErrorCode.None, recovered.ApplyOne(append).Error);
 
-        var machine = Start(Backup.Refound(Copy(recovered.Current), Microseconds + (2 * Second), Genesis));
+        var machine = Start(Backup.CreateSuccessor(Copy(recovered.Current), Microseconds + (2 * Second), Genesis));
 
         Assert.Equal(DoozerErrorCode.OutcomeUnknown, machine.ApplyOne(append).Error);
         Assert.Single(machine.Current.Walk(Glob.Parse("/orders/*")));
@@ -77,8 +77,8 @@ public sealed class BackupTests
     [Fact]
     public void Refound_ClockIsCenturiesAhead_LeavesRoomForTheLog() =>
         Assert.Equal(
-            MessageRules.MostSlots / 2,
-            Backup.Refound(Copy(Filled().Current), Microseconds + (100_000 * Day), Genesis).Slot.Value);
+            MessageValidator.MaxSlot / 2,
+            Backup.CreateSuccessor(Copy(Filled().Current), Microseconds + (100_000 * Day), Genesis).Slot.Value);
 
     /// <summary>A lock's token, and what a write expects, must not come a second time. The restore knows nothing of the clusters since its backup.</summary>
     /// <param name="daysAhead">How far older versions have led the store ahead of the clock.</param>
@@ -88,24 +88,24 @@ public sealed class BackupTests
     public void Refound_OldBackupAfterSeveralRecoveries_IsAboveAllOfThem(int daysAhead)
     {
         var backup = Copy(Filled().Current);
-        var store = Backup.Refound(backup, Microseconds - (100 * Day) + (daysAhead * Day), Genesis);
+        var store = Backup.CreateSuccessor(backup, Microseconds - (100 * Day) + (daysAhead * Day), Genesis);
 
         for (var recovery = 1; recovery <= 3; recovery++)
         {
-            var next = Backup.Refound(store.View, Microseconds + (recovery * Second), Genesis);
+            var next = Backup.CreateSuccessor(store.View, Microseconds + (recovery * Second), Genesis);
             Assert.True(Oldest(next) > store.Revision.Value);
             store = next;
         }
 
-        Assert.True(Oldest(Backup.Refound(backup, Microseconds + (4 * Second), Genesis)) > store.Revision.Value);
+        Assert.True(Oldest(Backup.CreateSuccessor(backup, Microseconds + (4 * Second), Genesis)) > store.Revision.Value);
     }
 
     [Fact]
     public void Refound_ClockIsWrong_IsStillFarAboveTheBackup()
     {
-        var first = Backup.Refound(Copy(Filled().Current), Microseconds, Genesis);
+        var first = Backup.CreateSuccessor(Copy(Filled().Current), Microseconds, Genesis);
 
-        var second = Backup.Refound(Copy(first.View), microseconds: 0, Genesis);
+        var second = Backup.CreateSuccessor(Copy(first.View), microseconds: 0, Genesis);
 
         Assert.True(Oldest(second) > first.Revision.Value + 999_999_999_999);
     }
@@ -113,7 +113,7 @@ public sealed class BackupTests
     [Fact]
     public void Refounded_Store_TakesWritesAndGoesThroughASnapshot()
     {
-        var state = Backup.Refound(Copy(Filled().Current), Microseconds, Genesis);
+        var state = Backup.CreateSuccessor(Copy(Filled().Current), Microseconds, Genesis);
         var machine = Start(state);
         Assert.Equal((machine.Current.FileCount, machine.Current.SizeBytes), SnapshotCodec.ReadSize(SnapshotCodec.Encode(state, [])));
 

@@ -2,7 +2,7 @@ namespace Orleans.Doozer.KeyStore.Tests;
 
 public sealed class BatchPaceTests
 {
-    private readonly BatchPace _pace = new();
+    private readonly BatchPacer _pace = new();
 
     [Fact]
     public void BatchPace_FirstBatch_BeginsAtOnce() => Assert.True(_pace.IsDue(1, 0));
@@ -13,8 +13,8 @@ public sealed class BatchPaceTests
         for (var round = 1; round < 20; round++)
         {
             Assert.True(_pace.IsDue(1, round * 5));
-            _pace.Began(new(round), 1, round * 5);
-            _pace.Applied(new(round), 0, (round + 1) * 5);
+            _pace.OnProposed(new(round), 1, round * 5);
+            _pace.OnApplied(new(round), 0, (round + 1) * 5);
         }
     }
 
@@ -26,8 +26,8 @@ public sealed class BatchPaceTests
     [InlineData(0, 3, 3, true)]
     public void BatchPace_ClientsOnTheirWay_WaitsForThreeQuartersOfThem(int size, int waitedAtItsEnd, int waiting, bool due)
     {
-        _pace.Began(new(1), size, 100);
-        _pace.Applied(new(1), waitedAtItsEnd, 104);
+        _pace.OnProposed(new(1), size, 100);
+        _pace.OnApplied(new(1), waitedAtItsEnd, 104);
         Assert.Equal(due, _pace.IsDue(waiting, 104));
     }
 
@@ -38,8 +38,8 @@ public sealed class BatchPaceTests
     [InlineData(500, 610)]
     public void BatchPace_ClientsStayAway_WaitsTwiceAsLongAsTheLastBatchTookAndNeverMoreThanTenMs(int took, int due)
     {
-        _pace.Began(new(1), 64, 100);
-        _pace.Applied(new(1), 0, 100 + took);
+        _pace.OnProposed(new(1), 64, 100);
+        _pace.OnApplied(new(1), 0, 100 + took);
         Assert.Equal(due, _pace.DueMs);
         Assert.Equal(took == 0, _pace.IsDue(1, 100 + took));
         Assert.True(_pace.IsDue(1, due));
@@ -49,7 +49,7 @@ public sealed class BatchPaceTests
     public void BatchPace_ClientsStayAwayAgainAndAgain_AreWaitedForEverMoreSeldom()
     {
         var waits = new List<int>();
-        _pace.Began(new(1), 64, 0);
+        _pace.OnProposed(new(1), 64, 0);
         for (var slot = 1; slot <= 100; slot++)
         {
             if (Follow(slot, comeBack: 10))
@@ -64,7 +64,7 @@ public sealed class BatchPaceTests
     [Fact]
     public void BatchPace_ClientsComeBackInTime_AreWaitedForAfterEachBatch()
     {
-        _pace.Began(new(1), 64, 0);
+        _pace.OnProposed(new(1), 64, 0);
         Assert.Equal([true, false], [Follow(1, comeBack: 10), Follow(2, comeBack: 10)]);
         Assert.All(Enumerable.Range(3, 20), slot => Assert.True(Follow(slot, comeBack: 48)));
     }
@@ -75,7 +75,7 @@ public sealed class BatchPaceTests
     [InlineData(64, 32, true)]
     public void BatchPace_OneIsUnderWay_AnotherBeginsBesideItWithHalfAsMany(int underWay, int waiting, bool due)
     {
-        _pace.Began(new(1), underWay, 100);
+        _pace.OnProposed(new(1), underWay, 100);
         Assert.Equal(due, _pace.IsDue(waiting, 1_000_000));
         Assert.Null(_pace.DueMs);
     }
@@ -83,18 +83,18 @@ public sealed class BatchPaceTests
     [Fact]
     public void BatchPace_OneOfTwoIsApplied_WaitsForItsClientsAndThenBeginsBesideTheOther()
     {
-        _pace.Began(new(1), 64, 100);
-        _pace.Began(new(2), 40, 101);
+        _pace.OnProposed(new(1), 64, 100);
+        _pace.OnProposed(new(2), 40, 101);
         Assert.False(_pace.IsDue(51, 102));
         Assert.True(_pace.IsDue(52, 102));
 
-        _pace.Applied(new(1), 4, 102);
+        _pace.OnApplied(new(1), 4, 102);
         Assert.False(_pace.IsDue(50, 102));
         Assert.True(_pace.IsDue(51, 102));
         Assert.False(_pace.IsDue(1, 105));
         Assert.True(_pace.IsDue(1, 106));
 
-        _pace.Began(new(3), 51, 102);
+        _pace.OnProposed(new(3), 51, 102);
         Assert.False(_pace.IsDue(44, 104));
         Assert.True(_pace.IsDue(45, 104));
     }
@@ -103,21 +103,21 @@ public sealed class BatchPaceTests
     [Fact]
     public void BatchPace_LaterSlotIsApplied_NothingIsUnderWay()
     {
-        _pace.Began(new(1), 64, 100);
-        _pace.Began(new(2), 40, 101);
-        _pace.Applied(new(7), 0, 110);
+        _pace.OnProposed(new(1), 64, 100);
+        _pace.OnProposed(new(2), 40, 101);
+        _pace.OnApplied(new(7), 0, 110);
         Assert.Equal(120, _pace.DueMs);
         Assert.False(_pace.IsDue(77, 110));
         Assert.True(_pace.IsDue(78, 110));
-        _pace.Began(new(8), 1, 120);
+        _pace.OnProposed(new(8), 1, 120);
         Assert.True(_pace.IsDue(1, 120));
     }
 
     [Fact]
     public void BatchPace_LeadIsLost_BeginsAtOnceWhenItLeadsAgain()
     {
-        _pace.Began(new(1), 64, 100);
-        _pace.Forget();
+        _pace.OnProposed(new(1), 64, 100);
+        _pace.Reset();
         Assert.True(_pace.IsDue(1, 101));
     }
 
@@ -125,9 +125,9 @@ public sealed class BatchPaceTests
     /// <returns>Whether it waited.</returns>
     private bool Follow(int slot, int comeBack)
     {
-        _pace.Applied(new(slot), 0, (slot * 100) + 4);
+        _pace.OnApplied(new(slot), 0, (slot * 100) + 4);
         var dueMs = _pace.DueMs;
-        _pace.Began(new(slot + 1), dueMs is null ? 64 : comeBack, dueMs ?? (slot * 100) + 4);
+        _pace.OnProposed(new(slot + 1), dueMs is null ? 64 : comeBack, dueMs ?? (slot * 100) + 4);
         return dueMs is not null;
     }
 }

@@ -11,16 +11,16 @@ public sealed class LeaseKeeperTests
     private static readonly NodeId Other = NodeId.Parse("OTHER");
     private static readonly VotingConfiguration[] Voters = [new([Self, Other, NodeId.Parse("THIRD")])];
     private readonly StateMachine _machine = NewMachine();
-    private readonly LeaseKeeper _keeper = new(Self);
+    private readonly LeaseManager _keeper = new(Self);
     private readonly Effects _effects = new();
     private long _nowMs;
 
     public LeaseKeeperTests()
     {
         _keeper.Begin(Slot.Zero, 0);
-        _keeper.Applied(Slot.Zero, _machine.Leases, 0);
+        _keeper.OnApplied(Slot.Zero, _machine.Leases, 0);
         _machine.Apply(Set(Id.Path, "1000"));
-        _keeper.Applied(_machine.Applied, _machine.Leases, 0);
+        _keeper.OnApplied(_machine.Applied, _machine.Leases, 0);
     }
 
     [Fact]
@@ -87,7 +87,7 @@ public sealed class LeaseKeeperTests
     public void Tick_AfterTheClockAloneStoodStill_GivesAllThatTimeBack()
     {
         TickTo(500);
-        _keeper.Tick(_machine.Leases, mayEnd: true, _nowMs);
+        _keeper.Tick(_machine.Leases, mayExpire: true, _nowMs);
         _nowMs += 60_000;
 
         Assert.Empty(TickTo(_nowMs + 490));
@@ -103,7 +103,7 @@ public sealed class LeaseKeeperTests
         var ends = 0;
         for (var nowMs = everyMs; nowMs <= byMs; nowMs += everyMs)
         {
-            ends += _keeper.Tick(_machine.Leases, mayEnd: true, nowMs).Count;
+            ends += _keeper.Tick(_machine.Leases, mayExpire: true, nowMs).Count;
         }
 
         Assert.Equal(1, ends);
@@ -124,15 +124,15 @@ public sealed class LeaseKeeperTests
     [Fact]
     public void NewLeader_BeforeItAppliedWhatItFound_GivesNoTime()
     {
-        _keeper.Forget(_effects);
+        _keeper.StepDown(_effects);
         _keeper.Begin(_machine.Applied.Next, 500);
-        _keeper.Applied(_machine.Applied, _machine.Leases, 500);
+        _keeper.OnApplied(_machine.Applied, _machine.Leases, 500);
         Ask(1, prolong: true);
         Assert.Equal(0, _keeper.Round);
 
         // What it found is the end of the lease.
         _machine.Apply(Delete(Id.Path));
-        _keeper.Applied(_machine.Applied, _machine.Leases, 510);
+        _keeper.OnApplied(_machine.Applied, _machine.Leases, 510);
         Assert.True(_keeper.TryStart());
         Confirm(_keeper.Round);
 
@@ -143,9 +143,9 @@ public sealed class LeaseKeeperTests
     public void NewLeader_OfALeaseThatIsNearlyOver_GivesItsFullTime()
     {
         TickTo(900);
-        _keeper.Forget(_effects);
+        _keeper.StepDown(_effects);
         _keeper.Begin(_machine.Applied, 900);
-        _keeper.Applied(_machine.Applied, _machine.Leases, 900);
+        _keeper.OnApplied(_machine.Applied, _machine.Leases, 900);
 
         Assert.Empty(TickTo(1890));
         Assert.Single(TickTo(1910));
@@ -157,7 +157,7 @@ public sealed class LeaseKeeperTests
         Ask(1, prolong: true);
         Ask(2, prolong: true);
 
-        _keeper.Forget(_effects);
+        _keeper.StepDown(_effects);
         Ask(3, prolong: false);
 
         Assert.Equal([(1L, true), (2L, true), (3L, true)], _effects.Leases.Select(answer => (answer.Token, answer.RemainingMs is null)));
@@ -171,7 +171,7 @@ public sealed class LeaseKeeperTests
 
     private void Confirm(long round)
     {
-        _keeper.Heard(Other, round);
+        _keeper.OnConfirmed(Other, round);
         _keeper.Complete(Voters, _machine.Leases, _nowMs, _effects);
     }
 
@@ -181,7 +181,7 @@ public sealed class LeaseKeeperTests
         while (_nowMs < nowMs)
         {
             _nowMs = Math.Min(_nowMs + 10, nowMs);
-            ends.AddRange(_keeper.Tick(_machine.Leases, mayEnd: true, _nowMs));
+            ends.AddRange(_keeper.Tick(_machine.Leases, mayExpire: true, _nowMs));
         }
 
         return ends;

@@ -19,7 +19,7 @@ public sealed class MessageRulesTests
     {
         { new Prepare(new(Lead, Peer), new(1)), new Prepare(new(Lead + 1, Peer), new(1)) },
         { new Prepare(new(1, Peer), new(1)), new Prepare(new(1, Self), new(1)) },
-        { new Prepare(new(1, Peer), new(MessageRules.MostSlots)), new Prepare(new(1, Peer), new(MessageRules.MostSlots + 1)) },
+        { new Prepare(new(1, Peer), new(MessageValidator.MaxSlot)), new Prepare(new(1, Peer), new(MessageValidator.MaxSlot + 1)) },
         { AcceptOf(1, Good), AcceptOf(1, [1, 0, 0, 0, 9]) },
         { AcceptOf(1, Good), AcceptOf(1, [200, 0, 0, 0, 9]) },
         { AcceptOf(64, Good), AcceptOf(65, Good) },

@@ -161,7 +161,7 @@ public sealed class NameMapTests
 
     private static (string First, string Last) RequireNode(NameMap node, bool isTop)
     {
-        Assert.InRange(node.Width, isTop ? 1 : NameMap.NodeLimit / 4, NameMap.NodeLimit);
+        Assert.InRange(node.Width, isTop ? 1 : NameMap.MaxWidth / 4, NameMap.MaxWidth);
         if (node.Height == 0)
         {
             Assert.Equal(node.Width, node.Count);

@@ -31,7 +31,7 @@ public sealed class NewLeaderTests
     [Fact]
     public void Lease_ProlongedByTheNewLeader_IsNotEndedByWhatTheOldOneProposed()
     {
-        Run(effects => _replica.Leases(1, new LeaseRequest([Lease], Prolong: true), _nowMs, effects));
+        Run(effects => _replica.SubmitLeaseRequest(1, new LeaseRequest([Lease], Prolong: true), _nowMs, effects));
         while (_answers.Count == 0)
         {
             Tick();

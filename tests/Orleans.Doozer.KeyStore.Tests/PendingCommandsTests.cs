@@ -24,7 +24,7 @@ public sealed class PendingCommandsTests
         var completions = new List<CommandCompletion>();
         _pending.AddOwn([Nop()]);
         _pending.TakeBatch(new Slot(1));
-        _pending.Applied(new Slot(1), [default], completions);
+        _pending.OnApplied(new Slot(1), [default], completions);
         Assert.Empty(completions);
         Assert.Equal(0, _pending.OwnCount);
     }
@@ -37,9 +37,9 @@ public sealed class PendingCommandsTests
         _pending.TakeBatch(new Slot(1));
         _pending.TryAdd(8, CommandCodec.Encode(Nop()));
         _pending.AddOwn([Nop()]);
-        _pending.GiveUp(completions);
+        _pending.AbandonAll(completions);
         Assert.Equal(
-            [(8, CommandFate.NotProposed), (7, CommandFate.Unknown)],
+            [(8, CommandStatus.NotProposed), (7, CommandStatus.Unknown)],
             completions.Select(completion => ((int)completion.Token, completion.Fate)));
         Assert.Equal((0, 0), (_pending.Waiting, _pending.OwnCount));
     }

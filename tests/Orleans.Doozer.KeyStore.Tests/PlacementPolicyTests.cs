@@ -101,7 +101,7 @@ public sealed class PlacementPolicyTests
         foreach (var node in new[] { A, B, C })
         {
             store.Apply(
-                ControlFiles.Reads(node),
+                ControlFiles.RecordFormat(node),
                 Set($"/ctl/node/{node}/addr"),
                 Set($"/ctl/node/{node}/quorum-placement", placement.Fingerprint));
         }

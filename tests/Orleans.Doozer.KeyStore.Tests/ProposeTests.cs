@@ -21,7 +21,7 @@ public sealed class ProposeTests
         Assert.True(_replica.IsLeading);
     }
 
-    private IEnumerable<(int Token, CommandFate Fate)> Fates => _completions.Select(completion => ((int)completion.Token, completion.Fate));
+    private IEnumerable<(int Token, CommandStatus Fate)> Fates => _completions.Select(completion => ((int)completion.Token, completion.Fate));
 
     [Fact]
     public void Propose_KindOfAnotherVersion_IsRefusedAndNeverInTheLog()
@@ -30,7 +30,7 @@ public sealed class ProposeTests
         Propose(2, Set("/a"));
         Pump();
 
-        Assert.Equal([(1, CommandFate.Unreadable), (2, CommandFate.Applied)], Fates);
+        Assert.Equal([(1, CommandStatus.Unreadable), (2, CommandStatus.Applied)], Fates);
         Assert.Equal(1, _replica.Machine!.Current.Revision.Value);
     }
 
@@ -41,8 +41,8 @@ public sealed class ProposeTests
 
         Run(effects => _replica.Propose(1, legacyNop, effects));
 
-        Assert.Equal([(1, CommandFate.Unreadable)], Fates);
-        Assert.True(new ReadBatches(StoreFormat.Newest).TryRead(new(new(1), new(1, Self), BatchCodec.Encode([legacyNop]))));
+        Assert.Equal([(1, CommandStatus.Unreadable)], Fates);
+        Assert.True(new DecodedBatchCache(StoreFormat.Newest).TryRead(new(new(1), new(1, Self), BatchCodec.Encode([legacyNop]))));
     }
 
     [Fact]
@@ -60,8 +60,8 @@ public sealed class ProposeTests
         Run(effects => _replica.Propose(6, newer, effects));
         Pump();
 
-        Assert.Equal([4], Fates.Where(command => command.Fate == CommandFate.Unreadable).Select(command => command.Token));
-        Assert.Equal((6, CommandFate.Applied), Fates.Last());
+        Assert.Equal([4], Fates.Where(command => command.Fate == CommandStatus.Unreadable).Select(command => command.Token));
+        Assert.Equal((6, CommandStatus.Applied), Fates.Last());
     }
 
     [Fact]
@@ -69,7 +69,7 @@ public sealed class ProposeTests
     {
         Propose(1, Set("/large", new string('x', 1000)));
         Propose(2, Set("/a"));
-        Assert.Equal([(2, CommandFate.NotProposed)], Fates);
+        Assert.Equal([(2, CommandStatus.NotProposed)], Fates);
 
         Pump();
         Propose(3, Set("/b", new string('x', 100)));
@@ -78,7 +78,7 @@ public sealed class ProposeTests
         Pump();
 
         Assert.Equal([2, 1, 4, 3, 5], Fates.Select(command => command.Token));
-        Assert.Equal([2, 4], Fates.Where(command => command.Fate == CommandFate.NotProposed).Select(command => command.Token));
+        Assert.Equal([2, 4], Fates.Where(command => command.Fate == CommandStatus.NotProposed).Select(command => command.Token));
     }
 
     private void Propose(long token, Command command) => Run(effects => _replica.Propose(token, CommandCodec.Encode(command), effects));

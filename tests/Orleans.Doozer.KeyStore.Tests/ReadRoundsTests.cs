@@ -36,10 +36,10 @@ public sealed class ReadRoundsTests
         var round = Assert.IsType<HighestAcceptedQuery>(_effects.Messages[0].Message).Round;
         _rounds.Remove(1);
         _rounds.Receive(A, new HighestAccepted(round, new(1)), 10);
-        _rounds.Applied(Slot.Zero, _schedule, _effects.Reads);
+        _rounds.OnApplied(Slot.Zero, _schedule, _effects.Reads);
         Assert.Empty(_effects.Reads);
 
-        _rounds.Applied(new(1), _schedule, _effects.Reads);
+        _rounds.OnApplied(new(1), _schedule, _effects.Reads);
         Assert.Equal([2], _effects.Reads);
     }
 
@@ -51,11 +51,11 @@ public sealed class ReadRoundsTests
         Start(0);
         var round = Assert.IsType<HighestAcceptedQuery>(_effects.Messages[0].Message).Round;
         _rounds.Receive(A, new HighestAccepted(round, new(1)), 10);
-        _rounds.Applied(Slot.Zero, _schedule, _effects.Reads);
+        _rounds.OnApplied(Slot.Zero, _schedule, _effects.Reads);
         Assert.Empty(_effects.Reads);
 
         _rounds.Receive(B, new HighestAccepted(round, Slot.Zero), 20);
-        _rounds.Applied(Slot.Zero, _schedule, _effects.Reads);
+        _rounds.OnApplied(Slot.Zero, _schedule, _effects.Reads);
         Assert.Equal([1], _effects.Reads);
     }
 

@@ -178,7 +178,7 @@ public sealed class RebalancingTests
         {
             _running.Add(Node(name));
             Write(
-                ControlFiles.Reads(Node(name)),
+                ControlFiles.RecordFormat(Node(name)),
                 Set($"/ctl/node/{name}/addr", name),
                 Set($"/ctl/node/{name}/quorum-placement", _placement.Fingerprint));
         }
@@ -220,7 +220,7 @@ public sealed class RebalancingTests
 
     private void Step(Store store)
     {
-        _running.ForEach(node => store.Keeper.Heard(node, true, _nowMs));
+        _running.ForEach(node => store.Keeper.OnReply(node, true, _nowMs));
         if (store.Keeper.Plan(store.Machine.Current, store.Leader, _nowMs) is { Count: > 0 } plan)
         {
             Assert.All(store.Machine.Apply(plan), outcome => Assert.Equal(DoozerErrorCode.None, outcome.Error));
@@ -234,11 +234,11 @@ public sealed class RebalancingTests
         }
     }
 
-    private sealed class Store(StateMachine machine, VoterKeeper keeper)
+    private sealed class Store(StateMachine machine, VoterReconciler keeper)
     {
         public StateMachine Machine { get; set; } = machine;
 
-        public VoterKeeper Keeper => keeper;
+        public VoterReconciler Keeper => keeper;
 
         public NodeId Leader { get; set; }
     }

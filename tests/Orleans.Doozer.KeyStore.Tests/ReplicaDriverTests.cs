@@ -66,9 +66,9 @@ public sealed class ReplicaDriverTests : IReplicaHost
 
     void IReplicaHost.Complete(CommandCompletion completion) => _done.Add($"complete {completion.Token}");
 
-    void IReplicaHost.Answer(LeaseAnswer answer) => _done.Add($"leases {answer.Token}");
+    void IReplicaHost.CompleteLease(LeaseAnswer answer) => _done.Add($"leases {answer.Token}");
 
-    void IReplicaHost.Release(long reader) => _done.Add($"release {reader}");
+    void IReplicaHost.CompleteRead(long reader) => _done.Add($"release {reader}");
 
     void IReplicaHost.FetchSnapshot(NodeId source) => Assert.Fail("nobody has one");
 
@@ -99,7 +99,7 @@ public sealed class ReplicaDriverTests : IReplicaHost
         _driver.Finish(0);
         while (_answers.TryDequeue(out var answer))
         {
-            _driver.Answer(_replica.Receive(Self, answer, 0, _driver.Effects), Self, null);
+            _driver.Reply(_replica.Receive(Self, answer, 0, _driver.Effects), Self, null);
             _driver.Finish(0);
         }
     }

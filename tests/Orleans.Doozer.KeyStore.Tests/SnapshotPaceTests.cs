@@ -15,8 +15,8 @@ public sealed class SnapshotPaceTests
     public void IsDue_NodesWithTheSameLog_AtDifferentTimesWithinAQuarterOfTheLimit()
     {
         var machine = Commands.NewMachine(history: 1);
-        var paces = Enumerable.Range(0, 50).Select(node => new SnapshotPace(Options, new DeterministicRandom((ulong)node))).ToList();
-        var due = new Dictionary<SnapshotPace, long>();
+        var paces = Enumerable.Range(0, 50).Select(node => new SnapshotPolicy(Options, new DeterministicRandom((ulong)node))).ToList();
+        var due = new Dictionary<SnapshotPolicy, long>();
         for (var slot = 0; slot < 200; slot++)
         {
             machine.ApplyOne(Commands.Set("/x"));
@@ -42,7 +42,7 @@ public sealed class SnapshotPaceTests
 
         Assert.Equal(100, machine.SnapshotCandidate - machine.BaseSlot);
 
-        var pace = new SnapshotPace(Options, new DeterministicRandom(1));
+        var pace = new SnapshotPolicy(Options, new DeterministicRandom(1));
         var answers = new List<bool>();
         for (var i = 0; i < 100; i++)
         {

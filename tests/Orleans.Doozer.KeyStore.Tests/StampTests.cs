@@ -75,13 +75,13 @@ public sealed class StampTests
     public void Authors_MoreThanAreKept_OnlyNamesWithoutFilesAreForgotten()
     {
         Apply(Noon, By("ann", Set("/a")), By("bob", Set("/b")));
-        Apply(Noon, [.. Enumerable.Range(0, AuthorTable.Most).Select(i => By($"program {i}", Set("/busy")))]);
+        Apply(Noon, [.. Enumerable.Range(0, AuthorTable.MaxAuthors).Select(i => By($"program {i}", Set("/busy")))]);
         Apply(Noon, By("bob", Set("/a")), By("new", Set("/new")));
 
         var view = Reload(_machine, _machine.Applied).Current;
-        Assert.Equal([(Noon, "bob"), (Noon, "bob"), (Noon, $"program {AuthorTable.Most - 1}"), (Noon, "new")], Show(view));
+        Assert.Equal([(Noon, "bob"), (Noon, "bob"), (Noon, $"program {AuthorTable.MaxAuthors - 1}"), (Noon, "new")], Show(view));
         Assert.Equal(Show(view), Show(_machine.Current));
-        Assert.Equal(AuthorTable.Most, view.Authors.Names.List.Count);
+        Assert.Equal(AuthorTable.MaxAuthors, view.Authors.Names.List.Count);
 
         // Whoever has the number of a forgotten name has none of its changes.
         Assert.Equal(["ann", "bob", null], Events().Take(3).Select(change => change.Author));
@@ -90,10 +90,10 @@ public sealed class StampTests
     [Fact]
     public void Authors_AllHaveFiles_TheOldestIsForgottenAndNeverMistaken()
     {
-        Apply(Noon, [.. Enumerable.Range(0, AuthorTable.Most + 1).Select(i => By($"program {i}", Set($"/{i:d5}")))]);
+        Apply(Noon, [.. Enumerable.Range(0, AuthorTable.MaxAuthors + 1).Select(i => By($"program {i}", Set($"/{i:d5}")))]);
 
         Assert.Equal([null, "program 1"], Show(_machine.Current).Take(2).Select(file => file.Author));
-        Assert.Equal($"program {AuthorTable.Most}", Show(_machine.Current)[^1].Author);
+        Assert.Equal($"program {AuthorTable.MaxAuthors}", Show(_machine.Current)[^1].Author);
         Apply(Noon, Delete("/00000"), By("new", Set("/new")));
         Assert.Equal([null, "program 2"], Show(_machine.Current).Take(2).Select(file => file.Author));
     }
@@ -108,7 +108,7 @@ public sealed class StampTests
         Assert.True(_machine.History.TryGetView(revision, out var past));
         Assert.Equal(before, Backup.Encode(past, Glob.Everything));
 
-        var restored = Backup.Refound(SnapshotCodec.Decode(before).View, (Noon + 5) * 1000, [Set("/ctl/name")]).View;
+        var restored = Backup.CreateSuccessor(SnapshotCodec.Decode(before).View, (Noon + 5) * 1000, [Set("/ctl/name")]).View;
         Assert.Equal([(Noon, "ann"), (Noon, "bob"), (Noon + 5, null)], Show(restored));
         var part = SnapshotCodec.Decode(Backup.Encode(_machine.Current, Glob.Parse("/?"))).View;
         Assert.Equal([(Noon, "ann"), (Noon, "bob"), (Noon + 1, "cid")], Show(part));

@@ -42,7 +42,7 @@ public sealed class StoreFormatTests
     public void Format_AnOldMemberIsForgotten_RisesWithoutIt()
     {
         Tell("A", Newer);
-        var forgotten = ControlFiles.Forget(_machine.Current, NodeId.Parse("B")).ToList();
+        var forgotten = ControlFiles.Deregister(_machine.Current, NodeId.Parse("B")).ToList();
 
         Assert.All(_machine.Apply(forgotten), outcome => Assert.Equal(DoozerErrorCode.None, outcome.Error));
         Assert.Equal(Newer, StoreFormat.Of(_machine.Current));

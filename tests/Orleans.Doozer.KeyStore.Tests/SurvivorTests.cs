@@ -23,13 +23,13 @@ public sealed class SurvivorTests
         var entries = log.Split(' ', StringSplitOptions.RemoveEmptyEntries)
             .Select(slot => new AcceptedEntry(new(long.Parse(slot, null)), ballot, Batch(Set($"/{slot}")))).ToList();
 
-        var (store, known) = Survivor.Replay(snapshot, new(ballot, Slot.Zero, new(decidedTo), entries));
+        var (store, known) = SurvivingReplica.Replay(snapshot, new(ballot, Slot.Zero, new(decidedTo), entries));
 
         Assert.Equal(kept, string.Join(' ', store.Walk(Glob.Parse("/?")).Select(file => file.Path)));
         Assert.Equal(decided, known.Value);
 
         // Who may do what is the last thing that anybody wants to set up again now.
-        var refounded = Backup.Refound(store, 1_797_000_000_000_000, [], "/ctl/access").View;
+        var refounded = Backup.CreateSuccessor(store, 1_797_000_000_000_000, [], "/ctl/access").View;
         Assert.Equal("key", refounded.Get("/ctl/access/shop").Value.Text());
         Assert.False(refounded.Get("/ctl/name").Revision.IsFile);
     }

@@ -6,8 +6,8 @@ namespace Orleans.Doozer.KeyStore.Tests;
 public sealed class VoterKeeperTests
 {
     private const long BeatMs = 100;
-    private static readonly VoterOptions Options = new() { Count = 3, SilenceMs = 10_000, SteadyMs = 1_000, ForgetMs = 60_000 };
-    private readonly VoterKeeper _keeper = new(Options, new ConsensusTimes());
+    private static readonly VoterOptions Options = new() { Count = 3, SilenceMs = 10_000, SteadyMs = 1_000, DeregisterMs = 60_000 };
+    private readonly VoterReconciler _keeper = new(Options, new ConsensusTimes());
     private readonly StateMachine _store = NewMachine();
     private long _nowMs;
 
@@ -32,7 +32,7 @@ public sealed class VoterKeeperTests
     [Fact]
     public void Write_WhileTheFounderIsTheOnlyVoterOfThree_WaitsForTheOthersButNotForEver()
     {
-        var keeper = new VoterKeeper(Options with { FirstCount = 3 }, new ConsensusTimes());
+        var keeper = new VoterReconciler(Options with { InitialCount = 3 }, new ConsensusTimes());
         var (alone, three) = (new VotingConfiguration([Node("A")]), new VotingConfiguration([Node("A"), Node("B"), Node("C")]));
         var ofNode = Set("/ctl/name", "local") with { Request = null };
         var ofClient = ofNode with { Request = new(Guid.NewGuid(), 1, 0) };
@@ -51,7 +51,7 @@ public sealed class VoterKeeperTests
     [Fact]
     public void Write_TheOnlyVoterLeadsAgainInAStoreThatClientsHaveUsed_WaitsForNobody()
     {
-        var keeper = new VoterKeeper(Options with { FirstCount = 3 }, new ConsensusTimes());
+        var keeper = new VoterReconciler(Options with { InitialCount = 3 }, new ConsensusTimes());
         _store.ApplyOne(Set("/x", request: Request(1)));
         var again = Reload(_store, _store.Applied);
         keeper.Begin(0);
@@ -67,7 +67,7 @@ public sealed class VoterKeeperTests
         {
             Run(900, "C", "D");
             Run(2_000, "D");
-            _keeper.Heard(Node("B"), false, _nowMs);
+            _keeper.OnReply(Node("B"), false, _nowMs);
         }
 
         Assert.Equal("A", Voters());
@@ -284,11 +284,11 @@ public sealed class VoterKeeperTests
     [Fact]
     public void Votes_TheLeaderStoodStillForLongerThanAVoterMayBeSilent_StayWhereTheyAre()
     {
-        var keeper = new VoterKeeper(Options with { SilenceMs = 1_000, SteadyMs = 0 }, new ConsensusTimes { ElectionMinMs = 2_000, ElectionMaxMs = 3_000, LeaderSilenceMs = 3_000 });
+        var keeper = new VoterReconciler(Options with { SilenceMs = 1_000, SteadyMs = 0 }, new ConsensusTimes { ElectionMinMs = 2_000, ElectionMaxMs = 3_000, LeaderSilenceMs = 3_000 });
         _store.Apply(Set("/ctl/cal/1", "B"));
         keeper.Begin(0);
-        keeper.Heard(Node("B"), true, 0);
-        keeper.Heard(Node("C"), true, 0);
+        keeper.OnReply(Node("B"), true, 0);
+        keeper.OnReply(Node("C"), true, 0);
 
         Assert.Empty(keeper.Plan(_store.Current, Node("A"), 1_100));
     }
@@ -303,7 +303,7 @@ public sealed class VoterKeeperTests
             _nowMs += BeatMs;
             foreach (var node in answering)
             {
-                _keeper.Heard(Node(node), true, _nowMs);
+                _keeper.OnReply(Node(node), true, _nowMs);
             }
 
             if (_keeper.IsDue(_nowMs) && _keeper.Plan(_store.Current, Node("A"), _nowMs) is { Count: > 0 } plan)

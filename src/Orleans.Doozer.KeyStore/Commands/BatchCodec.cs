@@ -11,7 +11,7 @@ namespace Orleans.Doozer.KeyStore;
 public static class BatchCodec
 {
     private const int LengthBytes = sizeof(int);
-    private const int TimeMark = -1;
+    private const int TimeMarker = -1;
     private const int TimeBytes = LengthBytes + sizeof(long);
 
     /// <summary>The batch without commands: no bytes.</summary>
@@ -37,7 +37,7 @@ public static class BatchCodec
         var rest = batch.AsSpan();
         if (timeMs > 0)
         {
-            BinaryPrimitives.WriteInt32LittleEndian(rest, TimeMark);
+            BinaryPrimitives.WriteInt32LittleEndian(rest, TimeMarker);
             BinaryPrimitives.WriteInt64LittleEndian(rest[LengthBytes..], timeMs);
             rest = rest[TimeBytes..];
         }
@@ -54,7 +54,7 @@ public static class BatchCodec
 
     /// <summary>The time that the leader put into a batch, in milliseconds since 1970; 0 for none.</summary>
     public static long TimeOf(ReadOnlySpan<byte> batch) =>
-        batch.Length >= TimeBytes && BinaryPrimitives.ReadInt32LittleEndian(batch) == TimeMark
+        batch.Length >= TimeBytes && BinaryPrimitives.ReadInt32LittleEndian(batch) == TimeMarker
             ? BinaryPrimitives.ReadInt64LittleEndian(batch[LengthBytes..])
             : 0;
 

@@ -9,7 +9,7 @@ namespace Orleans.Doozer.KeyStore;
 internal static class CommandRules
 {
     /// <summary>Whether all conditions hold.</summary>
-    public static bool Hold(StoreView view, DoozerCompare[] compares)
+    public static bool AllHold(StoreView view, DoozerCompare[] compares)
     {
         foreach (var compare in compares)
         {
@@ -26,7 +26,7 @@ internal static class CommandRules
     /// Validates a write against the view and the leases that precede it. <paramref name="record"/> is the resulting change, or
     /// null if the write is rejected.
     /// </summary>
-    public static DoozerErrorCode Judge(
+    public static DoozerErrorCode Evaluate(
         StoreView view, DoozerWrite write, Slot slot, LeaseTable leases, Command command, Stamp stamp, out HistoryRecord? record)
     {
         record = null;

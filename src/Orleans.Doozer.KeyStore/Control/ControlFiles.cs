@@ -96,7 +96,7 @@ public static class ControlFiles
         view.GetEntry(path) is { } file ? Encoding.UTF8.GetString(file.Value.Span) : null;
 
     /// <summary>Returns the commands that delete a departed node's files. If the node returns, it writes them again.</summary>
-    public static IEnumerable<Command> Forget(StoreView view, NodeId node)
+    public static IEnumerable<Command> Deregister(StoreView view, NodeId node)
     {
         var files = view.Walk(Glob.Parse(NodeFile(node, "**"))).ToList();
         if (view.GetEntry(ControlPaths.AddressOf(Text(view, Name), node.Value)) is { } name)
@@ -121,7 +121,7 @@ public static class ControlFiles
     ];
 
     /// <summary>Returns the command with which a new node records the newest format that it can read.</summary>
-    public static Command Reads(NodeId self) =>
+    public static Command RecordFormat(NodeId self) =>
         Create(NodeFile(self, StoreFormat.FileName), StoreFormat.Newest.ToString(CultureInfo.InvariantCulture));
 
     private static Command Create(string path, string text)

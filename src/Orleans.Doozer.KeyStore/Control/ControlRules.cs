@@ -11,7 +11,7 @@ namespace Orleans.Doozer.KeyStore;
 internal static class ControlRules
 {
     /// <summary>Determines whether a write to a path could change the voters.</summary>
-    public static bool IsVote(string path) => IsBelow(path, ControlFiles.VotersDirectory);
+    public static bool IsVoterSlot(string path) => IsBelow(path, ControlFiles.VotersDirectory);
 
     /// <summary>
     /// Checks whether a file may be written or deleted. <paramref name="view"/> includes the transaction's earlier changes.
@@ -24,7 +24,7 @@ internal static class ControlRules
             return DoozerErrorCode.None;
         }
 
-        if (IsVote(path))
+        if (IsVoterSlot(path))
         {
             return write.Kind == WriteKind.Delete ? CheckDelete(view, path)
                 : !write.Lease.IsNone ? DoozerErrorCode.VoteNeeded
@@ -47,7 +47,7 @@ internal static class ControlRules
 
     /// <summary>Whether a transaction takes away the last vote.</summary>
     public static bool LeavesNoVoter(DoozerWrite[] writes, StoreView before, StoreView after) =>
-        Array.Exists(writes, static write => IsVote(write.Path))
+        Array.Exists(writes, static write => IsVoterSlot(write.Path))
             && ControlFiles.Voters(after).Count == 0 && ControlFiles.Voters(before).Count > 0;
 
     private static DoozerErrorCode CheckDelete(StoreView view, string path) =>

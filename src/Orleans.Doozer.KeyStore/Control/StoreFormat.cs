@@ -28,7 +28,7 @@ public static class StoreFormat
     /// The first format in which an idle leader may send heartbeats less often (<see cref="Heartbeat.RestMs"/>). It was
     /// introduced together with <see cref="Stamps"/>.
     /// </summary>
-    public const int Rests = Stamps;
+    public const int IdleHeartbeats = Stamps;
 
     /// <summary>From here on a leader may rebalance votes and transfer leadership
     /// (<see cref="Heartbeat.OffersLeadership"/>).</summary>

@@ -91,16 +91,16 @@ public sealed class History
         Scan(from, limit, changes, static record => (record.Revision, record.Path));
 
     /// <summary>Counts the size of a command, whether it is applied or rejected.</summary>
-    internal void Count(int bytes) => LogBytes += bytes;
+    internal void CountBytes(int bytes) => LogBytes += bytes;
 
     /// <summary>Adds a revision.</summary>
     /// <returns>Whether the state after it is kept.</returns>
     internal bool Add(HistoryRecord record, StoreView view)
     {
         _written++;
-        var isWhole = _written % _stride == 0;
-        _ring.Put(record with { LogBytes = LogBytes, Whole = isWhole ? view : null });
-        return isWhole;
+        var keepsState = _written % _stride == 0;
+        _ring.Put(record with { LogBytes = LogBytes, Whole = keepsState ? view : null });
+        return keepsState;
     }
 
     /// <summary>Advances the newest state's position to a later slot that changed nothing.</summary>
@@ -166,7 +166,7 @@ public sealed class History
 
     private StoreView? Rebuild(long revision)
     {
-        if (_ring[revision] is not { } wanted || FindNear(revision) is not { } view)
+        if (_ring[revision] is not { } wanted || FindNearest(revision) is not { } view)
         {
             return null;
         }
@@ -191,7 +191,7 @@ public sealed class History
     /// <summary>
     /// Finds the available state nearest to a revision, or null if the writer overwrote the records meanwhile.
     /// </summary>
-    private StoreView? FindNear(long revision)
+    private StoreView? FindNearest(long revision)
     {
         var current = Current;
         var rebuilt = Volatile.Read(ref _rebuilt);

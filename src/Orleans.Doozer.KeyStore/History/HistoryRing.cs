@@ -6,14 +6,14 @@ namespace Orleans.Doozer.KeyStore;
 /// </summary>
 internal sealed class HistoryRing(long limit)
 {
-    private const int FirstLength = 64;
+    private const int InitialLength = 64;
 
-    private HistoryRecord?[] _records = new HistoryRecord?[Math.Min(FirstLength, limit)];
+    private HistoryRecord?[] _records = new HistoryRecord?[Math.Min(InitialLength, limit)];
 
     /// <summary>Gets the record of a revision, or null if the ring does not contain it.</summary>
     public HistoryRecord? this[long revision] =>
         revision >= 0
-            && Volatile.Read(ref PlaceOf(Volatile.Read(ref _records), revision)) is { } record
+            && Volatile.Read(ref ElementOf(Volatile.Read(ref _records), revision)) is { } record
             && record.Revision.Value == revision
             ? record
             : null;
@@ -22,12 +22,12 @@ internal sealed class HistoryRing(long limit)
     public void Put(HistoryRecord record)
     {
         var revision = record.Revision.Value;
-        while (PlaceOf(_records, revision) is { } held && held.Revision != record.Revision && _records.Length < limit)
+        while (ElementOf(_records, revision) is { } held && held.Revision != record.Revision && _records.Length < limit)
         {
             Grow();
         }
 
-        Volatile.Write(ref PlaceOf(_records, revision), record);
+        Volatile.Write(ref ElementOf(_records, revision), record);
     }
 
     /// <summary>Removes a record, unless its array element was reused.</summary>
@@ -35,7 +35,7 @@ internal sealed class HistoryRing(long limit)
     {
         if (this[revision] is not null)
         {
-            PlaceOf(_records, revision) = null;
+            ElementOf(_records, revision) = null;
         }
     }
 
@@ -46,12 +46,12 @@ internal sealed class HistoryRing(long limit)
         {
             if (record is not null)
             {
-                PlaceOf(longer, record.Revision.Value) = record;
+                ElementOf(longer, record.Revision.Value) = record;
             }
         }
 
         Volatile.Write(ref _records, longer);
     }
 
-    private static ref HistoryRecord? PlaceOf(HistoryRecord?[] records, long revision) => ref records[revision % records.Length];
+    private static ref HistoryRecord? ElementOf(HistoryRecord?[] records, long revision) => ref records[revision % records.Length];
 }

@@ -80,7 +80,7 @@ internal sealed class SlotLog
     public void Replace(SlotState state) => _states[^1] = state;
 
     /// <summary>Finds the first retained state after a slot, ignoring a newest state that will be replaced.</summary>
-    public bool TryFindKeptAfter(Slot slot, out SlotState state)
+    public bool TryFindRetainedAfter(Slot slot, out SlotState state)
     {
         var index = FindUpTo(slot) + 1;
         var found = index < _states.Count - (_newestIsKept ? 0 : 1);

@@ -41,7 +41,7 @@ internal sealed class LeaseTable
             if (after.Exists && LeaseFile.TryReadTime(after.Value.Span, out var timeMs))
             {
                 var lease = GetOrAdd(id);
-                (lease.TimeMs, lease.Revision) = (timeMs, after.Revision);
+                (lease.TtlMs, lease.Revision) = (timeMs, after.Revision);
                 Granted.Add(id);
             }
             else
@@ -67,7 +67,7 @@ internal sealed class LeaseTable
 internal sealed class Lease
 {
     /// <summary>Gets or sets the TTL.</summary>
-    public int TimeMs { get; set; }
+    public int TtlMs { get; set; }
 
     /// <summary>Gets or sets the revision of the lease's file.</summary>
     public Revision Revision { get; set; }
@@ -76,11 +76,11 @@ internal sealed class Lease
     public SortedSet<string> Files { get; } = new(StringComparer.Ordinal);
 
     /// <summary>
-    /// Gets or sets the expiry time on the leader's clock. This and <see cref="IsEnding"/> are local to the leader
-    /// (<see cref="LeaseKeeper"/>) and are not replicated.
+    /// Gets or sets the expiry time on the leader's clock. This and <see cref="IsExpiring"/> are local to the leader
+    /// (<see cref="LeaseManager"/>) and are not replicated.
     /// </summary>
-    public long DueMs { get; set; }
+    public long ExpiresMs { get; set; }
 
     /// <summary>Gets or sets whether the expiry has been proposed.</summary>
-    public bool IsEnding { get; set; }
+    public bool IsExpiring { get; set; }
 }

@@ -64,7 +64,7 @@ public static class PlacementFiles
         .Where(pin => !view.Get(SlotOf(pin.Path)).Value.Span.SequenceEqual(pin.Value.Span))
         .Select(pin => new Command(null, WriteKind.Delete, pin.Path, default, pin.Revision));
 
-    private static bool AssignsSlot(DoozerWrite write) => ControlRules.IsVote(write.Path) && write.Kind == WriteKind.Set
+    private static bool AssignsSlot(DoozerWrite write) => ControlRules.IsVoterSlot(write.Path) && write.Kind == WriteKind.Set
         && write.Path.LastIndexOf('/') == ControlFiles.VotersDirectory.Length && DoozerPath.IsValid(PinOf(write.Path))
         && write.Value.Length <= NodeId.MostCharacters && NodeId.TryParse(Encoding.UTF8.GetString(write.Value.Span), out _);
 

@@ -8,15 +8,15 @@ namespace Orleans.Doozer.KeyStore;
 /// </summary>
 internal sealed class CatchUp(ConsensusTimes times)
 {
-    private bool _snapshotUnderWay;
-    private long _askedMs = long.MinValue / 2;
+    private bool _isFetchingSnapshot;
+    private long _sentMs = long.MinValue / 2;
     private bool _outstanding;
     private int _turn;
 
     public void Tick(Learner learner, NodeId leader, VotingConfiguration voters, NodeId self, long nowMs, List<Outgoing> outbox)
     {
-        var patience = _outstanding || leader.IsNone || learner.KnownTo <= learner.Applied ? times.RetryMs : 0;
-        if (_snapshotUnderWay || nowMs - _askedMs < patience || (learner.KnownTo <= learner.Applied && !leader.IsNone))
+        var delayMs = _outstanding || leader.IsNone || learner.KnownTo <= learner.Applied ? times.RetryMs : 0;
+        if (_isFetchingSnapshot || nowMs - _sentMs < delayMs || (learner.KnownTo <= learner.Applied && !leader.IsNone))
         {
             return;
         }
@@ -32,38 +32,38 @@ internal sealed class CatchUp(ConsensusTimes times)
 
         if (target != self && !target.IsNone)
         {
-            Ask(learner, target, nowMs, outbox);
+            SendFetch(learner, target, nowMs, outbox);
         }
     }
 
     /// <summary>Immediately fetches from a node that is known to be ahead.</summary>
     public void Continue(Learner learner, NodeId from, long nowMs, List<Outgoing> outbox)
     {
-        if (learner.KnownTo > learner.Applied && !_snapshotUnderWay)
+        if (learner.KnownTo > learner.Applied && !_isFetchingSnapshot)
         {
-            Ask(learner, from, nowMs, outbox);
+            SendFetch(learner, from, nowMs, outbox);
         }
     }
 
-    public void Answered() => _outstanding = false;
+    public void OnReply() => _outstanding = false;
 
     /// <summary>Starts a snapshot transfer. Returns false if one is already in progress.</summary>
-    public bool WantSnapshot()
+    public bool TryBeginSnapshot()
     {
-        var want = !_snapshotUnderWay;
-        _snapshotUnderWay = true;
+        var want = !_isFetchingSnapshot;
+        _isFetchingSnapshot = true;
         return want;
     }
 
     public void SnapshotDone()
     {
-        _snapshotUnderWay = false;
+        _isFetchingSnapshot = false;
         _outstanding = false;
     }
 
-    private void Ask(Learner learner, NodeId target, long nowMs, List<Outgoing> outbox)
+    private void SendFetch(Learner learner, NodeId target, long nowMs, List<Outgoing> outbox)
     {
-        _askedMs = nowMs;
+        _sentMs = nowMs;
         _outstanding = true;
         outbox.Add(new(target, new Fetch(learner.Applied.Next)));
     }

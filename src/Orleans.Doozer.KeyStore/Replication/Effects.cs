@@ -48,7 +48,7 @@ public sealed class Effects
 }
 
 /// <summary>How a command completed.</summary>
-public enum CommandFate
+public enum CommandStatus
 {
     /// <summary>The command was decided and applied. The outcome holds its result.</summary>
     Applied,
@@ -73,7 +73,7 @@ public enum CommandFate
 /// <param name="Fate">How the command completed.</param>
 /// <param name="Outcome">Its result, when applied.</param>
 /// <param name="Slot">The slot it was decided in, when applied.</param>
-public readonly record struct CommandCompletion(long Token, CommandFate Fate, CommandOutcome Outcome, Slot Slot);
+public readonly record struct CommandCompletion(long Token, CommandStatus Fate, CommandOutcome Outcome, Slot Slot);
 
 /// <summary>The reply to a lease request.</summary>
 /// <param name="Token">The token with which the host submitted the request.</param>

@@ -30,10 +30,10 @@ public interface IReplicaHost
     void Complete(CommandCompletion completion);
 
     /// <summary>Answers a request about leases.</summary>
-    void Answer(LeaseAnswer answer);
+    void CompleteLease(LeaseAnswer answer);
 
     /// <summary>Notifies a reader that it may now read <see cref="StateMachine.Current"/>.</summary>
-    void Release(long reader);
+    void CompleteRead(long reader);
 
     /// <summary>Begins to fetch a snapshot.</summary>
     void FetchSnapshot(NodeId source);

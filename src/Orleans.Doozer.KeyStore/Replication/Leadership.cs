@@ -8,9 +8,9 @@ namespace Orleans.Doozer.KeyStore;
 internal sealed class Leadership(ConsensusTimes times)
 {
     private const long AnnounceMs = 3;
-    private readonly SortedDictionary<NodeId, long> _heardMs = [];
+    private readonly SortedDictionary<NodeId, long> _lastReplyMs = [];
     private List<NodeId> _followers = [];
-    private Ballot _over;
+    private Ballot _resigned;
     private Slot _announced;
     private Slot _decided;
     private long _decidedMs;        // when the latest decision was observed
@@ -26,14 +26,14 @@ internal sealed class Leadership(ConsensusTimes times)
     public Ballot Ballot { get; private set; }
 
     /// <summary>Gets the announced idle heartbeat interval, or 0 for the normal interval.</summary>
-    public long RestMs { get; private set; }
+    public long IdleHeartbeatMs { get; private set; }
 
     /// <summary>
     /// Records the leader. Returns false if its ballot is older than the current one, or its leader has resigned.
     /// </summary>
     public bool Follow(NodeId leader, Ballot ballot)
     {
-        if (ballot < Ballot || !(ballot > _over))
+        if (ballot < Ballot || !(ballot > _resigned))
         {
             return false;
         }
@@ -44,15 +44,15 @@ internal sealed class Leadership(ConsensusTimes times)
     }
 
     /// <summary>Clears the known leader.</summary>
-    public void Forget() => Leader = NodeId.None;
+    public void ClearLeader() => Leader = NodeId.None;
 
     /// <summary>
     /// Records that the leader resigned. It never leads under this ballot again, but its earlier messages may still arrive.
     /// </summary>
-    public void Left(Ballot ballot)
+    public void OnResigned(Ballot ballot)
     {
-        _over = ballot;
-        Forget();
+        _resigned = ballot;
+        ClearLeader();
     }
 
     /// <summary>Records that this node started to request promises.</summary>
@@ -61,11 +61,11 @@ internal sealed class Leadership(ConsensusTimes times)
     /// <summary>Records that this node became the leader.</summary>
     public void Begin(long nowMs)
     {
-        _heardMs.Clear();
+        _lastReplyMs.Clear();
         _sinceMs = nowMs;
         _sentMs = nowMs - times.HeartbeatMs;
         _proposedMs = nowMs;
-        RestMs = 0;
+        IdleHeartbeatMs = 0;
         _refreshedMs = nowMs;
         _announced = Slot.Zero;
         _decided = Slot.Zero;
@@ -73,20 +73,20 @@ internal sealed class Leadership(ConsensusTimes times)
         _isBusy = false;
     }
 
-    public void Heard(NodeId follower, long nowMs) => _heardMs[follower] = nowMs;
+    public void OnReply(NodeId follower, long nowMs) => _lastReplyMs[follower] = nowMs;
 
     /// <summary>
     /// Determines whether a campaign or a leader has lacked a majority for so long that it should yield to other nodes.
     /// </summary>
     public bool IsLost(bool leading, VotingConfiguration voters, NodeId self, long nowMs)
     {
-        var patience = leading ? times.LeaderSilenceMs : 2 * times.ElectionMaxMs;
-        return nowMs - _sinceMs > patience
+        var timeoutMs = leading ? times.LeaderSilenceMs : 2 * times.ElectionMaxMs;
+        return nowMs - _sinceMs > timeoutMs
             && !(leading && voters.IsQuorum(
-                voter => voter == self || (_heardMs.TryGetValue(voter, out var heard) && nowMs - heard <= patience)));
+                voter => voter == self || (_lastReplyMs.TryGetValue(voter, out var heard) && nowMs - heard <= timeoutMs)));
     }
 
-    public long HeartbeatDueMs => _sentMs + Math.Max(times.HeartbeatMs, RestMs);
+    public long HeartbeatDueMs => _sentMs + Math.Max(times.HeartbeatMs, IdleHeartbeatMs);
 
     public bool IsHeartbeatDue(long nowMs) => nowMs >= HeartbeatDueMs;
 
@@ -124,13 +124,13 @@ internal sealed class Leadership(ConsensusTimes times)
     public long? AnnouncementDueMs => _unannouncedMs + AnnounceMs;
 
     /// <summary>Records a proposal, which also announces the decided slots to its voters.</summary>
-    public void Proposed(Slot decidedTo, VotingConfiguration voters, long nowMs)
+    public void OnProposed(Slot decidedTo, VotingConfiguration voters, long nowMs)
     {
-        (_proposedMs, RestMs) = (nowMs, 0);
+        (_proposedMs, IdleHeartbeatMs) = (nowMs, 0);
         _isBusy = nowMs - _decidedMs < AnnounceMs;
         if (_followers.TrueForAll(voters.Contains))
         {
-            Announced(decidedTo);
+            OnAnnounced(decidedTo);
         }
     }
 
@@ -157,28 +157,28 @@ internal sealed class Leadership(ConsensusTimes times)
 
     /// <summary>
     /// Sends a heartbeat to all followers, and offers leadership to <paramref name="successor"/>, if any.
-    /// <paramref name="mayRest"/> specifies whether all followers support the idle heartbeat interval.
+    /// <paramref name="mayIdle"/> specifies whether all followers support the idle heartbeat interval.
     /// </summary>
-    public void Send(Heartbeat heartbeat, Proposer proposer, bool mayRest, NodeId successor, long nowMs, List<Outgoing> outbox)
+    public void Send(Heartbeat heartbeat, Proposer proposer, bool mayIdle, NodeId successor, long nowMs, List<Outgoing> outbox)
     {
         // A follower that missed the last heartbeat or did not reply may have failed, or may not know the leader yet.
-        var rests = mayRest && nowMs - _proposedMs > times.LeaderSilenceMs
-            && _followers.TrueForAll(follower => _heardMs.GetValueOrDefault(follower, long.MinValue) >= _sentMs);
-        RestMs = rests ? times.RestMs : 0;
+        var isIdle = mayIdle && nowMs - _proposedMs > times.LeaderSilenceMs
+            && _followers.TrueForAll(follower => _lastReplyMs.GetValueOrDefault(follower, long.MinValue) >= _sentMs);
+        IdleHeartbeatMs = isIdle ? times.RestMs : 0;
         _sentMs = nowMs;
-        Announced(heartbeat.DecidedTo);
+        OnAnnounced(heartbeat.DecidedTo);
         foreach (var follower in _followers)
         {
             outbox.Add(new(follower, heartbeat with
             {
                 Confirmed = proposer.ConfirmedBy(follower),
-                RestMs = RestMs,
+                RestMs = IdleHeartbeatMs,
                 OffersLeadership = follower == successor,
             }));
         }
     }
 
-    private void Announced(Slot decidedTo)
+    private void OnAnnounced(Slot decidedTo)
     {
         _announced = decidedTo;
         _unannouncedMs = null;

@@ -6,7 +6,7 @@ namespace Orleans.Doozer.KeyStore;
 internal sealed class PendingCommands(ReplicaOptions options)
 {
     /// <summary>The token of the replica's own commands, which have no waiting caller. A host's tokens are positive.</summary>
-    private const long Own = 0;
+    private const long OwnToken = 0;
 
     private readonly List<byte[]> _own = [];
     private readonly Queue<(long Token, byte[] Command, Command? Decoded)> _waiting = new();
@@ -53,7 +53,7 @@ internal sealed class PendingCommands(ReplicaOptions options)
         for (var i = 0; i < commands.Count; i++)
         {
             var encoded = CommandCodec.Encode(commands[i]);
-            _waiting.Enqueue((Own, encoded, null));
+            _waiting.Enqueue((OwnToken, encoded, null));
             _waitingBytes += encoded.Length;
             OwnCount++;
         }
@@ -73,12 +73,12 @@ internal sealed class PendingCommands(ReplicaOptions options)
         _batch.Clear();
         _decoded.Clear();
         _batch.AddRange(_own);
-        tokens.AddRange(_own.Select(_ => Own));
+        tokens.AddRange(_own.Select(_ => OwnToken));
         _own.Clear();
-        while (_waiting.TryPeek(out var next) && (next.Token == Own || tokens.Count < options.BatchCommands))
+        while (_waiting.TryPeek(out var next) && (next.Token == OwnToken || tokens.Count < options.BatchCommands))
         {
             bytes += next.Command.Length;
-            if (next.Token != Own && tokens.Count > 0 && bytes > options.BatchBytes)
+            if (next.Token != OwnToken && tokens.Count > 0 && bytes > options.BatchBytes)
             {
                 break;
             }
@@ -98,7 +98,7 @@ internal sealed class PendingCommands(ReplicaOptions options)
     }
 
     /// <summary>Completes the commands that were proposed in an applied slot.</summary>
-    public void Applied(Slot slot, IReadOnlyList<CommandOutcome> outcomes, List<CommandCompletion> completions)
+    public void OnApplied(Slot slot, IReadOnlyList<CommandOutcome> outcomes, List<CommandCompletion> completions)
     {
         if (!_proposed.Remove(slot, out var tokens))
         {
@@ -110,13 +110,13 @@ internal sealed class PendingCommands(ReplicaOptions options)
             $"slot {slot} was decided with a different batch than its leader proposed");
         for (var i = 0; i < tokens.Length; i++)
         {
-            if (tokens[i] == Own)
+            if (tokens[i] == OwnToken)
             {
                 OwnCount--;
             }
             else
             {
-                completions.Add(new(tokens[i], CommandFate.Applied, outcomes[i], slot));
+                completions.Add(new(tokens[i], CommandStatus.Applied, outcomes[i], slot));
             }
         }
     }
@@ -124,20 +124,20 @@ internal sealed class PendingCommands(ReplicaOptions options)
     /// <summary>
     /// Completes all commands after a loss of leadership: waiting ones as not proposed, and proposed ones as unknown.
     /// </summary>
-    public void GiveUp(List<CommandCompletion> completions)
+    public void AbandonAll(List<CommandCompletion> completions)
     {
         OwnCount = 0;
         _own.Clear();
-        foreach (var (token, _, _) in _waiting.Where(waiting => waiting.Token != Own))
+        foreach (var (token, _, _) in _waiting.Where(waiting => waiting.Token != OwnToken))
         {
-            completions.Add(new(token, CommandFate.NotProposed, default, default));
+            completions.Add(new(token, CommandStatus.NotProposed, default, default));
         }
 
         foreach (var (slot, tokens) in _proposed)
         {
-            foreach (var token in tokens.Where(token => token != Own))
+            foreach (var token in tokens.Where(token => token != OwnToken))
             {
-                completions.Add(new(token, CommandFate.Unknown, default, slot));
+                completions.Add(new(token, CommandStatus.Unknown, default, slot));
             }
         }
 

@@ -10,9 +10,9 @@ namespace Orleans.Doozer.KeyStore;
 /// </summary>
 internal sealed class ReadRounds(NodeId self, ConsensusTimes times)
 {
-    private readonly List<Answered> _awaitingApply = [];
+    private readonly List<AnsweredRound> _awaitingApply = [];
     private Dictionary<NodeId, Slot> _answers = [];
-    private IReadOnlyList<VotingConfiguration> _asked = [];
+    private IReadOnlyList<VotingConfiguration> _configurations = [];
     private List<long> _waiting = [];
     private List<long> _reading = [];
     private RetryTimer? _retry;
@@ -38,7 +38,7 @@ internal sealed class ReadRounds(NodeId self, ConsensusTimes times)
     {
         // The voters of an old configuration may be gone permanently, so a round that waits for them restarts with the new
         // ones.
-        if (_retry is not null && (!ReferenceEquals(_asked[0], schedule.For(applied.Next)) || _scheduled != schedule.Latest.From))
+        if (_retry is not null && (!ReferenceEquals(_configurations[0], schedule.For(applied.Next)) || _scheduled != schedule.Latest.From))
         {
             _retry = null;
             _waiting.AddRange(_reading);
@@ -52,11 +52,11 @@ internal sealed class ReadRounds(NodeId self, ConsensusTimes times)
 
         (_reading, _waiting) = (_waiting, []);
         _round++;
-        _asked = schedule.Between(applied.Next, applied + alpha);
+        _configurations = schedule.Between(applied.Next, applied + alpha);
         _scheduled = schedule.Latest.From;
         _answers = new() { [self] = ownVoted };
         _retry = new RetryTimer(times, nowMs);
-        Ask(effects);
+        SendQueries(effects);
         CompleteIfQuorum(nowMs);
     }
 
@@ -77,11 +77,11 @@ internal sealed class ReadRounds(NodeId self, ConsensusTimes times)
     /// Releases the readers whose round is fully applied. If the voters changed since the round began, another majority may
     /// have acknowledged writes that this one never saw, so those readers start over.
     /// </summary>
-    public void Applied(Slot applied, ConfigurationSchedule schedule, List<long> ready)
+    public void OnApplied(Slot applied, ConfigurationSchedule schedule, List<long> ready)
     {
         for (var i = _awaitingApply.Count - 1; i >= 0; i--)
         {
-            if (_awaitingApply[i] is { } answered && !answered.MayLack(applied))
+            if (_awaitingApply[i] is { } answered && !answered.MayMissWrites(applied))
             {
                 (answered.Scheduled == schedule.Latest.From ? ready : _waiting).AddRange(answered.Tokens);
                 _awaitingApply.RemoveAt(i);
@@ -94,7 +94,7 @@ internal sealed class ReadRounds(NodeId self, ConsensusTimes times)
         // The awaited slot may be known only to a failed voter and never be decided, so a new round asks the remaining voters.
         for (var i = _awaitingApply.Count - 1; i >= 0; i--)
         {
-            if (nowMs >= _awaitingApply[i].PatienceMs)
+            if (nowMs >= _awaitingApply[i].DeadlineMs)
             {
                 _waiting.AddRange(_awaitingApply[i].Tokens);
                 _awaitingApply.RemoveAt(i);
@@ -103,14 +103,14 @@ internal sealed class ReadRounds(NodeId self, ConsensusTimes times)
 
         if (_retry is not null && _retry.IsDue(nowMs))
         {
-            Ask(effects);
+            SendQueries(effects);
         }
     }
 
-    private void Ask(Effects effects)
+    private void SendQueries(Effects effects)
     {
         var asked = new SortedSet<NodeId>(_answers.Keys);
-        foreach (var configuration in _asked)
+        foreach (var configuration in _configurations)
         {
             foreach (var voter in configuration.Voters)
             {
@@ -124,7 +124,7 @@ internal sealed class ReadRounds(NodeId self, ConsensusTimes times)
 
     private void CompleteIfQuorum(long nowMs)
     {
-        foreach (var configuration in _asked)
+        foreach (var configuration in _configurations)
         {
             if (!configuration.IsQuorum(_answers.ContainsKey))
             {
@@ -133,21 +133,21 @@ internal sealed class ReadRounds(NodeId self, ConsensusTimes times)
         }
 
         _retry = null;
-        _awaitingApply.Add(new(_round, _answers, _asked, _scheduled, nowMs + (2 * times.ElectionMaxMs), _reading));
+        _awaitingApply.Add(new(_round, _answers, _configurations, _scheduled, nowMs + (2 * times.ElectionMaxMs), _reading));
         _reading = [];
     }
 
     /// <summary>A round that a majority has answered. Replies from the other voters may still arrive.</summary>
-    private sealed record Answered(
+    private sealed record AnsweredRound(
         long Round,
         Dictionary<NodeId, Slot> Answers,
         IReadOnlyList<VotingConfiguration> Asked,
         Slot Scheduled,
-        long PatienceMs,
+        long DeadlineMs,
         List<long> Tokens)
     {
         /// <summary>Whether a majority may have voted for a later slot before it was asked.</summary>
-        public bool MayLack(Slot applied)
+        public bool MayMissWrites(Slot applied)
         {
             foreach (var configuration in Asked)
             {

@@ -8,14 +8,14 @@ public sealed partial class Replica
     private void Restore(StoreSnapshot snapshot)
     {
         _machine = StateMachine.Restore(snapshot, _options.State);
-        _batches.Restart(snapshot.Slot);
+        _batches.Reset(snapshot.Slot);
         _schedule = new ConfigurationSchedule(snapshot.Configurations);
         if (snapshot.Slot > Applied)
         {
             _learner.Install(snapshot.Slot);
         }
 
-        _snapshotAsked = snapshot.Slot;
+        _snapshotRequested = snapshot.Slot;
         ReadFormat();
     }
 
@@ -40,7 +40,7 @@ public sealed partial class Replica
         _learner.MarkApplied(entry.Slot);
         if (effects is not null)
         {
-            _commands.Applied(entry.Slot, outcomes, effects.Completions);
+            _commands.OnApplied(entry.Slot, outcomes, effects.Completions);
         }
 
         if (!_machine.Current.IsUnchanged(ControlPaths.Nodes, before))
@@ -74,8 +74,8 @@ public sealed partial class Replica
         }
 
         _proposer.Applied(Applied);
-        _leases.Applied(Applied, _machine!.Leases, nowMs);
-        _pace.Applied(Applied, _commands.Waiting, nowMs);
+        _leases.OnApplied(Applied, _machine!.Leases, nowMs);
+        _pacer.OnApplied(Applied, _commands.Waiting, nowMs);
         effects.Writes.Add(new DecidedWrite(Applied));
         _acceptor.Release(Applied, _options.LogMemoryBytes);
         if (!ReferenceEquals(scheduled, _schedule.Latest))
@@ -84,16 +84,16 @@ public sealed partial class Replica
         }
 
         // Only one snapshot is in progress at a time, because the next is measured from the base that this one becomes.
-        if (_snapshotAsked <= _machine!.BaseSlot && _snapshots.IsDue(_machine))
+        if (_snapshotRequested <= _machine!.BaseSlot && _snapshots.IsDue(_machine))
         {
-            _snapshotAsked = _machine.SnapshotCandidate;
+            _snapshotRequested = _machine.SnapshotCandidate;
 
             // Capture now: a later input of the same step may install another state that does not have this slot.
-            effects.SnapshotDue = Capture(_snapshotAsked);
+            effects.SnapshotDue = Capture(_snapshotRequested);
             _snapshots.Begin();
         }
 
         // The requested state is kept until it is saved, because the base moves there. The candidate may advance meanwhile.
-        _machine.ReleaseStatesBefore(_snapshotAsked > _machine.BaseSlot ? _snapshotAsked : _machine.SnapshotCandidate);
+        _machine.ReleaseStatesBefore(_snapshotRequested > _machine.BaseSlot ? _snapshotRequested : _machine.SnapshotCandidate);
     }
 }

@@ -10,25 +10,25 @@ public sealed partial class Replica
     /// election immediately. The suspicion may be wrong, so the node keeps following the leader and forwarding writes to it
     /// until a majority has lost the leader too.
     /// </summary>
-    public void PeerEnded(NodeId node, long nowMs, Effects effects)
+    public void OnPeerExited(NodeId node, long nowMs, Effects effects)
     {
         if (node == _leadership.Leader && IsVoter && _proposer.Phase == ProposerPhase.Idle)
         {
-            LeaderLeft(nowMs, effects);
+            OnLeaderLost(nowMs, effects);
         }
     }
 
-    private void LeaderLeft(long nowMs, Effects effects)
+    private void OnLeaderLost(long nowMs, Effects effects)
     {
         _election.LeaderLeft(nowMs);
         effects.WakeAtMs = _election.DueMs;
     }
 
-    private void AskForPreVotes(long nowMs, Effects effects)
+    private void StartPreVote(long nowMs, Effects effects)
     {
         if (!_election.IsHurried(nowMs))
         {
-            _leadership.Forget();
+            _leadership.ClearLeader();
         }
 
         SendToVoters(_election.Ask(Applied, nowMs), effects);
@@ -45,11 +45,11 @@ public sealed partial class Replica
         }
     }
 
-    private void SendToVoters(PreVote question, Effects effects)
+    private void SendToVoters(PreVote preVote, Effects effects)
     {
         foreach (var voter in _schedule!.For(Applied.Next).Voters)
         {
-            effects.Messages.Add(new(voter, question));
+            effects.Messages.Add(new(voter, preVote));
         }
     }
 
@@ -76,10 +76,10 @@ public sealed partial class Replica
             if (_leadership.IsRefreshDue(nowMs))
             {
                 RefreshFollowers();
-                KeepVoters(nowMs);
+                ReconcileVoters(nowMs);
             }
 
-            _commands.AddOwn(_leases.Tick(_machine!.Leases, mayEnd: _commands.OwnCount == 0, nowMs));
+            _commands.AddOwn(_leases.Tick(_machine!.Leases, mayExpire: _commands.OwnCount == 0, nowMs));
             if (_leadership.IsHeartbeatDue(nowMs))
             {
                 SendHeartbeat(nowMs, effects);
@@ -88,14 +88,14 @@ public sealed partial class Replica
     }
 
     /// <summary>Plans one voter change at a time, after the previous one is applied and its voters are in force.</summary>
-    private void KeepVoters(long nowMs)
+    private void ReconcileVoters(long nowMs)
     {
-        if (_keeper.IsDue(nowMs) && _commands.OwnCount == 0 && _schedule!.Latest.From <= Applied.Next && !_transfer.IsActive)
+        if (_reconciler.IsDue(nowMs) && _commands.OwnCount == 0 && _schedule!.Latest.From <= Applied.Next && !_transfer.IsActive)
         {
-            _commands.AddOwn(_keeper.Plan(_machine!.Current, _self, nowMs));
-            if (!_keeper.Successor.IsNone)
+            _commands.AddOwn(_reconciler.Plan(_machine!.Current, _self, nowMs));
+            if (!_reconciler.Successor.IsNone)
             {
-                _transfer.TryBegin(_keeper.Successor, nowMs);
+                _transfer.TryBegin(_reconciler.Successor, nowMs);
             }
         }
     }
@@ -104,7 +104,7 @@ public sealed partial class Replica
     /// Checks the reconfiguration barrier for the next slot. A removed leader finishes the old configuration's slots and leaves
     /// the following ones to the new voters.
     /// </summary>
-    private bool IsHandedOver(long nowMs, Effects effects)
+    private bool TryPassBarrier(long nowMs, Effects effects)
     {
         var change = _schedule!.ChangeFor(_proposer.Next);
         if (!change.Configuration.Contains(_self))
@@ -112,10 +112,10 @@ public sealed partial class Replica
             return false;
         }
 
-        var done = _handover.IsDone(change, Applied);
+        var done = _barrier.IsDone(change, Applied);
         if (!done)
         {
-            _handover.Ask(change, Applied, nowMs, effects.Messages);
+            _barrier.Ask(change, Applied, nowMs, effects.Messages);
         }
 
         return done;
@@ -126,7 +126,7 @@ public sealed partial class Replica
 
     private void SendHeartbeat(long nowMs, Effects effects, bool isLast = false) => _leadership.Send(
         new Heartbeat(_proposer.Ballot, Applied, _schedule!.Latest.From, _machine!.ChainHash, _leases.Round, isLast), _proposer,
-        mayRest: !isLast && _format >= StoreFormat.Rests && !_transfer.IsActive,
+        mayIdle: !isLast && _format >= StoreFormat.IdleHeartbeats && !_transfer.IsActive,
         successor: _transfer.IsOffered ? _transfer.Successor : NodeId.None, nowMs, effects.Messages);
 
     /// <summary>Confirms leadership with a majority for the pending lease renewals.</summary>
@@ -158,7 +158,7 @@ public sealed partial class Replica
         }
     }
 
-    private void Follow(NodeId leader, Ballot ballot, long nowMs, Effects effects, long restMs = 0)
+    private void Follow(NodeId leader, Ballot ballot, long nowMs, Effects effects, long idleHeartbeatMs = 0)
     {
         _proposer.Saw(ballot);
         if (_proposer.Phase != ProposerPhase.Idle && ballot > _proposer.Ballot)
@@ -168,7 +168,7 @@ public sealed partial class Replica
 
         if (_leadership.Follow(leader, ballot))
         {
-            _election.HeardLeader(nowMs, restMs);
+            _election.HeardLeader(nowMs, idleHeartbeatMs);
         }
     }
 
@@ -176,10 +176,10 @@ public sealed partial class Replica
     {
         _proposer.Stop();
         _transfer.Reset();
-        _pace.Forget();
-        _leadership.Forget();
-        _commands.GiveUp(effects.Completions);
-        _leases.Forget(effects);
+        _pacer.Reset();
+        _leadership.ClearLeader();
+        _commands.AbandonAll(effects.Completions);
+        _leases.StepDown(effects);
         _election.Postpone(nowMs);
     }
 }

@@ -24,7 +24,7 @@ public sealed partial class Replica
 
     private Message OnAccept(NodeId from, Accept accept, long nowMs, Effects effects)
     {
-        if (!_isRemembered && from != _self)
+        if (!_areVotesVerified && from != _self)
         {
             // After a start, the node does not vote until a heartbeat has shown that it lost no votes: a vote in a later slot
             // would hide the loss. The rest of the message is ignored too, because the batch was not compared.
@@ -86,20 +86,20 @@ public sealed partial class Replica
             return new Rejected(heartbeat.Ballot, _acceptor.Promised);
         }
 
-        RequireRemembered(from, heartbeat);
+        RequireNoLostVotes(from, heartbeat);
         Follow(from, heartbeat.Ballot, nowMs, effects, heartbeat.RestMs);
         _learner.Announce(heartbeat.Ballot, heartbeat.DecidedTo);
         if (_machine is not null && _schedule is not null)
         {
             ApplyDecided(nowMs, effects);
-            RequireSame(from, heartbeat);
+            RequireSameState(from, heartbeat);
             _catchUp.Tick(_learner, from, _schedule.For(Applied.Next), _self, nowMs, effects.Messages);
         }
 
         if (heartbeat.IsLast)
         {
-            _leadership.Left(heartbeat.Ballot);
-            LeaderLeft(nowMs, effects);
+            _leadership.OnResigned(heartbeat.Ballot);
+            OnLeaderLost(nowMs, effects);
         }
         else if (heartbeat.OffersLeadership)
         {
@@ -113,7 +113,7 @@ public sealed partial class Replica
     /// Checks that the disk holds every vote that this node acknowledged. Starting from an older copy of the disk retracts
     /// votes that may have decided slots.
     /// </summary>
-    private void RequireRemembered(NodeId leader, Heartbeat heartbeat)
+    private void RequireNoLostVotes(NodeId leader, Heartbeat heartbeat)
     {
         if (heartbeat.Confirmed is { } confirmed && (confirmed > _acceptor.Log.Highest || heartbeat.Ballot > _acceptor.Promised))
         {
@@ -124,13 +124,13 @@ public sealed partial class Replica
                 + "Move its data directory away and restart it; it joins as a new node and copies the data from the others.");
         }
 
-        _isRemembered = true;
+        _areVotesVerified = true;
     }
 
     /// <summary>
     /// Checks that this replica equals the leader's at the same slot. If not, it must stop before serving another read.
     /// </summary>
-    private void RequireSame(NodeId leader, Heartbeat heartbeat)
+    private void RequireSameState(NodeId leader, Heartbeat heartbeat)
     {
         if (heartbeat.DecidedTo == Applied)
         {
@@ -154,7 +154,7 @@ public sealed partial class Replica
         !IsLeading
         && _election.MissesLeader(nowMs)
         && preVote.Applied + _options.CandidateLagSlots >= Applied
-        && !GoesFirst(from, preVote, nowMs)
+        && !WinsTieBreak(from, preVote, nowMs)
         && (from == _self || _election.Prefers(from, nowMs));
 
     /// <summary>Returns whether this node's leader offered leadership to the candidate. The leader itself also knows whether the
@@ -167,7 +167,7 @@ public sealed partial class Replica
     /// yield; otherwise both would choose a ballot, and the lower one would be unseated immediately. The rule applies only
     /// during the fast election, because the preferred candidate may be unable to reach the other voters.
     /// </summary>
-    private bool GoesFirst(NodeId from, PreVote preVote, long nowMs) => from != _self && _election.IsHurried(nowMs)
+    private bool WinsTieBreak(NodeId from, PreVote preVote, long nowMs) => from != _self && _election.IsHurried(nowMs)
         && (_proposer.Phase != ProposerPhase.Idle
             || (_election.IsAsking && (Applied, _self).CompareTo((preVote.Applied, from)) > 0));
 
@@ -210,7 +210,7 @@ public sealed partial class Replica
             case Rejected rejected when _proposer.Receive(rejected):
                 // The owner of the higher ballot may have abandoned it already. If it leads, its heartbeat arrives soon.
                 StepDown(nowMs, effects);
-                LeaderLeft(nowMs, effects);
+                OnLeaderLost(nowMs, effects);
                 break;
             case AlreadyDecided already when _proposer.Phase != ProposerPhase.Idle && already.Ballot == _proposer.Ballot
                 && already.ReleasedTo > Applied:
@@ -220,9 +220,9 @@ public sealed partial class Replica
                 StepDown(nowMs, effects);
                 break;
             case HeartbeatReply reply when IsLeading && reply.Ballot == _proposer.Ballot:
-                _leadership.Heard(from, nowMs);
-                _leases.Heard(from, reply.Round);
-                _keeper.Heard(from, Applied - reply.Applied <= _options.CandidateLagSlots, nowMs);
+                _leadership.OnReply(from, nowMs);
+                _leases.OnConfirmed(from, reply.Round);
+                _reconciler.OnReply(from, Applied - reply.Applied <= _options.CandidateLagSlots, nowMs);
 
                 // A failed leader's entry that only this voter holds blocks the voter's reads until the slot is decided.
                 _proposer.Fill(reply.HighestAccepted <= Applied + _options.Alpha ? reply.HighestAccepted : Slot.Zero);
@@ -231,7 +231,7 @@ public sealed partial class Replica
                 OnPreVoteReply(from, reply, nowMs, effects);
                 break;
             case AppliedReply reply when IsLeading:
-                _handover.Receive(from, reply);
+                _barrier.Receive(from, reply);
                 break;
             case HighestAccepted answer when answer.Slot - Decided <= _options.Alpha + _options.CandidateLagSlots:
                 // The guard keeps reads from waiting for a slot that does not exist. If this node is far behind, it asks again.
@@ -268,11 +268,11 @@ public sealed partial class Replica
             // Earlier reports that other nodes are ahead no longer count: the promises contain everything that they can have.
             _learner.Announce(_proposer.Ballot, Applied);
             _leadership.Begin(nowMs);
-            _keeper.Begin(nowMs);
-            _handover.Begin();
+            _reconciler.Begin(nowMs);
+            _barrier.Begin();
             FillForLeases();
             _leases.Begin(_proposer.FillTo, nowMs);
-            _leases.Applied(Applied, _machine!.Leases, nowMs);
+            _leases.OnApplied(Applied, _machine!.Leases, nowMs);
 
             // Finish any voter change that the previous leader did not bring into force.
             _proposer.Fill(new Slot(_schedule!.Latest.From.Value - 1));
@@ -287,7 +287,7 @@ public sealed partial class Replica
         if (_proposer.Phase == ProposerPhase.Idle && _schedule is not null
             && _election.Count(from, reply, [_schedule.For(Applied.Next)]))
         {
-            _leadership.Forget();
+            _leadership.ClearLeader();
             _leadership.Campaign(nowMs);
             _proposer.Begin(_acceptor.Promised, Applied, nowMs, effects.Messages);
         }
@@ -306,7 +306,7 @@ public sealed partial class Replica
 
         if (fetched.SnapshotNeeded)
         {
-            if (_proposer.Phase == ProposerPhase.Idle && _catchUp.WantSnapshot())
+            if (_proposer.Phase == ProposerPhase.Idle && _catchUp.TryBeginSnapshot())
             {
                 effects.SnapshotFrom = from;
             }
@@ -326,7 +326,7 @@ public sealed partial class Replica
         }
 
         ApplyDecided(nowMs, effects);
-        _catchUp.Answered();
+        _catchUp.OnReply();
         if (fetched.Entries.Length > 0)
         {
             _catchUp.Continue(_learner, from, nowMs, effects.Messages);

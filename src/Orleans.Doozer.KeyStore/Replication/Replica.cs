@@ -30,18 +30,18 @@ public sealed partial class Replica
     private readonly CatchUp _catchUp;
     private readonly ReadRounds _reads;
     private readonly PendingCommands _commands;
-    private readonly BatchPace _pace = new();
-    private readonly VoterKeeper _keeper;
-    private readonly LeaseKeeper _leases;
-    private readonly Handover _handover;
+    private readonly BatchPacer _pacer = new();
+    private readonly VoterReconciler _reconciler;
+    private readonly LeaseManager _leases;
+    private readonly Handover _barrier;
     private readonly LeadershipTransfer _transfer;
     private readonly Learner _learner;
-    private readonly SnapshotPace _snapshots;
-    private readonly ReadBatches _batches;
+    private readonly SnapshotPolicy _snapshots;
+    private readonly DecodedBatchCache _batches;
     private StateMachine? _machine;
     private ConfigurationSchedule? _schedule;
-    private Slot _snapshotAsked;
-    private bool _isRemembered;     // a leader's heartbeat has shown that the disk holds what this node confirmed
+    private Slot _snapshotRequested;
+    private bool _areVotesVerified;     // a leader's heartbeat has shown that the disk holds what this node confirmed
     private int _format;
 
     /// <summary>Restores a replica from the base snapshot and the decided part of the log that follows it.</summary>
@@ -64,14 +64,14 @@ public sealed partial class Replica
         _catchUp = new CatchUp(options.Times);
         _reads = new ReadRounds(self, options.Times);
         _commands = new PendingCommands(options);
-        _keeper = new VoterKeeper(options.Voters, options.Times);
-        _leases = new LeaseKeeper(self);
-        _handover = new Handover(options.Times);
+        _reconciler = new VoterReconciler(options.Voters, options.Times);
+        _leases = new LeaseManager(self);
+        _barrier = new Handover(options.Times);
         _transfer = new LeadershipTransfer(options.Times);
         _learner = new Learner(Slot.Zero);
-        _isRemembered = persisted.Promised == Ballot.Zero;
-        _batches = new ReadBatches(options.State.Format);
-        _snapshots = new SnapshotPace(options, new DeterministicRandom(~seed));
+        _areVotesVerified = persisted.Promised == Ballot.Zero;
+        _batches = new DecodedBatchCache(options.State.Format);
+        _snapshots = new SnapshotPolicy(options, new DeterministicRandom(~seed));
         Invariant.Require(
             persisted.TruncatedTo <= (snapshot?.Slot ?? Slot.Zero),
             $"the log is truncated at slot {persisted.TruncatedTo}, but the base snapshot covers only slot "
@@ -144,7 +144,7 @@ public sealed partial class Replica
         if (from != _self)
         {
             var known = new KnownState(Ballot.Max(_proposer.HighestSeen, _acceptor.Promised), Decided, _options);
-            if (MessageRules.Refuse(from, message, known, _batches) is { } reason)
+            if (MessageValidator.Validate(from, message, known, _batches) is { } reason)
             {
                 return new Untrue(reason);
             }
@@ -174,16 +174,16 @@ public sealed partial class Replica
         // The command may come from a node with another version. Once decided, it would permanently stop every member that
         // cannot read it.
         Command? decoded = null;
-        CommandFate? refusal = !IsLeading || !MayLead ? CommandFate.NotProposed
+        CommandStatus? refusal = !IsLeading || !MayLead ? CommandStatus.NotProposed
             // Until the earlier leaders' proposals are applied, the store's format may be newer than this node knows.
             : !CommandCodec.TryDecode(command, out decoded, _format)
-                ? (Applied < _proposer.FillTo ? CommandFate.NotProposed : CommandFate.Unreadable)
+                ? (Applied < _proposer.FillTo ? CommandStatus.NotProposed : CommandStatus.Unreadable)
             // Old votes may hold such a command, but a new one would bypass the rules for /ctl.
-            : decoded.IsLegacy ? CommandFate.Unreadable
-            : _keeper.AwaitsVoters(_machine!, Voters!, decoded) ? CommandFate.NotProposed
-            : _keeper.LosesQuorum(_machine!.Current, decoded, _self) ? CommandFate.LosesQuorum
+            : decoded.IsLegacy ? CommandStatus.Unreadable
+            : _reconciler.AwaitsVoters(_machine!, Voters!, decoded) ? CommandStatus.NotProposed
+            : _reconciler.LosesQuorum(_machine!.Current, decoded, _self) ? CommandStatus.LosesQuorum
             : _commands.TryAdd(token, command, decoded) ? null
-            : CommandFate.NotProposed;
+            : CommandStatus.NotProposed;
         if (refusal is { } fate)
         {
             effects.Completions.Add(new(token, fate, default, default));
@@ -197,7 +197,7 @@ public sealed partial class Replica
     /// <summary>
     /// Submits a lease request. Its token is returned in <see cref="Effects.Leases"/>, immediately if this node does not lead.
     /// </summary>
-    public void Leases(long token, LeaseRequest request, long nowMs, Effects effects)
+    public void SubmitLeaseRequest(long token, LeaseRequest request, long nowMs, Effects effects)
     {
         if (_machine is null)
         {
@@ -214,7 +214,7 @@ public sealed partial class Replica
     public void Read(long token) => _reads.Add(token);
 
     /// <summary>Cancels a read, so that its token is not returned.</summary>
-    public void StopReading(long token) => _reads.Remove(token);
+    public void CancelRead(long token) => _reads.Remove(token);
 
     /// <summary>Sends the messages required by the preceding calls to <see cref="Propose"/> and <see cref="Read"/>.</summary>
     public void Pump(long nowMs, Effects effects)
@@ -224,7 +224,7 @@ public sealed partial class Replica
             return;
         }
 
-        while (MayLead && _proposer.CanPropose(_schedule, Applied) && IsHandedOver(nowMs, effects))
+        while (MayLead && _proposer.CanPropose(_schedule, Applied) && TryPassBarrier(nowMs, effects))
         {
             if (_proposer.MustFill)
             {
@@ -236,7 +236,7 @@ public sealed partial class Replica
                 var waiting = _commands.Waiting;
                 var timeMs = _format >= StoreFormat.Stamps ? Math.Clamp(WallMs, 0, StoreTime.MaxMs) : 0;
                 var batch = _commands.TakeBatch(_proposer.Next, timeMs);
-                _pace.Began(_proposer.Next, waiting - _commands.Waiting, nowMs);
+                _pacer.OnProposed(_proposer.Next, waiting - _commands.Waiting, nowMs);
                 if (_commands.Taken is { } commands)
                 {
                     _batches.Keep(_proposer.Next, batch, commands);
@@ -250,22 +250,22 @@ public sealed partial class Replica
             }
         }
 
-        _reads.Applied(Applied, _schedule, effects.Reads);
+        _reads.OnApplied(Applied, _schedule, effects.Reads);
         _reads.Start(Applied, _acceptor.Voted, _schedule, _options.Alpha, nowMs, effects);
-        _reads.Applied(Applied, _schedule, effects.Reads);
+        _reads.OnApplied(Applied, _schedule, effects.Reads);
         PumpLeases(nowMs, effects);
         Announce(nowMs, effects);
     }
 
     private void SendBatch(byte[] batch, long nowMs, Effects effects)
     {
-        if (_leadership.RestMs > 0)
+        if (_leadership.IdleHeartbeatMs > 0)
         {
             // A proposal returns the followers to the normal election timeout, so the next heartbeat must be on time.
             effects.WakeAtMs = nowMs + _options.Times.HeartbeatMs;
         }
 
-        _leadership.Proposed(Applied, _schedule!.For(_proposer.Next), nowMs);
+        _leadership.OnProposed(Applied, _schedule!.For(_proposer.Next), nowMs);
         _proposer.Propose(batch, _schedule, nowMs, effects.Messages);
     }
 
@@ -290,12 +290,12 @@ public sealed partial class Replica
 
     private bool IsBatchDue(long nowMs, Effects effects)
     {
-        if (_pace.IsDue(_commands.Waiting, nowMs))
+        if (_pacer.IsDue(_commands.Waiting, nowMs))
         {
             return true;
         }
 
-        effects.WakeAtMs = _pace.DueMs ?? effects.WakeAtMs;
+        effects.WakeAtMs = _pacer.DueMs ?? effects.WakeAtMs;
         return false;
     }
 
@@ -313,10 +313,10 @@ public sealed partial class Replica
             _ => nowMs,
         };
         var shortestMs = _election.IsHurried(nowMs) && IsVoter && MayLead ? 1 : TickMs;
-        var longestMs = Math.Max(_options.Times.HeartbeatMs, IsLeading ? _leadership.RestMs : _election.RestMs);
+        var longestMs = Math.Max(_options.Times.HeartbeatMs, IsLeading ? _leadership.IdleHeartbeatMs : _election.RestMs);
         if (IsLeading && _machine!.Leases.All.Any())
         {
-            longestMs = Math.Min(longestMs, LeaseKeeper.TickMs);
+            longestMs = Math.Min(longestMs, LeaseManager.TickMs);
         }
 
         return Math.Clamp(dueMs, nowMs + shortestMs, nowMs + Math.Max(TickMs, longestMs));
@@ -337,13 +337,13 @@ public sealed partial class Replica
             }
             else if (IsVoter && MayLead && (_election.IsDue(nowMs) || Voters!.Voters.Count == 1))
             {
-                AskForPreVotes(nowMs, effects);
+                StartPreVote(nowMs, effects);
             }
             else if (!IsVoter && _election.IsDue(nowMs))
             {
                 // The leader is silent. A non-voter polls the voters only when it has no leader, and may learn that it is now a
                 // voter.
-                _leadership.Forget();
+                _leadership.ClearLeader();
                 _election.Postpone(nowMs);
             }
 
@@ -371,7 +371,7 @@ public sealed partial class Replica
     /// <summary>
     /// Reports that the snapshot in <see cref="Effects.SnapshotDue"/> could not be saved. It is requested again later.
     /// </summary>
-    public void SnapshotFailed() => _snapshotAsked = Slot.Zero;
+    public void SnapshotFailed() => _snapshotRequested = Slot.Zero;
 
     /// <summary>Installs a fetched snapshot that is already durable, unless the log has overtaken it.</summary>
     public void Install(StoreSnapshot snapshot, long nowMs, Effects effects)

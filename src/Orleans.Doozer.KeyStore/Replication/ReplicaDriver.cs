@@ -5,7 +5,7 @@ namespace Orleans.Doozer.KeyStore;
 /// <summary>
 /// Defines the order in which a <see cref="Replica"/>'s effects run. The runtime and the simulator both use it, so the
 /// simulation tests the shipped code. A host passes one or more inputs to the replica, each with <see cref="Effects"/>, and
-/// passes the replies to <see cref="Answer"/>. <see cref="Finish"/> completes the step. Only one thread at a time may call it.
+/// passes the replies to <see cref="Reply"/>. <see cref="Finish"/> completes the step. Only one thread at a time may call it.
 /// </summary>
 /// <remarks>
 /// The order, with the reason for each position:
@@ -26,7 +26,7 @@ namespace Orleans.Doozer.KeyStore;
 /// </remarks>
 public sealed class ReplicaDriver(NodeId self, Replica replica, IReplicaHost host)
 {
-    private readonly List<PendingReply> _gated = [];
+    private readonly List<PendingReply> _awaitingSync = [];
 
     /// <summary>Gets the effects that this step's inputs have produced so far.</summary>
     public Effects Effects { get; } = new();
@@ -35,11 +35,11 @@ public sealed class ReplicaDriver(NodeId self, Replica replica, IReplicaHost hos
     /// Sends or queues the reply, if any, that <see cref="Replica.Receive"/> returned. <paramref name="caller"/> is passed back
     /// to the host with it.
     /// </summary>
-    public void Answer(Message? message, NodeId to, object? caller)
+    public void Reply(Message? message, NodeId to, object? caller)
     {
         if (message is { RestsOnDisk: true })
         {
-            _gated.Add(new(message, to, caller));
+            _awaitingSync.Add(new(message, to, caller));
         }
         else if (message is not null)
         {
@@ -56,12 +56,12 @@ public sealed class ReplicaDriver(NodeId self, Replica replica, IReplicaHost hos
             var own = Effects.Messages[i];
             if (own.To == self)
             {
-                Answer(replica.Receive(self, own.Message, nowMs, Effects), self, null);
+                Reply(replica.Receive(self, own.Message, nowMs, Effects), self, null);
             }
         }
 
         host.Send(Effects.Messages);
-        host.Append(Effects.Writes, _gated);
+        host.Append(Effects.Writes, _awaitingSync);
         foreach (var completion in Effects.Completions)
         {
             host.Complete(completion);
@@ -69,12 +69,12 @@ public sealed class ReplicaDriver(NodeId self, Replica replica, IReplicaHost hos
 
         foreach (var answer in Effects.Leases)
         {
-            host.Answer(answer);
+            host.CompleteLease(answer);
         }
 
         foreach (var reader in Effects.Reads)
         {
-            host.Release(reader);
+            host.CompleteRead(reader);
         }
 
         if (Effects.SnapshotFrom is { } source)
@@ -92,7 +92,7 @@ public sealed class ReplicaDriver(NodeId self, Replica replica, IReplicaHost hos
             host.WakeAt(atMs);
         }
 
-        _gated.Clear();
+        _awaitingSync.Clear();
         Effects.Clear();
     }
 }

@@ -37,7 +37,7 @@ public sealed record ReplicaOptions
 
     /// <summary>
     /// Gets the maximum number of undecided batches. At the limit, arriving commands accumulate for the next batch. Below it, a
-    /// batch starts if it holds at least half as many commands as are in flight (<see cref="BatchPace"/>). The default is 2:
+    /// batch starts if it holds at least half as many commands as are in flight (<see cref="BatchPacer"/>). The default is 2:
     /// one batch is assembled while another is written to disk, and a third gains nothing.
     /// </summary>
     public int PipelinedBatches { get; init; } = 2;

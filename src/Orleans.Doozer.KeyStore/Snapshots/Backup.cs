@@ -19,7 +19,7 @@ public static class Backup
     /// <summary>
     /// The revision margin used when the clock is wrong: more changes than lost nodes can have made without the survivor.
     /// </summary>
-    private const long MoreThanWereLost = 1_000_000_000_000;
+    private const long LostRevisions = 1_000_000_000_000;
 
     /// <summary>The start of 2020 in microseconds since 1970. The first slot of a successor cluster counts from there.</summary>
     private const long SlotEpoch = 1_577_836_800_000_000;
@@ -28,7 +28,7 @@ public static class Backup
     private const long MicrosecondsPerSlot = 250;
 
     /// <summary>Half of the slots that nodes accept, so that a clock far in the future leaves room for the log.</summary>
-    private const long MaxClockSlot = MessageRules.MostSlots / 2;
+    private const long MaxClockSlot = MessageValidator.MaxSlot / 2;
 
     /// <summary>More slots than lost nodes can have decided without the survivor.</summary>
     private const long LostSlots = 1_000_000_000;
@@ -67,13 +67,13 @@ public static class Backup
     /// <param name="microseconds">The Unix time in microseconds.</param>
     /// <param name="genesis">The new cluster's bootstrap commands.</param>
     /// <param name="kept">A directory below <c>/ctl</c> to keep, or null for none.</param>
-    public static CapturedState Refound(StoreView backup, long microseconds, IReadOnlyList<Command> genesis, string? kept = null)
+    public static CapturedState CreateSuccessor(StoreView backup, long microseconds, IReadOnlyList<Command> genesis, string? kept = null)
     {
         var found = backup.WalkFiles().Where(found => found.File.Lease.IsNone && (!ControlFiles.Contains(found.Path)
             || (kept is not null && found.Path.StartsWith(kept + "/", StringComparison.Ordinal))));
         long[] order = [.. found.Select(file => file.File.Revision.Value).Order()];
         var clock = microseconds + AheadOfClock;
-        var first = clock > backup.Revision.Value ? clock : backup.Revision.Value + MoreThanWereLost;
+        var first = clock > backup.Revision.Value ? clock : backup.Revision.Value + LostRevisions;
         var files = found.Select(file =>
             (file.Path, new StoredFile(file.File.Value.Span, RevisionOf(file.File), default, StampOf(file.File))));
         var slot = FirstSlot(backup.Position, microseconds);

@@ -28,7 +28,7 @@ internal sealed class ChunkReader(IEnumerator<byte[]> chunks)
         }
         catch (InvalidProtocolBufferException problem)
         {
-            throw Broken($"a record cannot be decoded: {problem.Message}");
+            throw Corrupt($"a record cannot be decoded: {problem.Message}");
         }
     }
 
@@ -43,11 +43,11 @@ internal sealed class ChunkReader(IEnumerator<byte[]> chunks)
     {
         if (!condition)
         {
-            throw Broken(problem);
+            throw Corrupt(problem);
         }
     }
 
-    public static InvariantViolationException Broken(string problem) => new($"the snapshot cannot be used: {problem}");
+    public static InvariantViolationException Corrupt(string problem) => new($"the snapshot cannot be used: {problem}");
 
     private ReadOnlyMemory<byte> ReadBytes(int length)
     {
@@ -81,7 +81,7 @@ internal sealed class ChunkReader(IEnumerator<byte[]> chunks)
         var problem = ChunkFrame.Check(chunks.Current, _number, _checksum, out _checksum, out _last);
         if (problem is not null)
         {
-            throw Broken($"chunk {_number} {problem}");
+            throw Corrupt($"chunk {_number} {problem}");
         }
 
         _rest = chunks.Current.AsMemory(ChunkFrame.HeaderBytes);

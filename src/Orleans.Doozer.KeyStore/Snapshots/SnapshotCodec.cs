@@ -141,7 +141,7 @@ public static class SnapshotCodec
             header is { Slot: >= 0, Revision: >= 0, Files: >= 0, RequestLimit: > 0 }
             && header.Requests >= 0 && header.Requests <= header.RequestLimit
             && header.TimeMs is >= 0 and <= StoreTime.MaxMs
-            && header.LastAuthor >= 0 && header.LastAuthor <= header.Authors.Count && header.Authors.Count <= AuthorTable.Most
+            && header.LastAuthor >= 0 && header.LastAuthor <= header.Authors.Count && header.Authors.Count <= AuthorTable.MaxAuthors
             && header.Authors.All(author => AuthorName.IsValidInLog(author.Name)),
             "its header is invalid");
         return header;

@@ -3,7 +3,7 @@ using System.Runtime.InteropServices;
 namespace Orleans.Doozer.KeyStore;
 
 /// <summary>
-/// Assigns numeric ids to author names, so that a change stores two bytes instead of a string. Beyond <see cref="Most"/> names,
+/// Assigns numeric ids to author names, so that a change stores two bytes instead of a string. Beyond <see cref="MaxAuthors"/> names,
 /// a new name reuses the id of an author without files, or else the oldest id. A program that uses a new name on every run
 /// therefore evicts no name that is in use.
 /// </summary>
@@ -12,7 +12,7 @@ namespace Orleans.Doozer.KeyStore;
 internal sealed class AuthorTable
 {
     /// <summary>How many names are kept.</summary>
-    public const int Most = 10_000;
+    public const int MaxAuthors = 10_000;
 
     private readonly Dictionary<string, int> _numbers = new(StringComparer.Ordinal);       // only ever looked up by key
     private readonly List<int> _files = [int.MaxValue];     // file counts by id; 0 means no author
@@ -41,7 +41,7 @@ internal sealed class AuthorTable
     /// <summary>
     /// Returns the id of a name, or 0 for null. A newly assigned id applies from revision <paramref name="next"/> on.
     /// </summary>
-    public int NumberOf(string? name, Revision next)
+    public int GetOrAssignId(string? name, Revision next)
     {
         if (name is null)
         {
@@ -53,7 +53,7 @@ internal sealed class AuthorTable
             return number;
         }
 
-        number = _names.List.Count < Most ? _files.Count : FindFree();
+        number = _names.List.Count < MaxAuthors ? _files.Count : FindFree();
         if (number == _files.Count)
         {
             _files.Add(0);
@@ -77,7 +77,7 @@ internal sealed class AuthorTable
     public int AddFromBackup(string name)
     {
         ChunkReader.Require(AuthorName.IsValidInLog(name), "an author name contains invalid characters");
-        return _numbers.ContainsKey(name) || _files.Count <= Most ? NumberOf(name, default) : 0;
+        return _numbers.ContainsKey(name) || _files.Count <= MaxAuthors ? GetOrAssignId(name, default) : 0;
     }
 
     /// <summary>Updates the file counts when one file replaces another. Either may be missing.</summary>
@@ -107,6 +107,6 @@ internal sealed class AuthorTable
         }
 
         var earlier = files[..after].IndexOf(0);
-        return earlier >= 0 ? earlier : (_names.Last % Most) + 1;
+        return earlier >= 0 ? earlier : (_names.Last % MaxAuthors) + 1;
     }
 }

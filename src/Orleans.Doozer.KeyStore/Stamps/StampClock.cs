@@ -9,11 +9,11 @@ namespace Orleans.Doozer.KeyStore;
 public static class StampClock
 {
     /// <summary>A longer step back is a correction: one minute.</summary>
-    public const long LongestHoldMs = 60_000;
+    public const long MaxHoldMs = 60_000;
 
     /// <summary>Returns the time of a batch.</summary>
     /// <param name="lastMs">The previous batch's time in Unix milliseconds, or 0 if no batch had one.</param>
     /// <param name="stampedMs">The leader's timestamp in the batch, or 0 for none.</param>
     public static long Next(long lastMs, long stampedMs) =>
-        stampedMs == 0 || (stampedMs < lastMs && lastMs - stampedMs <= LongestHoldMs) ? lastMs : stampedMs;
+        stampedMs == 0 || (stampedMs < lastMs && lastMs - stampedMs <= MaxHoldMs) ? lastMs : stampedMs;
 }

@@ -11,7 +11,7 @@ internal sealed class NameCursor
     /// <summary>Positions the cursor before the first name at or after <paramref name="from"/>.</summary>
     public NameCursor(NameMap? map, ReadOnlySpan<char> from = default)
     {
-        var head = new NameHead(from);
+        var head = new NamePrefix(from);
         while (map is { Height: > 0 })
         {
             var child = map.FindChild(from, head);

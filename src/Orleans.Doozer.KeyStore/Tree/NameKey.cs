@@ -11,7 +11,7 @@ namespace Orleans.Doozer.KeyStore;
 /// <param name="nameStart">Where the name begins in it.</param>
 internal readonly struct NameKey(string path, int nameStart)
 {
-    private readonly NameHead _head = new(path.AsSpan(nameStart));
+    private readonly NamePrefix _head = new(path.AsSpan(nameStart));
 
     /// <summary>The text that ends with the name.</summary>
     public string Path => path;
@@ -20,7 +20,7 @@ internal readonly struct NameKey(string path, int nameStart)
     /// <param name="name">The name to compare.</param>
     /// <param name="head">The name's packed prefix, computed once for many comparisons.</param>
     /// <param name="nameStart">The offset of this key's name in its string.</param>
-    public int CompareTo(ReadOnlySpan<char> name, in NameHead head, int nameStart)
+    public int CompareTo(ReadOnlySpan<char> name, in NamePrefix head, int nameStart)
     {
         var order = head.CompareTo(_head);
         return order != 0 || head.IsWhole ? order : name.SequenceCompareTo(path.AsSpan(nameStart));
@@ -28,7 +28,7 @@ internal readonly struct NameKey(string path, int nameStart)
 }
 
 /// <summary>The first 16 characters of a name, packed big endian into two numbers.</summary>
-internal readonly struct NameHead
+internal readonly struct NamePrefix
 {
     private const int Length = 16;
     private const char Last = '\u00FF';
@@ -36,7 +36,7 @@ internal readonly struct NameHead
     private readonly ulong _first;
     private readonly ulong _second;
 
-    public NameHead(ReadOnlySpan<char> name)
+    public NamePrefix(ReadOnlySpan<char> name)
     {
         Span<byte> bytes = stackalloc byte[Length];
         bytes.Clear();
@@ -56,6 +56,6 @@ internal readonly struct NameHead
     /// <summary>Gets whether the prefix identifies the name uniquely.</summary>
     public bool IsWhole { get; }
 
-    public int CompareTo(in NameHead other) =>
+    public int CompareTo(in NamePrefix other) =>
         _first != other._first ? _first.CompareTo(other._first) : _second.CompareTo(other._second);
 }

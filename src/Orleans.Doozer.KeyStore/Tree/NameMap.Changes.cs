@@ -4,7 +4,7 @@ namespace Orleans.Doozer.KeyStore;
 internal sealed partial class NameMap
 {
     // The width of a bulk-loaded node, which leaves room for insertions.
-    private const int NodeBuilt = NodeLimit * 3 / 4;
+    private const int BulkLoadWidth = MaxWidth * 3 / 4;
 
     /// <summary>A key that is not after any name in this subtree.</summary>
     private NameKey FirstKey
@@ -38,7 +38,7 @@ internal sealed partial class NameMap
 
         for (var height = 0; ; height++)
         {
-            var nodes = new NameMap[(keys.Length + NodeBuilt - 1) / NodeBuilt];
+            var nodes = new NameMap[(keys.Length + BulkLoadWidth - 1) / BulkLoadWidth];
             for (var i = 0; i < nodes.Length; i++)
             {
                 var start = (int)((long)keys.Length * i / nodes.Length);
@@ -67,7 +67,7 @@ internal sealed partial class NameMap
         return new(keys, items, height, nameStart, count, edit);
     }
 
-    private NameMap PutBelow(string path, int end, in NameHead head, object item, uint edit, out NameMap? right)
+    private NameMap PutBelow(string path, int end, in NamePrefix head, object item, uint edit, out NameMap? right)
     {
         right = null;
         var name = path.AsSpan(_nameStart, end - _nameStart);
@@ -86,7 +86,7 @@ internal sealed partial class NameMap
     }
 
     /// <summary>Removes a name and returns the remaining subtree, or null if it is empty.</summary>
-    private NameMap? RemoveBelow(ReadOnlySpan<char> name, in NameHead head, uint edit)
+    private NameMap? RemoveBelow(ReadOnlySpan<char> name, in NamePrefix head, uint edit)
     {
         if (Height == 0)
         {
@@ -104,24 +104,24 @@ internal sealed partial class NameMap
         }
 
         var node = With(index, changed, changed.Count - before, edit);
-        return changed.Width < NodeLeast && Width > 1 ? node.Join(Math.Max(0, index - 1), edit) : node;
+        return changed.Width < MinWidth && Width > 1 ? node.Merge(Math.Max(0, index - 1), edit) : node;
     }
 
     /// <summary>
-    /// Returns this node with one item replaced. <paramref name="more"/> is the resulting change in the number of names.
+    /// Returns this node with one item replaced. <paramref name="countDelta"/> is the resulting change in the number of names.
     /// </summary>
-    private NameMap With(int index, object item, int more, uint edit)
+    private NameMap With(int index, object item, int countDelta, uint edit)
     {
         if (edit != 0 && _edit == edit)
         {
             _items[index] = item;
-            Count += more;
+            Count += countDelta;
             return this;
         }
 
         var items = _items.AsSpan().ToArray();
         items[index] = item;
-        return new(_keys, items, Height, _nameStart, Count + more, edit);
+        return new(_keys, items, Height, _nameStart, Count + countDelta, edit);
     }
 
     /// <summary>Returns this node with an entry or child inserted, split in two if it is full.</summary>
@@ -144,7 +144,7 @@ internal sealed partial class NameMap
     /// <summary>
     /// Merges a child with the next one, or rebalances them into two equal nodes if the result would be too wide.
     /// </summary>
-    private NameMap Join(int index, uint edit)
+    private NameMap Merge(int index, uint edit)
     {
         var (left, right) = (Child(index), Child(index + 1));
         NameKey[] keys = [.. left._keys, .. right._keys];
@@ -168,7 +168,7 @@ internal sealed partial class NameMap
     /// <summary>Creates a node of this height from the keys and items, or two nodes if they exceed the limit.</summary>
     private NameMap Split(NameKey[] keys, object[] items, uint edit, out NameMap? right)
     {
-        var half = keys.Length > NodeLimit ? (keys.Length + 1) / 2 : keys.Length;
+        var half = keys.Length > MaxWidth ? (keys.Length + 1) / 2 : keys.Length;
         right = half < keys.Length ? Create(keys[half..], items[half..], Height, _nameStart, edit) : null;
         return right is null
             ? Create(keys, items, Height, _nameStart, edit)

@@ -16,9 +16,9 @@ internal sealed partial class NameMap
     /// The maximum width of a node. Every node but the root has at least a quarter of it. With 16, a large store uses 5% less
     /// memory, and writes are no faster.
     /// </summary>
-    public const int NodeLimit = 32;
+    public const int MaxWidth = 32;
 
-    private const int NodeLeast = NodeLimit / 4;
+    private const int MinWidth = MaxWidth / 4;
 
     private readonly uint _edit;
     private readonly int _nameStart;
@@ -56,7 +56,7 @@ internal sealed partial class NameMap
             return null;
         }
 
-        var head = new NameHead(name);
+        var head = new NamePrefix(name);
         while (map.Height > 0)
         {
             map = map.Child(map.FindChild(name, head));
@@ -100,7 +100,7 @@ internal sealed partial class NameMap
     public static int CountBefore(NameMap? map, ReadOnlySpan<char> name)
     {
         var count = 0;
-        var head = new NameHead(name);
+        var head = new NamePrefix(name);
         while (map is { Height: > 0 })
         {
             var child = map.FindChild(name, head);
@@ -162,7 +162,7 @@ internal sealed partial class NameMap
     internal NameMap Child(int index) => (NameMap)_items[index];
 
     /// <summary>Returns the index of the only child that can contain a name.</summary>
-    internal int FindChild(ReadOnlySpan<char> name, in NameHead head)
+    internal int FindChild(ReadOnlySpan<char> name, in NamePrefix head)
     {
         // The first child holds everything before the second. Its own key is stale if smaller names were added since.
         var index = Search(name, head, first: 1);
@@ -170,7 +170,7 @@ internal sealed partial class NameMap
     }
 
     /// <summary>Where a name is among the keys, or the complement of where it would be.</summary>
-    internal int Search(ReadOnlySpan<char> name, in NameHead head, int first = 0)
+    internal int Search(ReadOnlySpan<char> name, in NamePrefix head, int first = 0)
     {
         var (low, high) = (first, _keys.Length - 1);
         while (low <= high)

@@ -51,7 +51,7 @@ public sealed class StoreView
     }
 
     /// <summary>The file at a path; null when there is none.</summary>
-    public DoozerEntry? GetEntry(string path) => StoredFile.From(Find(path)).At(path, Authors.Names);
+    public DoozerEntry? GetEntry(string path) => StoredFile.From(Find(path)).ToEntry(path, Authors.Names);
 
     /// <summary>Returns a file's lease, or none if the file is missing or is not ephemeral.</summary>
     public LeaseId LeaseOf(string path) => StoredFile.From(Find(path)).Lease;
@@ -129,14 +129,14 @@ public sealed class StoreView
     /// <param name="after">Only files after this path in walking order, whether it exists or not; they are found without walking
     /// from the start. Null for all.</param>
     public IEnumerable<DoozerEntry> Walk(Glob glob, string? after = null) =>
-        new WalkPlan(glob).Walk(Root, after).Select(found => found.File.At(found.Path, Authors.Names)!);
+        new WalkPlan(glob).Walk(Root, after).Select(found => found.File.ToEntry(found.Path, Authors.Names)!);
 
     /// <summary>
     /// Walks like <see cref="Walk"/>, but periodically yields null while it scans names, so that the caller can pause a long
     /// walk that finds no match.
     /// </summary>
     public IEnumerable<DoozerEntry?> WalkSteps(Glob glob, string? after = null) =>
-        new WalkPlan(glob).WalkSteps(Root, after).Select(found => found.File.At(found.Path, Authors.Names));
+        new WalkPlan(glob).WalkSteps(Root, after).Select(found => found.File.ToEntry(found.Path, Authors.Names));
 
     /// <summary>
     /// Determines, by comparing two references, whether a subtree is unchanged between two views of one replica. It may also

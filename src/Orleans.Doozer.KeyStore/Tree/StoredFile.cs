@@ -53,6 +53,6 @@ internal readonly struct StoredFile
     /// <summary>Converts a tree item to a file. A directory or null yields a missing file.</summary>
     public static StoredFile From(object? item) => new(item as byte[]);
 
-    public DoozerEntry? At(string path, AuthorNames authors) =>
+    public DoozerEntry? ToEntry(string path, AuthorNames authors) =>
         Exists ? new(path, Value, Revision) { TimeMs = Stamp.TimeMs, Author = authors.Find(Stamp, Revision) } : null;
 }

@@ -9,13 +9,13 @@ namespace Orleans.Doozer.KeyStore;
 internal sealed class QuorumPlanner
 {
     private readonly StoreView? _view;
-    private readonly Dictionary<NodeId, PlacementNode> _places = [];
+    private readonly Dictionary<NodeId, PlacementNode> _nodes = [];
 
     /// <summary>Creates a planner that reads each node's zone and host from a view.</summary>
     public QuorumPlanner(StoreView view) => _view = view;
 
     /// <summary>Creates a planner for the specified nodes only.</summary>
-    public QuorumPlanner(IEnumerable<PlacementNode> nodes) => _places = nodes.ToDictionary(node => node.Id);
+    public QuorumPlanner(IEnumerable<PlacementNode> nodes) => _nodes = nodes.ToDictionary(node => node.Id);
 
     /// <summary>Chooses up to <paramref name="count"/> candidates, the best first: by zone, then host, then
     /// <paramref name="rank"/>, then id. Each counts as a voter for those after it.</summary>
@@ -26,7 +26,7 @@ internal sealed class QuorumPlanner
         var left = candidates.ToList();
         while (left.Count > 0 && chosen.Count < voters.Count + count)
         {
-            var best = left.MinBy(node => (Neighbours(chosen, node), rank(node), node));
+            var best = left.MinBy(node => (CountShared(chosen, node), rank(node), node));
             left.Remove(best);
             chosen.Add(best);
         }
@@ -38,7 +38,7 @@ internal sealed class QuorumPlanner
     public (int Zone, int Host) OverlapChange(IReadOnlyList<NodeId> voters, NodeId from, NodeId to)
     {
         var others = voters.Where(voter => voter != from).ToList();
-        var (before, after) = (Neighbours(others, from), Neighbours(others, to));
+        var (before, after) = (CountShared(others, from), CountShared(others, to));
         return (after.Zone - before.Zone, after.Host - before.Host);
     }
 
@@ -59,7 +59,7 @@ internal sealed class QuorumPlanner
                 var gain = OverlapChange(voters, from, to);
 
                 // A node that reports no zone may be in any zone.
-                if (gain.CompareTo(best) < 0 && (PlaceOf(to).Zone.Length > 0 || PlaceOf(from).Zone.Length == 0))
+                if (gain.CompareTo(best) < 0 && (DomainsOf(to).Zone.Length > 0 || DomainsOf(from).Zone.Length == 0))
                 {
                     (best, move) = (gain, (from, to));
                 }
@@ -72,21 +72,21 @@ internal sealed class QuorumPlanner
     /// <summary>
     /// Counts the voters that share a node's zone, and its host. An unreported zone or host is shared with no voter.
     /// </summary>
-    private (int Zone, int Host) Neighbours(List<NodeId> voters, NodeId node)
+    private (int Zone, int Host) CountShared(List<NodeId> voters, NodeId node)
     {
-        var (_, zone, host) = PlaceOf(node);
-        var inZone = zone.Length == 0 ? 0 : voters.Count(voter => PlaceOf(voter).Zone == zone);
-        var onHost = host.Length == 0 ? 0 : voters.Count(voter => PlaceOf(voter).Host == host);
+        var (_, zone, host) = DomainsOf(node);
+        var inZone = zone.Length == 0 ? 0 : voters.Count(voter => DomainsOf(voter).Zone == zone);
+        var onHost = host.Length == 0 ? 0 : voters.Count(voter => DomainsOf(voter).Host == host);
         return (inZone, onHost);
     }
 
-    private PlacementNode PlaceOf(NodeId node)
+    private PlacementNode DomainsOf(NodeId node)
     {
-        if (!_places.TryGetValue(node, out var place))
+        if (!_nodes.TryGetValue(node, out var domains))
         {
-            _places[node] = place = PlacementFiles.Describe(_view!, node);
+            _nodes[node] = domains = PlacementFiles.Describe(_view!, node);
         }
 
-        return place;
+        return domains;
     }
 }

@@ -18,7 +18,7 @@ public sealed record VoterOptions
     /// Gets how long a non-voter may be unresponsive before its files under <c>/ctl/node</c> are deleted, or 0 for no limit.
     /// The default is 600,000.
     /// </summary>
-    public long ForgetMs { get; init; } = 600_000;
+    public long DeregisterMs { get; init; } = 600_000;
 
     /// <summary>
     /// Gets how long a node must be continuously responsive and caught up before it gets a vote. A node that lost its vote
@@ -29,13 +29,13 @@ public sealed record VoterOptions
 
     /// <summary>
     /// Gets the expected number of initial voters. If it is above 1, the sole voter of a store without client writes rejects
-    /// them for its first <see cref="FirstPatienceMs"/> as leader, because its disk is the only copy until the others join. The
+    /// them for its first <see cref="InitialWaitMs"/> as leader, because its disk is the only copy until the others join. The
     /// default is 1.
     /// </summary>
-    public int FirstCount { get; init; } = 1;
+    public int InitialCount { get; init; } = 1;
 
     /// <summary>Gets how long a sole voter waits for the initial voters, which may never join. The default is 10,000.</summary>
-    public long FirstPatienceMs { get; init; } = 10_000;
+    public long InitialWaitMs { get; init; } = 10_000;
 
     /// <summary>Gets the placement toward which the leader rebalances its store. With null, the default, it moves a vote only to
     /// improve the spread across zones and hosts, and never transfers leadership.</summary>

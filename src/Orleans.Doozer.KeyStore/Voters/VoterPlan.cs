@@ -39,30 +39,30 @@ internal static class VoterPlan
         var voters = held.Count;
 
         var replaced = lost.Take(waiting.Count).ToList();
-        replaced.ForEach(slot => writes.Add(Hold(slot, waiting.Dequeue())));
-        var emptied = LeavingOdd(voters, -1, lost.Count - replaced.Count);
-        writes.AddRange(lost.Skip(replaced.Count).Take(emptied).Select(slot => Hold(slot, NodeId.None)));
+        replaced.ForEach(slot => writes.Add(Assign(slot, waiting.Dequeue())));
+        var emptied = StepsToOdd(voters, -1, lost.Count - replaced.Count);
+        writes.AddRange(lost.Skip(replaced.Count).Take(emptied).Select(slot => Assign(slot, NodeId.None)));
         voters -= emptied;
 
         // A node with two slots has one vote. Its second slot counts as free, and must be cleared if the node loses the first.
-        var seconds = slots.Where(slot => !slot.Voter.IsNone && !held.Contains(slot))
+        var duplicates = slots.Where(slot => !slot.Voter.IsNone && !held.Contains(slot))
             .ToLookup(slot => writes.Exists(write => write.Write.Path == held.Find(first => first.Voter == slot.Voter).Path));
-        writes.AddRange(seconds[true].Select(slot => Hold(slot, NodeId.None)));
-        var empty = slots.Where(slot => slot.IsEmpty || seconds[false].Contains(slot)).ToList();
+        writes.AddRange(duplicates[true].Select(slot => Assign(slot, NodeId.None)));
+        var empty = slots.Where(slot => slot.IsEmpty || duplicates[false].Contains(slot)).ToList();
         var room = Math.Max(count - slots.Count, 0);
         var (filled, added) = Growth(voters, empty.Count, waiting.Count, room, answering.Count + replaced.Count);
-        empty.Take(filled).ToList().ForEach(slot => writes.Add(Hold(slot, waiting.Dequeue())));
+        empty.Take(filled).ToList().ForEach(slot => writes.Add(Assign(slot, waiting.Dequeue())));
         var taken = new SortedSet<string>(slots.Select(slot => slot.Path), StringComparer.Ordinal);
         for (; added > 0; added--)
         {
-            writes.Add(Hold(new VoterSlot(FreePath(taken), Revision.Missing, NodeId.None, true), waiting.Dequeue()));
+            writes.Add(Assign(new VoterSlot(FreePath(taken), Revision.Missing, NodeId.None, true), waiting.Dequeue()));
         }
 
         return writes;
     }
 
     /// <summary>Returns the command that assigns a slot to a node, or clears it.</summary>
-    public static Command Hold(VoterSlot slot, NodeId node) =>
+    public static Command Assign(VoterSlot slot, NodeId node) =>
         new(null, WriteKind.Set, slot.Path, node.IsNone ? default : Encoding.UTF8.GetBytes(node.Value), slot.Revision);
 
     /// <summary>Moves one vote, provided that no voter changed since the move was planned. A move by an earlier leader or by a
@@ -82,10 +82,10 @@ internal static class VoterPlan
     private static (int Filled, int Added) Growth(int voters, int empty, int candidates, int room, int alive)
     {
         // Prefer filling all empty slots if there are enough candidates, because the slots' creator wanted that many voters.
-        var odd = LeavingOdd(voters, 1, Math.Min(candidates, empty));
+        var odd = StepsToOdd(voters, 1, Math.Min(candidates, empty));
         foreach (var filled in candidates >= empty ? (int[])[empty, odd] : [odd])
         {
-            var added = LeavingOdd(voters + filled, 1, Math.Min(room, candidates - filled));
+            var added = StepsToOdd(voters + filled, 1, Math.Min(room, candidates - filled));
             if (alive + filled + added - 1 > (voters + filled + added) / 2)
             {
                 return (filled, added);
@@ -99,7 +99,7 @@ internal static class VoterPlan
     /// Returns the largest number of steps, up to <paramref name="possible"/>, that leaves an odd number of voters, or 0 if
     /// there is none.
     /// </summary>
-    private static int LeavingOdd(int voters, int step, int possible)
+    private static int StepsToOdd(int voters, int step, int possible)
     {
         var steps = (voters + (step * possible)) % 2 == 0 ? possible - 1 : possible;
         return Math.Max(steps, 0);

@@ -112,24 +112,24 @@ internal sealed class WriteForwarder
             var result = reply.Results[i];
             switch (result.Fate)
             {
-                case CommandFate.Applied:
+                case CommandStatus.Applied:
                     batch[i].Complete(result, isLeader);
                     break;
-                case CommandFate.Unreadable:
+                case CommandStatus.Unreadable:
                     batch[i].Abandon(
                         DoozerErrorCode.UnknownVerb,
                         "some nodes run an older version that cannot read this write; nothing was changed; "
                         + "upgrade them first (/ctl/node/*/version shows which)");
                     break;
                 // The leader may not have heard from a newly joined node yet, so this result is retried for a short time.
-                case CommandFate.LosesQuorum when NowMs > SubmittedAtMs(batch[i]) + JoinGraceMs:
+                case CommandStatus.LosesQuorum when NowMs > SubmittedAtMs(batch[i]) + JoinGraceMs:
                     batch[i].Abandon(
                         DoozerErrorCode.VoteNeeded,
                         "a majority of the resulting voters is unreachable, so the store would become unavailable; "
                         + "nothing was changed; start those nodes, or choose others with 'doozer members'");
                     break;
                 default:
-                    batch[i].MayBeApplied |= result.Fate == CommandFate.Unknown;
+                    batch[i].MayBeApplied |= result.Fate == CommandStatus.Unknown;
                     again.Add(batch[i]);
                     break;
             }

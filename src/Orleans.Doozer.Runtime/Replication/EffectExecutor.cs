@@ -77,7 +77,7 @@ internal sealed class EffectExecutor(StoreHost host, StoreHostServices services,
         }
     }
 
-    public void Answer(LeaseAnswer answer)
+    public void CompleteLease(LeaseAnswer answer)
     {
         if (_waiters.Remove(answer.Token, out var waiter))
         {
@@ -85,7 +85,7 @@ internal sealed class EffectExecutor(StoreHost host, StoreHostServices services,
         }
     }
 
-    public void Release(long reader)
+    public void CompleteRead(long reader)
     {
         if (_waiters.Remove(reader, out var waiter))
         {

@@ -140,7 +140,7 @@ internal sealed class ReplicaRunner : IAsyncDisposable
 
                 break;
             case LeaseInput leases:
-                _replica.Leases(_effects.AddWaiter(leases), leases.Request, nowMs, effects);
+                _replica.SubmitLeaseRequest(_effects.AddWaiter(leases), leases.Request, nowMs, effects);
                 break;
             case ReadInput { Token: 0 } read:
                 read.Close();
@@ -149,7 +149,7 @@ internal sealed class ReplicaRunner : IAsyncDisposable
                 break;
             case ReadInput timedOut:
                 _effects.RemoveWaiter(timedOut.Token);
-                _replica.StopReading(timedOut.Token);
+                _replica.CancelRead(timedOut.Token);
                 break;
             case TickInput:
                 _clock.TickTaken();
@@ -183,7 +183,7 @@ internal sealed class ReplicaRunner : IAsyncDisposable
             }
         }
 
-        _driver.Answer(reply, input.From, input.Caller);
+        _driver.Reply(reply, input.From, input.Caller);
     }
 
     private async Task AbandonAfterLastStepAsync()

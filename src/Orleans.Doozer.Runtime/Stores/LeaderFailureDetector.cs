@@ -35,7 +35,7 @@ internal sealed class LeaderFailureDetector(StoreHost host, StoreHostServices se
             catch (OrleansMessageRejectionException)
             {
                 // The probe was undeliverable. A leader that is merely slow would cause a timeout instead.
-                host.Post(new ActionInput((replica, nowMs, effects) => replica.PeerEnded(leader.Node, nowMs, effects)));
+                host.Post(new ActionInput((replica, nowMs, effects) => replica.OnPeerExited(leader.Node, nowMs, effects)));
                 await Task.Delay(ProbeTimeout, services.Time, leader.Changed)
                     .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             }

@@ -177,10 +177,10 @@ internal sealed class StoreHosts : IStoreNodes, IStoreInspectors, ILifecyclePart
             Voters = new VoterOptions
             {
                 Count = _options.Voters,
-                FirstCount = Math.Min(
+                InitialCount = Math.Min(
                     _options.FirstVoters ?? IdentityRules.InitialVoters(_silos?.Count ?? 0, isRecovered: false), _options.Voters),
                 SilenceMs = (long)_options.VoterTimeout.TotalMilliseconds,
-                ForgetMs = 10 * (long)_options.VoterTimeout.TotalMilliseconds,
+                DeregisterMs = 10 * (long)_options.VoterTimeout.TotalMilliseconds,
                 Placement = _options.Placement,
                 Store = store,
             },

@@ -67,7 +67,7 @@ internal sealed class ProposeInput(byte[][] commands) : StoreInput
         {
             if (_results[i] == default)
             {
-                _results[i] = new CommandResult(CommandFate.Unknown, default, default, default);
+                _results[i] = new CommandResult(CommandStatus.Unknown, default, default, default);
             }
         }
 

@@ -17,7 +17,7 @@ internal sealed class DecidedLog
     {
         _world = world;
         var nodes = world.Nodes.Select(node => node.Id).ToArray();
-        var commands = nodes.Select(ControlFiles.Reads).Concat(nodes.Select(node =>
+        var commands = nodes.Select(ControlFiles.RecordFormat).Concat(nodes.Select(node =>
             new Command(null, WriteKind.Set, ControlFiles.NodeFile(node, "addr"), "host:8046"u8.ToArray(), Revision.Missing)));
         var state = StateMachine.CreateGenesis([.. commands], Options).CaptureAt(Slot.Zero);
         Genesis = [.. SnapshotCodec.Encode(state, [new ConfigurationChange(new(1), new VotingConfiguration([.. nodes]))])];

@@ -53,7 +53,7 @@ public sealed class ReplicaRunnerTests : IAsyncLifetime
 
         for (var i = 0; i < 20; i++)
         {
-            Assert.Equal(CommandFate.Applied, Assert.Single((await host.ProposeAsync(new([Command]))).Results).Fate);
+            Assert.Equal(CommandStatus.Applied, Assert.Single((await host.ProposeAsync(new([Command]))).Results).Fate);
         }
 
         Assert.NotEmpty(_steps.Threads);

@@ -25,7 +25,7 @@ internal sealed class DirectCluster
             SnapshotRevisions = snapshotSlots,
             SnapshotBytes = snapshotBytes,
             LogMemoryBytes = logMemoryBytes,
-            Voters = new() { Count = 0, ForgetMs = 0 },
+            Voters = new() { Count = 0, DeregisterMs = 0 },
         };
         var leader = NodeId.Parse("A");
         var machine = StateMachine.CreateGenesis(ControlFiles.Genesis("local", leader, "a", "h", "v"), _options.State);

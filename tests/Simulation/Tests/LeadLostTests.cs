@@ -65,12 +65,12 @@ public class LeadLostTests
             node.Receive(A, new HeartbeatReply(node.Replica.Ballot, Slot.Zero, Slot.Zero, 0), nowMs);
         }
 
-        Assert.Equal(CommandFate.LosesQuorum, Propose(Cal(1, "")));     // SELF and B are left, and B is silent
+        Assert.Equal(CommandStatus.LosesQuorum, Propose(Cal(1, "")));     // SELF and B are left, and B is silent
         Assert.Null(Propose(Cal(2, "")));                               // SELF and A are left
 
-        CommandFate? Propose(Command command)
+        CommandStatus? Propose(Command command)
         {
-            CommandFate? fate = null;
+            CommandStatus? fate = null;
             node.Run(
                 effects =>
                 {

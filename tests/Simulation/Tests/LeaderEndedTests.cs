@@ -18,7 +18,7 @@ public class LeaderEndedTests
     [Fact]
     public void Follower_LeaderEnded_AsksAtOnceAndAgainUntilOthersMissItToo()
     {
-        _node.Run(effects => _node.Replica.PeerEnded(A, 1_005, effects), 1_005);
+        _node.Run(effects => _node.Replica.OnPeerExited(A, 1_005, effects), 1_005);
         for (var nowMs = 1_005; nowMs < 1_035; nowMs++)
         {
             _node.Tick(nowMs);
@@ -43,7 +43,7 @@ public class LeaderEndedTests
     public void Follower_HasJustStartedWhenTheLeaderEnds_LetsTheOtherGoFirst()
     {
         HearLeader(1_000, _young);
-        _young.Run(effects => _young.Replica.PeerEnded(A, 1_005, effects), 1_005);
+        _young.Run(effects => _young.Replica.OnPeerExited(A, 1_005, effects), 1_005);
         _young.Tick(1_040);
         Assert.Empty(_young.SentTo<PreVote>(B));
 
@@ -54,7 +54,7 @@ public class LeaderEndedTests
     [Fact]
     public void Follower_LeaderSeemedToHaveEndedAndIsHeard_FollowsAsBefore()
     {
-        _node.Run(effects => _node.Replica.PeerEnded(A, 1_005, effects), 1_005);
+        _node.Run(effects => _node.Replica.OnPeerExited(A, 1_005, effects), 1_005);
         _node.Tick(1_015);
         var asked = _node.SentTo<PreVote>(B).Single();
         HearLeader(1_016);
@@ -74,7 +74,7 @@ public class LeaderEndedTests
     [InlineData(0, 1_400, true)]        // SELF had its time
     public void Candidates_AskEachOther_OneGivesWay(long applied, long nowMs, bool givesWay)
     {
-        _node.Run(effects => _node.Replica.PeerEnded(A, 1_005, effects), 1_005);
+        _node.Run(effects => _node.Replica.OnPeerExited(A, 1_005, effects), 1_005);
         _node.Tick(1_014);
         Assert.Single(_node.SentTo<PreVote>(B));
 
@@ -85,7 +85,7 @@ public class LeaderEndedTests
     [Fact]
     public void Candidate_IsRejected_AsksAgainSoon()
     {
-        _node.Run(effects => _node.Replica.PeerEnded(A, 1_005, effects), 1_005);
+        _node.Run(effects => _node.Replica.OnPeerExited(A, 1_005, effects), 1_005);
         _node.Tick(1_014);
         _node.Receive(B, new PreVoteReply(_node.SentTo<PreVote>(B).Last().Round, true, Ballot.Zero), 1_015);
         _node.Receive(B, new Rejected(_node.SentTo<Prepare>(B).Last().Ballot, new(9, B)), 1_016);
@@ -98,7 +98,7 @@ public class LeaderEndedTests
     [Fact]
     public void Follower_AnotherNodeEnded_FollowsAsBefore()
     {
-        _node.Run(effects => _node.Replica.PeerEnded(B, 1_005, effects), 1_005);
+        _node.Run(effects => _node.Replica.OnPeerExited(B, 1_005, effects), 1_005);
         _node.Tick(1_100);
 
         Assert.Empty(_node.SentTo<PreVote>(A));

@@ -16,7 +16,7 @@ internal sealed class OneNode
         long logMemoryBytes = 16 << 20, NodeId[]? others = null, bool areNew = false, ClusterPlacement? placement = null)
     {
         var genesis = voters.Concat(others ?? []).Select(Registered).Concat(voters.Select((voter, i) => Cal(i, voter.Value)))
-            .Concat(areNew ? voters.Select(ControlFiles.Reads) : []).ToList();
+            .Concat(areNew ? voters.Select(ControlFiles.RecordFormat) : []).ToList();
         genesis.AddRange(placement is null ? [] : voters.Select(voter => new Command(
             null, WriteKind.Set, ControlFiles.NodeFile(voter, PlacementFiles.Fingerprint),
             Encoding.UTF8.GetBytes(placement.Fingerprint), Revision.Missing)));

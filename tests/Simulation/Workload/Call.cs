@@ -88,7 +88,7 @@ internal sealed class Call
     private void Complete(SimNode node, int attempt, RequestId id, CommandCompletion completion)
     {
         var leader = node.Replica?.Leader ?? NodeId.None;
-        if (completion.Fate == CommandFate.Applied && _plain.Request is not null)
+        if (completion.Fate == CommandStatus.Applied && _plain.Request is not null)
         {
             _world.Checker.Completed(id, completion.Outcome, completion.Slot, _floor);
         }
@@ -101,7 +101,7 @@ internal sealed class Call
 
     private void Answer(CommandCompletion completion, NodeId leader, int attempt)
     {
-        if (completion.Fate == CommandFate.Applied)
+        if (completion.Fate == CommandStatus.Applied)
         {
             Finish(completion.Outcome);
             return;

@@ -53,7 +53,7 @@ internal sealed partial class SimNode : IReplicaHost
         }
     }
 
-    void IReplicaHost.Answer(LeaseAnswer answer)
+    void IReplicaHost.CompleteLease(LeaseAnswer answer)
     {
         if (_leases.Remove(answer.Token, out var completed))
         {
@@ -61,7 +61,7 @@ internal sealed partial class SimNode : IReplicaHost
         }
     }
 
-    void IReplicaHost.Release(long reader)
+    void IReplicaHost.CompleteRead(long reader)
     {
         if (_reads.Remove(reader, out var completed))
         {

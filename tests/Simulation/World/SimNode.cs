@@ -194,7 +194,7 @@ internal sealed partial class SimNode
         var lease = request.Leases[0];
         ReadClock();
         _leases.Add(++_tokens, remaining => completed(_mangler.Answers(Replica!, lease, remaining)));
-        Replica!.Leases(_tokens, request, NowMs, _driver!.Effects);
+        Replica!.SubmitLeaseRequest(_tokens, request, NowMs, _driver!.Effects);
         FinishLater();
     }
 
@@ -211,7 +211,7 @@ internal sealed partial class SimNode
     {
         if (_reads.Remove(reader))
         {
-            Replica!.StopReading(reader);
+            Replica!.CancelRead(reader);
         }
     }
 
@@ -240,7 +240,7 @@ internal sealed partial class SimNode
             _world.Checker.Loyalty.Forget(this);
         }
 
-        Step((replica, nowMs, effects) => replica.PeerEnded(ended.Id, nowMs, effects));
+        Step((replica, nowMs, effects) => replica.OnPeerExited(ended.Id, nowMs, effects));
     }
 
     /// <summary>What the journal holds in a slot, or is about to get.</summary>
@@ -336,7 +336,7 @@ internal sealed partial class SimNode
     private void Taken(Message? reply, NodeId from, int fromLife)
     {
         _world.Checker.Stepped(this, reply);
-        _driver!.Answer(reply, from, fromLife);
+        _driver!.Reply(reply, from, fromLife);
         if (_random.Chance(BusyPermille))
         {
             FinishLater();

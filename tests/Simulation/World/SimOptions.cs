@@ -337,7 +337,7 @@ internal sealed record SimOptions
             Count = AutomaticVoters,
             SilenceMs = VoterSilenceMs,
             SteadyMs = VoterSteadyMs,
-            ForgetMs = ForgetMs,
+            DeregisterMs = ForgetMs,
             Placement = placement,
             Store = SimNode.StoreName,
         },

@@ -3,7 +3,7 @@ using Orleans.Doozer.Consensus;
 namespace Orleans.Doozer.KeyStore;
 
 /// <content>Moves votes and leadership toward the store's placement while no voter needs to be replaced.</content>
-internal sealed partial class VoterKeeper
+internal sealed partial class VoterReconciler
 {
     /// <summary>Gets the voter that should take over leadership according to the last plan, or none.</summary>
     public NodeId Successor { get; private set; }
@@ -14,7 +14,7 @@ internal sealed partial class VoterKeeper
     {
         var slots = ControlFiles.VoterSlots(view);
         var voters = ControlFiles.Voters(view);
-        var movable = candidates.Count > 0 && _unwellMs.Count == 0 && MayMove(voters, self, nowMs)
+        var movable = candidates.Count > 0 && _badDiskMs.Count == 0 && MayMove(voters, self, nowMs)
             ? voters.Where(voter => slots.Count(slot => slot.Voter == voter) == 1).ToList()
             : [];
         if (options.Placement is null)

@@ -12,19 +12,19 @@ namespace Orleans.Doozer.KeyStore;
 /// <item>A new leader restarts every lease's full TTL. Before that, it decides and applies all slots in which an earlier leader
 /// may have proposed an expiry.</item>
 /// <item>A lease is not renewed once its expiry has been proposed.</item>
-/// <item>No client can renew while this node is paused, so only <see cref="StandstillMs"/> of a pause counts. A node that is
+/// <item>No client can renew while this node is paused, so only <see cref="PauseThresholdMs"/> of a pause counts. A node that is
 /// always late thus expires leases late, but does expire them.</item>
 /// <item>If the clock stops while the node keeps running, renewals start from too early a time. None of the clock's subsequent
 /// jump counts.</item>
 /// </list>
 /// </summary>
-internal sealed class LeaseKeeper(NodeId self)
+internal sealed class LeaseManager(NodeId self)
 {
     /// <summary>The maximum tick interval of a leader with leases, regardless of its heartbeat interval.</summary>
     public const long TickMs = 75;
 
     /// <summary>A longer gap between inputs means that the node or its machine was paused.</summary>
-    private const long StandstillMs = 2 * TickMs;
+    private const long PauseThresholdMs = 2 * TickMs;
 
     /// <summary>
     /// The approximate limit of ephemeral files deleted in one batch, which delays other writes by a few milliseconds.
@@ -34,11 +34,11 @@ internal sealed class LeaseKeeper(NodeId self)
     private readonly PriorityQueue<LeaseId, long> _queue = new();
     private readonly SortedSet<NodeId> _confirmed = [];
     private List<(long Token, LeaseRequest Request)> _waiting = [];
-    private List<(long Token, LeaseRequest Request)> _asking = [];
+    private List<(long Token, LeaseRequest Request)> _confirming = [];
     private Slot? _recovered;       // null while this node does not lead
     private bool _isReady;
     private long _seenMs;
-    private long _stoodStillMs;
+    private long _pausedMs;
     private bool _isClockStopped;
 
     /// <summary>Gets the current or most recent confirmation round, which every heartbeat carries.</summary>
@@ -50,14 +50,14 @@ internal sealed class LeaseKeeper(NodeId self)
     public void Begin(Slot recovered, long nowMs) => (_recovered, _isReady, _seenMs) = (recovered, false, nowMs);
 
     /// <summary>Fails the pending requests and clears the deadlines, because this node lost leadership.</summary>
-    public void Forget(Effects effects)
+    public void StepDown(Effects effects)
     {
-        foreach (var (token, _) in _asking.Concat(_waiting))
+        foreach (var (token, _) in _confirming.Concat(_waiting))
         {
             effects.Leases.Add(new(token, null));
         }
 
-        _asking.Clear();
+        _confirming.Clear();
         _waiting.Clear();
         _queue.Clear();
         (_recovered, _isReady) = (null, false);
@@ -76,14 +76,14 @@ internal sealed class LeaseKeeper(NodeId self)
         }
         else
         {
-            Answer(token, request, leases, nowMs, effects);
+            Reply(token, request, leases, nowMs, effects);
         }
     }
 
     /// <summary>
     /// Starts the TTL of the leases granted in newly applied slots, or of all leases when recovery completes.
     /// </summary>
-    public void Applied(Slot applied, LeaseTable leases, long nowMs)
+    public void OnApplied(Slot applied, LeaseTable leases, long nowMs)
     {
         if (!_isReady && applied >= _recovered)
         {
@@ -105,12 +105,12 @@ internal sealed class LeaseKeeper(NodeId self)
     /// <returns>Whether a heartbeat must be sent now.</returns>
     public bool TryStart()
     {
-        if (!_isReady || _waiting.Count == 0 || _asking.Count > 0)
+        if (!_isReady || _waiting.Count == 0 || _confirming.Count > 0)
         {
             return false;
         }
 
-        (_asking, _waiting) = (_waiting, _asking);
+        (_confirming, _waiting) = (_waiting, _confirming);
         _confirmed.Clear();
         _confirmed.Add(self);
         Round++;
@@ -118,7 +118,7 @@ internal sealed class LeaseKeeper(NodeId self)
     }
 
     /// <summary>Records a node's confirmation, in reply to a round, that it still follows this leader.</summary>
-    public void Heard(NodeId from, long round)
+    public void OnConfirmed(NodeId from, long round)
     {
         if (round == Round)
         {
@@ -129,83 +129,83 @@ internal sealed class LeaseKeeper(NodeId self)
     /// <summary>Completes the round once a majority has replied.</summary>
     public void Complete(IReadOnlyList<VotingConfiguration> configurations, LeaseTable leases, long nowMs, Effects effects)
     {
-        if (_asking.Count == 0 || !configurations.All(configuration => configuration.IsQuorum(_confirmed.Contains)))
+        if (_confirming.Count == 0 || !configurations.All(configuration => configuration.IsQuorum(_confirmed.Contains)))
         {
             return;
         }
 
-        foreach (var (token, request) in _asking)
+        foreach (var (token, request) in _confirming)
         {
-            Answer(token, request, leases, nowMs, effects);
+            Reply(token, request, leases, nowMs, effects);
         }
 
-        _asking.Clear();
+        _confirming.Clear();
     }
 
     /// <summary>Advances time.</summary>
     /// <returns>The commands that delete expired leases, limited to one batch.</returns>
-    public IReadOnlyList<Command> Tick(LeaseTable leases, bool mayEnd, long nowMs)
+    public IReadOnlyList<Command> Tick(LeaseTable leases, bool mayExpire, long nowMs)
     {
         _isClockStopped |= nowMs == _seenMs;
-        Clock(nowMs);
-        var ends = new List<Command>();
+        LeaseTime(nowMs);
+        var expirations = new List<Command>();
         var files = 0;
-        while (mayEnd && files < FilesPerBatch && _queue.TryPeek(out var id, out var dueMs) && dueMs <= Clock(nowMs))
+        while (mayExpire && files < FilesPerBatch && _queue.TryPeek(out var id, out var dueMs) && dueMs <= LeaseTime(nowMs))
         {
             _queue.Dequeue();
-            if (leases.Find(id) is not { IsEnding: false } lease)
+            if (leases.Find(id) is not { IsExpiring: false } lease)
             {
                 continue;
             }
 
-            if (lease.DueMs > dueMs)
+            if (lease.ExpiresMs > dueMs)
             {
                 // The lease was renewed after it was queued.
-                _queue.Enqueue(id, lease.DueMs);
+                _queue.Enqueue(id, lease.ExpiresMs);
                 continue;
             }
 
-            lease.IsEnding = true;
+            lease.IsExpiring = true;
             files += lease.Files.Count + 1;
-            ends.Add(new(null, DoozerTransaction.OfOne(new(WriteKind.Delete, id.Path), lease.Revision, CompareKind.At)));
+            expirations.Add(new(null, DoozerTransaction.OfOne(new(WriteKind.Delete, id.Path), lease.Revision, CompareKind.At)));
         }
 
-        return ends;
+        return expirations;
     }
 
     /// <summary>
     /// Returns the time with pauses excluded. Every input uses it, because the first one after a pause may not be a tick.
     /// </summary>
-    private long Clock(long nowMs)
+    private long LeaseTime(long nowMs)
     {
         var passedMs = nowMs - _seenMs;
-        if (passedMs > StandstillMs)
+        if (passedMs > PauseThresholdMs)
         {
-            _stoodStillMs += _isClockStopped ? passedMs : passedMs - StandstillMs;
+            _pausedMs += _isClockStopped ? passedMs : passedMs - PauseThresholdMs;
         }
 
         _isClockStopped &= passedMs == 0;
         _seenMs = nowMs;
-        return nowMs - _stoodStillMs;
+        return nowMs - _pausedMs;
     }
 
     private void Start(LeaseId id, LeaseTable leases, long nowMs)
     {
         if (leases.Find(id) is { } lease)
         {
-            (lease.DueMs, lease.IsEnding) = (Clock(nowMs) + lease.TimeMs, false);
-            _queue.Enqueue(id, lease.DueMs);
+            (lease.ExpiresMs, lease.IsExpiring) = (LeaseTime(nowMs) + lease.TtlMs, false);
+            _queue.Enqueue(id, lease.ExpiresMs);
         }
     }
 
-    private void Answer(long token, LeaseRequest request, LeaseTable leases, long nowMs, Effects effects)
+    private void Reply(long token, LeaseRequest request, LeaseTable leases, long nowMs, Effects effects)
     {
-        var clock = Clock(nowMs);
+        var clock = LeaseTime(nowMs);
         var remaining = new int[request.Leases.Length];
         for (var i = 0; i < remaining.Length; i++)
         {
             var lease = leases.Find(request.Leases[i]);
-            if (lease is not { IsEnding: false })
+            if (lease is not { IsExpiring: false })
             {
                 remaining[i] = -1;
                 continue;
@@ -213,10 +213,10 @@ internal sealed class LeaseKeeper(NodeId self)
 
             if (request.Prolong)
             {
-                lease.DueMs = clock + lease.TimeMs;
+                lease.ExpiresMs = clock + lease.TtlMs;
             }
 
-            remaining[i] = (int)Math.Max(lease.DueMs - clock, 0);
+            remaining[i] = (int)Math.Max(lease.ExpiresMs - clock, 0);
         }
 
         effects.Leases.Add(new(token, remaining));

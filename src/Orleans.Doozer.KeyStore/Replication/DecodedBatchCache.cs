@@ -6,9 +6,9 @@ namespace Orleans.Doozer.KeyStore;
 /// Decodes other nodes' batches on arrival. An unreadable batch must get no vote: once decided, it would stop every node, and
 /// again at each restart. The commands are cached until they are applied, so that they are decoded only once.
 /// </summary>
-internal sealed class ReadBatches(int format)
+internal sealed class DecodedBatchCache(int format)
 {
-    private const long KeptBytes = 16 << 20;
+    private const long MaxBytes = 16 << 20;
     private readonly Dictionary<Slot, (byte[] Batch, Command[] Commands)> _kept = [];     // only ever looked up by key
     private Slot _applied;
     private long _bytes;
@@ -45,15 +45,15 @@ internal sealed class ReadBatches(int format)
     public void Keep(Slot slot, byte[] batch, Command[] commands)
     {
         // A late or duplicate batch would never be removed from the cache.
-        if (slot <= _applied || batch.Length > KeptBytes)
+        if (slot <= _applied || batch.Length > MaxBytes)
         {
             return;
         }
 
         Remove(slot);
-        if (_bytes + batch.Length > KeptBytes)
+        if (_bytes + batch.Length > MaxBytes)
         {
-            Restart(_applied);
+            Reset(_applied);
         }
 
         _kept.Add(slot, (batch, commands));
@@ -68,7 +68,7 @@ internal sealed class ReadBatches(int format)
     }
 
     /// <summary>Clears the cache and sets the applied slot, as after installing a snapshot.</summary>
-    public void Restart(Slot applied)
+    public void Reset(Slot applied)
     {
         _applied = applied;
         _kept.Clear();

@@ -13,13 +13,13 @@ namespace Orleans.Doozer.KeyStore;
 /// </list>
 /// A single client never waits.
 /// </summary>
-internal sealed class BatchPace
+internal sealed class BatchPacer
 {
-    private const long LongestMs = 10;
-    private const int MostBatchesWithoutWait = 31;
+    private const long MaxWaitMs = 10;
+    private const int MaxBatchesWithoutWait = 31;
 
-    private readonly Queue<(Slot Slot, int Commands, long BeganMs)> _underWay = new();
-    private int _commandsUnderWay;
+    private readonly Queue<(Slot Slot, int Commands, long BeganMs)> _inFlight = new();
+    private int _commandsInFlight;
 
     // The commands of the batches that were applied since the last one began.
     private int _answered;
@@ -33,16 +33,16 @@ internal sealed class BatchPace
     public long? DueMs { get; private set; }
 
     /// <summary>Records that a batch was proposed.</summary>
-    public void Began(Slot slot, int commands, long nowMs)
+    public void OnProposed(Slot slot, int commands, long nowMs)
     {
         if (DueMs is { } dueMs)
         {
-            var inVain = commands < _expected && nowMs >= dueMs;
-            _batchesLeft = _batchesWithoutWait = inVain ? Math.Min((2 * _batchesWithoutWait) + 1, MostBatchesWithoutWait) : 0;
+            var timedOut = commands < _expected && nowMs >= dueMs;
+            _batchesLeft = _batchesWithoutWait = timedOut ? Math.Min((2 * _batchesWithoutWait) + 1, MaxBatchesWithoutWait) : 0;
         }
 
-        _underWay.Enqueue((slot, commands, nowMs));
-        _commandsUnderWay += commands;
+        _inFlight.Enqueue((slot, commands, nowMs));
+        _commandsInFlight += commands;
         (_answered, _expected, DueMs) = (0, 0, null);
     }
 
@@ -50,12 +50,12 @@ internal sealed class BatchPace
     /// Records that all slots up to <paramref name="slot"/> are applied, including any that other leaders decided, so their
     /// clients are about to get replies. <paramref name="waiting"/> is the number of commands already queued.
     /// </summary>
-    public void Applied(Slot slot, int waiting, long nowMs)
+    public void OnApplied(Slot slot, int waiting, long nowMs)
     {
-        while (_underWay.TryPeek(out var batch) && batch.Slot <= slot)
+        while (_inFlight.TryPeek(out var batch) && batch.Slot <= slot)
         {
-            _underWay.Dequeue();
-            _commandsUnderWay -= batch.Commands;
+            _inFlight.Dequeue();
+            _commandsInFlight -= batch.Commands;
             if (_batchesLeft > 0)
             {
                 _batchesLeft--;
@@ -66,19 +66,19 @@ internal sealed class BatchPace
 
             // Waiting for 50% lowers throughput, and waiting for 87.5% does not raise it.
             _expected = (int)((_answered + (long)waiting) * 3 / 4);
-            DueMs = Math.Min(DueMs ?? long.MaxValue, nowMs + Math.Min(2 * (nowMs - batch.BeganMs), LongestMs));
+            DueMs = Math.Min(DueMs ?? long.MaxValue, nowMs + Math.Min(2 * (nowMs - batch.BeganMs), MaxWaitMs));
         }
     }
 
     /// <summary>Discards the batches in flight, because this node lost leadership and will not learn their results.</summary>
-    public void Forget()
+    public void Reset()
     {
-        _underWay.Clear();
-        (_commandsUnderWay, _answered, _expected, DueMs) = (0, 0, 0, null);
+        _inFlight.Clear();
+        (_commandsInFlight, _answered, _expected, DueMs) = (0, 0, 0, null);
         (_batchesWithoutWait, _batchesLeft) = (0, 0);
     }
 
     /// <summary>Whether the next batch begins now.</summary>
     public bool IsDue(int waiting, long nowMs) =>
-        DueMs is { } dueMs ? waiting >= _expected || nowMs >= dueMs : waiting >= _commandsUnderWay / 2;
+        DueMs is { } dueMs ? waiting >= _expected || nowMs >= dueMs : waiting >= _commandsInFlight / 2;
 }

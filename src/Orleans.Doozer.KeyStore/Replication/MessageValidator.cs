@@ -13,55 +13,55 @@ internal readonly record struct KnownState(Ballot Seen, Slot Decided, ReplicaOpt
 /// compromised, and its content would otherwise be persisted and replicated. A correct node never reaches these limits, even
 /// after years.
 /// </summary>
-internal static class MessageRules
+internal static class MessageValidator
 {
     /// <summary>
     /// The highest valid slot. The journal has keys for twice as many. Reaching it takes 3 years at 100,000 slots per second,
     /// or 280 years at 1,000.
     /// </summary>
-    public const long MostSlots = 1L << 43;
+    public const long MaxSlot = 1L << 43;
 
     /// <summary>
     /// How far a candidate may lag behind a voter whose promise it needs: about 1,000 slots at the pre-vote, plus those decided
     /// since.
     /// </summary>
-    private const long MostBehind = 1 << 16;
+    private const long MaxCandidateLag = 1 << 16;
 
     /// <summary>Returns the reason why a message is invalid, or null if it is valid.</summary>
-    public static string? Refuse(NodeId from, Message message, KnownState known, ReadBatches batches) => message switch
+    public static string? Validate(NodeId from, Message message, KnownState known, DecodedBatchCache batches) => message switch
     {
-        Prepare prepare => Refuse(prepare.Ballot, from, known) ?? Refuse(prepare.From),
-        Accept accept => Refuse(accept, from, known, batches),
-        Heartbeat heartbeat => Refuse(heartbeat.Ballot, from, known) ?? Refuse(heartbeat.DecidedTo)
+        Prepare prepare => Validate(prepare.Ballot, from, known) ?? Validate(prepare.From),
+        Accept accept => Validate(accept, from, known, batches),
+        Heartbeat heartbeat => Validate(heartbeat.Ballot, from, known) ?? Validate(heartbeat.DecidedTo)
             ?? (heartbeat.Confirmed - heartbeat.DecidedTo > known.Options.Alpha
                 ? "it confirms votes for slots that cannot have been proposed yet" : null),
-        PreVote preVote => Refuse(preVote.Applied),
-        Fetch fetch => Refuse(fetch.From),
-        Promise promise => Refuse(promise, known, batches),
-        Rejected rejected => Refuse(rejected.Promised, known),
-        PreVoteReply reply => Refuse(reply.Promised, known),
-        AlreadyDecided decided => Refuse(decided.ReleasedTo),
-        HeartbeatReply reply => Refuse(reply.Applied) ?? Refuse(reply.HighestAccepted),
-        AppliedReply reply => Refuse(reply.Applied),
-        HighestAccepted highest => Refuse(highest.Slot),
-        Fetched fetched => Refuse(fetched, known, batches),
+        PreVote preVote => Validate(preVote.Applied),
+        Fetch fetch => Validate(fetch.From),
+        Promise promise => Validate(promise, known, batches),
+        Rejected rejected => Validate(rejected.Promised, known),
+        PreVoteReply reply => Validate(reply.Promised, known),
+        AlreadyDecided decided => Validate(decided.ReleasedTo),
+        HeartbeatReply reply => Validate(reply.Applied) ?? Validate(reply.HighestAccepted),
+        AppliedReply reply => Validate(reply.Applied),
+        HighestAccepted highest => Validate(highest.Slot),
+        Fetched fetched => Validate(fetched, known, batches),
         AppliedQuery or HighestAcceptedQuery or Accepted => null,
         _ => "its type is unknown",
     };
 
-    private static string? Refuse(Accept accept, NodeId from, KnownState known, ReadBatches batches) =>
+    private static string? Validate(Accept accept, NodeId from, KnownState known, DecodedBatchCache batches) =>
         accept.Entry is not { Batch: not null } entry ? "it has no batch"
-        : Refuse(entry.Ballot, from, known) ?? Refuse(entry.Slot) ?? Refuse(accept.DecidedTo)
+        : Validate(entry.Ballot, from, known) ?? Validate(entry.Slot) ?? Validate(accept.DecidedTo)
             ?? (entry.Slot - accept.DecidedTo > known.Options.Alpha
                 ? $"it proposes in slot {entry.Slot}, but the last decided slot is {accept.DecidedTo}"
                 : !batches.TryRead(entry) ? "this version cannot read its batch"
                 : null);
 
-    private static string? Refuse(Promise promise, KnownState known, ReadBatches batches)
+    private static string? Validate(Promise promise, KnownState known, DecodedBatchCache batches)
     {
         // The limit must cover every slot that a voter may accept, or one accepted entry would invalidate its promises forever.
-        var last = Slot.Max(known.Decided, promise.ReleasedTo) + known.Options.VoterLagSlots + MostBehind;
-        var problem = Refuse(promise.ReleasedTo) ?? Refuse(promise.Entries, ballot => ballot <= promise.Ballot, batches);
+        var last = Slot.Max(known.Decided, promise.ReleasedTo) + known.Options.VoterLagSlots + MaxCandidateLag;
+        var problem = Validate(promise.ReleasedTo) ?? Validate(promise.Entries, ballot => ballot <= promise.Ballot, batches);
         if (problem is not null)
         {
             return problem;
@@ -77,15 +77,15 @@ internal static class MessageRules
             : null;
     }
 
-    private static string? Refuse(Fetched fetched, KnownState known, ReadBatches batches) =>
-        Refuse(fetched.DecidedTo) ?? Refuse(fetched.Ballot, known)
-        ?? Refuse(fetched.Entries, ballot => ballot.CanBeToldAfter(known.Seen), batches)
+    private static string? Validate(Fetched fetched, KnownState known, DecodedBatchCache batches) =>
+        Validate(fetched.DecidedTo) ?? Validate(fetched.Ballot, known)
+        ?? Validate(fetched.Entries, ballot => ballot.CanBeToldAfter(known.Seen), batches)
             ?? (fetched.Entries.Length > 0 && fetched.Entries[^1].Slot - fetched.Entries[0].Slot != fetched.Entries.Length - 1
                 ? "its slots are not consecutive"
                 : !fetched.Leader.IsNone && !NodeId.TryParse(fetched.Leader.Value, out _) ? "its leader id is invalid"
                 : null);
 
-    private static string? Refuse(AcceptedEntry[]? entries, Predicate<Ballot> canBe, ReadBatches batches)
+    private static string? Validate(AcceptedEntry[]? entries, Predicate<Ballot> isValid, DecodedBatchCache batches)
     {
         if (entries is null)
         {
@@ -95,7 +95,7 @@ internal static class MessageRules
         var (slot, owner) = (Slot.Zero, NodeId.None);
         foreach (var entry in entries)
         {
-            if (entry is not { Batch: not null } || entry.Slot <= slot || entry.Slot.Value > MostSlots || !canBe(entry.Ballot))
+            if (entry is not { Batch: not null } || entry.Slot <= slot || entry.Slot.Value > MaxSlot || !isValid(entry.Ballot))
             {
                 return "it has an entry that no node can have accepted";
             }
@@ -119,17 +119,17 @@ internal static class MessageRules
     /// <summary>
     /// Checks that the sender owns the ballot. A promise is persisted with the owner's id, so the id must be parsable.
     /// </summary>
-    private static string? Refuse(Ballot ballot, NodeId from, KnownState known) =>
+    private static string? Validate(Ballot ballot, NodeId from, KnownState known) =>
         ballot.Node != from ? $"node {from} used another node's ballot {ballot}"
         : ballot <= known.Seen ? null
         : !ballot.CanFollow(known.Seen) ? $"ballot {ballot} is too far above the highest known ballot, {known.Seen}"
         : NodeId.TryParse(ballot.Node.Value, out _) ? null
         : "its ballot has no valid owner";
 
-    private static string? Refuse(Ballot told, KnownState known) =>
-        told <= known.Seen ? null
-        : told.CanBeToldAfter(known.Seen) && NodeId.TryParse(told.Node.Value, out _) ? null
-        : $"no node can have promised ballot {told}";
+    private static string? Validate(Ballot reported, KnownState known) =>
+        reported <= known.Seen ? null
+        : reported.CanBeToldAfter(known.Seen) && NodeId.TryParse(reported.Node.Value, out _) ? null
+        : $"no node can have promised ballot {reported}";
 
-    private static string? Refuse(Slot slot) => slot.Value is >= 0 and <= MostSlots ? null : $"slot {slot} is out of range";
+    private static string? Validate(Slot slot) => slot.Value is >= 0 and <= MaxSlot ? null : $"slot {slot} is out of range";
 }

@@ -3,7 +3,7 @@ using Orleans.Doozer.Consensus;
 namespace Orleans.Doozer.KeyStore;
 
 /// <summary>Reads one node's copy of a store after the majority is permanently lost.</summary>
-public static class Survivor
+public static class SurvivingReplica
 {
     /// <summary>
     /// Returns the store after all entries that the node accepted, up to the first missing slot, and the last revision that the

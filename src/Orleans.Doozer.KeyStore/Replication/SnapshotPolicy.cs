@@ -7,18 +7,18 @@ namespace Orleans.Doozer.KeyStore;
 /// with 25% jitter. All nodes apply the same log, so without jitter they would write snapshots at the same time, and every
 /// majority would have to wait for a busy disk.
 /// </summary>
-internal sealed class SnapshotPace(ReplicaOptions options, DeterministicRandom random)
+internal sealed class SnapshotPolicy(ReplicaOptions options, DeterministicRandom random)
 {
-    private double _share = Draw(random);
+    private double _jitter = NextJitter(random);
 
     /// <summary>Determines whether a snapshot is due.</summary>
     public bool IsDue(StateMachine machine) =>
-        machine.SnapshotCandidate - machine.BaseSlot >= _share * options.SnapshotSlots
-        || machine.RevisionsToFree >= _share * Math.Max(options.SnapshotRevisions, machine.Current.FileCount)
-        || machine.BytesToFree >= _share * Math.Max(options.SnapshotBytes, machine.Current.SizeBytes);
+        machine.SnapshotCandidate - machine.BaseSlot >= _jitter * options.SnapshotSlots
+        || machine.RevisionsToFree >= _jitter * Math.Max(options.SnapshotRevisions, machine.Current.FileCount)
+        || machine.BytesToFree >= _jitter * Math.Max(options.SnapshotBytes, machine.Current.SizeBytes);
 
     /// <summary>Records that a snapshot was requested, and draws new jitter for the next one.</summary>
-    public void Begin() => _share = Draw(random);
+    public void Begin() => _jitter = NextJitter(random);
 
-    private static double Draw(DeterministicRandom random) => random.Between(750, 1250) / 1000.0;
+    private static double NextJitter(DeterministicRandom random) => random.Between(750, 1250) / 1000.0;
 }

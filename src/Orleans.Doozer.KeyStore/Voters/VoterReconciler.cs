@@ -8,7 +8,7 @@ namespace Orleans.Doozer.KeyStore;
 /// that have caught up, and removes unresponsive voters (Doozer's member.go and peer/peer.go). It only writes files; their
 /// effect on the voters follows from the log.
 /// </summary>
-internal sealed partial class VoterKeeper(VoterOptions options, ConsensusTimes times)
+internal sealed partial class VoterReconciler(VoterOptions options, ConsensusTimes times)
 {
     private const long IntervalMs = 250;
 
@@ -17,9 +17,9 @@ internal sealed partial class VoterKeeper(VoterOptions options, ConsensusTimes t
 
     // An idle leader plans just before its next heartbeat, when the last replies are a full interval old, plus its timer's delay.
     private const long TimerSlackMs = 100;
-    private readonly SortedDictionary<NodeId, Seen> _seen = [];
-    private readonly SortedSet<NodeId> _unseated = [];
-    private readonly SortedDictionary<NodeId, long> _unwellMs = [];     // voters whose disk is bad, and since when
+    private readonly SortedDictionary<NodeId, PeerStatus> _seen = [];
+    private readonly SortedSet<NodeId> _demoted = [];
+    private readonly SortedDictionary<NodeId, long> _badDiskMs = [];     // voters whose disk is bad, and since when
     private long _sinceMs;
     private long _plannedMs;
     private long _nowMs;
@@ -29,17 +29,17 @@ internal sealed partial class VoterKeeper(VoterOptions options, ConsensusTimes t
     public void Begin(long nowMs)
     {
         _seen.Clear();
-        _unseated.Clear();
-        _unwellMs.Clear();
+        _demoted.Clear();
+        _badDiskMs.Clear();
         _sinceMs = _plannedMs = nowMs;
     }
 
     /// <summary>Records a node's reply to a heartbeat.</summary>
-    public void Heard(NodeId node, bool isCaughtUp, long nowMs)
+    public void OnReply(NodeId node, bool isCaughtUp, long nowMs)
     {
         // A gap counts as an interruption if it would make a leader step down, which takes several heartbeats.
         var before = _seen.GetValueOrDefault(node);
-        var steady = isCaughtUp && before is { IsCaughtUp: true } && nowMs - before.HeardMs <= times.LeaderSilenceMs;
+        var steady = isCaughtUp && before is { IsCaughtUp: true } && nowMs - before.LastReplyMs <= times.LeaderSilenceMs;
         _seen[node] = new(nowMs, steady ? before!.SteadySinceMs : nowMs, isCaughtUp);
     }
 
@@ -49,9 +49,9 @@ internal sealed partial class VoterKeeper(VoterOptions options, ConsensusTimes t
         return options.Count > 0 && nowMs - _plannedMs >= _intervalMs;
     }
 
-    /// <summary>Whether a write waits until there are more voters (<see cref="VoterOptions.FirstCount"/>).</summary>
+    /// <summary>Whether a write waits until there are more voters (<see cref="VoterOptions.InitialCount"/>).</summary>
     public bool AwaitsVoters(StateMachine store, VotingConfiguration voters, Command command) =>
-        options.FirstCount > 1 && !store.IsUsed && _nowMs - _sinceMs < options.FirstPatienceMs
+        options.InitialCount > 1 && !store.HasClientWrites && _nowMs - _sinceMs < options.InitialWaitMs
         && command.Request is not null && voters.Voters.Count == 1;
 
     /// <summary>
@@ -62,13 +62,13 @@ internal sealed partial class VoterKeeper(VoterOptions options, ConsensusTimes t
     {
         // This runs for every write, so the cheap checks come first.
         var writes = command.Transaction.Then;
-        if (!Array.Exists(writes, static write => ControlRules.IsVote(write.Path)) || _nowMs - _sinceMs < times.LeaderSilenceMs)
+        if (!Array.Exists(writes, static write => ControlRules.IsVoterSlot(write.Path)) || _nowMs - _sinceMs < times.LeaderSilenceMs)
         {
             return false;
         }
 
         var votes = ControlFiles.VoterSlots(view).ToDictionary(slot => slot.Path, slot => slot.Voter, StringComparer.Ordinal);
-        foreach (var write in writes.Where(write => ControlRules.IsVote(write.Path)))
+        foreach (var write in writes.Where(write => ControlRules.IsVoterSlot(write.Path)))
         {
             votes[write.Path] = NodeId.TryParse(Encoding.UTF8.GetString(write.Value.Span), out var voter) ? voter : NodeId.None;
         }
@@ -91,14 +91,14 @@ internal sealed partial class VoterKeeper(VoterOptions options, ConsensusTimes t
         (_plannedMs, Successor) = (nowMs, NodeId.None);
         var slots = ControlFiles.VoterSlots(view);
         var voters = ControlFiles.Voters(view);
-        var isBootstrapping = voters.Count == 1 && options.FirstCount > 1 && nowMs - _sinceMs < options.FirstPatienceMs;
+        var isBootstrapping = voters.Count == 1 && options.InitialCount > 1 && nowMs - _sinceMs < options.InitialWaitMs;
         _intervalMs = isBootstrapping ? BootstrapIntervalMs : IntervalMs;
 
-        LookAtDisks(view, voters, nowMs);
+        TrackBadDisks(view, voters, nowMs);
 
         // Without replies from a majority, this node may be the one that is partitioned.
         var answering = voters
-            .Where(voter => voter == self || (IsAnswering(voter, nowMs) && !_unwellMs.ContainsKey(voter)))
+            .Where(voter => voter == self || (IsAnswering(voter, nowMs) && !_badDiskMs.ContainsKey(voter)))
             .ToList();
         if (voters.Count == 0 || !new VotingConfiguration(voters).IsQuorum(answering.Contains))
         {
@@ -121,14 +121,14 @@ internal sealed partial class VoterKeeper(VoterOptions options, ConsensusTimes t
             writes.Add(VoterPlan.Move(slots, from, to));
         }
 
-        _unseated.UnionWith(slots
+        _demoted.UnionWith(slots
             .Where(slot => silent.Contains(slot.Voter) && writes.Exists(write => write.Write.Path == slot.Path))
             .Select(slot => slot.Voter));
         var gone = registered.FirstOrDefault(node => node != self && !voters.Contains(node)
-            && (IsForgotten(view, node, nowMs) || IsReplaced(view, node, registered, nowMs)));
+            && (ShouldDeregister(view, node, nowMs) || IsReplaced(view, node, registered, nowMs)));
         if (!gone.IsNone)
         {
-            writes.AddRange(ControlFiles.Forget(view, gone));
+            writes.AddRange(ControlFiles.Deregister(view, gone));
         }
 
         return writes;
@@ -137,19 +137,19 @@ internal sealed partial class VoterKeeper(VoterOptions options, ConsensusTimes t
     private bool ShouldLoseVote(StoreView view, NodeId voter, IReadOnlyList<NodeId> registered, long nowMs) =>
         IsSilent(voter, options.SilenceMs, nowMs)
         || IsReplaced(view, voter, registered, nowMs)
-        || (options.SilenceMs > 0 && nowMs - _unwellMs.GetValueOrDefault(voter, nowMs) > options.SilenceMs);
+        || (options.SilenceMs > 0 && nowMs - _badDiskMs.GetValueOrDefault(voter, nowMs) > options.SilenceMs);
 
     /// <summary>Tracks the voters with bad disks. They answer heartbeats, but are no more useful than silent voters.</summary>
-    private void LookAtDisks(StoreView view, IReadOnlyList<NodeId> voters, long nowMs)
+    private void TrackBadDisks(StoreView view, IReadOnlyList<NodeId> voters, long nowMs)
     {
-        foreach (var node in _unwellMs.Keys.Where(node => !voters.Contains(node) || !ControlFiles.IsDiskBad(view, node)).ToList())
+        foreach (var node in _badDiskMs.Keys.Where(node => !voters.Contains(node) || !ControlFiles.IsDiskBad(view, node)).ToList())
         {
-            _unwellMs.Remove(node);
+            _badDiskMs.Remove(node);
         }
 
         foreach (var voter in voters.Where(voter => ControlFiles.IsDiskBad(view, voter)))
         {
-            _unwellMs.TryAdd(voter, nowMs);
+            _badDiskMs.TryAdd(voter, nowMs);
         }
     }
 
@@ -158,20 +158,20 @@ internal sealed partial class VoterKeeper(VoterOptions options, ConsensusTimes t
         voters.Count > 2 && voters.All(voter => voter == self || IsSteady(voter, options.SteadyMs, nowMs));
 
     private bool IsSteady(NodeId node, long forMs, long nowMs) => _seen.TryGetValue(node, out var seen) && seen.IsCaughtUp
-        && nowMs - seen.HeardMs <= Math.Max(IntervalMs, times.RestMs + TimerSlackMs) && nowMs - seen.SteadySinceMs >= forMs;
+        && nowMs - seen.LastReplyMs <= Math.Max(IntervalMs, times.RestMs + TimerSlackMs) && nowMs - seen.SteadySinceMs >= forMs;
 
     // While a single voter has the only copy, waiting is riskier than promoting a node that then fails.
     private long SteadyMs(int voters) =>
-        voters == 1 && options.FirstCount > 1 ? Math.Min(options.SteadyMs, IntervalMs) : options.SteadyMs;
+        voters == 1 && options.InitialCount > 1 ? Math.Min(options.SteadyMs, IntervalMs) : options.SteadyMs;
 
     private bool IsCandidate(StoreView view, NodeId node, List<NodeId> silent, long steadyMs, long nowMs)
     {
         // A demoted node may fail again, so it waits longer, unless it has returned at the address of the silent voter that
         // replaced it, which must then be gone.
         var isBack = silent.Exists(voter => ControlFiles.Address(view, voter) == ControlFiles.Address(view, node));
-        var patience = _unseated.Contains(node) && !isBack ? options.SilenceMs : steadyMs;
+        var requiredMs = _demoted.Contains(node) && !isBack ? options.SilenceMs : steadyMs;
         return IsAnswering(node, nowMs) && _seen[node] is { IsCaughtUp: true } seen
-            && nowMs - seen.SteadySinceMs >= patience && ControlFiles.Address(view, node) is not null
+            && nowMs - seen.SteadySinceMs >= requiredMs && ControlFiles.Address(view, node) is not null
             && !ControlFiles.IsStandby(view, node) && !ControlFiles.IsDiskBad(view, node);
     }
 
@@ -179,7 +179,7 @@ internal sealed partial class VoterKeeper(VoterOptions options, ConsensusTimes t
     // past the voter timeout: after the leader pauses, all nodes look silent, and a live voter could be replaced by a dead
     // node.
     private bool IsAnswering(NodeId node, long nowMs) =>
-        _seen.TryGetValue(node, out var seen) && nowMs - seen.HeardMs <= times.LeaderSilenceMs
+        _seen.TryGetValue(node, out var seen) && nowMs - seen.LastReplyMs <= times.LeaderSilenceMs
             && !IsSilent(node, options.SilenceMs, nowMs);
 
     /// <summary>
@@ -190,12 +190,12 @@ internal sealed partial class VoterKeeper(VoterOptions options, ConsensusTimes t
         options.SilenceMs > 0 && !IsAnswering(gone, nowMs) && ControlFiles.Address(view, gone) is { } address
         && registered.Any(node => node != gone && IsAnswering(node, nowMs) && ControlFiles.Address(view, node) == address);
 
-    private bool IsForgotten(StoreView view, NodeId node, long nowMs) =>
-        IsSilent(node, options.ForgetMs, nowMs) && !ControlFiles.IsStandby(view, node);
+    private bool ShouldDeregister(StoreView view, NodeId node, long nowMs) =>
+        IsSilent(node, options.DeregisterMs, nowMs) && !ControlFiles.IsStandby(view, node);
 
     private bool IsSilent(NodeId node, long limitMs, long nowMs) => limitMs > 0 && SilenceMs(node, nowMs) > limitMs;
 
-    private long SilenceMs(NodeId node, long nowMs) => nowMs - (_seen.TryGetValue(node, out var seen) ? seen.HeardMs : _sinceMs);
+    private long SilenceMs(NodeId node, long nowMs) => nowMs - (_seen.TryGetValue(node, out var seen) ? seen.LastReplyMs : _sinceMs);
 
-    private sealed record Seen(long HeardMs, long SteadySinceMs, bool IsCaughtUp);
+    private sealed record PeerStatus(long LastReplyMs, long SteadySinceMs, bool IsCaughtUp);
 }
