@@ -71,7 +71,7 @@ public sealed class Acceptor
             // vote for the first one stands.
             return held.Batch.AsSpan().SequenceEqual(entry.Batch)
                 ? new Accepted(entry.Ballot, entry.Slot)
-                : new Untrue($"ballot {entry.Ballot} proposed two batches in slot {entry.Slot}");
+                : new InvalidMessage($"ballot {entry.Ballot} proposed two batches in slot {entry.Slot}");
         }
 
         // Accepting implies promising (an Accept may overtake its Prepare). Otherwise a lower ballot could be accepted later.
@@ -86,13 +86,13 @@ public sealed class Acceptor
     /// Gets the highest slot for which this node may have sent a vote. Too high a value is safe but delays reads. Entries
     /// accepted while the disk is full must not count: they may never be decided, so a read would wait forever.
     /// </summary>
-    public Slot Voted => Slot.Max(new(Volatile.Read(ref _voted)), _log.ReleasedTo);
+    public Slot HighestVoted => Slot.Max(new(Volatile.Read(ref _voted)), _log.ReleasedTo);
 
     /// <summary>
     /// Records a vote. The thread that sees the vote become durable must call this before sending it; otherwise a read could
     /// miss a write that the vote helped to decide.
     /// </summary>
-    public void VoteLeaves(Slot slot)
+    public void RecordVote(Slot slot)
     {
         // Two threads may call this concurrently, and the lower slot must not overwrite the higher one.
         for (var known = Volatile.Read(ref _voted); known < slot.Value;)
@@ -103,7 +103,7 @@ public sealed class Acceptor
     }
 
     /// <summary>Reports the highest voted slot to a reader.</summary>
-    public HighestAccepted Receive(HighestAcceptedQuery query) => new(query.Round, Voted);
+    public HighestAccepted Receive(HighestAcceptedQuery query) => new(query.Round, HighestVoted);
 
     /// <summary>
     /// Stores a decided batch, so that the log holds the decided batch of every applied slot. The promise need not be checked:

@@ -15,7 +15,7 @@ public readonly record struct Ballot([property: Id(0)] long Round, [property: Id
     /// The maximum number of rounds that a node may be behind, which is more than a cluster can use while the node is
     /// unreachable. Each round costs a disk write, and a lost one also a pause; 100 rounds per second would take 16 months.
     /// </summary>
-    public const long LongestLead = 1L << 32;
+    public const long MaxRoundGap = 1L << 32;
 
     /// <summary>Gets the ballot below all others, which means that nothing was promised or accepted.</summary>
     public static Ballot Zero => default;
@@ -28,14 +28,14 @@ public readonly record struct Ballot([property: Id(0)] long Round, [property: Id
     /// locally. Without a limit, one message could advance a node to the last round, after which no node could ever propose
     /// again.
     /// </summary>
-    public bool CanFollow(Ballot seen) => this <= seen || unchecked((ulong)Round - (ulong)seen.Round) <= LongestLead;
+    public bool IsValidInRequest(Ballot seen) => this <= seen || unchecked((ulong)Round - (ulong)seen.Round) <= MaxRoundGap;
 
     /// <summary>
     /// Checks whether a peer's reply may report this ballot. It may be a promise that was forged long ago, and the other nodes
     /// must advance to it or that peer could never agree with them again. Allowing up to 2^63, plus the few rounds used since,
     /// still leaves half of all rounds.
     /// </summary>
-    public bool CanBeToldAfter(Ballot seen) => (ulong)Round <= (1UL << 63) + LongestLead || CanFollow(seen);
+    public bool IsValidInReply(Ballot seen) => (ulong)Round <= (1UL << 63) + MaxRoundGap || IsValidInRequest(seen);
 
     /// <inheritdoc/>
     public int CompareTo(Ballot other)

@@ -80,7 +80,7 @@ public sealed class ConfigurationSchedule
     }
 
     /// <summary>Discards the changes that no slot above <paramref name="slot"/> needs.</summary>
-    public void Forget(Slot slot)
+    public void Trim(Slot slot)
     {
         var first = _changes.FindLastIndex(change => change.From <= slot.Next);
         if (first > 0)

@@ -3,8 +3,8 @@ namespace Orleans.Doozer.Consensus;
 /// <summary>Timing options of the consensus protocol, in milliseconds of the host's monotonic clock.</summary>
 public sealed record ConsensusTimes
 {
-    private const long ShortestElectionMs = 50;
-    private const long LongestMs = 3_600_000;
+    private const long MinElectionMs = 50;
+    private const long MaxTimeMs = 3_600_000;
 
     /// <summary>Gets the leader's heartbeat interval. A shorter one detects a failed leader sooner; a longer one reduces idle
     /// traffic. The default is 75.</summary>
@@ -33,17 +33,17 @@ public sealed record ConsensusTimes
     /// </summary>
     public string? Describe() => this switch
     {
-        { HeartbeatMs: var beat, ElectionMinMs: var silence } when beat is < 1 or > LongestMs || silence < 2 * beat =>
+        { HeartbeatMs: var beat, ElectionMinMs: var silence } when beat is < 1 or > MaxTimeMs || silence < 2 * beat =>
             "ElectionMinMs must be at least twice HeartbeatMs, which must be at least 1; otherwise healthy leaders are replaced",
-        { ElectionMinMs: < ShortestElectionMs } =>
-            $"ElectionMinMs must be at least {ShortestElectionMs}: timers fire about every 15 ms, so healthy leaders would be "
+        { ElectionMinMs: < MinElectionMs } =>
+            $"ElectionMinMs must be at least {MinElectionMs}: timers fire about every 15 ms, so healthy leaders would be "
                 + $"replaced",
         { ElectionMaxMs: var most, ElectionMinMs: var least } when most <= least =>
             "ElectionMaxMs must be greater than ElectionMinMs; otherwise elections may never complete",
-        { ElectionMaxMs: > LongestMs } => $"ElectionMaxMs must be at most {LongestMs} (one hour)",
+        { ElectionMaxMs: > MaxTimeMs } => $"ElectionMaxMs must be at most {MaxTimeMs} (one hour)",
         { LeaderSilenceMs: var silence, HeartbeatMs: var beat } when 2 * silence < 3 * beat =>
             "LeaderSilenceMs must be at least one and a half times HeartbeatMs; otherwise healthy leaders step down too early",
-        { RetryMs: < 1 or > LongestMs } => $"RetryMs must be between 1 and {LongestMs}",
+        { RetryMs: < 1 or > MaxTimeMs } => $"RetryMs must be between 1 and {MaxTimeMs}",
         _ => null,
     };
 }
@@ -54,10 +54,10 @@ public sealed record ConsensusTimes
 /// </summary>
 public sealed class Election(ConsensusTimes times, DeterministicRandom random)
 {
-    private const long PauseMs = 5;
-    private const long YouthMs = 5_000;
-    private long? _bornMs;
-    private long _hurryEndMs = long.MinValue;
+    private const long FastRetryMs = 5;
+    private const long WarmUpMs = 5_000;
+    private long? _startedMs;
+    private long _fastElectionEndMs = long.MinValue;
     private long _deadline = long.MinValue;
     private long _lastHeard = long.MinValue / 2;
     private readonly SortedSet<NodeId> _granted = [];
@@ -69,21 +69,21 @@ public sealed class Election(ConsensusTimes times, DeterministicRandom random)
     public long Round { get; private set; }
 
     /// <summary>Gets whether a pre-vote is in progress.</summary>
-    public bool IsAsking { get; private set; }
+    public bool IsPreVoting { get; private set; }
 
     /// <summary>Gets the extension of the election timeout that an idle leader announced.</summary>
-    public long RestMs { get; private set; }
+    public long IdleHeartbeatMs { get; private set; }
 
     /// <summary>
-    /// Records a message from the leader and restarts the election timeout. <paramref name="restMs"/> is the leader's idle
+    /// Records a message from the leader and restarts the election timeout. <paramref name="idleHeartbeatMs"/> is the leader's idle
     /// heartbeat interval, or 0 for the normal one; it is capped by this node's own options.
     /// </summary>
-    public void HeardLeader(long nowMs, long restMs = 0)
+    public void OnLeaderMessage(long nowMs, long idleHeartbeatMs = 0)
     {
-        Postpone(nowMs);
+        ResetTimeout(nowMs);
         _lastHeard = nowMs;
-        RestMs = Math.Clamp(restMs, 0, times.RestMs);
-        _deadline += RestMs;
+        IdleHeartbeatMs = Math.Clamp(idleHeartbeatMs, 0, times.RestMs);
+        _deadline += IdleHeartbeatMs;
     }
 
     /// <summary>
@@ -92,29 +92,29 @@ public sealed class Election(ConsensusTimes times, DeterministicRandom random)
     /// milliseconds for one minimum election timeout. A node that has just started waits longer, because it would be a slow
     /// leader at first.
     /// </summary>
-    public void LeaderLeft(long nowMs)
+    public void OnLeaderLost(long nowMs)
     {
         _lastHeard = long.MinValue / 2;
-        if (!IsHurried(nowMs))
+        if (!IsFastElection(nowMs))
         {
-            IsAsking = false;
-            _hurryEndMs = nowMs + times.ElectionMinMs;
-            _deadline = nowMs + random.Between(0, PauseMs) + (nowMs - _bornMs < YouthMs ? 8 * PauseMs : 0);
+            IsPreVoting = false;
+            _fastElectionEndMs = nowMs + times.ElectionMinMs;
+            _deadline = nowMs + random.Between(0, FastRetryMs) + (nowMs - _startedMs < WarmUpMs ? 8 * FastRetryMs : 0);
         }
     }
 
     /// <summary>
     /// Determines whether a fast election is in progress, which skips the timeout because the leader just left.
     /// </summary>
-    public bool IsHurried(long nowMs) => nowMs < _hurryEndMs;
+    public bool IsFastElection(long nowMs) => nowMs < _fastElectionEndMs;
 
     /// <summary>Restarts the election timeout and cancels any pre-vote in progress.</summary>
-    public void Postpone(long nowMs)
+    public void ResetTimeout(long nowMs)
     {
-        _bornMs ??= nowMs;
-        _hurryEndMs = long.MinValue;
-        IsAsking = false;
-        RestMs = 0;
+        _startedMs ??= nowMs;
+        _fastElectionEndMs = long.MinValue;
+        IsPreVoting = false;
+        IdleHeartbeatMs = 0;
         _deadline = nowMs + random.Between(times.ElectionMinMs, times.ElectionMaxMs);
     }
 
@@ -126,50 +126,50 @@ public sealed class Election(ConsensusTimes times, DeterministicRandom random)
     {
         if (_deadline == long.MinValue)
         {
-            Postpone(nowMs);
+            ResetTimeout(nowMs);
         }
 
         return nowMs >= _deadline;
     }
 
     /// <summary>Determines whether the leader has been silent for long enough that this node would vote for another.</summary>
-    public bool MissesLeader(long nowMs) => nowMs - _lastHeard >= times.ElectionMinMs + RestMs;
+    public bool HasLostLeader(long nowMs) => nowMs - _lastHeard >= times.ElectionMinMs + IdleHeartbeatMs;
 
     /// <summary>
     /// Determines whether this node supports a candidate. It supports only the first one until that candidate has had time to
     /// win. Otherwise two could both get a majority, and the second would unseat the first.
     /// </summary>
-    public bool Prefers(NodeId candidate, long nowMs)
+    public bool TrySupport(NodeId candidate, long nowMs)
     {
-        var isOver = nowMs - _preferredMs >= times.RetryMs;
-        if (isOver)
+        var hasExpired = nowMs - _preferredMs >= times.RetryMs;
+        if (hasExpired)
         {
             (_preferred, _preferredMs) = (candidate, nowMs);
         }
 
-        return isOver || candidate == _preferred;
+        return hasExpired || candidate == _preferred;
     }
 
     /// <summary>
     /// Begins a pre-vote. During a fast election it repeats the current one and keeps the grants received so far.
     /// </summary>
-    public PreVote Ask(Slot applied, long nowMs)
+    public PreVote StartPreVote(Slot applied, long nowMs)
     {
-        if (IsHurried(nowMs))
+        if (IsFastElection(nowMs))
         {
-            _deadline = nowMs + random.Between(PauseMs, 2 * PauseMs);
+            _deadline = nowMs + random.Between(FastRetryMs, 2 * FastRetryMs);
         }
         else
         {
             // Voters support only the first candidate. With a narrow timeout range, the votes could split in every attempt.
-            Postpone(nowMs);
+            ResetTimeout(nowMs);
             _deadline += random.Between(0, times.RetryMs);
         }
 
-        if (!IsAsking)
+        if (!IsPreVoting)
         {
             Round++;
-            IsAsking = true;
+            IsPreVoting = true;
             _granted.Clear();
         }
 
@@ -178,7 +178,7 @@ public sealed class Election(ConsensusTimes times, DeterministicRandom random)
 
     /// <summary>Begins or continues the pre-vote of a node that was offered leadership. Every heartbeat interrupts a pre-vote, so
     /// a repeated offer continues the same round, and a heartbeat without the offer cancels it.</summary>
-    public PreVote AskAsSuccessor(Ballot leader, Slot applied, long nowMs)
+    public PreVote StartSuccessorPreVote(Ballot leader, Slot applied, long nowMs)
     {
         if (Round != _succession.Round || nowMs - _succession.SinceMs > times.ElectionMaxMs)
         {
@@ -186,15 +186,15 @@ public sealed class Election(ConsensusTimes times, DeterministicRandom random)
             _granted.Clear();
         }
 
-        IsAsking = true;
+        IsPreVoting = true;
         return new PreVote(Round, applied, leader);
     }
 
     /// <summary>Counts a pre-vote reply.</summary>
     /// <returns>Whether a majority of each configuration has now granted this attempt, which completes it.</returns>
-    public bool Count(NodeId from, PreVoteReply reply, IReadOnlyList<VotingConfiguration> configurations)
+    public bool CountReply(NodeId from, PreVoteReply reply, IReadOnlyList<VotingConfiguration> configurations)
     {
-        if (!IsAsking || reply.Round != Round || !reply.Granted)
+        if (!IsPreVoting || reply.Round != Round || !reply.Granted)
         {
             return false;
         }
@@ -208,7 +208,7 @@ public sealed class Election(ConsensusTimes times, DeterministicRandom random)
             }
         }
 
-        IsAsking = false;
+        IsPreVoting = false;
         return true;
     }
 }

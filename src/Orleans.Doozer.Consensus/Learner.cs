@@ -42,7 +42,7 @@ public sealed class Learner(Slot applied)
         }
         else
         {
-            Heard(decidedTo);
+            ObserveDecided(decidedTo);
             return;
         }
 
@@ -54,7 +54,7 @@ public sealed class Learner(Slot applied)
     /// Records that some replica has applied up to <paramref name="slot"/>. The ballots are unknown, so this does not allow any
     /// entry of the local log to be applied.
     /// </summary>
-    public void Heard(Slot slot) => KnownTo = Slot.Max(KnownTo, slot);
+    public void ObserveDecided(Slot slot) => KnownTo = Slot.Max(KnownTo, slot);
 
     /// <summary>
     /// Returns the next decided entry, or null if it is not available yet. <paramref name="log"/> is the local acceptor's log.
@@ -78,7 +78,7 @@ public sealed class Learner(Slot applied)
         Invariant.Require(slot == Applied.Next, "slots must be applied in order and without gaps");
         Applied = slot;
         DecidedTo = Slot.Max(DecidedTo, slot);
-        Heard(slot);
+        ObserveDecided(slot);
         _decided.Remove(slot);
     }
 
@@ -88,7 +88,7 @@ public sealed class Learner(Slot applied)
         Invariant.Require(slot > Applied, "a snapshot must advance the state");
         Applied = slot;
         DecidedTo = Slot.Max(DecidedTo, slot);
-        Heard(slot);
+        ObserveDecided(slot);
         foreach (var covered in _decided.Keys.TakeWhile(key => key <= slot).ToList())
         {
             _decided.Remove(covered);

@@ -11,7 +11,7 @@ public abstract record Message
     /// Gets whether this reply may be sent only after all of the sender's earlier writes are durable. Other replies report what
     /// a majority has made durable, or promise nothing.
     /// </summary>
-    public virtual bool RestsOnDisk => false;
+    public virtual bool RequiresSync => false;
 }
 
 /// <summary>A message that has exactly one reply and can safely be resent if none arrives.</summary>
@@ -44,7 +44,7 @@ public sealed record Promise(
     [property: Id(4)] bool More) : Message
 {
     /// <inheritdoc/>
-    public override bool RestsOnDisk => true;
+    public override bool RequiresSync => true;
 }
 
 /// <summary>
@@ -61,7 +61,7 @@ public sealed record Accept([property: Id(0)] AcceptedEntry Entry, [property: Id
 public sealed record Accepted([property: Id(0)] Ballot Ballot, [property: Id(1)] Slot Slot) : Message
 {
     /// <inheritdoc/>
-    public override bool RestsOnDisk => true;
+    public override bool RequiresSync => true;
 }
 
 /// <summary>
@@ -144,7 +144,7 @@ public sealed record AppliedQuery : PeerRequest;
 public sealed record AppliedReply([property: Id(0)] Slot Applied) : Message
 {
     /// <inheritdoc/>
-    public override bool RestsOnDisk => true;
+    public override bool RequiresSync => true;
 }
 
 /// <summary>
@@ -193,7 +193,7 @@ public sealed record Fetched(
 /// sent: the host reports it to the operator, and the sender gets no reply.
 /// </summary>
 /// <param name="Reason">Why the message is invalid.</param>
-public sealed record Untrue(string Reason) : Message;
+public sealed record InvalidMessage(string Reason) : Message;
 
 /// <summary>A message to send, and its destination.</summary>
 public readonly record struct Outgoing(NodeId To, Message Message);

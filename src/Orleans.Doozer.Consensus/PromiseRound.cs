@@ -15,7 +15,7 @@ internal sealed class PromiseRound(ConsensusTimes times)
     public Slot HighestAdopted { get; private set; }
 
     /// <summary>Determines whether all pages of a node's promise have arrived.</summary>
-    public bool Has(NodeId node) => _promised.Contains(node);
+    public bool HasPromised(NodeId node) => _promised.Contains(node);
 
     /// <summary>Starts over for a ballot.</summary>
     public void Begin(Ballot ballot)
@@ -31,7 +31,7 @@ internal sealed class PromiseRound(ConsensusTimes times)
     /// Sends Prepare to a voter that was not asked yet. <paramref name="from"/> is the first slot not yet proposed under this
     /// ballot; earlier slots no longer matter.
     /// </summary>
-    public void Ask(NodeId voter, Slot from, long nowMs, List<Outgoing> outbox)
+    public void SendPrepare(NodeId voter, Slot from, long nowMs, List<Outgoing> outbox)
     {
         if (!_promised.Contains(voter) && !_asked.ContainsKey(voter))
         {

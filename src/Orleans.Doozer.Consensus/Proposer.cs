@@ -54,7 +54,7 @@ public sealed class Proposer(NodeId self, ConsensusTimes times, long alpha)
     public bool IsLeading => Phase == ProposerPhase.Leading;
 
     /// <summary>Records a ballot that some node uses.</summary>
-    public void Saw(Ballot ballot) => HighestSeen = Ballot.Max(HighestSeen, ballot);
+    public void Observe(Ballot ballot) => HighestSeen = Ballot.Max(HighestSeen, ballot);
 
     /// <summary>
     /// Chooses a ballot above <paramref name="ownPromise"/> and asks the local acceptor to promise it. Other nodes see the
@@ -63,9 +63,9 @@ public sealed class Proposer(NodeId self, ConsensusTimes times, long alpha)
     /// </summary>
     public void Begin(Ballot ownPromise, Slot applied, long nowMs, List<Outgoing> outbox)
     {
-        Saw(ownPromise);
+        Observe(ownPromise);
         Ballot = HighestSeen.NextFor(self);
-        Saw(Ballot);
+        Observe(Ballot);
         Phase = ProposerPhase.OwnPromise;
         _applied = applied;
         Next = applied.Next;
@@ -74,7 +74,7 @@ public sealed class Proposer(NodeId self, ConsensusTimes times, long alpha)
         _confirmed.Clear();
         _promised = null;
         _promises.Begin(Ballot);
-        _promises.Ask(self, Next, nowMs, outbox);
+        _promises.SendPrepare(self, Next, nowMs, outbox);
     }
 
     /// <summary>Abandons the attempt. The next leader may still decide the proposals in flight.</summary>
@@ -106,7 +106,7 @@ public sealed class Proposer(NodeId self, ConsensusTimes times, long alpha)
             Phase = ProposerPhase.Preparing;
         }
 
-        if (Phase == ProposerPhase.Preparing && schedule.For(Next).IsQuorum(_promises.Has))
+        if (Phase == ProposerPhase.Preparing && schedule.For(Next).IsQuorum(_promises.HasPromised))
         {
             Phase = ProposerPhase.Leading;
         }
@@ -120,7 +120,7 @@ public sealed class Proposer(NodeId self, ConsensusTimes times, long alpha)
     /// Requests promises from the voters of all known upcoming configurations. Called once the local acceptor has promised, and
     /// whenever an applied slot changes the voters.
     /// </summary>
-    public void AskVoters(ConfigurationSchedule schedule, Slot applied, long nowMs, List<Outgoing> outbox)
+    public void RequestPromises(ConfigurationSchedule schedule, Slot applied, long nowMs, List<Outgoing> outbox)
     {
         if (Phase is not (ProposerPhase.Preparing or ProposerPhase.Leading))
         {
@@ -131,7 +131,7 @@ public sealed class Proposer(NodeId self, ConsensusTimes times, long alpha)
         {
             foreach (var voter in configuration.Voters)
             {
-                _promises.Ask(voter, Next, nowMs, outbox);
+                _promises.SendPrepare(voter, Next, nowMs, outbox);
             }
         }
     }
@@ -148,7 +148,7 @@ public sealed class Proposer(NodeId self, ConsensusTimes times, long alpha)
         }
 
         var configuration = schedule.For(Next);
-        if (!ReferenceEquals(configuration, _promised) && configuration.IsQuorum(_promises.Has))
+        if (!ReferenceEquals(configuration, _promised) && configuration.IsQuorum(_promises.HasPromised))
         {
             _promised = configuration;
         }
@@ -206,14 +206,14 @@ public sealed class Proposer(NodeId self, ConsensusTimes times, long alpha)
     /// Returns the last slot that a voter accepted under this ballot, 0 if it has only promised, or null if neither is known.
     /// </summary>
     public Slot? ConfirmedBy(NodeId voter) =>
-        _confirmed.TryGetValue(voter, out var slot) ? slot : _promises.Has(voter) ? Slot.Zero : null;
+        _confirmed.TryGetValue(voter, out var slot) ? slot : _promises.HasPromised(voter) ? Slot.Zero : null;
 
     /// <summary>
     /// Records that all slots up to <paramref name="slot"/> are applied, so they need no further proposals or votes. They may
     /// have been decided under an earlier ballot of this node and have waited for a hole to be filled. A voter that has
     /// released them could not vote on them anyway.
     /// </summary>
-    public void Applied(Slot slot)
+    public void OnApplied(Slot slot)
     {
         _applied = slot;
         Next = Slot.Max(Next, slot.Next);
@@ -233,7 +233,7 @@ public sealed class Proposer(NodeId self, ConsensusTimes times, long alpha)
     /// <returns>Whether this ends the current attempt.</returns>
     public bool Receive(Rejected rejected)
     {
-        Saw(rejected.Promised);
+        Observe(rejected.Promised);
         return Phase != ProposerPhase.Idle && rejected.Ballot == Ballot && rejected.Promised > Ballot;
     }
 

@@ -23,8 +23,8 @@ public sealed class PeerRulesTests
     {
         { "next round", new PrepareRequest(new Ballot(101, Peer.Node)), true },
         { "lower round", new PrepareRequest(new Ballot(1, Peer.Node)), true },
-        { "a node that was away for a year", new PrepareRequest(new Ballot(100 + Ballot.LongestLead, Peer.Node)), true },
-        { "round beyond that", new PrepareRequest(new Ballot(101 + Ballot.LongestLead, Peer.Node)), false },
+        { "a node that was away for a year", new PrepareRequest(new Ballot(100 + Ballot.MaxRoundGap, Peer.Node)), true },
+        { "round beyond that", new PrepareRequest(new Ballot(101 + Ballot.MaxRoundGap, Peer.Node)), false },
         { "last round", new PrepareRequest(new Ballot(long.MaxValue, Peer.Node)), false },
         { "round below zero", new PrepareRequest(new Ballot(-1, Peer.Node)), false },
         { "lowest round", new PrepareRequest(new Ballot(long.MinValue, Peer.Node)), false },

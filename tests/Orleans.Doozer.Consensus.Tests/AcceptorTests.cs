@@ -93,7 +93,7 @@ public class AcceptorTests
         var acceptor = Create(new(11), (Promised, Value));
         var writes = new List<JournalWrite>();
         var before = acceptor.Log[new(11)];
-        Assert.IsType<Untrue>(acceptor.Receive(new Accept(new(new(11), Promised, Other), Slot.Zero), writes));
+        Assert.IsType<InvalidMessage>(acceptor.Receive(new Accept(new(new(11), Promised, Other), Slot.Zero), writes));
         AssertUnchanged(acceptor, new(11), before, writes);
     }
 
@@ -169,8 +169,8 @@ public class AcceptorTests
         Assert.IsType<Accepted>(acceptor.Receive(new Accept(new(new(11), Promised, Value), Cut), []));
         Assert.Equal(Cut, acceptor.Receive(new HighestAcceptedQuery(3)).Slot);
 
-        acceptor.VoteLeaves(new(11));
-        acceptor.VoteLeaves(new(10));
+        acceptor.RecordVote(new(11));
+        acceptor.RecordVote(new(10));
 
         Assert.Equal(new(11), acceptor.Receive(new HighestAcceptedQuery(3)).Slot);
     }

@@ -26,7 +26,7 @@ public class LearnerTests
         var log = new AcceptedLog();
         log.Put(new(new(1), One, [1]));
         var learner = new Learner(Slot.Zero);
-        learner.Heard(new(5));
+        learner.ObserveDecided(new(5));
         Assert.Null(learner.Next(log));
         Assert.Equal(new Slot(5), learner.KnownTo);
         Assert.Equal(Slot.Zero, learner.DecidedTo);

@@ -12,11 +12,11 @@ public class ProposerTests
     [Fact]
     public void Begin_BallotExceedsAllSeenAndThePromise_OnlyTheOwnAcceptorHearsIt()
     {
-        _proposer.Saw(new(7, A));
+        _proposer.Observe(new(7, A));
         _proposer.Begin(new(3, B), Slot.Zero, 0, _outbox);
         Assert.Equal(new Ballot(8, Self), _proposer.Ballot);
         Assert.Equal([Self], _outbox.Select(outgoing => outgoing.To));
-        _proposer.AskVoters(Schedule, Slot.Zero, 0, _outbox);
+        _proposer.RequestPromises(Schedule, Slot.Zero, 0, _outbox);
         Assert.Single(_outbox);
     }
 
@@ -73,10 +73,10 @@ public class ProposerTests
         _proposer.Propose([], Schedule, 0, _outbox);
         Assert.Equal(2, _proposer.InFlight);
 
-        _proposer.Applied(new(1));
+        _proposer.OnApplied(new(1));
         Assert.Equal((1, new Slot(3), true), (_proposer.InFlight, _proposer.Next, _proposer.MustFill));
 
-        _proposer.Applied(new(3));
+        _proposer.OnApplied(new(3));
         Assert.Equal((0, new Slot(4), false), (_proposer.InFlight, _proposer.Next, _proposer.MustFill));
         _outbox.Clear();
         _proposer.Tick(100_000, _outbox);
@@ -106,14 +106,14 @@ public class ProposerTests
     {
         var election = new Election(new(), new DeterministicRandom(1));
         VotingConfiguration[] voters = [new([Self, A, B])];
-        election.Ask(Slot.Zero, 0);
-        Assert.False(election.Count(Self, new(1, true, Ballot.Zero), voters));
-        Assert.False(election.Count(A, new(1, false, Ballot.Zero), voters));
-        election.Ask(Slot.Zero, 500);
-        Assert.False(election.Count(A, new(1, true, Ballot.Zero), voters));
-        Assert.False(election.Count(Self, new(2, true, Ballot.Zero), voters));
-        Assert.True(election.Count(B, new(2, true, Ballot.Zero), voters));
-        Assert.False(election.Count(A, new(2, true, Ballot.Zero), voters));
+        election.StartPreVote(Slot.Zero, 0);
+        Assert.False(election.CountReply(Self, new(1, true, Ballot.Zero), voters));
+        Assert.False(election.CountReply(A, new(1, false, Ballot.Zero), voters));
+        election.StartPreVote(Slot.Zero, 500);
+        Assert.False(election.CountReply(A, new(1, true, Ballot.Zero), voters));
+        Assert.False(election.CountReply(Self, new(2, true, Ballot.Zero), voters));
+        Assert.True(election.CountReply(B, new(2, true, Ballot.Zero), voters));
+        Assert.False(election.CountReply(A, new(2, true, Ballot.Zero), voters));
     }
 
     /// <summary>Each voter helps one candidate for a while, and they did not begin to at the same time.</summary>
@@ -130,8 +130,8 @@ public class ProposerTests
             var elections = Array.ConvertAll(nodes, _ => new Election(times, new DeterministicRandom((ulong)random.Between(1, long.MaxValue - 1))));
             foreach (var election in elections)
             {
-                election.HeardLeader(random.Between(-times.ElectionMinMs, 0));
-                election.Prefers(nodes[random.Between(0, Voters - 1)], random.Between(-times.RetryMs, 0));
+                election.OnLeaderMessage(random.Between(-times.ElectionMinMs, 0));
+                election.TrySupport(nodes[random.Between(0, Voters - 1)], random.Between(-times.RetryMs, 0));
             }
 
             Assert.InRange(ElectedAt(), 0, 10_000);
@@ -154,9 +154,9 @@ public class ProposerTests
 
             bool IsElected(int candidate, long now)
             {
-                var round = elections[candidate].Ask(Slot.Zero, now).Round;
-                return Enumerable.Range(0, Voters).Any(voter => elections[candidate].Count(
-                    nodes[voter], new(round, voter == candidate || elections[voter].Prefers(nodes[candidate], now), Ballot.Zero), configurations));
+                var round = elections[candidate].StartPreVote(Slot.Zero, now).Round;
+                return Enumerable.Range(0, Voters).Any(voter => elections[candidate].CountReply(
+                    nodes[voter], new(round, voter == candidate || elections[voter].TrySupport(nodes[candidate], now), Ballot.Zero), configurations));
             }
         }
     }
@@ -174,7 +174,7 @@ public class ProposerTests
         _proposer.Receive(from, promise, Schedule, 0, _outbox);
         if (phase == ProposerPhase.OwnPromise)
         {
-            _proposer.AskVoters(Schedule, Slot.Zero, 0, _outbox);
+            _proposer.RequestPromises(Schedule, Slot.Zero, 0, _outbox);
         }
     }
 }

@@ -71,7 +71,7 @@ public class QuorumTests
         Assert.Equal([Of(0), Of(1)], schedule.Between(new(9), new(25)));
         Assert.Equal([1, 10], schedule.WindowAt(new(8), 11).Select(change => change.From.Value));
         Assert.Equal([10, 20], schedule.WindowAt(new(9), 11).Select(change => change.From.Value));
-        schedule.Forget(new(9));
+        schedule.Trim(new(9));
         Assert.Equal(Of(1), schedule.For(new(10)));
         Assert.Throws<InvariantViolationException>(() => schedule.For(new(9)));
     }

@@ -6,7 +6,7 @@ namespace Orleans.Doozer.KeyStore.Tests;
 /// <summary>What a broken or stolen member says to a voter: each pair is the last message that can be true and the first that cannot.</summary>
 public sealed class MessageRulesTests
 {
-    private const long Lead = Ballot.LongestLead;
+    private const long Lead = Ballot.MaxRoundGap;
     private static readonly NodeId Self = NodeId.Parse("SELF");
     private static readonly NodeId Peer = NodeId.Parse("PEER");
     private static readonly ReplicaOptions Options = new() { VoterLagSlots = 500 };
@@ -38,11 +38,11 @@ public sealed class MessageRulesTests
     public void Receive_AtTheEdge_TakesWhatCanBeTrueAndNothingElse(Message possible, Message impossible)
     {
         var effects = new Effects();
-        Assert.IsType<Untrue>(_replica.Receive(Peer, impossible, 0, effects));
+        Assert.IsType<InvalidMessage>(_replica.Receive(Peer, impossible, 0, effects));
         Assert.Empty(effects.Writes);
         Assert.Equal(Ballot.Zero, _replica.Acceptor.Promised);
         Assert.Equal(Slot.Zero, _replica.Decided);
-        Assert.IsNotType<Untrue>(_replica.Receive(Peer, possible, 0, effects));
+        Assert.IsNotType<InvalidMessage>(_replica.Receive(Peer, possible, 0, effects));
     }
 
     [Fact]
@@ -114,7 +114,7 @@ public sealed class MessageRulesTests
         var effects = new Effects();
         if (input(effects) is { } reply)
         {
-            Assert.IsNotType<Untrue>(reply);
+            Assert.IsNotType<InvalidMessage>(reply);
             wire.Enqueue((node, caller, reply));
         }
 

@@ -84,7 +84,7 @@ public sealed class ProtocolTapTests
     [Fact]
     public void Tap_KnowsEveryMessage()
     {
-        foreach (var type in typeof(Message).Assembly.GetTypes().Where(type => type.IsSubclassOf(typeof(Message)) && !type.IsAbstract && type != typeof(Untrue)))
+        foreach (var type in typeof(Message).Assembly.GetTypes().Where(type => type.IsSubclassOf(typeof(Message)) && !type.IsAbstract && type != typeof(InvalidMessage)))
         {
             var message = (Message)System.Runtime.CompilerServices.RuntimeHelpers.GetUninitializedObject(type);
             try

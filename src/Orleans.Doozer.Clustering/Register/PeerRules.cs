@@ -68,7 +68,7 @@ internal static class PeerRules
 
     private static string? Validate(Ballot ballot, Ballot promised) =>
         ballot.Node.IsNone ? "its ballot has no node"
-        : !ballot.CanFollow(promised)
+        : !ballot.IsValidInRequest(promised)
             ? $"no node can have reached ballot {ballot}: {promised} is the highest that was promised here"
         : null;
 

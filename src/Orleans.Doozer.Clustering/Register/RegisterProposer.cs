@@ -197,7 +197,7 @@ public class RegisterProposer(RegisterPeer self)
 
     private RegisterStep OnRefused(NodeId from, Ballot promised)
     {
-        if (promised.CanBeToldAfter(_seen))
+        if (promised.IsValidInReply(_seen))
         {
             _seen = Ballot.Max(_seen, promised);
         }

@@ -34,7 +34,7 @@ internal sealed class RequestValidator(
         }
 
         var ballot = request is PrepareRequest prepare ? prepare.Ballot : (request as AcceptRequest)?.Ballot ?? default;
-        if (isOwn && !ballot.CanFollow(votes.Promised) && Interlocked.Exchange(ref _isCatchingUp, 1) == 0)
+        if (isOwn && !ballot.IsValidInRequest(votes.Promised) && Interlocked.Exchange(ref _isCatchingUp, 1) == 0)
         {
             _ = CatchUpAsync(ballot.Node, votes.ClusterId);
         }

@@ -10,7 +10,7 @@ public interface IReplicaHost
 {
     /// <summary>
     /// Sends a reply, after completing it if it is a <see cref="JournalRead"/>. A reply to this node becomes an input of a
-    /// later step. An <see cref="Untrue"/> is reported to the operator instead.
+    /// later step. An <see cref="InvalidMessage"/> is reported to the operator instead.
     /// </summary>
     void Reply(PendingReply reply);
 
@@ -21,7 +21,7 @@ public interface IReplicaHost
 
     /// <summary>
     /// Appends writes to the journal in order, and sends the replies once these and all earlier writes are durable. The host
-    /// must call <see cref="Acceptor.VoteLeaves"/> before it sends each <see cref="Accepted"/>. If it cannot complete a write,
+    /// must call <see cref="Acceptor.RecordVote"/> before it sends each <see cref="Accepted"/>. If it cannot complete a write,
     /// it must stop the node, never skip the write. Both lists may be empty.
     /// </summary>
     void Append(List<JournalWrite> writes, List<PendingReply> replies);

@@ -79,7 +79,7 @@ internal static class MessageValidator
 
     private static string? Validate(Fetched fetched, KnownState known, DecodedBatchCache batches) =>
         Validate(fetched.DecidedTo) ?? Validate(fetched.Ballot, known)
-        ?? Validate(fetched.Entries, ballot => ballot.CanBeToldAfter(known.Seen), batches)
+        ?? Validate(fetched.Entries, ballot => ballot.IsValidInReply(known.Seen), batches)
             ?? (fetched.Entries.Length > 0 && fetched.Entries[^1].Slot - fetched.Entries[0].Slot != fetched.Entries.Length - 1
                 ? "its slots are not consecutive"
                 : !fetched.Leader.IsNone && !NodeId.TryParse(fetched.Leader.Value, out _) ? "its leader id is invalid"
@@ -122,13 +122,13 @@ internal static class MessageValidator
     private static string? Validate(Ballot ballot, NodeId from, KnownState known) =>
         ballot.Node != from ? $"node {from} used another node's ballot {ballot}"
         : ballot <= known.Seen ? null
-        : !ballot.CanFollow(known.Seen) ? $"ballot {ballot} is too far above the highest known ballot, {known.Seen}"
+        : !ballot.IsValidInRequest(known.Seen) ? $"ballot {ballot} is too far above the highest known ballot, {known.Seen}"
         : NodeId.TryParse(ballot.Node.Value, out _) ? null
         : "its ballot has no valid owner";
 
     private static string? Validate(Ballot reported, KnownState known) =>
         reported <= known.Seen ? null
-        : reported.CanBeToldAfter(known.Seen) && NodeId.TryParse(reported.Node.Value, out _) ? null
+        : reported.IsValidInReply(known.Seen) && NodeId.TryParse(reported.Node.Value, out _) ? null
         : $"no node can have promised ballot {reported}";
 
     private static string? Validate(Slot slot) => slot.Value is >= 0 and <= MaxSlot ? null : $"slot {slot} is out of range";

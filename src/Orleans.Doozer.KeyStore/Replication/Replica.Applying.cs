@@ -73,14 +73,14 @@ public sealed partial class Replica
             return;
         }
 
-        _proposer.Applied(Applied);
+        _proposer.OnApplied(Applied);
         _leases.OnApplied(Applied, _machine!.Leases, nowMs);
         _pacer.OnApplied(Applied, _commands.Waiting, nowMs);
         effects.Writes.Add(new DecidedWrite(Applied));
         _acceptor.Release(Applied, _options.LogMemoryBytes);
         if (!ReferenceEquals(scheduled, _schedule.Latest))
         {
-            _proposer.AskVoters(_schedule, Applied, nowMs, effects.Messages);
+            _proposer.RequestPromises(_schedule, Applied, nowMs, effects.Messages);
         }
 
         // Only one snapshot is in progress at a time, because the next is measured from the base that this one becomes.

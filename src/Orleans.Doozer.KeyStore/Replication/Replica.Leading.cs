@@ -20,18 +20,18 @@ public sealed partial class Replica
 
     private void OnLeaderLost(long nowMs, Effects effects)
     {
-        _election.LeaderLeft(nowMs);
+        _election.OnLeaderLost(nowMs);
         effects.WakeAtMs = _election.DueMs;
     }
 
     private void StartPreVote(long nowMs, Effects effects)
     {
-        if (!_election.IsHurried(nowMs))
+        if (!_election.IsFastElection(nowMs))
         {
             _leadership.ClearLeader();
         }
 
-        SendToVoters(_election.Ask(Applied, nowMs), effects);
+        SendToVoters(_election.StartPreVote(Applied, nowMs), effects);
     }
 
     /// <summary>Accepts an offer of leadership once this node has caught up. The pre-vote comes first, so a successor that cannot
@@ -41,7 +41,7 @@ public sealed partial class Replica
         if (IsVoter && MayLead && _proposer.Phase == ProposerPhase.Idle && Applied >= offer.DecidedTo
             && _leadership.Leader == offer.Ballot.Node && _leadership.Ballot == offer.Ballot)
         {
-            SendToVoters(_election.AskAsSuccessor(offer.Ballot, Applied, nowMs), effects);
+            SendToVoters(_election.StartSuccessorPreVote(offer.Ballot, Applied, nowMs), effects);
         }
     }
 
@@ -112,10 +112,10 @@ public sealed partial class Replica
             return false;
         }
 
-        var done = _barrier.IsDone(change, Applied);
+        var done = _barrier.IsPassed(change, Applied);
         if (!done)
         {
-            _barrier.Ask(change, Applied, nowMs, effects.Messages);
+            _barrier.QueryVoters(change, Applied, nowMs, effects.Messages);
         }
 
         return done;
@@ -160,7 +160,7 @@ public sealed partial class Replica
 
     private void Follow(NodeId leader, Ballot ballot, long nowMs, Effects effects, long idleHeartbeatMs = 0)
     {
-        _proposer.Saw(ballot);
+        _proposer.Observe(ballot);
         if (_proposer.Phase != ProposerPhase.Idle && ballot > _proposer.Ballot)
         {
             StepDown(nowMs, effects);
@@ -168,7 +168,7 @@ public sealed partial class Replica
 
         if (_leadership.Follow(leader, ballot))
         {
-            _election.HeardLeader(nowMs, idleHeartbeatMs);
+            _election.OnLeaderMessage(nowMs, idleHeartbeatMs);
         }
     }
 
@@ -180,6 +180,6 @@ public sealed partial class Replica
         _leadership.ClearLeader();
         _commands.AbandonAll(effects.Completions);
         _leases.StepDown(effects);
-        _election.Postpone(nowMs);
+        _election.ResetTimeout(nowMs);
     }
 }

@@ -8,11 +8,11 @@ public sealed partial class Replica
     private Message OnPrepare(NodeId from, Prepare prepare, long nowMs, Effects effects)
     {
         var reply = _acceptor.Receive(prepare, effects.Writes);
-        _proposer.Saw(prepare.Ballot);
+        _proposer.Observe(prepare.Ballot);
         if (reply is Promise && from != _self)
         {
             // Another node has a higher ballot than any with which this node could still succeed.
-            _election.Postpone(nowMs);
+            _election.ResetTimeout(nowMs);
             if (_proposer.Phase != ProposerPhase.Idle)
             {
                 StepDown(nowMs, effects);
@@ -44,7 +44,7 @@ public sealed partial class Replica
         }
 
         var reply = _acceptor.Receive(accept, effects.Writes);
-        _proposer.Saw(accept.Entry.Ballot);
+        _proposer.Observe(accept.Entry.Ballot);
         if (reply is Accepted && from != _self)
         {
             Follow(from, accept.Entry.Ballot, nowMs, effects);
@@ -152,10 +152,10 @@ public sealed partial class Replica
     // The last check must stay last, because it records the candidate as this node's choice.
     private bool GrantsPreVote(NodeId from, PreVote preVote, long nowMs) =>
         !IsLeading
-        && _election.MissesLeader(nowMs)
+        && _election.HasLostLeader(nowMs)
         && preVote.Applied + _options.CandidateLagSlots >= Applied
         && !WinsTieBreak(from, preVote, nowMs)
-        && (from == _self || _election.Prefers(from, nowMs));
+        && (from == _self || _election.TrySupport(from, nowMs));
 
     /// <summary>Returns whether this node's leader offered leadership to the candidate. The leader itself also knows whether the
     /// offer still stands.</summary>
@@ -167,9 +167,9 @@ public sealed partial class Replica
     /// yield; otherwise both would choose a ballot, and the lower one would be unseated immediately. The rule applies only
     /// during the fast election, because the preferred candidate may be unable to reach the other voters.
     /// </summary>
-    private bool WinsTieBreak(NodeId from, PreVote preVote, long nowMs) => from != _self && _election.IsHurried(nowMs)
+    private bool WinsTieBreak(NodeId from, PreVote preVote, long nowMs) => from != _self && _election.IsFastElection(nowMs)
         && (_proposer.Phase != ProposerPhase.Idle
-            || (_election.IsAsking && (Applied, _self).CompareTo((preVote.Applied, from)) > 0));
+            || (_election.IsPreVoting && (Applied, _self).CompareTo((preVote.Applied, from)) > 0));
 
     private Message OnFetch(NodeId from, Fetch fetch, long nowMs, Effects effects)
     {
@@ -177,7 +177,7 @@ public sealed partial class Replica
         // way for new voters to learn that they are behind.
         if (_machine is not null && fetch.From > Applied.Next && _proposer.Phase == ProposerPhase.Idle)
         {
-            _learner.Heard(new Slot(fetch.From.Value - 1));
+            _learner.ObserveDecided(new Slot(fetch.From.Value - 1));
             if (Leader.IsNone)
             {
                 _catchUp.Continue(_learner, from, nowMs, effects.Messages);
@@ -216,7 +216,7 @@ public sealed partial class Replica
                 && already.ReleasedTo > Applied:
                 // Other nodes decided slots that this node lacks. For an applied slot, the Accept was merely late or
                 // duplicated.
-                _learner.Heard(already.ReleasedTo);
+                _learner.ObserveDecided(already.ReleasedTo);
                 StepDown(nowMs, effects);
                 break;
             case HeartbeatReply reply when IsLeading && reply.Ballot == _proposer.Ballot:
@@ -251,7 +251,7 @@ public sealed partial class Replica
     {
         if (_proposer.IsBehind(promise))
         {
-            _learner.Heard(promise.ReleasedTo);
+            _learner.ObserveDecided(promise.ReleasedTo);
             StepDown(nowMs, effects);
             return;
         }
@@ -260,7 +260,7 @@ public sealed partial class Replica
         _proposer.Receive(from, promise, _schedule!, nowMs, effects.Messages);
         if (phase == ProposerPhase.OwnPromise && _proposer.Phase != phase)
         {
-            _proposer.AskVoters(_schedule!, Applied, nowMs, effects.Messages);
+            _proposer.RequestPromises(_schedule!, Applied, nowMs, effects.Messages);
         }
 
         if (phase != ProposerPhase.Leading && _proposer.IsLeading)
@@ -269,7 +269,7 @@ public sealed partial class Replica
             _learner.Announce(_proposer.Ballot, Applied);
             _leadership.Begin(nowMs);
             _reconciler.Begin(nowMs);
-            _barrier.Begin();
+            _barrier.Reset();
             FillForLeases();
             _leases.Begin(_proposer.FillTo, nowMs);
             _leases.OnApplied(Applied, _machine!.Leases, nowMs);
@@ -283,9 +283,9 @@ public sealed partial class Replica
 
     private void OnPreVoteReply(NodeId from, PreVoteReply reply, long nowMs, Effects effects)
     {
-        _proposer.Saw(reply.Promised);
+        _proposer.Observe(reply.Promised);
         if (_proposer.Phase == ProposerPhase.Idle && _schedule is not null
-            && _election.Count(from, reply, [_schedule.For(Applied.Next)]))
+            && _election.CountReply(from, reply, [_schedule.For(Applied.Next)]))
         {
             _leadership.ClearLeader();
             _leadership.Campaign(nowMs);
@@ -295,13 +295,13 @@ public sealed partial class Replica
 
     private void OnFetched(NodeId from, Fetched fetched, long nowMs, Effects effects)
     {
-        _learner.Heard(fetched.DecidedTo);
-        _proposer.Saw(fetched.Ballot);
+        _learner.ObserveDecided(fetched.DecidedTo);
+        _proposer.Observe(fetched.Ballot);
         if (Leader.IsNone && !IsVoter && !fetched.Leader.IsNone)
         {
             // A second-hand report suffices to route writes. A voter instead waits for the leader's own message, or elects one.
             _leadership.Follow(fetched.Leader, fetched.Ballot);
-            _election.Postpone(nowMs);
+            _election.ResetTimeout(nowMs);
         }
 
         if (fetched.SnapshotNeeded)

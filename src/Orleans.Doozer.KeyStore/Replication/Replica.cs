@@ -33,7 +33,7 @@ public sealed partial class Replica
     private readonly BatchPacer _pacer = new();
     private readonly VoterReconciler _reconciler;
     private readonly LeaseManager _leases;
-    private readonly Handover _barrier;
+    private readonly ReconfigurationBarrier _barrier;
     private readonly LeadershipTransfer _transfer;
     private readonly Learner _learner;
     private readonly SnapshotPolicy _snapshots;
@@ -66,7 +66,7 @@ public sealed partial class Replica
         _commands = new PendingCommands(options);
         _reconciler = new VoterReconciler(options.Voters, options.Times);
         _leases = new LeaseManager(self);
-        _barrier = new Handover(options.Times);
+        _barrier = new ReconfigurationBarrier(options.Times);
         _transfer = new LeadershipTransfer(options.Times);
         _learner = new Learner(Slot.Zero);
         _areVotesVerified = persisted.Promised == Ballot.Zero;
@@ -137,7 +137,7 @@ public sealed partial class Replica
 
     /// <summary>
     /// Processes a message. For a request, it returns the reply to send once the writes are durable; otherwise it returns null.
-    /// An invalid message changes nothing and yields <see cref="Untrue"/>.
+    /// An invalid message changes nothing and yields <see cref="InvalidMessage"/>.
     /// </summary>
     public Message? Receive(NodeId from, Message message, long nowMs, Effects effects)
     {
@@ -146,7 +146,7 @@ public sealed partial class Replica
             var known = new KnownState(Ballot.Max(_proposer.HighestSeen, _acceptor.Promised), Decided, _options);
             if (MessageValidator.Validate(from, message, known, _batches) is { } reason)
             {
-                return new Untrue(reason);
+                return new InvalidMessage(reason);
             }
         }
 
@@ -251,7 +251,7 @@ public sealed partial class Replica
         }
 
         _reads.OnApplied(Applied, _schedule, effects.Reads);
-        _reads.Start(Applied, _acceptor.Voted, _schedule, _options.Alpha, nowMs, effects);
+        _reads.Start(Applied, _acceptor.HighestVoted, _schedule, _options.Alpha, nowMs, effects);
         _reads.OnApplied(Applied, _schedule, effects.Reads);
         PumpLeases(nowMs, effects);
         Announce(nowMs, effects);
@@ -312,8 +312,8 @@ public sealed partial class Replica
                 _leadership.HeartbeatDueMs,
             _ => nowMs,
         };
-        var shortestMs = _election.IsHurried(nowMs) && IsVoter && MayLead ? 1 : TickMs;
-        var longestMs = Math.Max(_options.Times.HeartbeatMs, IsLeading ? _leadership.IdleHeartbeatMs : _election.RestMs);
+        var shortestMs = _election.IsFastElection(nowMs) && IsVoter && MayLead ? 1 : TickMs;
+        var longestMs = Math.Max(_options.Times.HeartbeatMs, IsLeading ? _leadership.IdleHeartbeatMs : _election.IdleHeartbeatMs);
         if (IsLeading && _machine!.Leases.All.Any())
         {
             longestMs = Math.Min(longestMs, LeaseManager.TickMs);
@@ -344,7 +344,7 @@ public sealed partial class Replica
                 // The leader is silent. A non-voter polls the voters only when it has no leader, and may learn that it is now a
                 // voter.
                 _leadership.ClearLeader();
-                _election.Postpone(nowMs);
+                _election.ResetTimeout(nowMs);
             }
 
             if (_proposer.Phase == ProposerPhase.Idle)
@@ -365,7 +365,7 @@ public sealed partial class Replica
     {
         _acceptor.Truncate(slot, effects.Writes);
         _machine!.ForgetBelow(slot);
-        _schedule!.Forget(slot);
+        _schedule!.Trim(slot);
     }
 
     /// <summary>

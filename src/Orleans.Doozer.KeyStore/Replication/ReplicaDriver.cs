@@ -37,7 +37,7 @@ public sealed class ReplicaDriver(NodeId self, Replica replica, IReplicaHost hos
     /// </summary>
     public void Reply(Message? message, NodeId to, object? caller)
     {
-        if (message is { RestsOnDisk: true })
+        if (message is { RequiresSync: true })
         {
             _awaitingSync.Add(new(message, to, caller));
         }

@@ -104,10 +104,10 @@ internal sealed class EffectExecutor(StoreHost host, StoreHostServices services,
     {
         if (reply.Message is Accepted vote)
         {
-            acceptor.VoteLeaves(vote.Slot);
+            acceptor.RecordVote(vote.Slot);
         }
 
-        if (reply.Message is Untrue invalid)
+        if (reply.Message is InvalidMessage invalid)
         {
             RejectInvalidMessage(reply, invalid.Reason);
         }

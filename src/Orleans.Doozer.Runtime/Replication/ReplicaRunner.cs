@@ -170,7 +170,7 @@ internal sealed class ReplicaRunner : IAsyncDisposable
     {
         input.ReleaseShare();
         var reply = _replica.Receive(input.From, input.Message, nowMs, effects);
-        if (reply is not Untrue)
+        if (reply is not InvalidMessage)
         {
             if (input.Message is Rejected)
             {

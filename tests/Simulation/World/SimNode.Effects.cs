@@ -78,7 +78,7 @@ internal sealed partial class SimNode : IReplicaHost
 
     void IReplicaHost.Reply(PendingReply reply)
     {
-        if (reply.Message is Untrue untrue)
+        if (reply.Message is InvalidMessage untrue)
         {
             if (reply.Caller is not NoLife && untrue.Reason.Contains("this version cannot read", StringComparison.Ordinal) && _world.Options.Upgrades)
             {
@@ -144,7 +144,7 @@ internal sealed partial class SimNode : IReplicaHost
         _world.Checker.Answered(this, message);
         if (message is Accepted vote && _world.Sabotage != Sabotage.VotesLeaveUnseen)
         {
-            Replica!.Acceptor.VoteLeaves(vote.Slot);
+            Replica!.Acceptor.RecordVote(vote.Slot);
         }
 
         if (to == Id)

@@ -281,7 +281,7 @@ internal sealed partial class SimNode
         var reply = Replica.Receive(from.Id, message, NowMs, _driver!.Effects);
 
         // Just after a start a node looks at no batch yet: it votes for none.
-        var isRefused = reply is Untrue || (message is Accept && reply is HeartbeatReply);
+        var isRefused = reply is InvalidMessage || (message is Accept && reply is HeartbeatReply);
         SimFailure.Require(
             isRefused && Replica.Acceptor.Promised == promised, "lie", $"node {Index} believes node {from.Index}, which lies: {message}");
         Taken(reply, from.Id, NoLife);

@@ -41,7 +41,7 @@ internal sealed class DurableAcceptor(NodeId self, IRegisterStorage storage, ILo
 
     /// <summary>Raises the promise to that of another node, which may have promised a ballot that this node never saw.</summary>
     public Task CatchUpAsync(Ballot promised, CancellationToken cancellationToken) => ChangeAsync(
-        votes => promised > votes.Promised && promised.CanBeToldAfter(votes.Promised)
+        votes => promised > votes.Promised && promised.IsValidInReply(votes.Promised)
             ? votes with { Promised = promised }
             : votes,
         cancellationToken);

@@ -5,26 +5,26 @@ namespace Orleans.Doozer.Consensus;
 /// earlier slots. Otherwise the earlier slots might exist only on voters that were just removed, and shutting those down, which
 /// appears safe, would lose the store.
 /// </summary>
-public sealed class Handover(ConsensusTimes times)
+public sealed class ReconfigurationBarrier(ConsensusTimes times)
 {
-    private readonly SortedSet<NodeId> _holders = [];
+    private readonly SortedSet<NodeId> _caughtUp = [];
     private Slot _from;
     private RetryTimer? _retry;
 
     /// <summary>Discards the replies received so far, because this node has begun a new leadership term.</summary>
-    public void Begin() => (_from, _retry) = (Slot.Zero, null);
+    public void Reset() => (_from, _retry) = (Slot.Zero, null);
 
     /// <summary>
     /// Determines whether the leader may propose in the slots that the change governs. If one of them is already decided, its
     /// leader passed this barrier.
     /// </summary>
-    public bool IsDone(ConfigurationChange change, Slot applied) =>
-        applied >= change.From || (change.From == _from && change.Configuration.IsQuorum(_holders.Contains));
+    public bool IsPassed(ConfigurationChange change, Slot applied) =>
+        applied >= change.From || (change.From == _from && change.Configuration.IsQuorum(_caughtUp.Contains));
 
     /// <summary>
     /// Queries the new voters' progress, with retries, once all slots before their first one are applied locally.
     /// </summary>
-    public void Ask(ConfigurationChange change, Slot applied, long nowMs, List<Outgoing> outbox)
+    public void QueryVoters(ConfigurationChange change, Slot applied, long nowMs, List<Outgoing> outbox)
     {
         if (applied.Next != change.From)
         {
@@ -34,7 +34,7 @@ public sealed class Handover(ConsensusTimes times)
         if (_from != change.From)
         {
             _from = change.From;
-            _holders.Clear();
+            _caughtUp.Clear();
             _retry = null;
         }
 
@@ -43,7 +43,7 @@ public sealed class Handover(ConsensusTimes times)
             _retry ??= new RetryTimer(times, nowMs);
             foreach (var voter in change.Configuration.Voters)
             {
-                if (!_holders.Contains(voter))
+                if (!_caughtUp.Contains(voter))
                 {
                     outbox.Add(new(voter, new AppliedQuery()));
                 }
@@ -56,7 +56,7 @@ public sealed class Handover(ConsensusTimes times)
     {
         if (_from > Slot.Zero && reply.Applied.Next >= _from)
         {
-            _holders.Add(from);
+            _caughtUp.Add(from);
         }
     }
 }
