@@ -69,12 +69,12 @@ public sealed class DoozerConnectionHandler : ConnectionHandler
         _metrics.Connections.Add(1);
         try
         {
-            KeepAlive(connection);
+            EnableKeepAlive(connection);
             var nodes = _nodes ?? _startup?.Stores;
 
             // A session keeps the store that it began with, so one without a store must close when the node starts to serve.
             var lifetime = nodes is null ? connection.Features.Get<IConnectionLifetimeNotificationFeature>() : null;
-            using var handover = lifetime is null ? null : _startup?.Completed.Register(lifetime.RequestClose);
+            using var closeWhenReady = lifetime is null ? null : _startup?.Completed.Register(lifetime.RequestClose);
             await new GatewayConnection(
                 connection, nodes?.Get(_options.Store), _options, _metrics, _guards, _logger, _clock, nodes, _startup).RunAsync();
         }
@@ -97,7 +97,7 @@ public sealed class DoozerConnectionHandler : ConnectionHandler
     }
 
     /// <summary>Enables TCP keepalive. Without it, a half-open connection would keep its waiting requests forever.</summary>
-    private void KeepAlive(ConnectionContext connection)
+    private void EnableKeepAlive(ConnectionContext connection)
     {
         if (connection.Features.Get<IConnectionSocketFeature>()?.Socket is not { ProtocolType: ProtocolType.Tcp } socket)
         {

@@ -41,6 +41,6 @@ internal sealed class NodeStartup(Func<NodeStatus> status, string waitsFor)
     }
 
     /// <summary>Creates the error for a request that needs a store.</summary>
-    public DoozerUnavailableException CreateRefusal() =>
+    public DoozerUnavailableException CreateUnavailableException() =>
         new($"node {Status.Node} cannot serve yet, use another node; it waits: {WaitsFor}");
 }

@@ -93,7 +93,7 @@ internal sealed class GatewayTarget : ITarget
             connection.Features.Set<ITlsConnectionFeature>(new TlsConnectionFeature { ClientCertificate = _certificate });
         }
 
-        var serving = caller == Caller.Plain ? PlainCallers.RefuseAsync(connection, _ => Task.CompletedTask) : new GatewayConnection(
+        var serving = caller == Caller.Plain ? PlaintextDetector.RejectPlaintextAsync(connection, _ => Task.CompletedTask) : new GatewayConnection(
             connection, store, caller is Caller.Stranger or Caller.Reader ? Closed : Open, _metrics, _guards, _logger, Time, others).RunAsync();
         var frames = caller == Caller.Reader ? [$"2:99 5:\"{ReadSecret}\"", .. input.Frames] : input.Frames;
         await there.Writer.WriteAsync(input.Damage([.. frames.SelectMany(Encode)]));
@@ -105,12 +105,12 @@ internal sealed class GatewayTarget : ITarget
         // Wrong secrets keep a place for a second.
         Time.Advance(TimeSpan.FromSeconds(1));
         var client = connection.RemoteEndPoint;
-        if (!_guards.Waits.TryAdd(client, Open.MaxWaitingOfAddress))
+        if (!_guards.AddressWaits.TryAdd(client, Open.MaxWaitingOfAddress))
         {
             return "something still waits for a client that has gone";
         }
 
-        _guards.Waits.Remove(client, Open.MaxWaitingOfAddress);
+        _guards.AddressWaits.Remove(client, Open.MaxWaitingOfAddress);
         return _alarm.Take() ?? (back.Reader.TryRead(out var answers) ? JudgeAnswers(caller, answers.Buffer) : null) ?? JudgeStore(caller, store, before) ?? others.Judge(caller);
     }
 

@@ -12,14 +12,14 @@ namespace Orleans.Doozer.Gateway.Connections;
 internal sealed class ClientRequest(Session session, IncomingRequest message, Func<int, bool> tryPark)
 {
     // A compiled pattern uses about 1 KB per 64 characters and is matched against every change, so long patterns cost more.
-    public const int PatternPart = 16;
+    public const int PatternCharsPerCost = 16;
 
     public Session Session { get; } = session;
 
     public IncomingRequest Message { get; } = message;
 
     /// <summary>Gets the cost charged to the limits on waiting requests, or 0 while the request holds a running slot.</summary>
-    public int Parked { get; private set; }
+    public int WaitCost { get; private set; }
 
     /// <summary>Gets the path or pattern, or null if absent. Invalid UTF-8 decodes to a character that no path allows.</summary>
     public string? Path { get; } = message.HasPath ? Encoding.UTF8.GetString(message.Path.Span) : null;
@@ -61,12 +61,12 @@ internal sealed class ClientRequest(Session session, IncomingRequest message, Fu
     public void Park(string glob) => Park(CostOf(glob));
 
     /// <summary>Returns the cost of a watched pattern toward the limits on waiting requests.</summary>
-    public static int CostOf(string glob) => 1 + (glob.Length / PatternPart);
+    public static int CostOf(string glob) => 1 + (glob.Length / PatternCharsPerCost);
 
     /// <summary>Marks the request as waiting for a future revision, at a cost of <paramref name="count"/>.</summary>
     public void Park(int count)
     {
-        if (Parked > 0)
+        if (WaitCost > 0)
         {
             return;
         }
@@ -77,9 +77,9 @@ internal sealed class ClientRequest(Session session, IncomingRequest message, Fu
                 DoozerErrorCode.LimitExceeded,
                 $"at most {Session.Options.MaxWaiting} requests of one connection, {Session.Options.MaxWaitingOfAddress} of one "
                 + $"address and {Session.Options.MaxWaitingOfToken} of one access token may wait for a "
-                + $"future revision; every {PatternPart} characters of a pattern count as one more");
+                + $"future revision; every {PatternCharsPerCost} characters of a pattern count as one more");
         }
 
-        Parked = count;
+        WaitCost = count;
     }
 }

@@ -16,9 +16,9 @@ namespace Orleans.Doozer.Gateway.Connections;
 /// <summary>Serves one client: reads its frames in order and runs the requests concurrently.</summary>
 internal sealed class GatewayConnection
 {
-    private static readonly object Members = new();
-    private static readonly TimeSpan LongestStretch = TimeSpan.FromMilliseconds(0.2);
-    private static readonly TimeSpan StopPatience = TimeSpan.FromSeconds(1);
+    private static readonly object ClusterMemberKey = new();
+    private static readonly TimeSpan YieldInterval = TimeSpan.FromMilliseconds(0.2);
+    private static readonly TimeSpan ShutdownGracePeriod = TimeSpan.FromSeconds(1);
     private readonly ConnectionContext _context;
     private readonly DoozerGatewayOptions _options;
     private readonly ILogger _logger;
@@ -26,7 +26,7 @@ internal sealed class GatewayConnection
     private readonly Session _session;
     private readonly ResponseSender _sender;
     private readonly RequestRunner _runner;
-    private bool _isLeaving;
+    private bool _isClosing;
 
     public GatewayConnection(
         ConnectionContext context,
@@ -45,8 +45,8 @@ internal sealed class GatewayConnection
         _clock = clock;
         _session = new(node, options, metrics, guards, context.RemoteEndPoint, clock)
         {
-            HangUp = HangUp,
-            Leave = Leave,
+            Disconnect = Disconnect,
+            CloseGracefully = CloseGracefully,
             Stores = stores,
             Startup = startup,
         };
@@ -58,14 +58,14 @@ internal sealed class GatewayConnection
     public async Task RunAsync()
     {
         // ConnectionClosed also fires when the client half-closes; frames that arrived earlier must still be read.
-        using var closed = _context.ConnectionClosed.Register(_session.End);
+        using var closed = _context.ConnectionClosed.Register(_session.CancelWaits);
         var lifetime = _context.Features.Get<IConnectionLifetimeNotificationFeature>();
         using var stopping = lifetime?.ConnectionClosedRequested.Register(Stop) ?? default;
         var sending = _sender.RunAsync();
-        var protest = false;
+        var rejected = false;
         try
         {
-            protest = !await AdmitAsync() || await ReadAsync();
+            rejected = !await AuthenticateAsync() || await ReadAsync();
         }
         catch (Exception problem) when (problem is IOException or OperationCanceledException or ConnectionAbortedException)
         {
@@ -74,7 +74,7 @@ internal sealed class GatewayConnection
         }
         finally
         {
-            _session.End();
+            _session.CancelWaits();
             _session.Watches.Close();
             await _runner.DrainAsync(_options.DrainTimeout, _clock);
             _sender.Complete();
@@ -82,7 +82,7 @@ internal sealed class GatewayConnection
             _session.Abort();
         }
 
-        if (protest || _isLeaving)
+        if (rejected || _isClosing)
         {
             await Linger.DiscardAsync(_context.Transport.Input);
         }
@@ -90,7 +90,7 @@ internal sealed class GatewayConnection
 
     /// <summary>Loads the permissions of the client's access token before any request is read. Returns false if the token is
     /// unknown. Cluster members have already authenticated in the TLS handshake.</summary>
-    private async Task<bool> AdmitAsync()
+    private async Task<bool> AuthenticateAsync()
     {
         if (_context.Features.Get<ITlsConnectionFeature>()?.ClientCertificate is not { } certificate)
         {
@@ -99,38 +99,38 @@ internal sealed class GatewayConnection
 
         // The quota key must be set before the first request, so that each wait is released from the quota it was charged to.
         var name = AccessToken.NameOf(certificate);
-        _session.Watches.Who = name;
+        _session.Watches.QuotaKey = name;
         var identity = _context.Features.Get<ConnectionIdentity>();
         if (name is null)
         {
-            _session.Surplus = identity?.Authenticate(Members);
+            _session.ConnectionLimitError = identity?.Authenticate(ClusterMemberKey);
             return true;
         }
 
-        var holder = new TokenHolder(_session, certificate, name, _clock);
+        var gate = new TokenGate(_session, certificate, name, _clock);
         if (!_session.HasJoined)
         {
             // This node cannot look up the token yet. Closing the connection would look like a rejection of the token.
-            _session.Unconfirmed = holder;
+            _session.UnconfirmedToken = gate;
             return true;
         }
 
-        if (!await holder.AdmitAsync())
+        if (!await gate.AuthenticateAsync())
         {
-            return Protest(AccessToken.Unknown);
+            return Reject(AccessToken.Unknown);
         }
 
-        _session.Surplus = identity?.Authenticate(name);
-        _ = EndWithTokenAsync(holder);
+        _session.ConnectionLimitError = identity?.Authenticate(name);
+        _ = DisconnectOnTokenChangeAsync(gate);
         return true;
     }
 
-    private async Task EndWithTokenAsync(TokenHolder holder)
+    private async Task DisconnectOnTokenChangeAsync(TokenGate gate)
     {
         try
         {
-            await holder.WaitForChangeAsync();
-            HangUp("its access token was changed or revoked");
+            await gate.WaitForChangeAsync();
+            Disconnect("its access token was changed or revoked");
         }
         catch (OperationCanceledException)
         {
@@ -138,13 +138,13 @@ internal sealed class GatewayConnection
         }
     }
 
-    private void Leave()
+    private void CloseGracefully()
     {
-        _isLeaving = true;
+        _isClosing = true;
         _context.Transport.Input.CancelPendingRead();
     }
 
-    private void HangUp(string reason)
+    private void Disconnect(string reason)
     {
         _session.Abort();
         _context.Abort(new ConnectionAbortedException(reason));
@@ -158,7 +158,7 @@ internal sealed class GatewayConnection
         {
             var result = await input.ReadAsync();
             var buffer = result.Buffer;
-            var begun = Stopwatch.GetTimestamp();
+            var started = Stopwatch.GetTimestamp();
             while (true)
             {
                 var limit = _session.FrameBytesMax;
@@ -176,10 +176,10 @@ internal sealed class GatewayConnection
                 }
 
                 // Without yielding, a client that pipelines continuously would monopolize this thread.
-                if (Stopwatch.GetElapsedTime(begun) > LongestStretch)
+                if (Stopwatch.GetElapsedTime(started) > YieldInterval)
                 {
                     await Task.Yield();
-                    begun = Stopwatch.GetTimestamp();
+                    started = Stopwatch.GetTimestamp();
                 }
             }
 
@@ -200,7 +200,7 @@ internal sealed class GatewayConnection
         }
         catch (InvalidProtocolBufferException)
         {
-            return Protest("a request cannot be decoded; it is not a protobuf message");
+            return Reject("a request cannot be decoded; it is not a protobuf message");
         }
 
         if (request.Verb != DoozerVerb.Access)
@@ -209,9 +209,9 @@ internal sealed class GatewayConnection
             return true;
         }
 
-        if (!await _session.Guards.Guesses.TryAsync(_session.Client, () => TryAccessAsync(request), _session.Ended))
+        if (!await _session.Guards.Throttle.TryAsync(_session.Client, () => TryAccessAsync(request), _session.InputClosed))
         {
-            _session.Guards.Audit.Refused(_session.Who, "a wrong secret");
+            _session.Guards.Audit.Refused(_session.AuditIdentity, "a wrong secret");
         }
 
         return _session.Credentials.Failures < _options.MaxFailedAccess;
@@ -225,14 +225,14 @@ internal sealed class GatewayConnection
     }
 
     private bool RejectFrame(int length, int limit) =>
-        Protest(_session.Principal is { Token: not null, CanWrite: false } reader
+        Reject(_session.Principal is { Token: not null, CanWrite: false } reader
             ? reader.AuthorizeAnyWrite()!.Message
             : FrameReader.DescribeLength(length, limit));
 
-    private bool Protest(string reason)
+    private bool Reject(string reason)
     {
-        _session.Guards.Audit.Refused(_session.Who, reason);
-        _sender.Send(Refusals.Other(reason), holdsSlot: false);
+        _session.Guards.Audit.Refused(_session.AuditIdentity, reason);
+        _sender.Send(ErrorResponses.Other(reason), holdsSlot: false);
         return false;
     }
 
@@ -240,7 +240,7 @@ internal sealed class GatewayConnection
     /// run until their deadlines.</summary>
     private void Stop()
     {
-        _session.AbortAfter(StopPatience);
+        _session.AbortAfter(ShutdownGracePeriod);
         _context.Transport.Input.CancelPendingRead();
     }
 

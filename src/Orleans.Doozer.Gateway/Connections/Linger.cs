@@ -8,20 +8,20 @@ namespace Orleans.Doozer.Gateway.Connections;
 /// </summary>
 internal static class Linger
 {
-    private static readonly TimeSpan Quiet = TimeSpan.FromMilliseconds(100);
-    private static readonly TimeSpan Longest = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan IdleTimeout = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan MaxDuration = TimeSpan.FromSeconds(2);
 
     /// <summary>Discards input until the client closes, the connection is idle, or the time limit expires.</summary>
     public static async Task DiscardAsync(PipeReader input)
     {
-        using var longest = new CancellationTokenSource(Longest);
+        using var deadline = new CancellationTokenSource(MaxDuration);
         try
         {
             while (true)
             {
-                using var quiet = CancellationTokenSource.CreateLinkedTokenSource(longest.Token);
-                quiet.CancelAfter(Quiet);
-                var result = await input.ReadAsync(quiet.Token);
+                using var idle = CancellationTokenSource.CreateLinkedTokenSource(deadline.Token);
+                idle.CancelAfter(IdleTimeout);
+                var result = await input.ReadAsync(idle.Token);
                 input.AdvanceTo(result.Buffer.End);
                 if (result.IsCompleted)
                 {

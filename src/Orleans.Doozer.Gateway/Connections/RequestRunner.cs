@@ -33,7 +33,7 @@ internal sealed class RequestRunner(
         metrics.Requests.Add(1);
         if (request.HasTag && !_tags.TryTake(request.Tag))
         {
-            Send(request, Refusals.Of(DoozerErrorCode.TagInUse), holdsSlot: true);
+            Send(request, ErrorResponses.Of(DoozerErrorCode.TagInUse), holdsSlot: true);
             return;
         }
 
@@ -47,7 +47,7 @@ internal sealed class RequestRunner(
     /// <summary>Waits, after the last request, until all are answered or canceled, or until the timeout expires.</summary>
     public async Task DrainAsync(TimeSpan timeout, TimeProvider clock)
     {
-        EndOne();
+        DecrementRunning();
         try
         {
             await _idle.Task.WaitAsync(timeout, clock, session.Aborted);
@@ -66,51 +66,51 @@ internal sealed class RequestRunner(
             _tags.Release(request.Message.Tag);
         }
 
-        if (request.Parked > 0)
+        if (request.WaitCost > 0)
         {
-            Interlocked.Add(ref _waiting, -request.Parked);
-            session.Watches.EndWait(request.Parked);
+            Interlocked.Add(ref _waiting, -request.WaitCost);
+            session.Watches.ReleaseWait(request.WaitCost);
         }
 
         if (response is not null)
         {
-            TellRefusal(request, response);
-            Send(request.Message, response, holdsSlot: request.Parked == 0);
+            AuditDeniedWrite(request, response);
+            Send(request.Message, response, holdsSlot: request.WaitCost == 0);
         }
 
-        EndOne();
+        DecrementRunning();
     }
 
     /// <summary>Runs a request and returns its response, or null if the connection is closing and gets no response.</summary>
     private async Task<Response?> AnswerAsync(ClientRequest request)
     {
-        if (session.Surplus is { } surplus)
+        if (session.ConnectionLimitError is { } limitError)
         {
-            session.Leave?.Invoke();
-            return Refusals.LimitExceeded(surplus);
+            session.CloseGracefully?.Invoke();
+            return ErrorResponses.LimitExceeded(limitError);
         }
 
         try
         {
-            return await (session.Unconfirmed is { } holder ? holder.RunAsync(request) : VerbTable.RunAsync(request));
+            return await (session.UnconfirmedToken is { } gate ? gate.RunAsync(request) : VerbTable.RunAsync(request));
         }
         catch (DoozerUnavailableException refusal) when (session.Status.Broken is not null)
         {
             // The original Doozer clients give up on an error response, but fail over to another node on a disconnect.
-            session.HangUp?.Invoke(refusal.Message);
+            session.Disconnect?.Invoke(refusal.Message);
             return null;
         }
         catch (DoozerUnavailableException) when (request.Message.Verb < DoozerVerb.Status && !session.HasJoined)
         {
             // As above, but earlier responses must still be delivered, because STATUS reports the reason.
-            session.Leave?.Invoke();
+            session.CloseGracefully?.Invoke();
             return null;
         }
         catch (DoozerException refusal)
         {
-            return Refusals.Of(refusal.Code, refusal.Message);
+            return ErrorResponses.Of(refusal.Code, refusal.Message);
         }
-        catch (OperationCanceledException) when (session.Ended.IsCancellationRequested)
+        catch (OperationCanceledException) when (session.InputClosed.IsCancellationRequested)
         {
             return null;
         }
@@ -118,7 +118,7 @@ internal sealed class RequestRunner(
         {
             // The client must get a response for any failure; otherwise its request would hang forever.
             logger.RequestFailed(problem, connectionId, request.Message.Verb);
-            return Refusals.Other(
+            return ErrorResponses.Other(
                 VerbTable.IsWrite(request.Message.Verb)
                     ? "outcome unknown: internal error; see the node's log"
                     : "internal error; see the node's log");
@@ -140,18 +140,18 @@ internal sealed class RequestRunner(
         send(response, holdsSlot);
     }
 
-    private void TellRefusal(ClientRequest request, Response response)
+    private void AuditDeniedWrite(ClientRequest request, Response response)
     {
         if (VerbTable.IsWrite(request.Message.Verb) && response.Reason == (int)DoozerErrorCode.AccessDenied)
         {
             var action = DoozerPath.IsValid(request.Path) ? $"a write to {request.Path}" : "a write";
-            session.Guards.Audit.Refused(session.Who, action);
+            session.Guards.Audit.Refused(session.AuditIdentity, action);
         }
     }
 
     private bool TryPark(int count)
     {
-        if (Interlocked.Add(ref _waiting, count) > session.Options.MaxWaiting || !session.Watches.TryWait(count))
+        if (Interlocked.Add(ref _waiting, count) > session.Options.MaxWaiting || !session.Watches.TryReserveWait(count))
         {
             Interlocked.Add(ref _waiting, -count);
             return false;
@@ -161,7 +161,7 @@ internal sealed class RequestRunner(
         return true;
     }
 
-    private void EndOne()
+    private void DecrementRunning()
     {
         if (Interlocked.Decrement(ref _running) == 0)
         {

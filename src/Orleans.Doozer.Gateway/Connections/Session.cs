@@ -15,10 +15,10 @@ internal sealed class Session(
     IStoreNode? node, DoozerGatewayOptions options, GatewayMetrics metrics, GatewayGuards guards, EndPoint? client,
     TimeProvider? clock = null)
 {
-    private const int FarBack = 1000;
-    private readonly CancellationTokenSource _ended = new();
+    private const int LongScanRevisions = 1000;
+    private readonly CancellationTokenSource _inputClosed = new();
     private readonly CancellationTokenSource _aborted = new();
-    private readonly SemaphoreSlim _walking = new(1);
+    private readonly SemaphoreSlim _scanLock = new(1);
     private readonly WalkCursor _cursor = new();
     private IStoreNode? _node = node;
     private ReadRequests? _reads = node is null ? null : new(node, clock ?? TimeProvider.System);
@@ -28,11 +28,11 @@ internal sealed class Session(
 
     /// <summary>Gets the store.</summary>
     /// <exception cref="DoozerUnavailableException">The node had no store when the connection opened.</exception>
-    public IStoreNode Node => _node ?? throw Startup!.CreateRefusal();
+    public IStoreNode Node => _node ?? throw Startup!.CreateUnavailableException();
 
     /// <summary>Gets the store's read handler, the same implementation that serves Orleans clients.</summary>
     /// <exception cref="DoozerUnavailableException">The node had no store when the connection opened.</exception>
-    public ReadRequests Reads => _reads ?? throw Startup!.CreateRefusal();
+    public ReadRequests Reads => _reads ?? throw Startup!.CreateUnavailableException();
 
     /// <summary>Gets the name of the store, even if the node does not have it yet.</summary>
     public string Store => _node?.Store ?? Options.Store;
@@ -56,7 +56,7 @@ internal sealed class Session(
     public IStoreNodes? Stores { get; init; }
 
     /// <summary>Gets or sets whether a request has used the store, after which the connection cannot switch stores.</summary>
-    public bool HasBegun { get; set; }
+    public bool IsStorePinned { get; set; }
 
     public DoozerGatewayOptions Options { get; } = options;
 
@@ -64,16 +64,16 @@ internal sealed class Session(
     public GatewayGuards Guards { get; } = guards;
 
     /// <summary>Gets the callback that aborts the connection, with a reason, and sends no further responses.</summary>
-    public Action<string>? HangUp { get; init; }
+    public Action<string>? Disconnect { get; init; }
 
     /// <summary>Gets the callback that closes the connection after all received requests have been answered.</summary>
-    public Action? Leave { get; init; }
+    public Action? CloseGracefully { get; init; }
 
     /// <summary>Gets the client's address.</summary>
     public EndPoint? Client { get; } = client;
 
     /// <summary>Gets or sets the client's identity in the audit trail: its address, and its token's name if any.</summary>
-    public string Who { get; set; } = $"{(client as IPEndPoint)?.Address}";
+    public string AuditIdentity { get; set; } = $"{(client as IPEndPoint)?.Address}";
 
     /// <summary>Gets the secrets or the access token that the client has presented.</summary>
     public Credentials Credentials { get; } = new(options.ReadWriteSecret, options.ReadOnlySecret);
@@ -87,16 +87,16 @@ internal sealed class Session(
         Principal.CanWrite ? Options.MaxFrameBytes : Math.Min(Options.MaxFrameBytes, DoozerGatewayOptions.FrameOverheadBytes);
 
     /// <summary>Gets or sets the gate that checks each request until a majority confirms the access token, or null.</summary>
-    public TokenHolder? Unconfirmed { get; set; }
+    public TokenGate? UnconfirmedToken { get; set; }
 
     /// <summary>Gets or sets the connection limit error that the client receives as its first response, or null.</summary>
-    public string? Surplus { get; set; }
+    public string? ConnectionLimitError { get; set; }
 
     /// <summary>Gets the position of the client's snapshot download.</summary>
     public SnapshotCursor Snapshot { get; } = new();
 
     /// <summary>Gets a token that is canceled when the client stops sending. It cancels waiting requests.</summary>
-    public CancellationToken Ended => _ended.Token;
+    public CancellationToken InputClosed => _inputClosed.Token;
 
     /// <summary>Gets a token that is canceled when responses can no longer be sent. It cancels reads. Writes continue, because a
     /// client may send one and disconnect.</summary>
@@ -105,7 +105,7 @@ internal sealed class Session(
     /// <summary>Switches the connection to another store on this node.</summary>
     /// <returns>The reason that the switch is not allowed, or null on success.</returns>
     /// <exception cref="DoozerException">This node has no such store.</exception>
-    public string? Choose(string store)
+    public string? SelectStore(string store)
     {
         var served = Options.OtherStores.Prepend(Options.Store);
         if (Stores is null || !served.Contains(store, StringComparer.Ordinal))
@@ -114,14 +114,14 @@ internal sealed class Session(
                 + "to serve another one, name it in the nodes' DoozerGatewayOptions.OtherStores";
         }
 
-        if (Principal.Token is not null || Unconfirmed is not null)
+        if (Principal.Token is not null || UnconfirmedToken is not null)
         {
             return $"access tokens are valid in the store '{Options.Store}' only; "
                 + $"to use the store '{store}', give this program the cluster's secret";
         }
 
         // An in-flight request must finish in the store where it started.
-        if (HasBegun)
+        if (IsStorePinned)
         {
             return $"this connection already uses the store '{Node.Store}'; "
                 + $"select the store '{store}' in the first request of a new connection";
@@ -138,10 +138,10 @@ internal sealed class Session(
     {
         while (true)
         {
-            Ended.ThrowIfCancellationRequested();
-            var reply = Node.Current.Revision.Value - from.Value > FarBack
-                ? await LookBackAsync(glob, from)
-                : await Node.WatchAsync(new WatchRequest(glob, from, Options.MaxWait, 1), Ended);
+            InputClosed.ThrowIfCancellationRequested();
+            var reply = Node.Current.Revision.Value - from.Value > LongScanRevisions
+                ? await ScanHistoryAsync(glob, from)
+                : await Node.WatchAsync(new WatchRequest(glob, from, Options.MaxWait, 1), InputClosed);
             if (reply.Status.Error != DoozerErrorCode.None)
             {
                 throw DoozerException.From(reply.Status.Error, reply.Status.Detail);
@@ -158,16 +158,16 @@ internal sealed class Session(
 
     /// <summary>Scans the history without waiting for future changes. Scans and walks run one at a time, because a client may
     /// have requested thousands.</summary>
-    private async Task<WatchReply> LookBackAsync(string glob, Revision from)
+    private async Task<WatchReply> ScanHistoryAsync(string glob, Revision from)
     {
-        await _walking.WaitAsync(Ended);
+        await _scanLock.WaitAsync(InputClosed);
         try
         {
-            return await Node.WatchAsync(new WatchRequest(glob, from, TimeSpan.Zero, 1), Ended);
+            return await Node.WatchAsync(new WatchRequest(glob, from, TimeSpan.Zero, 1), InputClosed);
         }
         finally
         {
-            _walking.Release();
+            _scanLock.Release();
         }
     }
 
@@ -175,24 +175,24 @@ internal sealed class Session(
     public async Task<(IReadOnlyList<DoozerEvent> Changes, bool More)> ReadHistoryAsync(string glob, Revision before, int limit)
     {
         await Task.Yield();
-        await _walking.WaitAsync(Aborted);
+        await _scanLock.WaitAsync(Aborted);
         try
         {
             return await ChangeLog.ReadAsync(Node, glob, before, limit, Aborted);
         }
         finally
         {
-            _walking.Release();
+            _scanLock.Release();
         }
     }
 
     /// <summary>Cancels the requests that wait for a future revision.</summary>
-    public void End() => _ended.Cancel();
+    public void CancelWaits() => _inputClosed.Cancel();
 
     /// <summary>Cancels all requests except writes.</summary>
     public void Abort()
     {
-        _ended.Cancel();
+        _inputClosed.Cancel();
         _aborted.Cancel();
     }
 
@@ -205,7 +205,7 @@ internal sealed class Session(
     {
         // Finding the first match may be slow, and the caller is the reading loop, which must continue with other requests.
         await Task.Yield();
-        await _walking.WaitAsync(Aborted);
+        await _scanLock.WaitAsync(Aborted);
         var before = _cursor.Steps;
         try
         {
@@ -214,7 +214,7 @@ internal sealed class Session(
         finally
         {
             metrics.WalkSteps.Add(_cursor.Steps - before);
-            _walking.Release();
+            _scanLock.Release();
         }
     }
 }

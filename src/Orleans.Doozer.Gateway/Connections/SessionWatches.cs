@@ -22,19 +22,19 @@ internal sealed class SessionWatches(GatewayGuards guards, EndPoint? client)
 
     /// <summary>Gets or sets the key under which clients share a quota of waiting requests: an address group or a token name.
     /// It is null for cluster members, which are subject only to the node's limit.</summary>
-    public object? Who { get; set; } = AddressGroup.Of(client);
+    public object? QuotaKey { get; set; } = AddressGroup.Of(client);
 
-    private AddressCounts Counts => Who is string ? guards.TokenWaits : guards.Waits;
+    private AddressCounts Counts => QuotaKey is string ? guards.TokenWaits : guards.AddressWaits;
 
     /// <summary>Charges a wait to the quota. Returns false if that would exceed it.</summary>
-    public bool TryWait(int count) => Who is null || Counts.TryAdd(Who, count);
+    public bool TryReserveWait(int count) => QuotaKey is null || Counts.TryAdd(QuotaKey, count);
 
     /// <summary>Releases a wait from the quota.</summary>
-    public void EndWait(int count)
+    public void ReleaseWait(int count)
     {
-        if (Who is not null)
+        if (QuotaKey is not null)
         {
-            Counts.Remove(Who, count);
+            Counts.Remove(QuotaKey, count);
         }
     }
 
@@ -52,7 +52,7 @@ internal sealed class SessionWatches(GatewayGuards guards, EndPoint? client)
     {
         lock (_lock)
         {
-            Forget();
+            RemoveStream();
             (_name, _stream) = (name, Guid.NewGuid());
             return _stream;
         }
@@ -64,7 +64,7 @@ internal sealed class SessionWatches(GatewayGuards guards, EndPoint? client)
         lock (_lock)
         {
             var cost = ClientRequest.CostOf(pattern);
-            if (_isClosed || (!_patterns.ContainsKey(pattern) && !TryWait(cost)))
+            if (_isClosed || (!_patterns.ContainsKey(pattern) && !TryReserveWait(cost)))
             {
                 return false;
             }
@@ -81,7 +81,7 @@ internal sealed class SessionWatches(GatewayGuards guards, EndPoint? client)
         {
             if (_patterns.Remove(pattern, out var cost))
             {
-                EndWait(cost);
+                ReleaseWait(cost);
             }
         }
     }
@@ -92,13 +92,13 @@ internal sealed class SessionWatches(GatewayGuards guards, EndPoint? client)
         lock (_lock)
         {
             _isClosed = true;
-            Forget();
+            RemoveStream();
         }
     }
 
-    private void Forget()
+    private void RemoveStream()
     {
-        EndWait(_patterns.Values.Sum());
+        ReleaseWait(_patterns.Values.Sum());
         _patterns.Clear();
         if (_name.Length > 0)
         {

@@ -13,7 +13,7 @@ namespace Orleans.Doozer.Gateway.Connections;
 [SuppressMessage("Design", "CA1001", Justification = "It holds nothing but memory, and goes with its connection.")]
 internal sealed class SnapshotCursor
 {
-    private readonly SemaphoreSlim _turn = new(1);
+    private readonly SemaphoreSlim _lock = new(1);
     private IEnumerator<byte[]>? _chunks;
     private string _pattern = "";
     private Revision _revision;
@@ -25,7 +25,7 @@ internal sealed class SnapshotCursor
     {
         // Encoding is slow, and the caller is the reading loop, which must continue with other requests.
         await Task.Yield();
-        await _turn.WaitAsync(cancellationToken);
+        await _lock.WaitAsync(cancellationToken);
         using var work = new SlowWorkLimiter();
         try
         {
@@ -55,7 +55,7 @@ internal sealed class SnapshotCursor
         }
         finally
         {
-            _turn.Release();
+            _lock.Release();
         }
     }
 }

@@ -14,7 +14,7 @@ internal sealed class WalkCursor
     /// <summary>The number of visited files that are kept.</summary>
     internal const int Window = 1024;
 
-    private readonly Queue<DoozerEntry> _passed = new();
+    private readonly Queue<DoozerEntry> _visited = new();
     private IEnumerator<DoozerEntry?>? _files;
     private DoozerEntry? _newest;
     private string _pattern = "";
@@ -33,7 +33,7 @@ internal sealed class WalkCursor
         }
 
         using var work = new SlowWorkLimiter();
-        while (_first + _passed.Count <= offset)
+        while (_first + _visited.Count <= offset)
         {
             if (work.ShouldYield)
             {
@@ -44,45 +44,45 @@ internal sealed class WalkCursor
             {
                 Steps++;
                 // The client has requested an offset past the end, so it will not continue.
-                Forget();
+                Reset();
                 return null;
             }
 
             if (_files.Current is { } file)
             {
-                Pass(file);
+                Visit(file);
             }
         }
 
-        return offset == _first + _passed.Count - 1 ? _newest : _passed.ElementAt(offset - _first);
+        return offset == _first + _visited.Count - 1 ? _newest : _visited.ElementAt(offset - _first);
     }
 
-    private void Pass(DoozerEntry file)
+    private void Visit(DoozerEntry file)
     {
-        if (_passed.Count == Window)
+        if (_visited.Count == Window)
         {
-            _passed.Dequeue();
+            _visited.Dequeue();
             _first++;
         }
 
         Steps++;
-        _passed.Enqueue(file);
+        _visited.Enqueue(file);
         _newest = file;
     }
 
     private void Begin(StoreView view, Glob glob)
     {
-        Forget();
+        Reset();
         _files = view.WalkSteps(glob).GetEnumerator();
         _pattern = glob.Pattern;
         _revision = view.Revision;
     }
 
-    private void Forget()
+    private void Reset()
     {
         _files?.Dispose();
         _files = null;
-        _passed.Clear();
+        _visited.Clear();
         _newest = null;
         _first = 0;
     }

@@ -61,7 +61,7 @@ public static class DoozerGatewayHostingExtensions
         ArgumentNullException.ThrowIfNull(listen);
         ArgumentNullException.ThrowIfNull(identity);
         listen.Protocols = HttpProtocols.None;
-        listen.Use(next => connection => PlainCallers.RefuseAsync(connection, next));
+        listen.Use(next => connection => PlaintextDetector.RejectPlaintextAsync(connection, next));
         var audit = listen.ApplicationServices.GetService<AuditTrail>();
         listen.UseHttps(new TlsHandshakeCallbackOptions
         {

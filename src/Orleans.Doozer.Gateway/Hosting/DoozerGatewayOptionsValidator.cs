@@ -6,7 +6,7 @@ namespace Orleans.Hosting;
 /// <summary>Validates the options at startup. Each error names the invalid option.</summary>
 internal sealed class DoozerGatewayOptionsValidator : IValidateOptions<DoozerGatewayOptions>
 {
-    private const int SmallestFrame = 1024;
+    private const int MinFrameBytes = 1024;
 
     public ValidateOptionsResult Validate(string? name, DoozerGatewayOptions options)
     {
@@ -18,7 +18,7 @@ internal sealed class DoozerGatewayOptionsValidator : IValidateOptions<DoozerGat
 
         RequireAtLeast(problems, nameof(options.MaxFailedAccess), options.MaxFailedAccess, 1);
         RequireAtLeast(problems, nameof(options.MaxValueBytes), options.MaxValueBytes, 0);
-        RequireAtLeast(problems, nameof(options.MaxFrameBytes), options.MaxFrameBytes, SmallestFrame);
+        RequireAtLeast(problems, nameof(options.MaxFrameBytes), options.MaxFrameBytes, MinFrameBytes);
         RequireAtLeast(problems, nameof(options.MaxOutstanding), options.MaxOutstanding, 1);
         RequireAtLeast(problems, nameof(options.MaxWaiting), options.MaxWaiting, 0);
         RequireAtLeast(problems, nameof(options.MaxWaitingOfAddress), options.MaxWaitingOfAddress, 0);
@@ -36,11 +36,11 @@ internal sealed class DoozerGatewayOptionsValidator : IValidateOptions<DoozerGat
         return problems.Count == 0 ? ValidateOptionsResult.Success : ValidateOptionsResult.Fail(problems);
     }
 
-    private static void RequireAtLeast(List<string> problems, string option, long value, long least)
+    private static void RequireAtLeast(List<string> problems, string option, long value, long minimum)
     {
-        if (value < least)
+        if (value < minimum)
         {
-            problems.Add($"DoozerGatewayOptions.{option} is {value}; it must be at least {least}");
+            problems.Add($"DoozerGatewayOptions.{option} is {value}; it must be at least {minimum}");
         }
     }
 

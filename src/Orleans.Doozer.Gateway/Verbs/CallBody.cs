@@ -20,7 +20,7 @@ internal static class CallBody
         (call, refusal) = (default, null);
         if (!request.Message.HasValue)
         {
-            refusal = Refusals.MissingArgument();
+            refusal = ErrorResponses.MissingArgument();
             return false;
         }
 
@@ -32,13 +32,13 @@ internal static class CallBody
             var knownSize = parser.WithDiscardUnknownFields(true).ParseFrom(request.Message.Value).CalculateSize();
             refusal = size == knownSize
                 ? null
-                : Refusals.Other(
+                : ErrorResponses.Other(
                     "the request has a field that this node's version does not support; nothing was changed; "
                     + "upgrade the nodes first");
         }
         catch (InvalidProtocolBufferException problem)
         {
-            refusal = Refusals.Other($"the value is not a valid {typeof(T).Name}; nothing was changed: {problem.Message}");
+            refusal = ErrorResponses.Other($"the value is not a valid {typeof(T).Name}; nothing was changed: {problem.Message}");
         }
 
         return refusal is null;

@@ -9,29 +9,29 @@ namespace Orleans.Doozer.Gateway.Verbs;
 /// <summary>Parses and authorizes the glob pattern of a request.</summary>
 internal static class GlobArgument
 {
-    private const int Shown = 64;
+    private const int TruncatedLength = 64;
 
     /// <summary>Parses the request's <c>path</c> as a pattern and checks that the client may read every match.</summary>
     /// <param name="request">The request.</param>
     /// <param name="isComplete">Whether the request has its other required fields.</param>
     /// <param name="glob">The compiled pattern.</param>
     /// <param name="refusal">The error response on failure.</param>
-    /// <param name="isPast">Whether the requested offset is out of range.</param>
+    /// <param name="isOutOfRange">Whether the requested offset is out of range.</param>
     public static bool TryRead(
         ClientRequest request,
         bool isComplete,
         [NotNullWhen(true)] out Glob? glob,
         [NotNullWhen(false)] out Response? refusal,
-        bool isPast = false)
+        bool isOutOfRange = false)
     {
-        (glob, refusal) = (null, request.Path is null || !isComplete ? Refusals.MissingArgument() : null);
+        (glob, refusal) = (null, request.Path is null || !isComplete ? ErrorResponses.MissingArgument() : null);
         if (refusal is not null || !TryParse(request.Path!, out glob, out refusal))
         {
             return false;
         }
 
-        refusal = isPast
-            ? Refusals.Of(DoozerErrorCode.Range)
+        refusal = isOutOfRange
+            ? ErrorResponses.Of(DoozerErrorCode.Range)
             : request.Session.Principal.AuthorizeRead(glob)?.ToResponse();
         return refusal is null;
     }
@@ -47,9 +47,9 @@ internal static class GlobArgument
 
         var shown = pattern.Length <= DoozerPath.DefaultMaxLength
             ? pattern
-            : $"{pattern.AsSpan(0, Shown)}... ({pattern.Length} characters; "
+            : $"{pattern.AsSpan(0, TruncatedLength)}... ({pattern.Length} characters; "
                 + $"at most {DoozerPath.DefaultMaxLength} are allowed)";
-        refusal = Refusals.Other($"invalid glob pattern: {shown}");
+        refusal = ErrorResponses.Other($"invalid glob pattern: {shown}");
         refusal.Reason = (int)DoozerErrorCode.BadPath;
         return false;
     }

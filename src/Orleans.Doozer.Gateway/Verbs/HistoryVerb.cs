@@ -27,11 +27,11 @@ internal static class HistoryVerb
         var limit = request.Message.HasOffset ? Math.Clamp(request.Message.Offset, 1, ChangesMax) : ChangesMax;
         var (changes, more) = await request.Session.ReadHistoryAsync(glob.Pattern, newest.Next, limit);
         var answer = new HistoryAnswer { More = more };
-        answer.Changes.AddRange(changes.Select(Describe));
+        answer.Changes.AddRange(changes.Select(ToHistoryChange));
         return new() { Value = answer.ToByteString() };
     }
 
-    private static HistoryChange Describe(DoozerEvent change) =>
+    private static HistoryChange ToHistoryChange(DoozerEvent change) =>
         new HistoryChange
         {
             Path = change.Path,

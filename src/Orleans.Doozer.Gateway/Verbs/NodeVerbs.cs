@@ -29,7 +29,7 @@ internal static class NodeVerbs
         Task.FromResult(
             request.Session.Credentials.TryAddSecret(request.Message.Value.Span)
                 ? new Response()
-                : Refusals.AccessDenied());
+                : ErrorResponses.AccessDenied());
 
     /// <summary>Returns this node's own view of its status. It works without a quorum and before the node has joined.</summary>
     public static Task<Response> StatusAsync(ClientRequest request)
@@ -58,9 +58,9 @@ internal static class NodeVerbs
             return Task.FromResult(refusal);
         }
 
-        if (call.HasStore && call.Store != session.Store && session.Choose(call.Store) is { } problem)
+        if (call.HasStore && call.Store != session.Store && session.SelectStore(call.Store) is { } problem)
         {
-            return Task.FromResult(Refusals.Other(problem));
+            return Task.FromResult(ErrorResponses.Other(problem));
         }
 
         var (view, status) = (session.Node.Current, session.Status);

@@ -30,7 +30,7 @@ internal static class PageVerbs
         var owner = listsLeases && session.Principal.AuthorizeRead(Glob.Parse(call.Path)) is not null
             ? session.Principal.Token
             : null;
-        if (Judge(call, session.Principal, owner) is { } problem)
+        if (Authorize(call, session.Principal, owner) is { } problem)
         {
             return problem;
         }
@@ -74,9 +74,9 @@ internal static class PageVerbs
     }
 
     /// <summary>Validates and authorizes a read. Returns the error response, or null if the read is allowed.</summary>
-    private static Response? Judge(ReadCall call, Principal principal, string? owner) => call.Kind switch
+    private static Response? Authorize(ReadCall call, Principal principal, string? owner) => call.Kind switch
     {
-        _ when !Enum.IsDefined((ReadConsistency)call.Consistency) => Unknown(),
+        _ when !Enum.IsDefined((ReadConsistency)call.Consistency) => Unsupported(),
         ReadKind.File or ReadKind.Stat => principal.AuthorizeRead(call.Path)?.ToResponse(),
         ReadKind.Names => principal.AuthorizeList(call.Path)?.ToResponse(),
         ReadKind.Files when owner is not null => null,
@@ -84,11 +84,11 @@ internal static class PageVerbs
             ? principal.AuthorizeRead(files)?.ToResponse()
             : refusal,
         ReadKind.Position => null,
-        _ => Unknown(),
+        _ => Unsupported(),
     };
 
-    private static Response Unknown() =>
-        Refusals.Other("this node's version does not support this kind of READ; upgrade the nodes first");
+    private static Response Unsupported() =>
+        ErrorResponses.Other("this node's version does not support this kind of READ; upgrade the nodes first");
 
     /// <summary>Converts a file to its wire format for READ and FOLLOW.</summary>
     public static FileState ToState(DoozerEntry file) =>
@@ -106,7 +106,7 @@ internal static class PageVerbs
     {
         if (status.Error != DoozerErrorCode.None)
         {
-            return Refuse(status);
+            return ToError(status);
         }
 
         (answer.Revision, answer.Position) = (status.Revision.Value, status.Position);
@@ -114,9 +114,9 @@ internal static class PageVerbs
     }
 
     /// <summary>Converts a failed read's status to an error response that includes the store's detail text.</summary>
-    public static Response Refuse(ReadStatus status)
+    public static Response ToError(ReadStatus status)
     {
-        var refusal = Refusals.Of(status.Error, status.Detail);
+        var refusal = ErrorResponses.Of(status.Error, status.Detail);
         if (!refusal.HasErrDetail && status.Detail is { } detail)
         {
             refusal.ErrDetail = detail;

@@ -16,7 +16,7 @@ internal static class ReadVerbs
     {
         if (request.Path is not { } path)
         {
-            return Refusals.MissingArgument();
+            return ErrorResponses.MissingArgument();
         }
 
         if (request.Session.Principal.AuthorizeRead(path)?.ToResponse() is { } refusal)
@@ -26,7 +26,7 @@ internal static class ReadVerbs
 
         var content = (await request.ReadAsync()).Get(path);
         return content.Revision == Revision.Directory
-            ? Refusals.Of(DoozerErrorCode.IsDirectory)
+            ? ErrorResponses.Of(DoozerErrorCode.IsDirectory)
             : new() { Rev = content.Revision.Value, Value = UnsafeByteOperations.UnsafeWrap(content.Value) };
     }
 
@@ -48,7 +48,7 @@ internal static class ReadVerbs
     {
         if (request.Path is not { } path || !request.Message.HasOffset)
         {
-            return Refusals.MissingArgument();
+            return ErrorResponses.MissingArgument();
         }
 
         if (request.Session.Principal.AuthorizeList(path)?.ToResponse() is { } refusal)
@@ -60,17 +60,17 @@ internal static class ReadVerbs
         var revision = view.Stat(path).Revision;
         if (revision == Revision.Missing)
         {
-            return Refusals.Of(DoozerErrorCode.NoEntry);
+            return ErrorResponses.Of(DoozerErrorCode.NoEntry);
         }
 
         if (revision != Revision.Directory)
         {
-            return Refusals.Of(DoozerErrorCode.NotDirectory);
+            return ErrorResponses.Of(DoozerErrorCode.NotDirectory);
         }
 
         return request.Message.Offset >= 0 && view.TryGetName(path, request.Message.Offset, out var name)
             ? new() { Path = name }
-            : Refusals.Of(DoozerErrorCode.Range);
+            : ErrorResponses.Of(DoozerErrorCode.Range);
     }
 
     /// <summary>Returns the file at an offset among those that match a glob.</summary>
@@ -84,7 +84,7 @@ internal static class ReadVerbs
         var view = await request.ReadAsync();
         if (await request.Session.WalkAsync(view, glob, request.Message.Offset) is not { } file)
         {
-            return Refusals.Of(DoozerErrorCode.Range);
+            return ErrorResponses.Of(DoozerErrorCode.Range);
         }
 
         return new()
@@ -106,12 +106,12 @@ internal static class ReadVerbs
 
         var (chunk, revision) = await request.Session.Snapshot.ReadAsync(request, glob, request.Session.Aborted);
         return chunk is null
-            ? Refusals.Of(DoozerErrorCode.Range)
+            ? ErrorResponses.Of(DoozerErrorCode.Range)
             : new() { Rev = revision.Value, Value = UnsafeByteOperations.UnsafeWrap(chunk) };
     }
 
     /// <summary>Validates a request that needs a glob and an offset.</summary>
     private static bool TryReadGlob(
         ClientRequest request, [NotNullWhen(true)] out Glob? glob, [NotNullWhen(false)] out Response? refusal) =>
-        GlobArgument.TryRead(request, request.Message.HasOffset, out glob, out refusal, isPast: request.Message.Offset < 0);
+        GlobArgument.TryRead(request, request.Message.HasOffset, out glob, out refusal, isOutOfRange: request.Message.Offset < 0);
 }

@@ -12,7 +12,7 @@ namespace Orleans.Doozer.Gateway.Verbs;
 internal static class StreamVerbs
 {
     private const int NameBytes = 16;
-    private static readonly TimeSpan LongestWait = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(5);
 
     /// <summary>Adds patterns to the connection's stream and removes others.</summary>
     public static async Task<Response> ChangeAsync(ClientRequest request)
@@ -25,12 +25,12 @@ internal static class StreamVerbs
 
         if (session.Served?.Streams is not { } streams)
         {
-            return Refusals.Of(DoozerErrorCode.Unavailable, "this node does not support watch streams");
+            return ErrorResponses.Of(DoozerErrorCode.Unavailable, "this node does not support watch streams");
         }
 
         if (call.Stream.Length != NameBytes)
         {
-            return Refusals.Other($"a stream name must be {NameBytes} bytes long");
+            return ErrorResponses.Other($"a stream name must be {NameBytes} bytes long");
         }
 
         // Checking many patterns is slow, and the caller is the reading loop, which must continue with other requests.
@@ -52,7 +52,7 @@ internal static class StreamVerbs
                     await work.YieldAsync(session.Aborted);
                 }
 
-                if (Refuse(pattern.Glob, session) is { } reason)
+                if (AdmitPattern(pattern.Glob, session) is { } reason)
                 {
                     answer.Refused.Add(
                         new RefusedPattern { Glob = pattern.Glob, Reason = reason.Reason, Detail = reason.ErrDetail });
@@ -73,7 +73,7 @@ internal static class StreamVerbs
 
         return changed.Status.Error == DoozerErrorCode.None
             ? new() { Value = answer.ToByteString() }
-            : PageVerbs.Refuse(changed.Status);
+            : PageVerbs.ToError(changed.Status);
     }
 
     /// <summary>Returns the stream's next changes or, for a single pattern, the next changes from a revision.</summary>
@@ -85,19 +85,19 @@ internal static class StreamVerbs
             return refusal;
         }
 
-        var wait = TimeSpan.FromMilliseconds(Math.Clamp(call.WaitMs, 0, LongestWait.TotalMilliseconds));
+        var wait = TimeSpan.FromMilliseconds(Math.Clamp(call.WaitMs, 0, MaxWait.TotalMilliseconds));
         if (call.Alone is not { } alone)
         {
             var streams = session.Served?.Streams;
             var stream = streams is null ? Guid.Empty : session.Watches.Find(call.Stream);
             if (streams is null || stream == Guid.Empty)
             {
-                return Refusals.Of(DoozerErrorCode.Unavailable, "this connection has no such watch stream; open a new one");
+                return ErrorResponses.Of(DoozerErrorCode.Unavailable, "this connection has no such watch stream; open a new one");
             }
 
             request.Park(1);
             await Task.Yield();
-            var next = await streams.FollowAsync(new(stream, wait, call.Limit), session.Ended);
+            var next = await streams.FollowAsync(new(stream, wait, call.Limit), session.InputClosed);
             return Answer(next.Status, next.Events, next.Next, next.Changes);
         }
 
@@ -114,11 +114,11 @@ internal static class StreamVerbs
         request.Park(alone.Glob);
         await Task.Yield();
         var reply = await session.Node.WatchAsync(
-            new WatchRequest(alone.Glob, new(alone.From), wait, call.Limit), session.Ended);
+            new WatchRequest(alone.Glob, new(alone.From), wait, call.Limit), session.InputClosed);
         return Answer(reply.Status, reply.Events, reply.Next, number: 0);
     }
 
-    private static Response? Refuse(string pattern, Session session)
+    private static Response? AdmitPattern(string pattern, Session session)
     {
         if (!GlobArgument.TryParse(pattern, out var glob, out var refusal))
         {
@@ -132,16 +132,16 @@ internal static class StreamVerbs
 
         return session.Watches.TryAdd(pattern)
             ? null
-            : Refusals.LimitExceeded(
+            : ErrorResponses.LimitExceeded(
                 "too many watches for this address or access token; "
-                + $"each pattern counts as one, plus one per {ClientRequest.PatternPart} characters");
+                + $"each pattern counts as one, plus one per {ClientRequest.PatternCharsPerCost} characters");
     }
 
     private static Response Answer(ReadStatus status, DoozerEvent[] changes, Revision next, long number)
     {
         if (status.Error != DoozerErrorCode.None)
         {
-            return PageVerbs.Refuse(status);
+            return PageVerbs.ToError(status);
         }
 
         var answer = new FollowAnswer { Next = next.Value, Number = number, Revision = status.Revision.Value };

@@ -24,7 +24,7 @@ internal static class TransactionVerbs
     public static async Task<Response> CommitAsync(ClientRequest request)
     {
         var session = request.Session;
-        if (WriteVerbs.CheckRights(request) is { } denied)
+        if (WriteVerbs.CheckCanWrite(request) is { } denied)
         {
             // The denial of a read-only token names the file that it may not write.
             return session.Principal is { Token: not null, CanWrite: false } reader
@@ -38,7 +38,7 @@ internal static class TransactionVerbs
             return refusal;
         }
 
-        if (Describe(call, session.Options.MaxValueBytes) is { } problem)
+        if (Validate(call, session.Options.MaxValueBytes) is { } problem)
         {
             return problem;
         }
@@ -46,15 +46,15 @@ internal static class TransactionVerbs
         var id = call.Id is { } given
             ? new RequestId(new Guid(given.Client.Span), given.Sequence, given.Since)
             : session.Node.NewRequestId();
-        var write = new WriteRequest(id, ToTransaction(call), [.. call.Reads], session.Who) { Author = request.Author };
+        var write = new WriteRequest(id, ToTransaction(call), [.. call.Reads], session.AuditIdentity) { Author = request.Author };
         return await WriteVerbs.SubmitAsync(request, write, reply =>
             reply.Error is DoozerErrorCode.None or DoozerErrorCode.RevisionMismatch
                 ? ToResponse(reply, call.Reads.Count, session.Options.MaxValueBytes)
-                : Explain(reply.Error, reply.Detail));
+                : DetailedError(reply.Error, reply.Detail));
     }
 
     /// <summary>Renews leases, which requires write permission, or only queries their remaining time.</summary>
-    public static async Task<Response> AskLeasesAsync(ClientRequest request)
+    public static async Task<Response> LeaseAsync(ClientRequest request)
     {
         if (!CallBody.TryRead(request, LeaseCall.Parser, out var call, out var refusal))
         {
@@ -68,37 +68,37 @@ internal static class TransactionVerbs
 
         if (!request.Session.HasJoined)
         {
-            return Refusals.Of(DoozerErrorCode.ReadOnly);
+            return ErrorResponses.Of(DoozerErrorCode.ReadOnly);
         }
 
         var reply = await request.Session.Node.RequestLeasesAsync(
             new LeaseRequest([.. call.Leases.Select(id => new LeaseId(id))], call.Prolong));
         return reply.Status.Error == DoozerErrorCode.None
             ? new() { Value = new LeaseAnswer { RemainingMs = { reply.RemainingMs } }.ToByteString() }
-            : Explain(reply.Status.Error, reply.Status.Detail);
+            : DetailedError(reply.Status.Error, reply.Status.Detail);
     }
 
-    private static Response? Describe(TransactionCall call, int maxValueBytes)
+    private static Response? Validate(TransactionCall call, int maxValueBytes)
     {
         // Kind 0 means that the client did not set the field, so it is rejected.
         if (call.Compares.Any(compare => compare.Kind is <= 0 or > NotNewer)
             || call.Then.Concat(call.Otherwise).Any(write => write.Kind is <= 0 or > Nop))
         {
-            return Refusals.Other(
+            return ErrorResponses.Other(
                 "the transaction has a kind of condition or write that this node's version does not support; "
                 + "nothing was changed");
         }
 
         if (call.Id is { } id && id.Client.Length != ClientBytes)
         {
-            return Refusals.Other(
+            return ErrorResponses.Other(
                 $"the client part of the request ID has {id.Client.Length} bytes; it must have {ClientBytes}; "
                 + "nothing was changed");
         }
 
         var bytes = call.Then.Concat(call.Otherwise).Sum(write => (long)write.Value.Length);
         return WriteLimits.DescribeValueSize(bytes, call.Then.Count + call.Otherwise.Count, maxValueBytes) is { } excess
-            ? Refusals.LimitExceeded(excess)
+            ? ErrorResponses.LimitExceeded(excess)
             : null;
     }
 
@@ -129,7 +129,7 @@ internal static class TransactionVerbs
         };
         if (reads > 0 && reply.Found is null)
         {
-            return Explain(
+            return DetailedError(
                 DoozerErrorCode.TooLate,
                 $"the transaction was committed at revision {reply.Revision}, "
                 + "but the values to read are no longer in the history");
@@ -157,10 +157,10 @@ internal static class TransactionVerbs
     }
 
     /// <summary>Creates an error that always has detail text. The original Doozer clients never send these verbs.</summary>
-    private static Response Explain(DoozerErrorCode code, string? detail)
+    private static Response DetailedError(DoozerErrorCode code, string? detail)
     {
         detail ??= DoozerException.From(code, null).Message;
-        var refusal = Refusals.Of(code, detail);
+        var refusal = ErrorResponses.Of(code, detail);
         refusal.ErrDetail = refusal.HasErrDetail ? refusal.ErrDetail : detail;
         return refusal;
     }

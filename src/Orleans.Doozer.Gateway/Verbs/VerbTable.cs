@@ -27,7 +27,7 @@ internal static class VerbTable
         [DoozerVerb.Wait] = new(VerbAccess.Read, WatchVerbs.WaitAsync) { IsLocal = Always },
         [DoozerVerb.Watch] = new(VerbAccess.Read, StreamVerbs.ChangeAsync) { IsLocal = Always },
         [DoozerVerb.Follow] = new(VerbAccess.Read, StreamVerbs.FollowAsync) { IsLocal = Always },
-        [DoozerVerb.Lease] = new(VerbAccess.Read, TransactionVerbs.AskLeasesAsync),
+        [DoozerVerb.Lease] = new(VerbAccess.Read, TransactionVerbs.LeaseAsync),
         [DoozerVerb.Set] = new(VerbAccess.Write, WriteVerbs.SetAsync),
         [DoozerVerb.Delete] = new(VerbAccess.Write, WriteVerbs.DeleteAsync),
         [DoozerVerb.Nop] = new(VerbAccess.Write, WriteVerbs.NopAsync),
@@ -57,10 +57,10 @@ internal static class VerbTable
     public static Task<Response> RunAsync(ClientRequest request)
     {
         var verb = Verbs.GetValueOrDefault(request.Message.Verb);
-        request.Session.HasBegun |= verb is not { PinsStore: false };
+        request.Session.IsStorePinned |= verb is not { PinsStore: false };
         if (verb is null)
         {
-            return Task.FromResult(Refusals.Of(DoozerErrorCode.UnknownVerb));
+            return Task.FromResult(ErrorResponses.Of(DoozerErrorCode.UnknownVerb));
         }
 
         return verb.Access == VerbAccess.Read && request.Session.Principal.AuthorizeAnyRead(request.Path) is { } denial

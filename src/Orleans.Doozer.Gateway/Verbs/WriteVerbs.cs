@@ -22,7 +22,7 @@ internal static class WriteVerbs
         : SubmitAsync(request, CreateWrite(request, WriteKind.Delete, request.Path!, default), Empty);
 
     /// <summary>Consumes a revision. The response is empty.</summary>
-    public static Task<Response> NopAsync(ClientRequest request) => CheckRights(request) is { } refusal
+    public static Task<Response> NopAsync(ClientRequest request) => CheckCanWrite(request) is { } refusal
         ? Task.FromResult(refusal)
         : SubmitAsync(request, CreateWrite(request, WriteKind.Nop, DoozerPath.Root, default), Empty);
 
@@ -35,42 +35,42 @@ internal static class WriteVerbs
     }
 
     /// <summary>Checks that the client has any write permission and that the node has joined. Returns null if so.</summary>
-    public static Response? CheckRights(ClientRequest request) =>
+    public static Response? CheckCanWrite(ClientRequest request) =>
         request.Session.Principal.AuthorizeAnyWrite(request.Path)?.ToResponse()
-            ?? (request.Session.HasJoined ? null : Refusals.Of(DoozerErrorCode.ReadOnly));
+            ?? (request.Session.HasJoined ? null : ErrorResponses.Of(DoozerErrorCode.ReadOnly));
 
     private static Response? CheckFile(ClientRequest request)
     {
-        if (CheckRights(request) is { } refusal)
+        if (CheckCanWrite(request) is { } refusal)
         {
             return refusal;
         }
 
         if (request.Path is null || !request.Message.HasRev)
         {
-            return Refusals.MissingArgument();
+            return ErrorResponses.MissingArgument();
         }
 
         return DoozerPath.IsValid(request.Path)
             ? request.Session.Principal.AuthorizeWrite(request.Path)?.ToResponse()
-            : Refusals.Of(DoozerErrorCode.BadPath);
+            : ErrorResponses.Of(DoozerErrorCode.BadPath);
     }
 
     private static Response? CheckSize(ClientRequest request) =>
         WriteLimits.DescribeValueSize(request.Message.Value.Length, 1, request.Session.Options.MaxValueBytes) is { } excess
-            ? Refusals.LimitExceeded(excess)
+            ? ErrorResponses.LimitExceeded(excess)
             : null;
 
     private static WriteRequest CreateWrite(ClientRequest request, WriteKind kind, string path, ReadOnlyMemory<byte> value) =>
         new(request.Session.Node.NewRequestId(), kind, path, value, new(request.Message.Rev))
         {
-            By = request.Session.Who,
+            By = request.Session.AuditIdentity,
             Author = request.Author,
         };
 
     private static Response WithRevision(WriteReply reply) =>
-        reply.Error == DoozerErrorCode.None ? new() { Rev = reply.Revision.Value } : Refusals.Of(reply.Error, reply.Detail);
+        reply.Error == DoozerErrorCode.None ? new() { Rev = reply.Revision.Value } : ErrorResponses.Of(reply.Error, reply.Detail);
 
     private static Response Empty(WriteReply reply) =>
-        reply.Error == DoozerErrorCode.None ? new() : Refusals.Of(reply.Error, reply.Detail);
+        reply.Error == DoozerErrorCode.None ? new() : ErrorResponses.Of(reply.Error, reply.Detail);
 }

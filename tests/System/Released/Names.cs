@@ -126,8 +126,8 @@ internal static partial class Names
         DoozerErrorCode[] prefixed = [DoozerErrorCode.OutcomeUnknown, DoozerErrorCode.Unavailable, DoozerErrorCode.LimitExceeded];
         string?[] texts =
         [
-            Handshake.Wanted, AccessToken.Unknown, Refusals.AccessDenied().ErrDetail, Refusals.AccessDenied("REASON").ErrDetail,
-            badPattern?.ErrDetail, .. prefixed.Select(code => Refusals.Of(code, "REASON").ErrDetail),
+            Handshake.Wanted, AccessToken.Unknown, ErrorResponses.AccessDenied().ErrDetail, ErrorResponses.AccessDenied("REASON").ErrDetail,
+            badPattern?.ErrDetail, .. prefixed.Select(code => ErrorResponses.Of(code, "REASON").ErrDetail),
         ];
         return texts.Select(text => $"message \"{text}\"");
     }

@@ -5,9 +5,9 @@ namespace Orleans.Doozer.Gateway.Protocol;
 
 /// <summary>Creates error responses that the original Doozer clients understand. Doozer sent detail text only with OTHER, and its
 /// clients print whatever they receive, so other codes have none. Errors without a Doozer code are sent as OTHER.</summary>
-internal static class Refusals
+internal static class ErrorResponses
 {
-    private const int LastCodeOfDoozer = (int)DoozerErrorCode.Other;
+    private const int LastOriginalCode = (int)DoozerErrorCode.Other;
 
     /// <summary>Creates the error for a missing permission.</summary>
     public static Response AccessDenied(string? reason = null) => Denial.Forbidden(reason).ToResponse();
@@ -42,7 +42,7 @@ internal static class Refusals
         DoozerErrorCode.OutcomeUnknown => Other(Join("outcome unknown", code, detail)),
         DoozerErrorCode.Unavailable => Other(Join("unavailable", code, detail)),
         DoozerErrorCode.LimitExceeded => Other(Join("limit exceeded", code, detail)),
-        _ when (int)code is > 0 and <= LastCodeOfDoozer => new() { ErrCode = (int)code },
+        _ when (int)code is > 0 and <= LastOriginalCode => new() { ErrCode = (int)code },
         _ => Other(detail ?? DoozerException.From(code, null).Message),
     };
 

@@ -8,20 +8,20 @@ using Orleans.Doozer.Security;
 namespace Orleans.Doozer.Gateway.Hosting;
 
 /// <summary>Sends an error to plaintext clients of a TLS listener, which would otherwise see only a closed connection.</summary>
-internal static class PlainCallers
+internal static class PlaintextDetector
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan FirstByteTimeout = TimeSpan.FromSeconds(10);
 
-    public static async Task RefuseAsync(ConnectionContext connection, ConnectionDelegate next)
+    public static async Task RejectPlaintextAsync(ConnectionContext connection, ConnectionDelegate next)
     {
         var input = connection.Transport.Input;
 
         // ConnectionClosed is not used here: it also fires on a half-close, after which the client may still read.
-        using var patience = new CancellationTokenSource(Patience);
+        using var timeout = new CancellationTokenSource(FirstByteTimeout);
         ReadResult read;
         try
         {
-            read = await input.ReadAsync(patience.Token);
+            read = await input.ReadAsync(timeout.Token);
         }
         catch (Exception exception) when (exception is OperationCanceledException or IOException)
         {
@@ -37,11 +37,11 @@ internal static class PlainCallers
             return;
         }
 
-        var refusal = Refusals.Other(Handshake.Wanted);
+        var refusal = ErrorResponses.Other(Handshake.Wanted);
         var output = connection.Transport.Output;
         BinaryPrimitives.WriteInt32BigEndian(output.GetSpan(sizeof(int)), refusal.CalculateSize());
         output.Advance(sizeof(int));
         refusal.WriteTo(output);
-        await output.FlushAsync(patience.Token);
+        await output.FlushAsync(timeout.Token);
     }
 }

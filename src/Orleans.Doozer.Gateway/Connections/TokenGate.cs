@@ -15,35 +15,35 @@ namespace Orleans.Doozer.Gateway.Connections;
 /// and watches. This is safe: a replica that lacks a revocation also lacks everything after it, so the client sees only data that
 /// the token allowed at the time. Writes, leases and reads of the latest state wait until a majority confirms the token.
 /// </remarks>
-internal sealed class TokenHolder(Session session, X509Certificate2 certificate, string name, TimeProvider clock)
+internal sealed class TokenGate(Session session, X509Certificate2 certificate, string name, TimeProvider clock)
 {
     /// <summary>A majority responds within a few milliseconds, and 'doozer status' allows each node two seconds.</summary>
-    private static readonly TimeSpan Patience = TimeSpan.FromMilliseconds(300);
+    private static readonly TimeSpan QuorumTimeout = TimeSpan.FromMilliseconds(300);
 
     private readonly Lock _lock = new();
     private readonly string _key = AccessToken.KeyOf(certificate);
     private string _path = AccessEntry.PathOf(name);
-    private Revision _entry;
-    private Revision _seen;
-    private Task<bool>? _judging;
+    private Revision _tokenRevision;
+    private Revision _checkedRevision;
+    private Task<bool>? _confirmation;
 
     /// <summary>Grants the token's permissions to the connection. Returns false if the token is unknown.</summary>
     /// <exception cref="DoozerUnavailableException">No majority responds, and the local replica lacks the token.</exception>
-    public async Task<bool> AdmitAsync()
+    public async Task<bool> AuthenticateAsync()
     {
-        var judging = session.Node.ReadAsync(DoozerRead.Linearizable, session.Aborted);
-        await ((Task)judging).WaitAsync(Patience, clock).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        var isSure = judging.IsCompletedSuccessfully || !session.Node.HasJoined || Find(session.Node.Current) is null;
-        var view = isSure ? await judging : session.Node.Current;
+        var confirmation = session.Node.ReadAsync(DoozerRead.Linearizable, session.Aborted);
+        await ((Task)confirmation).WaitAsync(QuorumTimeout, clock).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        var useQuorum = confirmation.IsCompletedSuccessfully || !session.Node.HasJoined || Find(session.Node.Current) is null;
+        var view = useQuorum ? await confirmation : session.Node.Current;
         if (Find(view) is not { } found)
         {
             return false;
         }
 
-        (_path, _entry, _seen) = (found.Path, found.Revision, view.Revision);
+        (_path, _tokenRevision, _checkedRevision) = (found.Path, found.Revision, view.Revision);
         session.Credentials.UseToken(found);
-        session.Who += $" with the access token '{name}'";
-        session.Unconfirmed = isSure ? null : this;
+        session.AuditIdentity += $" with the access token '{name}'";
+        session.UnconfirmedToken = useQuorum ? null : this;
         return true;
     }
 
@@ -53,7 +53,7 @@ internal sealed class TokenHolder(Session session, X509Certificate2 certificate,
     {
         try
         {
-            await session.WaitAsync(_path, _seen.Next);
+            await session.WaitAsync(_path, _checkedRevision.Next);
         }
         catch (DoozerException)
         {
@@ -65,7 +65,7 @@ internal sealed class TokenHolder(Session session, X509Certificate2 certificate,
     /// <exception cref="DoozerUnavailableException">The node had no data when the client connected.</exception>
     public async Task<Response> RunAsync(ClientRequest request)
     {
-        if (!_entry.IsFile)
+        if (!_tokenRevision.IsFile)
         {
             throw new DoozerUnavailableException(
                 "cannot verify the access token: this node had no data when the connection opened; "
@@ -79,7 +79,7 @@ internal sealed class TokenHolder(Session session, X509Certificate2 certificate,
 
         // A request that waited may return data newer than the view in which the token was checked.
         var response = await VerbTable.RunAsync(request);
-        if (Math.Max(request.Message.Rev, response.Rev) > _seen.Value)
+        if (Math.Max(request.Message.Rev, response.Rev) > _checkedRevision.Value)
         {
             await ConfirmAsync();
         }
@@ -90,24 +90,24 @@ internal sealed class TokenHolder(Session session, X509Certificate2 certificate,
     /// <summary>Confirms the token with a majority. Concurrent requests share one confirmation.</summary>
     private async Task ConfirmAsync()
     {
-        Task<bool> judging;
+        Task<bool> confirmation;
         lock (_lock)
         {
-            _judging = _judging is { IsFaulted: false, IsCanceled: false } ? _judging : IsSameAsync();
-            judging = _judging;
+            _confirmation = _confirmation is { IsFaulted: false, IsCanceled: false } ? _confirmation : IsUnchangedAsync();
+            confirmation = _confirmation;
         }
 
-        if (!await judging)
+        if (!await confirmation)
         {
             throw new DoozerException(DoozerErrorCode.AccessDenied, AccessToken.Unknown);
         }
 
-        session.Unconfirmed = null;
+        session.UnconfirmedToken = null;
     }
 
-    private async Task<bool> IsSameAsync() =>
+    private async Task<bool> IsUnchangedAsync() =>
         Find(await session.Node.ReadAsync(DoozerRead.Linearizable, session.Aborted)) is { } found
-        && found.Revision == _entry;
+        && found.Revision == _tokenRevision;
 
     private StoredToken? Find(StoreView view) => Principal.FindToken(view, name, _key);
 }
