@@ -17,7 +17,7 @@ namespace Orleans.Doozer.TestingHost;
 /// </summary>
 public sealed class DoozerTestCluster : IAsyncDisposable
 {
-    private const int VoteAttempts = 10;
+    private const int AddVoterAttempts = 10;
     private readonly DoozerTestClusterOptions _options;
     private readonly InProcessTestCluster _cluster;
     private readonly string? _root;
@@ -62,7 +62,7 @@ public sealed class DoozerTestCluster : IAsyncDisposable
         try
         {
             await cluster.StartAllAsync(cancellationToken);
-            await cluster.AddVotesAsync(cancellationToken);
+            await cluster.AddVotersAsync(cancellationToken);
             await cluster._cluster.InitializeClientAsync(cancellationToken);
             return cluster;
         }
@@ -126,7 +126,7 @@ public sealed class DoozerTestCluster : IAsyncDisposable
         await UntilAsync(() => node.Store.HasJoined, $"node {node.Index} has not joined", cancellationToken);
         if (votes)
         {
-            await AddVoteAsync(node.Index, node.Id, cancellationToken);
+            await AddVoterAsync(node.Index, node.Id, cancellationToken);
             await UntilAsync(() => node.IsVoter, $"node {node.Index} is not a voter", cancellationToken);
         }
 
@@ -179,14 +179,14 @@ public sealed class DoozerTestCluster : IAsyncDisposable
         await UntilAsync(() => Nodes.All(node => node.Store.HasJoined), "not all nodes have joined", cancellationToken);
     }
 
-    private async Task AddVotesAsync(CancellationToken cancellationToken)
+    private async Task AddVotersAsync(CancellationToken cancellationToken)
     {
         for (var slot = 1; slot < _nodes.Count; slot++)
         {
-            await AddVoteAsync(slot, Node(slot).Id, cancellationToken);
+            await AddVoterAsync(slot, Node(slot).Id, cancellationToken);
         }
 
-        await UntilAsync(() => Nodes.All(HasItsVote), "not all nodes are voters", cancellationToken);
+        await UntilAsync(() => Nodes.All(SeesAllVoters), "not all nodes are voters", cancellationToken);
         await LeaderAsync(cancellationToken);
     }
 
@@ -194,7 +194,7 @@ public sealed class DoozerTestCluster : IAsyncDisposable
     /// Makes a node a voter in each store, as an operator would, unless the leader has already filled the slot. It names the node
     /// explicitly, because a leader never grows from one voter to two automatically.
     /// </summary>
-    private async Task AddVoteAsync(int slot, NodeId voter, CancellationToken cancellationToken)
+    private async Task AddVoterAsync(int slot, NodeId voter, CancellationToken cancellationToken)
     {
         var node = Nodes[0];
         foreach (var name in node.Services.GetRequiredService<IOptions<DoozerOptions>>().Value.Stores)
@@ -209,7 +209,7 @@ public sealed class DoozerTestCluster : IAsyncDisposable
                 Encoding.UTF8.GetBytes(voter.Value), Revision.Missing);
             var reply = await store.WriteAsync(request, cancellationToken);
             for (var attempt = 1;
-                attempt < VoteAttempts && reply.Error is DoozerErrorCode.Unavailable or DoozerErrorCode.OutcomeUnknown;
+                attempt < AddVoterAttempts && reply.Error is DoozerErrorCode.Unavailable or DoozerErrorCode.OutcomeUnknown;
                 attempt++)
             {
                 // On a busy machine, the leader may change meanwhile. The retry has the same id, so it is applied at most once.
@@ -224,7 +224,7 @@ public sealed class DoozerTestCluster : IAsyncDisposable
         }
     }
 
-    private bool HasItsVote(DoozerTestNode node) =>
+    private bool SeesAllVoters(DoozerTestNode node) =>
         node.IsVoter && ControlFiles.Voters(node.Store.Current).Count == _nodes.Count;
 
     private void ConfigureSilo(InProcessTestSiloSpecificOptions silo, ISiloBuilder builder)
