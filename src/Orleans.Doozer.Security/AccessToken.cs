@@ -16,7 +16,7 @@ public sealed record AccessToken(string Name, string Secret, IReadOnlyList<strin
     public const string Unknown = "the access token is not known here: it was taken back, or belongs to another cluster";
 
     private const string SubjectPrefix = "CN=doozer access ";
-    private const int LongestName = 64;
+    private const int MaxNameLength = 64;
     private const int KeyLength = 43;
 
     /// <summary>Gets the hash of the token's public key.</summary>
@@ -84,14 +84,14 @@ public sealed record AccessToken(string Name, string Secret, IReadOnlyList<strin
         ClusterSecret.CreateCertificate(Secret, "orleans.doozer access key 1"u8, SubjectPrefix + Name);
 
     private static bool IsName(string name) =>
-        name.Length is > 0 and <= LongestName
+        name.Length is > 0 and <= MaxNameLength
         && name.All(static character => char.IsAsciiLetterOrDigit(character) || character is '-' or '.');
 
     private static void RequireName(string name)
     {
         if (!IsName(name))
         {
-            throw new FormatException($"the name of an access token must have 1 to {LongestName} letters, digits, '-' and '.'");
+            throw new FormatException($"the name of an access token must have 1 to {MaxNameLength} letters, digits, '-' and '.'");
         }
     }
 }

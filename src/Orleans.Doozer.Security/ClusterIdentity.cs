@@ -10,18 +10,18 @@ namespace Orleans.Doozer.Security;
 public sealed class ClusterIdentity
 {
     // A changed file takes effect within this interval.
-    private static readonly TimeSpan LookAgain = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan ReloadInterval = TimeSpan.FromSeconds(1);
 
     // The intermediate certificates from each handshake are kept, because they are needed to validate the peer again.
-    private readonly ConditionalWeakTable<X509Certificate, X509Certificate2Collection> _between = new();
+    private readonly ConditionalWeakTable<X509Certificate, X509Certificate2Collection> _intermediates = new();
 
     private readonly Func<IReadOnlyList<string>, Credentials> _parse;
     private readonly IReadOnlyList<string> _files;
     private readonly TimeProvider _time;
-    private readonly Guests _guests;
+    private readonly AcceptedConnections _connections;
     private readonly Lock _gate = new();
     private IReadOnlyList<string> _texts;
-    private long _lookedAt;
+    private long _checkedAt;
     private Credentials _current;
 
     private ClusterIdentity(
@@ -30,8 +30,8 @@ public sealed class ClusterIdentity
     {
         (_parse, _files, _texts, _time) = (parse, files, texts, time ?? TimeProvider.System);
         _current = parse(texts);
-        _guests = new(_time, LookAgain, () => LookAtFiles(TimeSpan.Zero), () => Volatile.Read(ref _current));
-        _lookedAt = _time.GetTimestamp();
+        _connections = new(_time, ReloadInterval, () => ReloadFiles(TimeSpan.Zero), () => Volatile.Read(ref _current));
+        _checkedAt = _time.GetTimestamp();
     }
 
     /// <summary>Gets the expiration time of the local certificate, or null if it never expires, as with a secret.</summary>
@@ -45,7 +45,7 @@ public sealed class ClusterIdentity
     public string? OwnProblem => Current.OwnProblem();
 
     /// <summary>Gets whether peers must authenticate. False if only a local certificate is configured.</summary>
-    public bool AsksOthers => Current.Refuse is not null;
+    public bool AsksOthers => Current.Validate is not null;
 
     /// <summary>Gets the current secret, or null if there is none.</summary>
     public string? Secret => Current.Secret;
@@ -62,7 +62,7 @@ public sealed class ClusterIdentity
         {
             if (_files.Count > 0)
             {
-                LookAtFiles(LookAgain);
+                ReloadFiles(ReloadInterval);
             }
 
             return Volatile.Read(ref _current);
@@ -163,12 +163,12 @@ public sealed class ClusterIdentity
         return new()
         {
             ServerCertificateContext = current.Own,
-            ClientCertificateRequired = current.Refuse is not null,
+            ClientCertificateRequired = current.Validate is not null,
             RemoteCertificateValidationCallback = (_, certificate, chain, _) =>
             {
-                if (current.Refuse is null
-                    || (admitsTokens && certificate is X509Certificate2 shown && AccessToken.NameOf(shown) is not null)
-                    || Refuse(certificate, chain) is not { } reason)
+                if (current.Validate is null
+                    || (admitsTokens && certificate is X509Certificate2 presented && AccessToken.NameOf(presented) is not null)
+                    || Validate(certificate, chain) is not { } reason)
                 {
                     return true;
                 }
@@ -177,7 +177,7 @@ public sealed class ClusterIdentity
                 return false;
             },
             CertificateRevocationCheckMode = X509RevocationMode.NoCheck,
-            CertificateChainPolicy = OwnJudgement(),
+            CertificateChainPolicy = CreateChainPolicy(),
             AllowTlsResume = false,
         };
     }
@@ -190,29 +190,29 @@ public sealed class ClusterIdentity
         ClientCertificateContext = Current.Own,
         RemoteCertificateValidationCallback = (_, certificate, chain, _) => Accepts(certificate, chain),
         CertificateRevocationCheckMode = X509RevocationMode.NoCheck,
-        CertificateChainPolicy = OwnJudgement(),
+        CertificateChainPolicy = CreateChainPolicy(),
         AllowTlsResume = false,
     };
 
     /// <summary>Determines whether a certificate authenticates a member of the cluster.</summary>
-    public bool Accepts(X509Certificate? certificate, X509Chain? chain) => Refuse(certificate, chain) is null;
+    public bool Accepts(X509Certificate? certificate, X509Chain? chain) => Validate(certificate, chain) is null;
 
     /// <summary>Returns why a certificate does not authenticate a member, as one clause, or null if it does.</summary>
-    internal string? Refuse(X509Certificate? certificate, X509Chain? chain)
+    internal string? Validate(X509Certificate? certificate, X509Chain? chain)
     {
-        if (certificate is not X509Certificate2 shown || Current.Refuse is not { } refuse)
+        if (certificate is not X509Certificate2 presented || Current.Validate is not { } validate)
         {
             return "it shows no certificate";
         }
 
-        if (refuse(shown, chain?.ChainPolicy.ExtraStore ?? []) is { } reason)
+        if (validate(presented, chain?.ChainPolicy.ExtraStore ?? []) is { } reason)
         {
             return reason;
         }
 
         if (_files.Count > 0 && Keys.Count == 0 && chain?.ChainPolicy.ExtraStore is { Count: > 0 } others)
         {
-            _between.AddOrUpdate(shown, Copy(others));
+            _intermediates.AddOrUpdate(presented, Copy(others));
         }
 
         return null;
@@ -230,25 +230,25 @@ public sealed class ClusterIdentity
     /// <param name="end">Called once, unless the result is disposed first.</param>
     public IDisposable? WhileAccepted(X509Certificate? certificate, Action end)
     {
-        if (_files.Count == 0 || certificate is not X509Certificate2 shown || AccessToken.NameOf(shown) is not null)
+        if (_files.Count == 0 || certificate is not X509Certificate2 presented || AccessToken.NameOf(presented) is not null)
         {
             return null;
         }
 
         // The certificate is copied, because the connection may dispose its own while it is being validated.
-        var kept = X509CertificateLoader.LoadCertificate(shown.RawDataMemory.Span);
-        var between = _between.TryGetValue(shown, out var others) ? others : [];
-        return While(current => current.Refuse?.Invoke(kept, between) is null, end);
+        var kept = X509CertificateLoader.LoadCertificate(presented.RawDataMemory.Span);
+        var intermediates = _intermediates.TryGetValue(presented, out var others) ? others : [];
+        return RegisterWhile(current => current.Validate?.Invoke(kept, intermediates) is null, end);
     }
 
     /// <summary>Registers a callback for when a secret (<see cref="IsSecret"/>) is removed.</summary>
     /// <param name="text">The secret.</param>
     /// <param name="end">Called once, unless the result is disposed first.</param>
-    public IDisposable? WhileSecret(string text, Action end) => While(current => current.IsSecret(text), end);
+    public IDisposable? WhileSecret(string text, Action end) => RegisterWhile(current => current.IsSecret(text), end);
 
     // .NET builds a chain before it calls the validation callback. It must neither use the machine's trust store nor download
     // from URLs in an unauthenticated peer's certificate.
-    private static X509ChainPolicy OwnJudgement() => new()
+    private static X509ChainPolicy CreateChainPolicy() => new()
     {
         TrustMode = X509ChainTrustMode.CustomRootTrust,
         RevocationMode = X509RevocationMode.NoCheck,
@@ -260,31 +260,31 @@ public sealed class ClusterIdentity
 
     private static string[] Read(IReadOnlyList<string> files) => [.. files.Select(File.ReadAllText)];
 
-    private Guests.Guest? While(Func<Credentials, bool> belongs, Action end) =>
-        _files.Count == 0 ? null : _guests.Add(belongs, end);
+    private AcceptedConnections.Registration? RegisterWhile(Func<Credentials, bool> isTrusted, Action end) =>
+        _files.Count == 0 ? null : _connections.Add(isTrusted, end);
 
     // Contents are compared instead of timestamps, because containers receive new secrets through an unchanged symbolic link.
-    private void LookAtFiles(TimeSpan pause)
+    private void ReloadFiles(TimeSpan minInterval)
     {
         var before = Volatile.Read(ref _current);
-        Update(pause);
+        Update(minInterval);
         var current = Volatile.Read(ref _current);
-        if (current.Members != before.Members)
+        if (current.TrustFingerprint != before.TrustFingerprint)
         {
-            _guests.Judge(current);
+            _connections.CloseUntrusted(current);
         }
     }
 
-    private void Update(TimeSpan pause)
+    private void Update(TimeSpan minInterval)
     {
         lock (_gate)
         {
-            if (_time.GetElapsedTime(_lookedAt) < pause)
+            if (_time.GetElapsedTime(_checkedAt) < minInterval)
             {
                 return;
             }
 
-            _lookedAt = _time.GetTimestamp();
+            _checkedAt = _time.GetTimestamp();
             try
             {
                 var texts = Read(_files);

@@ -14,7 +14,7 @@ public static class ClusterSecret
     /// <summary>The length of a generated secret, and the minimum length of any secret.</summary>
     internal const int Length = 32;
 
-    private const int FewestCharacters = 10;
+    private const int MinDistinctCharacters = 10;
 
     // The seed has 64 bits more than the key, so that the bias of the modulo operation is negligible.
     private const int SeedBytes = 40;
@@ -34,7 +34,7 @@ public static class ClusterSecret
     public static void Require(string secret)
     {
         ArgumentNullException.ThrowIfNull(secret);
-        if (secret.Length < Length || secret.Distinct().Count() < FewestCharacters)
+        if (secret.Length < Length || secret.Distinct().Count() < MinDistinctCharacters)
         {
             throw new FormatException(
                 $"the secret is too weak: it must be random and have at least {Length} characters; "

@@ -7,10 +7,10 @@ namespace Orleans.Doozer.Security;
 
 /// <summary>The certificate that a process presents, and the rule by which it accepts peers.</summary>
 /// <param name="Own">The local certificate, or null for a client that presents none.</param>
-/// <param name="Refuse">Returns why a certificate with its intermediates is rejected, or null if it is accepted. The handshake
+/// <param name="Validate">Returns why a certificate with its intermediates is rejected, or null if it is accepted. The handshake
 /// proves possession of the key. If the function itself is null, peers are not asked for a certificate.</param>
 internal sealed record Credentials(
-    SslStreamCertificateContext? Own, Func<X509Certificate2, X509Certificate2Collection, string?>? Refuse)
+    SslStreamCertificateContext? Own, Func<X509Certificate2, X509Certificate2Collection, string?>? Validate)
 {
     /// <summary>The reason for rejecting a peer that has another secret.</summary>
     public const string OtherSecret = "it has another secret";
@@ -30,7 +30,7 @@ internal sealed record Credentials(
     public string? Secret => Secrets.Length > 0 ? Secrets[0] : null;
 
     /// <summary>Gets a text that identifies the trusted keys or CA, for detecting changes.</summary>
-    public string Members { get; private init; } = "";
+    public string TrustFingerprint { get; private init; } = "";
 
     private string[] Secrets { get; init; } = [];
 
@@ -68,7 +68,7 @@ internal sealed record Credentials(
         var keys = certificates.ConvertAll(AccessToken.KeyOf);
         var own = CreateContext(certificates[0]);
         certificates.ForEach(static certificate => certificate.Dispose());
-        return new(own, HasKeyOf(keys)) { Keys = keys, Secrets = secrets, Members = string.Join(' ', keys) };
+        return new(own, HasKeyOf(keys)) { Keys = keys, Secrets = secrets, TrustFingerprint = string.Join(' ', keys) };
     }
 
     /// <summary>Creates credentials from an access token.</summary>
@@ -78,7 +78,7 @@ internal sealed record Credentials(
     /// <exception cref="CryptographicException">The CA text contains no certificate.</exception>
     public static Credentials OfToken(AccessToken token, string? authority, string? name) => new(
         CreateContext(token.CreateCertificate()),
-        authority is null ? HasKeyOf(token.Nodes) : new Certification(authority, name).Refuse)
+        authority is null ? HasKeyOf(token.Nodes) : new CertificateValidator(authority, name).Validate)
     {
         Keys = token.Nodes,
     };
@@ -91,20 +91,20 @@ internal sealed record Credentials(
     /// <exception cref="CryptographicException">A text is not a valid certificate or key.</exception>
     public static Credentials OfCertificates(string? authority, string? own, string? key, string? name)
     {
-        var (context, between, expires) = own is null ? default : ReadOwn(own, key!);
+        var (context, intermediates, expires) = own is null ? default : ReadOwn(own, key!);
         if (authority is null)
         {
             return new(context, null) { Expires = expires };
         }
 
-        var certification = new Certification(authority, name);
-        return new(context, certification.Refuse)
+        var validator = new CertificateValidator(authority, name);
+        return new(context, validator.Validate)
         {
             Expires = expires,
-            Members = authority,
+            TrustFingerprint = authority,
             OwnProblem = () => context is null
                 ? "no certificate is configured (DOOZER_TLSCERT)"
-                : certification.Refuse(context.TargetCertificate, between!),
+                : validator.Validate(context.TargetCertificate, intermediates!),
         };
     }
 
@@ -126,10 +126,10 @@ internal sealed record Credentials(
     {
         using var read = Combine(own, key);
         var certificate = TlsKeys.Import(read);
-        var between = new X509Certificate2Collection();
-        between.ImportFromPem(own);
-        var context = SslStreamCertificateContext.Create(certificate, between, offline: true);
-        return (context, between, new DateTimeOffset(certificate.NotAfter));
+        var intermediates = new X509Certificate2Collection();
+        intermediates.ImportFromPem(own);
+        var context = SslStreamCertificateContext.Create(certificate, intermediates, offline: true);
+        return (context, intermediates, new DateTimeOffset(certificate.NotAfter));
     }
 
     private static X509Certificate2 Combine(string own, string key)

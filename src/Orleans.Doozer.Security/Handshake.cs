@@ -8,7 +8,7 @@ namespace Orleans.Doozer.Security;
 public static class Handshake
 {
     // Every TLS connection starts with these bytes: the record type "handshake" and the major version 3.
-    private static readonly byte[] Beginning = [0x16, 0x03];
+    private static readonly byte[] TlsRecordPrefix = [0x16, 0x03];
 
     /// <summary>The error text for a client that connects without a required secret. Clients compare it, so it never
     /// changes.</summary>
@@ -19,8 +19,8 @@ public static class Handshake
     /// <param name="first">The first bytes received. Two are enough.</param>
     public static bool IsEncrypted(ReadOnlySpan<byte> first)
     {
-        var length = Math.Min(first.Length, Beginning.Length);
-        return length > 0 && first[..length].SequenceEqual(Beginning.AsSpan(0, length));
+        var length = Math.Min(first.Length, TlsRecordPrefix.Length);
+        return length > 0 && first[..length].SequenceEqual(TlsRecordPrefix.AsSpan(0, length));
     }
 
     /// <summary>Performs mutual authentication as the server.</summary>
@@ -34,7 +34,7 @@ public static class Handshake
     {
         ArgumentNullException.ThrowIfNull(socket);
         ArgumentNullException.ThrowIfNull(identity);
-        var first = new byte[Beginning.Length];
+        var first = new byte[TlsRecordPrefix.Length];
         var count = await socket.ReceiveAsync(first, SocketFlags.Peek, cancellationToken).ConfigureAwait(false);
         if (!IsEncrypted(first.AsSpan(0, count)))
         {
@@ -42,12 +42,12 @@ public static class Handshake
         }
 
         string? reason = null;
-        var encrypted = new GuestStream(new NetworkStream(socket, ownsSocket: true));
+        var encrypted = new AcceptedStream(new NetworkStream(socket, ownsSocket: true));
         try
         {
             var options = identity.ForServer(admitsTokens: false, refusal => reason = refusal);
             await encrypted.AuthenticateAsServerAsync(options, cancellationToken).ConfigureAwait(false);
-            encrypted.EndWith(identity);
+            encrypted.CloseWhenUntrusted(identity);
             return encrypted;
         }
         catch (AuthenticationException exception)
@@ -77,12 +77,12 @@ public static class Handshake
         string? reason = null;
         var options = identity.ForClient(host);
         options.RemoteCertificateValidationCallback =
-            (_, certificate, chain, _) => (reason = identity.Refuse(certificate, chain)) is null;
-        var encrypted = new GuestStream(stream);
+            (_, certificate, chain, _) => (reason = identity.Validate(certificate, chain)) is null;
+        var encrypted = new AcceptedStream(stream);
         try
         {
             await encrypted.AuthenticateAsClientAsync(options, cancellationToken).ConfigureAwait(false);
-            encrypted.EndWith(identity);
+            encrypted.CloseWhenUntrusted(identity);
             return encrypted;
         }
         catch (AuthenticationException exception)
@@ -113,22 +113,22 @@ public static class Handshake
     }
 
     /// <summary>A TLS stream that closes when the secret or CA that authenticated the peer is no longer trusted.</summary>
-    private sealed class GuestStream(Stream inner) : SslStream(inner)
+    private sealed class AcceptedStream(Stream inner) : SslStream(inner)
     {
-        private IDisposable? _guest;
+        private IDisposable? _registration;
 
         // Pending operations then fail as if the peer had closed the connection.
-        public void EndWith(ClusterIdentity identity) => _guest = identity.WhileAccepted(RemoteCertificate, InnerStream.Dispose);
+        public void CloseWhenUntrusted(ClusterIdentity identity) => _registration = identity.WhileAccepted(RemoteCertificate, InnerStream.Dispose);
 
         public override async ValueTask DisposeAsync()
         {
-            _guest?.Dispose();
+            _registration?.Dispose();
             await base.DisposeAsync().ConfigureAwait(false);
         }
 
         protected override void Dispose(bool disposing)
         {
-            _guest?.Dispose();
+            _registration?.Dispose();
             base.Dispose(disposing);
         }
     }

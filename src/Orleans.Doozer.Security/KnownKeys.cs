@@ -31,21 +31,21 @@ public static class KnownKeys
         }
 
         var known = tokens.Select(token => (token.Name, Keys: token.Known?.Split(' '))).ToList();
-        var dead = known.Where(token => token.Keys?.Contains(cluster[0], StringComparer.Ordinal) == false)
+        var invalid = known.Where(token => token.Keys?.Contains(cluster[0], StringComparer.Ordinal) == false)
             .Select(static token => token.Name).ToList();
-        var ending = known
-            .Where(token => cluster.Count > 1 && !dead.Contains(token.Name)
+        var expiring = known
+            .Where(token => cluster.Count > 1 && !invalid.Contains(token.Name)
                 && cluster.Except(token.Keys ?? [], StringComparer.Ordinal).Any())
             .Select(static token => token.Name).ToList();
-        if (dead.Count > 0)
+        if (invalid.Count > 0)
         {
-            yield return $"the secret was changed, so these access tokens no longer work: {string.Join(", ", dead)}; "
+            yield return $"the secret was changed, so these access tokens no longer work: {string.Join(", ", invalid)}; "
                 + "'doozer access renew NAME' issues a new one";
         }
 
-        if (ending.Count > 0)
+        if (expiring.Count > 0)
         {
-            yield return $"these access tokens expire with the old secret: {string.Join(", ", ending)}; "
+            yield return $"these access tokens expire with the old secret: {string.Join(", ", expiring)}; "
                 + "'doozer access renew NAME' issues one that trusts both secrets, if it runs with both (DOOZER_SECRET_FILE)";
         }
     }

@@ -4,10 +4,10 @@ using System.Security.Cryptography.X509Certificates;
 namespace Orleans.Doozer.Security;
 
 /// <summary>Validates certificates against a CA. Each rejection states its cause, so that an operator can fix it.</summary>
-internal sealed class Certification
+internal sealed class CertificateValidator
 {
     private const string CommonName = "2.5.4.3";
-    private const X509ChainStatusFlags Foreign =
+    private const X509ChainStatusFlags UntrustedIssuer =
         X509ChainStatusFlags.PartialChain | X509ChainStatusFlags.UntrustedRoot | X509ChainStatusFlags.NotSignatureValid;
     private readonly X509Certificate2Collection _roots = [];
     private readonly string? _name;
@@ -16,7 +16,7 @@ internal sealed class Certification
     /// <param name="authority">The CA certificates in PEM format.</param>
     /// <param name="name">A name that certificates must contain, or null for any.</param>
     /// <exception cref="CryptographicException">The text contains no certificate.</exception>
-    public Certification(string authority, string? name)
+    public CertificateValidator(string authority, string? name)
     {
         _name = name;
         _roots.ImportFromPem(authority);
@@ -27,15 +27,15 @@ internal sealed class Certification
     }
 
     /// <summary>
-    /// Returns why a certificate is rejected, as one clause, or null if it is accepted. <paramref name="others"/> holds the
+    /// Returns why a certificate is rejected, as one clause, or null if it is accepted. <paramref name="intermediates"/> holds the
     /// intermediate certificates that the peer sent.
     /// </summary>
-    public string? Refuse(X509Certificate2 certificate, X509Certificate2Collection others)
+    public string? Validate(X509Certificate2 certificate, X509Certificate2Collection intermediates)
     {
         using var chain = new X509Chain();
         chain.ChainPolicy.TrustMode = X509ChainTrustMode.CustomRootTrust;
         chain.ChainPolicy.CustomTrustStore.AddRange(_roots);
-        chain.ChainPolicy.ExtraStore.AddRange(others);
+        chain.ChainPolicy.ExtraStore.AddRange(intermediates);
         chain.ChainPolicy.RevocationMode = X509RevocationMode.NoCheck;
         chain.ChainPolicy.DisableCertificateDownloads = true;
         return !chain.Build(certificate) ? Describe(chain)
@@ -45,12 +45,12 @@ internal sealed class Certification
 
     private string Describe(X509Chain chain)
     {
-        var late = chain.ChainElements.FirstOrDefault(element => Has(element, X509ChainStatusFlags.NotTimeValid))?.Certificate;
-        if (late is not null)
+        var outsideValidity = chain.ChainElements.FirstOrDefault(element => Has(element, X509ChainStatusFlags.NotTimeValid))?.Certificate;
+        if (outsideValidity is not null)
         {
-            return late.NotAfter < chain.ChainPolicy.VerificationTime
-                ? $"'{NameOf(late)}' expired on {late.NotAfter:yyyy-MM-dd}"
-                : $"'{NameOf(late)}' is not valid before {late.NotBefore:yyyy-MM-dd HH:mm}; check the clocks";
+            return outsideValidity.NotAfter < chain.ChainPolicy.VerificationTime
+                ? $"'{NameOf(outsideValidity)}' expired on {outsideValidity.NotAfter:yyyy-MM-dd}"
+                : $"'{NameOf(outsideValidity)}' is not valid before {outsideValidity.NotBefore:yyyy-MM-dd HH:mm}; check the clocks";
         }
 
         // A self-signed root names only itself as its issuer, so the topmost certificate below it is described.
@@ -64,7 +64,7 @@ internal sealed class Certification
                 + "put the root certificate there";
         }
 
-        if (!chain.ChainStatus.Any(static status => (status.Status & Foreign) != 0))
+        if (!chain.ChainStatus.Any(static status => (status.Status & UntrustedIssuer) != 0))
         {
             return string.Join("; ", chain.ChainStatus.Select(static status => status.StatusInformation.Trim()));
         }
