@@ -28,7 +28,7 @@ public sealed class DoozerResource(string name, string workingDirectory, Paramet
     internal int? FirstPort { get; init; }
 
     /// <summary>Gets the port reservations; null in publish mode.</summary>
-    internal FreePorts? Reserved { get; init; }
+    internal PortReservations? Reserved { get; init; }
 
     /// <summary>
     /// Gets or sets the task that unpacks the tool. The first node to start triggers it, and all nodes wait for it. It is null in
@@ -44,15 +44,15 @@ public sealed class DoozerResource(string name, string workingDirectory, Paramet
     /// <summary>Gets or sets the persistent data directory; null if the data is discarded between runs.</summary>
     internal string? DataDirectory { get; set; }
 
-    internal string DataOf(int port) => Path.Combine(WorkingDirectory, DataDirectory ?? Path.Combine("obj", "doozer"), $"{port}");
+    internal string DataDirectoryOf(int port) => Path.Combine(WorkingDirectory, DataDirectory ?? Path.Combine("obj", "doozer"), $"{port}");
 
     /// <summary>
     /// Deletes the previous run's data. The application host cannot do so at shutdown, because the nodes exit after it.
     /// </summary>
-    internal void Forget()
+    internal void DeletePreviousData()
     {
         // Ports in use are skipped, because another application host of the same project may be running nodes on them.
-        foreach (var old in Ports.Where(FreePorts.AreFree).Select(DataOf).Where(Directory.Exists))
+        foreach (var old in Ports.Where(PortReservations.AreFree).Select(DataDirectoryOf).Where(Directory.Exists))
         {
             Directory.Delete(old, recursive: true);
         }

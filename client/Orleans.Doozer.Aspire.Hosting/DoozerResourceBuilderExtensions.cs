@@ -45,7 +45,7 @@ public static class DoozerResourceBuilderExtensions
         var generated = new GenerateParameterDefault { MinLength = SecretLength, Special = false };
         var shared = secret?.Resource
             ?? ParameterResourceBuilderExtensions.CreateGeneratedParameter(builder, $"{name}-secret", secret: true, generated);
-        var reserved = new FreePorts();
+        var reserved = new PortReservations();
         var cluster = new DoozerResource(name, builder.AppHostDirectory, shared)
         {
             FirstPort = port,
@@ -57,10 +57,10 @@ public static class DoozerResourceBuilderExtensions
         builder.Eventing.Subscribe<BeforeStartEvent>((start, _) =>
         {
             // The application host disposes only services that were resolved, and disposing this one releases the ports.
-            start.Services.GetRequiredKeyedService<FreePorts>(cluster);
+            start.Services.GetRequiredKeyedService<PortReservations>(cluster);
             if (cluster.DataDirectory is null)
             {
-                cluster.Forget();
+                cluster.DeletePreviousData();
             }
 
             return Task.CompletedTask;
@@ -141,8 +141,8 @@ public static class DoozerResourceBuilderExtensions
     {
         var port = cluster.FirstPort is { } first
             ? first + cluster.Ports.Count
-            : cluster.Reserved!.Take([.. builder.Resources.OfType<DoozerResource>().SelectMany(other => other.Ports)]);
-        var web = port + FreePorts.WebOffset;
+            : cluster.Reserved!.Reserve([.. builder.Resources.OfType<DoozerResource>().SelectMany(other => other.Ports)]);
+        var web = port + PortReservations.WebOffset;
         cluster.Ports.Add(port);
         return builder.AddResource(node)
             .OnBeforeResourceStarted((_, _, stop) => cluster.Unpacking!.Value.WaitAsync(stop))
@@ -157,7 +157,7 @@ public static class DoozerResourceBuilderExtensions
                 context.Args.Add("-a");
                 context.Args.Add(string.Join(',', cluster.Addresses));
                 context.Args.Add("-d");
-                context.Args.Add(cluster.DataOf(port));
+                context.Args.Add(cluster.DataDirectoryOf(port));
             });
     }
 }

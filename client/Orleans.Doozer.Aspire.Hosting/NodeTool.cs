@@ -8,7 +8,7 @@ namespace Orleans.Doozer.Aspire.Hosting;
 /// </summary>
 internal static class NodeTool
 {
-    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(100);
 
     /// <summary>
     /// Gets the <c>dotnet</c> arguments that run the tool, before its own arguments. Without a version, the latest one runs.
@@ -45,7 +45,7 @@ internal static class NodeTool
             }
             catch (IOException) when (File.Exists(path))
             {
-                await Task.Delay(Pause).ConfigureAwait(false);
+                await Task.Delay(RetryDelay).ConfigureAwait(false);
             }
         }
     }

@@ -6,7 +6,7 @@ namespace Orleans.Doozer.Aspire.Hosting;
 /// Reserves ports for nodes on one machine. The ports are unused until the nodes start, so each reservation is a locked file, and
 /// two application hosts that start together get different ports. The operating system unlocks the files when the process exits.
 /// </summary>
-internal sealed class FreePorts : IDisposable
+internal sealed class PortReservations : IDisposable
 {
     /// <summary>The offset of a node's web UI port from its Doozer port.</summary>
     public const int WebOffset = 5_000;
@@ -15,12 +15,12 @@ internal sealed class FreePorts : IDisposable
 
     // The offsets of a node's ports from its Doozer port: clients, web UI, silo, membership register and Orleans gateway.
     private static readonly int[] Offsets = [0, WebOffset, 10_000, 15_000, 20_000];
-    private readonly List<FileStream> _kept = [];
+    private readonly List<FileStream> _lockFiles = [];
 
     /// <summary>Reserves the first Doozer port that is free together with all of its derived ports.</summary>
-    /// <param name="given">The ports that this application host has already assigned.</param>
-    public int Take(IReadOnlyCollection<int> given) =>
-        Enumerable.Range(First, WebOffset).First(port => !given.Contains(port) && AreFree(port) && TryKeep(port));
+    /// <param name="assigned">The ports that this application host has already assigned.</param>
+    public int Reserve(IReadOnlyCollection<int> assigned) =>
+        Enumerable.Range(First, WebOffset).First(port => !assigned.Contains(port) && AreFree(port) && TryLock(port));
 
     /// <summary>Returns whether none of a node's ports has a listener.</summary>
     public static bool AreFree(int port)
@@ -31,15 +31,15 @@ internal sealed class FreePorts : IDisposable
         return !Offsets.Any(offset => taken.Contains(port + offset));
     }
 
-    public void Dispose() => _kept.ForEach(file => file.Dispose());
+    public void Dispose() => _lockFiles.ForEach(file => file.Dispose());
 
-    private bool TryKeep(int port)
+    private bool TryLock(int port)
     {
         try
         {
             // The file is never deleted, because that could remove it from under a process that has just opened it.
             var path = Path.Combine(Path.GetTempPath(), $"doozer-port-{port}");
-            _kept.Add(new(path, FileMode.OpenOrCreate, FileAccess.ReadWrite, FileShare.None));
+            _lockFiles.Add(new(path, FileMode.OpenOrCreate, FileAccess.ReadWrite, FileShare.None));
             return true;
         }
         catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
