@@ -4,7 +4,7 @@ namespace Orleans.Doozer;
 internal static class OrleansNames
 {
     /// <summary>The maximum length of an escaped name, in characters. Five such names fit in a path.</summary>
-    public const int Longest = 200;
+    public const int MaxLength = 200;
 
-    public static string Of(GrainId grain) => DoozerPath.Escape(grain.ToString(), Longest);
+    public static string Of(GrainId grain) => DoozerPath.Escape(grain.ToString(), MaxLength);
 }

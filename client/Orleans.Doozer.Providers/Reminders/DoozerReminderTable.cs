@@ -8,25 +8,25 @@ internal sealed partial class DoozerReminderTable(IDoozer doozer, ReminderFiles 
     : IReminderTable, IAsyncDisposable
 {
     // This exceeds the request timeout, so that an outage is reported as an outage.
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
-    private readonly FollowedReminders _followed = new(doozer, files);
+    private static readonly TimeSpan CatchUpTimeout = TimeSpan.FromSeconds(30);
+    private readonly ReminderCache _cache = new(doozer, files);
 
     // Orleans' cancellation token limits how long a silo waits here for an unreachable cluster.
-    public Task StartAsync(CancellationToken cancellationToken) => _followed.ReadAsync(Revision.Missing, cancellationToken);
+    public Task StartAsync(CancellationToken cancellationToken) => _cache.ReadAsync(Revision.Missing, cancellationToken);
 
     public async Task<ReminderTableData> ReadRows(uint begin, uint end)
     {
         var newest = (await doozer.GetAsync(files.Changed).ConfigureAwait(false))?.Revision ?? Revision.Missing;
         try
         {
-            using var patience = new CancellationTokenSource(Patience);
-            return Read((await _followed.ReadAsync(newest, patience.Token).ConfigureAwait(false)).Between(begin, end));
+            using var timeout = new CancellationTokenSource(CatchUpTimeout);
+            return Read((await _cache.ReadAsync(newest, timeout.Token).ConfigureAwait(false)).Between(begin, end));
         }
         catch (OperationCanceledException)
         {
             throw new DoozerUnavailableException(
                 $"The reminders in {files.Root} did not catch up to revision {newest} "
-                    + $"within {Patience.TotalSeconds:0} s. "
+                    + $"within {CatchUpTimeout.TotalSeconds:0} s. "
                     + "Orleans will retry; reminders that are already loaded continue to fire.");
         }
     }
@@ -87,10 +87,10 @@ internal sealed partial class DoozerReminderTable(IDoozer doozer, ReminderFiles 
     public async Task TestOnlyClearTable()
     {
         var all = await ReadRows(0, 0).ConfigureAwait(false);
-        foreach (var some in all.Reminders.Chunk(DoozerTransaction.MaxParts - 1))
+        foreach (var batch in all.Reminders.Chunk(DoozerTransaction.MaxParts - 1))
         {
             var transaction = doozer.Transaction();
-            foreach (var reminder in some)
+            foreach (var reminder in batch)
             {
                 transaction.Delete(files.Of(reminder.GrainId, reminder.ReminderName));
             }
@@ -101,7 +101,7 @@ internal sealed partial class DoozerReminderTable(IDoozer doozer, ReminderFiles 
 
     public Task StopAsync(CancellationToken cancellationToken) => DisposeAsync().AsTask();
 
-    public ValueTask DisposeAsync() => _followed.DisposeAsync();
+    public ValueTask DisposeAsync() => _cache.DisposeAsync();
 
     private ReminderTableData Read(IEnumerable<DoozerEntry> found)
     {

@@ -14,13 +14,13 @@ internal sealed class ReminderFiles(string serviceId)
 {
     private const int HashLength = 8;
 
-    public string Root { get; } = $"/reminder/{DoozerPath.Escape(serviceId, OrleansNames.Longest)}";
+    public string Root { get; } = $"/reminder/{DoozerPath.Escape(serviceId, OrleansNames.MaxLength)}";
 
     public string Changed => Root + "/changed";
 
     public string Of(GrainId grain) => $"{Root}/{grain.GetUniformHashCode():x8}-{OrleansNames.Of(grain)}";
 
-    public string Of(GrainId grain, string name) => $"{Of(grain)}/{DoozerPath.Escape(name, OrleansNames.Longest)}";
+    public string Of(GrainId grain, string name) => $"{Of(grain)}/{DoozerPath.Escape(name, OrleansNames.MaxLength)}";
 
     /// <summary>Parses the grain hash from a path. Returns false if the file is not a reminder.</summary>
     public bool TryReadHash(string path, out uint hash)

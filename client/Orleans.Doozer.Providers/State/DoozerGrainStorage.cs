@@ -8,7 +8,7 @@ internal sealed class DoozerGrainStorage(
     IDoozer doozer, StateFiles files, IGrainStorageSerializer serializer, IActivatorProvider activators, TimeProvider time)
     : IGrainStorage
 {
-    private readonly ClearedStates _cleared = new(doozer, $"cleared state in {files.Root}", time);
+    private readonly StateTombstones _tombstones = new(doozer, $"cleared state in {files.Root}", time);
 
     public Task ReadStateAsync<T>(string stateName, GrainId grainId, IGrainState<T> grainState) =>
         ReadStateAsync(stateName, grainId, grainState, default);
@@ -23,7 +23,7 @@ internal sealed class DoozerGrainStorage(
         string stateName, GrainId grainId, IGrainState<T> grainState, CancellationToken cancellationToken)
     {
         var file = await doozer.GetAsync(files.Of(grainId, stateName), default, cancellationToken).ConfigureAwait(false);
-        var isCleared = file is not null && file.Value.Span.SequenceEqual(ClearedStates.Content);
+        var isCleared = file is not null && file.Value.Span.SequenceEqual(StateTombstones.Content);
         var state = file is null || isCleared ? default : serializer.Deserialize<T>(file.Value);
         grainState.State = state ?? New<T>();
         grainState.ETag = file is null ? null : new StateEtag(file.Revision, isCleared).ToString();
@@ -59,7 +59,7 @@ internal sealed class DoozerGrainStorage(
         var path = files.Of(grainId, stateName);
         var revision = await WriteAsync(
             stateName, grainId, grainState.ETag,
-            expected => _cleared.ClearAsync(path, expected, cancellationToken)).ConfigureAwait(false);
+            expected => _tombstones.ClearAsync(path, expected, cancellationToken)).ConfigureAwait(false);
         grainState.ETag = new StateEtag(revision, IsCleared: true).ToString();
         grainState.State = New<T>();
         grainState.RecordExists = false;

@@ -4,8 +4,8 @@ namespace Orleans.Doozer;
 internal sealed class StateFiles(string serviceId, string storage)
 {
     public string Root { get; } =
-        $"/grain/{DoozerPath.Escape(serviceId, OrleansNames.Longest)}/{DoozerPath.Escape(storage, OrleansNames.Longest)}";
+        $"/grain/{DoozerPath.Escape(serviceId, OrleansNames.MaxLength)}/{DoozerPath.Escape(storage, OrleansNames.MaxLength)}";
 
     public string Of(GrainId grain, string state) =>
-        $"{Root}/{OrleansNames.Of(grain)}/{DoozerPath.Escape(state, OrleansNames.Longest)}";
+        $"{Root}/{OrleansNames.Of(grain)}/{DoozerPath.Escape(state, OrleansNames.MaxLength)}";
 }

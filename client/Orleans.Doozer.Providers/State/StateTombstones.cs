@@ -5,10 +5,10 @@ namespace Orleans.Doozer;
 /// found no state before it was first written. The tombstone then expires with its lease, which is never renewed; otherwise
 /// short-lived streams would fill the store.
 /// </summary>
-internal sealed class ClearedStates(IDoozer doozer, string owner, TimeProvider time)
+internal sealed class StateTombstones(IDoozer doozer, string owner, TimeProvider time)
 {
-    private static readonly TimeSpan Kept = TimeSpan.FromHours(1);
-    private volatile Lot? _last;
+    private static readonly TimeSpan Retention = TimeSpan.FromHours(1);
+    private volatile LeaseGroup? _last;
 
     /// <summary>Gets the content of a tombstone, which no serializer produces.</summary>
     public static ReadOnlySpan<byte> Content => "(cleared)"u8;
@@ -43,9 +43,9 @@ internal sealed class ClearedStates(IDoozer doozer, string owner, TimeProvider t
             }
         }
 
-        var next = new Lot(LeaseId.Create(), time.GetTimestamp());
+        var next = new LeaseGroup(LeaseId.Create(), time.GetTimestamp());
         var cleared = await doozer.If(path).IsAt(expected)
-            .Set(next.Lease.Path, LeaseFile.Format(2 * Kept, owner))
+            .Set(next.Lease.Path, LeaseFile.Format(2 * Retention, owner))
             .Set(path, Content.ToArray(), next.Lease)
             .CommitAsync(cancellationToken).ConfigureAwait(false);
         if (cleared.Succeeded)
@@ -57,15 +57,15 @@ internal sealed class ClearedStates(IDoozer doozer, string owner, TimeProvider t
     }
 
     /// <summary>A group of tombstones that share a lease and expire together.</summary>
-    private sealed class Lot(LeaseId lease, long since)
+    private sealed class LeaseGroup(LeaseId lease, long since)
     {
         // This is half the number of files that can be bound to a lease.
-        private const int MostFiles = 5_000;
+        private const int MaxFiles = 5_000;
         private int _files = 1;
 
         public LeaseId Lease => lease;
 
         public bool TryAdd(TimeProvider time) =>
-            time.GetElapsedTime(since) < Kept && Interlocked.Increment(ref _files) <= MostFiles;
+            time.GetElapsedTime(since) < Retention && Interlocked.Increment(ref _files) <= MaxFiles;
     }
 }

@@ -4,9 +4,9 @@ namespace Orleans.Doozer;
 /// A silo's cache of all reminders, kept current by a watch. Orleans repeatedly reads the silo's whole range, in 30 calls at a
 /// time, and the cache serves these reads from memory.
 /// </summary>
-internal sealed class FollowedReminders(IDoozer doozer, ReminderFiles files) : IAsyncDisposable
+internal sealed class ReminderCache(IDoozer doozer, ReminderFiles files) : IAsyncDisposable
 {
-    private readonly CancellationTokenSource _end = new();
+    private readonly CancellationTokenSource _stop = new();
     private readonly Lock _lock = new();
     private TaskCompletionSource _next = NewSignal();
     private Task _following = Task.CompletedTask;
@@ -41,7 +41,7 @@ internal sealed class FollowedReminders(IDoozer doozer, ReminderFiles files) : I
 
     public async ValueTask DisposeAsync()
     {
-        await _end.CancelAsync().ConfigureAwait(false);
+        await _stop.CancelAsync().ConfigureAwait(false);
         await _following.ConfigureAwait(false);
     }
 
@@ -51,7 +51,7 @@ internal sealed class FollowedReminders(IDoozer doozer, ReminderFiles files) : I
     {
         try
         {
-            await foreach (var state in doozer.FollowAsync(files.Root + "/**", _end.Token).ConfigureAwait(false))
+            await foreach (var state in doozer.FollowAsync(files.Root + "/**", _stop.Token).ConfigureAwait(false))
             {
                 Replace(new ReminderRows(files, state)).SetResult();
             }
