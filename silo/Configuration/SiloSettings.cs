@@ -3,7 +3,7 @@ using Doozer.Silo.Web;
 using Orleans.Doozer.Consensus.Identity;
 using Orleans.Doozer.Protocol.Wire;
 using Orleans.Doozer.Runtime.Journal;
-using Orleans.Doozer.Runtime.Stores;
+using Orleans.Doozer.Runtime.Node;
 using Orleans.Doozer.Security;
 
 namespace Doozer.Silo;

@@ -1,5 +1,5 @@
 using Orleans.Doozer.Clustering;
-using Orleans.Doozer.Runtime.Stores;
+using Orleans.Doozer.Runtime.Node;
 
 namespace Doozer.Silo;
 

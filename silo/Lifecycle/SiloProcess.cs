@@ -1,6 +1,6 @@
 using Orleans.Doozer;
 using Orleans.Doozer.Runtime.Diagnostics;
-using Orleans.Doozer.Runtime.Stores;
+using Orleans.Doozer.Runtime.Node;
 using Orleans.Doozer.Viewer;
 
 namespace Doozer.Silo;

@@ -2,8 +2,8 @@ using Orleans.Doozer.Clustering;
 using Orleans.Doozer.Consensus;
 using Orleans.Doozer.Gateway;
 using Orleans.Doozer.Operations.Health;
-using Orleans.Doozer.Runtime.Front;
-using Orleans.Doozer.Runtime.Stores;
+using Orleans.Doozer.Runtime.Node;
+using Orleans.Doozer.Runtime.Requests;
 using Orleans.Doozer.Viewer;
 
 namespace Doozer.Silo;

@@ -4,7 +4,7 @@ using Orleans.Doozer.KeyStore;
 using Orleans.Doozer.Operations.Console;
 using Orleans.Doozer.Operations.Dump;
 using Orleans.Doozer.Runtime.Journal;
-using Orleans.Doozer.Runtime.Stores;
+using Orleans.Doozer.Runtime.Node;
 
 namespace Doozer.Silo;
 

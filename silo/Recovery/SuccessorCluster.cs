@@ -4,7 +4,7 @@ using Orleans.Doozer.Clustering;
 using Orleans.Doozer.KeyStore;
 using Orleans.Doozer.Runtime.Diagnostics;
 using Orleans.Doozer.Runtime.Journal;
-using Orleans.Doozer.Runtime.Stores;
+using Orleans.Doozer.Runtime.Node;
 
 namespace Doozer.Silo;
 

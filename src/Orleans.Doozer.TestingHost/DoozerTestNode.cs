@@ -1,7 +1,7 @@
 using Microsoft.Extensions.DependencyInjection;
 using Orleans.Doozer.Consensus;
 using Orleans.Doozer.Runtime;
-using Orleans.Doozer.Runtime.Stores;
+using Orleans.Doozer.Runtime.Node;
 using Orleans.TestingHost;
 
 namespace Orleans.Doozer.TestingHost;

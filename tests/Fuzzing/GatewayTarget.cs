@@ -18,7 +18,7 @@ using Orleans.Doozer.Gateway.Tests.Support;
 using Orleans.Doozer.Grains;
 using Orleans.Doozer.Protocol;
 using Orleans.Doozer.Runtime;
-using Orleans.Doozer.Runtime.Front;
+using Orleans.Doozer.Runtime.Requests;
 using Orleans.Doozer.Security;
 
 namespace Orleans.Doozer.Fuzzing;

@@ -2,7 +2,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 using Orleans.Doozer.Consensus;
 using Orleans.Doozer.Gateway.Tests.Support;
 using Orleans.Doozer.Runtime.Diagnostics;
-using Orleans.Doozer.Runtime.Front;
+using Orleans.Doozer.Runtime.Requests;
 
 namespace Orleans.Doozer.Fuzzing;
 

@@ -2,7 +2,7 @@ using System.Diagnostics.Metrics;
 using Orleans.Doozer.Gateway.Connections;
 using Orleans.Doozer.Gateway.Tests.Support;
 using Orleans.Doozer.Protocol.Wire;
-using Orleans.Doozer.Runtime.Front;
+using Orleans.Doozer.Runtime.Requests;
 using static Orleans.Doozer.Gateway.Tests.Support.Messages;
 
 namespace Orleans.Doozer.Gateway.Tests;

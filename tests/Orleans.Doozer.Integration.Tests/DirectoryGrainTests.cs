@@ -1,6 +1,7 @@
 using Orleans.Doozer.Grains;
 using Orleans.Doozer.Runtime.Grains;
-using Orleans.Doozer.Runtime.Stores;
+using Orleans.Doozer.Runtime.Node;
+using Orleans.Doozer.Runtime.Replication;
 using Orleans.Doozer.Runtime.Watches;
 using Orleans.Doozer.TestingHost;
 

@@ -1,7 +1,7 @@
 using System.Collections.Concurrent;
 using System.Threading.Channels;
 using Orleans.Doozer.Grains;
-using Orleans.Doozer.Runtime.Stores;
+using Orleans.Doozer.Runtime.Node;
 using Orleans.Doozer.TestingHost;
 
 namespace Orleans.Doozer.Integration.Tests;

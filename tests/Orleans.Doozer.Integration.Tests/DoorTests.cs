@@ -2,7 +2,7 @@ using System.Diagnostics;
 using Orleans.Doozer.Consensus;
 using Orleans.Doozer.Grains;
 using Orleans.Doozer.Runtime.Grains;
-using Orleans.Doozer.Runtime.Stores;
+using Orleans.Doozer.Runtime.Node;
 
 namespace Orleans.Doozer.Integration.Tests;
 

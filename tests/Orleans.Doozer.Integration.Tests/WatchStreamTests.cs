@@ -1,7 +1,8 @@
 using System.Collections.Concurrent;
 using Orleans.Doozer.Grains;
-using Orleans.Doozer.Runtime.Front;
-using Orleans.Doozer.Runtime.Stores;
+using Orleans.Doozer.Runtime.Node;
+using Orleans.Doozer.Runtime.Replication;
+using Orleans.Doozer.Runtime.Watches;
 using Orleans.Doozer.TestingHost;
 
 namespace Orleans.Doozer.Integration.Tests;

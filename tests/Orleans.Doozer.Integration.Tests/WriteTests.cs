@@ -2,9 +2,10 @@ using System.Globalization;
 using Microsoft.Extensions.Logging.Abstractions;
 using Orleans.Doozer.Grains;
 using Orleans.Doozer.Runtime.Diagnostics;
-using Orleans.Doozer.Runtime.Front;
+using Orleans.Doozer.Runtime.Node;
 using Orleans.Doozer.Runtime.Placement;
-using Orleans.Doozer.Runtime.Stores;
+using Orleans.Doozer.Runtime.Replication;
+using Orleans.Doozer.Runtime.Requests;
 
 namespace Orleans.Doozer.Integration.Tests;
 

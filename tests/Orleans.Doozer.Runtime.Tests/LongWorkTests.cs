@@ -1,6 +1,7 @@
 using Orleans.Doozer.Consensus;
 using Orleans.Doozer.KeyStore;
-using Orleans.Doozer.Runtime.Front;
+using Orleans.Doozer.Runtime.Requests;
+using Orleans.Doozer.Runtime.Watches;
 
 namespace Orleans.Doozer.Runtime.Tests;
 

@@ -1,5 +1,5 @@
 using Orleans.Doozer.Consensus;
-using Orleans.Doozer.Runtime.Stores;
+using Orleans.Doozer.Runtime.Replication;
 
 namespace Orleans.Doozer.Runtime.Tests;
 

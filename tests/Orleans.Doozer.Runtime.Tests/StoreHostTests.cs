@@ -7,11 +7,12 @@ using Orleans.Doozer.Grains;
 using Orleans.Doozer.KeyStore;
 using Orleans.Doozer.Runtime.Access;
 using Orleans.Doozer.Runtime.Diagnostics;
-using Orleans.Doozer.Runtime.Front;
 using Orleans.Doozer.Runtime.Grains;
 using Orleans.Doozer.Runtime.Journal;
+using Orleans.Doozer.Runtime.Node;
 using Orleans.Doozer.Runtime.Placement;
-using Orleans.Doozer.Runtime.Stores;
+using Orleans.Doozer.Runtime.Replication;
+using Orleans.Doozer.Runtime.Requests;
 
 namespace Orleans.Doozer.Runtime.Tests;
 

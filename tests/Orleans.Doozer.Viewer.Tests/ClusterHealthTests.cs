@@ -7,7 +7,7 @@ using Orleans.Doozer.Consensus;
 using Orleans.Doozer.Gateway.Tests.Support;
 using Orleans.Doozer.Runtime;
 using Orleans.Doozer.Runtime.Diagnostics;
-using Orleans.Doozer.Runtime.Front;
+using Orleans.Doozer.Runtime.Requests;
 
 namespace Orleans.Doozer.Viewer.Tests;
 

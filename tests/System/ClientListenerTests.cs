@@ -3,10 +3,10 @@ extern alias doozerd;
 using System.Collections.Concurrent;
 using System.Net;
 using System.Net.Sockets;
-using doozerd::Doozer.Silo;
 using Microsoft.Extensions.Time.Testing;
-using Orleans.Doozer.Runtime.Stores;
+using Orleans.Doozer.Runtime.Node;
 using Orleans.Doozer.Viewer;
+using doozerd::Doozer.Silo;
 
 namespace Orleans.Doozer.SystemTests;
 

@@ -1,14 +1,14 @@
 extern alias doozerd;
 
 using System.Text;
-using doozerd::Doozer.Silo;
 using Microsoft.Extensions.Logging.Abstractions;
 using Orleans.Doozer.Clustering;
 using Orleans.Doozer.Consensus;
 using Orleans.Doozer.KeyStore;
 using Orleans.Doozer.Runtime.Diagnostics;
-using Orleans.Doozer.Runtime.Stores;
+using Orleans.Doozer.Runtime.Node;
 using Orleans.Doozer.Security;
+using doozerd::Doozer.Silo;
 
 namespace Orleans.Doozer.SystemTests;
 

@@ -7,7 +7,7 @@ using Orleans.Doozer.Consensus;
 using Orleans.Doozer.KeyStore;
 using Orleans.Doozer.Runtime.Diagnostics;
 using Orleans.Doozer.Runtime.Journal;
-using Orleans.Doozer.Runtime.Stores;
+using Orleans.Doozer.Runtime.Node;
 
 namespace Orleans.Doozer.SystemTests;
 

@@ -1,8 +1,8 @@
 extern alias doozerd;
 
 using System.Text.RegularExpressions;
+using Orleans.Doozer.Runtime.Node;
 using doozerd::Doozer.Silo;
-using Orleans.Doozer.Runtime.Stores;
 
 namespace Orleans.Doozer.SystemTests;
 

@@ -5,7 +5,7 @@ using Orleans.Doozer.Grains;
 using Orleans.Doozer.KeyStore;
 using Orleans.Doozer.Runtime;
 using Orleans.Doozer.Runtime.Access;
-using Orleans.Doozer.Runtime.Front;
+using Orleans.Doozer.Runtime.Requests;
 
 namespace Orleans.Doozer.Gateway.Connections;
 

@@ -1,7 +1,7 @@
 using System.Net;
 using Google.Protobuf;
 using Orleans.Doozer.Runtime.Access;
-using Orleans.Doozer.Runtime.Front;
+using Orleans.Doozer.Runtime.Requests;
 
 namespace Orleans.Doozer.Gateway.Connections;
 

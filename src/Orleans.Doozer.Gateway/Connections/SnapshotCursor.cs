@@ -1,6 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
 using Orleans.Doozer.KeyStore;
-using Orleans.Doozer.Runtime.Front;
+using Orleans.Doozer.Runtime.Requests;
 
 namespace Orleans.Doozer.Gateway.Connections;
 

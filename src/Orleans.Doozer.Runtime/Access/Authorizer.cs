@@ -1,6 +1,6 @@
 using Orleans.Doozer.Grains;
 using Orleans.Doozer.KeyStore;
-using Orleans.Doozer.Runtime.Front;
+using Orleans.Doozer.Runtime.Requests;
 using Orleans.Doozer.Security;
 
 namespace Orleans.Doozer.Runtime.Access;

@@ -1,6 +1,6 @@
 using System.Text;
 using Orleans.Doozer.Grains;
-using Orleans.Doozer.Runtime.Front;
+using Orleans.Doozer.Runtime.Requests;
 
 namespace Orleans.Doozer.Runtime.Access;
 

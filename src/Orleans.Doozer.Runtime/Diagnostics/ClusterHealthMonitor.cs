@@ -3,7 +3,7 @@ using Orleans.Doozer.Consensus;
 using Orleans.Doozer.KeyStore;
 using Orleans.Doozer.Operations.Health;
 using Orleans.Doozer.Protocol.Wire;
-using Orleans.Doozer.Runtime.Front;
+using Orleans.Doozer.Runtime.Requests;
 
 namespace Orleans.Doozer.Runtime.Diagnostics;
 

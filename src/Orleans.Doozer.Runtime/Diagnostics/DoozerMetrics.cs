@@ -1,6 +1,6 @@
 using System.Diagnostics.Metrics;
 using Orleans.Doozer.Consensus;
-using Orleans.Doozer.Runtime.Front;
+using Orleans.Doozer.Runtime.Requests;
 
 namespace Orleans.Doozer.Runtime.Diagnostics;
 

@@ -1,5 +1,5 @@
 using Orleans.Doozer.Consensus;
-using Orleans.Doozer.Runtime.Front;
+using Orleans.Doozer.Runtime.Requests;
 
 namespace Orleans.Doozer.Runtime.Diagnostics;
 

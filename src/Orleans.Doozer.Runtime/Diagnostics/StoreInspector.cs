@@ -1,9 +1,9 @@
 using Orleans.Doozer.Consensus;
 using Orleans.Doozer.Grains;
 using Orleans.Doozer.KeyStore;
-using Orleans.Doozer.Runtime.Front;
 using Orleans.Doozer.Runtime.Grains;
-using Orleans.Doozer.Runtime.Stores;
+using Orleans.Doozer.Runtime.Replication;
+using Orleans.Doozer.Runtime.Requests;
 
 namespace Orleans.Doozer.Runtime.Diagnostics;
 

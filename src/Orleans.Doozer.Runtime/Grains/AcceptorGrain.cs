@@ -1,7 +1,7 @@
 using Orleans.Concurrency;
 using Orleans.Doozer.Consensus;
+using Orleans.Doozer.Runtime.Node;
 using Orleans.Doozer.Runtime.Placement;
-using Orleans.Doozer.Runtime.Stores;
 using Orleans.GrainDirectory;
 
 namespace Orleans.Doozer.Runtime.Grains;

@@ -1,8 +1,9 @@
 using Orleans.Concurrency;
 using Orleans.Doozer.Grains;
-using Orleans.Doozer.Runtime.Front;
+using Orleans.Doozer.Runtime.Node;
 using Orleans.Doozer.Runtime.Placement;
-using Orleans.Doozer.Runtime.Stores;
+using Orleans.Doozer.Runtime.Replication;
+using Orleans.Doozer.Runtime.Requests;
 using Orleans.Doozer.Runtime.Watches;
 using Orleans.GrainDirectory;
 

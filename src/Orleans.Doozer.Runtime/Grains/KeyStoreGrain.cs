@@ -2,9 +2,9 @@ using Orleans.Concurrency;
 using Orleans.Doozer.Consensus;
 using Orleans.Doozer.Grains;
 using Orleans.Doozer.Runtime.Diagnostics;
-using Orleans.Doozer.Runtime.Front;
+using Orleans.Doozer.Runtime.Node;
 using Orleans.Doozer.Runtime.Placement;
-using Orleans.Doozer.Runtime.Stores;
+using Orleans.Doozer.Runtime.Requests;
 using Orleans.GrainDirectory;
 
 namespace Orleans.Doozer.Runtime.Grains;

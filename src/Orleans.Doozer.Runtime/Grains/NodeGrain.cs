@@ -1,6 +1,7 @@
 using Orleans.Doozer.Consensus;
 using Orleans.Doozer.Grains;
-using Orleans.Doozer.Runtime.Stores;
+using Orleans.Doozer.Runtime.Node;
+using Orleans.Doozer.Runtime.Replication;
 
 namespace Orleans.Doozer.Runtime.Grains;
 

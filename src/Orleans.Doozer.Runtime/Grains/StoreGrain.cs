@@ -1,7 +1,7 @@
 using Orleans.Concurrency;
 using Orleans.Doozer.Grains;
-using Orleans.Doozer.Runtime.Front;
 using Orleans.Doozer.Runtime.Placement;
+using Orleans.Doozer.Runtime.Requests;
 
 namespace Orleans.Doozer.Runtime.Grains;
 

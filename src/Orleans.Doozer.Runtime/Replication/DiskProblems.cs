@@ -1,5 +1,4 @@
 using Orleans.Doozer.KeyStore;
-using Orleans.Doozer.Runtime.Stores;
 
 namespace Orleans.Doozer.Runtime.Replication;
 

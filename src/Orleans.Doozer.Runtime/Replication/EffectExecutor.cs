@@ -1,7 +1,6 @@
 using Orleans.Doozer.Consensus;
 using Orleans.Doozer.KeyStore;
 using Orleans.Doozer.Runtime.Journal;
-using Orleans.Doozer.Runtime.Stores;
 
 namespace Orleans.Doozer.Runtime.Replication;
 

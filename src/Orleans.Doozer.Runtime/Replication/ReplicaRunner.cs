@@ -1,6 +1,5 @@
 using Orleans.Doozer.Consensus;
 using Orleans.Doozer.KeyStore;
-using Orleans.Doozer.Runtime.Stores;
 
 namespace Orleans.Doozer.Runtime.Replication;
 

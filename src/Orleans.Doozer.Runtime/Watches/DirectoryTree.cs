@@ -1,7 +1,7 @@
 using System.Collections.Concurrent;
 using Microsoft.Extensions.Logging;
 using Orleans.Doozer.KeyStore;
-using Orleans.Doozer.Runtime.Stores;
+using Orleans.Doozer.Runtime.Replication;
 
 namespace Orleans.Doozer.Runtime.Watches;
 

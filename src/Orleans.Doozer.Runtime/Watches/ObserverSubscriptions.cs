@@ -1,7 +1,6 @@
 using System.Collections.Concurrent;
 using Orleans.Doozer.Grains;
-using Orleans.Doozer.Runtime.Front;
-using Orleans.Doozer.Runtime.Stores;
+using Orleans.Doozer.Runtime.Replication;
 
 namespace Orleans.Doozer.Runtime.Watches;
 

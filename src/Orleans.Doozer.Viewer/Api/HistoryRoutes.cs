@@ -4,7 +4,7 @@ using Microsoft.AspNetCore.Routing;
 using Orleans.Doozer.Grains;
 using Orleans.Doozer.KeyStore;
 using Orleans.Doozer.Runtime.Access;
-using Orleans.Doozer.Runtime.Front;
+using Orleans.Doozer.Runtime.Requests;
 using Orleans.Doozer.Security;
 using Orleans.Doozer.Viewer.Access;
 

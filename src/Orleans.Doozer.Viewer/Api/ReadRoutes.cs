@@ -3,7 +3,7 @@ using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;
 using Microsoft.Net.Http.Headers;
 using Orleans.Doozer.KeyStore;
-using Orleans.Doozer.Runtime.Front;
+using Orleans.Doozer.Runtime.Requests;
 using Orleans.Doozer.Viewer.Access;
 
 namespace Orleans.Doozer.Viewer.Api;

@@ -1,4 +1,4 @@
-using Orleans.Doozer.Runtime.Front;
+using Orleans.Doozer.Runtime.Requests;
 
 namespace Orleans.Doozer.Viewer.Api;
 

@@ -1,6 +1,6 @@
 using Microsoft.AspNetCore.Http;
 using Orleans.Doozer.KeyStore;
-using Orleans.Doozer.Runtime.Front;
+using Orleans.Doozer.Runtime.Requests;
 
 namespace Orleans.Doozer.Viewer.Api;
 

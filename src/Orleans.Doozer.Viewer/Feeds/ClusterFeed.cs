@@ -2,7 +2,7 @@ using Orleans.Doozer.Consensus;
 using Orleans.Doozer.KeyStore;
 using Orleans.Doozer.Operations.Health;
 using Orleans.Doozer.Runtime.Diagnostics;
-using Orleans.Doozer.Runtime.Front;
+using Orleans.Doozer.Runtime.Requests;
 
 namespace Orleans.Doozer.Viewer.Feeds;
 

@@ -63,7 +63,7 @@ internal sealed record PaxosTrace(NodeId Node)
     public bool IsSelf { get; init; }
 
     /// <summary>Gets the node's status, or null if it did not respond to the last poll.</summary>
-    public Runtime.Front.NodeStatus? Status { get; init; }
+    public Runtime.Requests.NodeStatus? Status { get; init; }
 
     public string? Problem { get; init; }
 

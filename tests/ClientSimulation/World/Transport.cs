@@ -1,5 +1,5 @@
 using Orleans.Doozer.Grains;
-using Orleans.Doozer.Runtime.Front;
+using Orleans.Doozer.Runtime.Requests;
 
 namespace Orleans.Doozer.ClientSimulation;
 

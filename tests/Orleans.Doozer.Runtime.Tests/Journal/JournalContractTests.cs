@@ -1,7 +1,7 @@
 using Orleans.Doozer.Consensus;
 using Orleans.Doozer.KeyStore;
 using Orleans.Doozer.Runtime.Journal;
-using Orleans.Doozer.Runtime.Stores;
+using Orleans.Doozer.Runtime.Replication;
 using static Orleans.Doozer.Runtime.Tests.Journal.JournalTesting;
 
 namespace Orleans.Doozer.Runtime.Tests.Journal;

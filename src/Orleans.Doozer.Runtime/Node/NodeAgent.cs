@@ -1,0 +1,351 @@
+using System.Globalization;
+using System.Text;
+using Orleans.Doozer.Consensus;
+using Orleans.Doozer.KeyStore;
+using Orleans.Doozer.Runtime.Placement;
+using Orleans.Doozer.Runtime.Replication;
+using Orleans.Doozer.Runtime.Requests;
+
+namespace Orleans.Doozer.Runtime.Node;
+
+/// <summary>
+/// Performs a node's background tasks for one store: writes the node's own files under /ctl, finds a node to copy the state from,
+/// and periodically publishes the applied revision. The leader decides whether the node votes.
+/// </summary>
+internal sealed class NodeAgent(StoreHost host, StoreNode node, StoreHostServices services)
+    : IAsyncDisposable
+{
+    private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(200);
+    private static readonly TimeSpan JoinInterval = TimeSpan.FromMilliseconds(20);
+    private static readonly TimeSpan DiskStateDelay = TimeSpan.FromSeconds(5);
+    private static readonly string Version =
+        typeof(NodeAgent).Assembly.GetName().Version?.ToString(3) ?? "0";
+
+    // The leader assigns a vote within 2 s.
+    private static readonly TimeSpan VoteTimeout = TimeSpan.FromSeconds(10);
+
+    // The host allows 30 s for the whole shutdown.
+    private static readonly TimeSpan VoteTransferTimeout = TimeSpan.FromSeconds(15);
+    private static readonly TimeSpan VotePollInterval = TimeSpan.FromMilliseconds(50);
+
+    private readonly CancellationTokenSource _stop = new();
+    private readonly PlacementMonitor _placement = new(host.Store, services.Options.Placement, services.Time, services.Logger);
+    private Task _loop = Task.CompletedTask;
+    private long _appliedPublishedAt = services.Time.GetTimestamp();
+    private int _nextPeer;
+    private bool _hasProblem;
+    private bool _isFull;
+    private string _disk = "ok";
+    private long _diskSince;
+
+    /// <summary>Gets whether all of the store's bootstrap entries are written.</summary>
+    public bool IsBootstrapped => node.Current.Revision.Value >= Genesis().Count;
+
+    private string Address => services.Options.Address;
+
+    /// <summary>Writes the first entries of a store that this node bootstraps. No other write can precede the last of them, so
+    /// the revision shows how many exist, and a bootstrap node that crashed partway resumes from there.</summary>
+    public async Task BootstrapAsync(CancellationToken cancellationToken)
+    {
+        var genesis = Genesis();
+        for (var i = (int)Math.Min(node.Current.Revision.Value, genesis.Count); i < genesis.Count; i++)
+        {
+            var command = genesis[i];
+            await SetAsync(command.Write.Path, command.Write.Value, Revision.Missing, cancellationToken);
+        }
+
+        // The format is written before the first client arrives, so that client writes get timestamps.
+        await WriteFormatAsync(cancellationToken);
+    }
+
+    public void Start() => _loop = Task.Run(RunAsync);
+
+    /// <summary>Waits until a node that started without data has a vote, if one is free. A rolling disk replacement or deployment
+    /// of in-memory silos moves on as soon as this silo responds, and losing a second vote would stop the store
+    /// permanently.</summary>
+    public async Task AwaitVoteAsync(CancellationToken cancellationToken)
+    {
+        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        timeout.CancelAfter(VoteTimeout);
+        while (!timeout.IsCancellationRequested && LacksVote())
+        {
+            await Task.Delay(VotePollInterval, services.Time, timeout.Token)
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+    }
+
+    /// <summary>Determines whether an in-memory voter must transfer its vote before it stops, because the store would otherwise
+    /// lose its majority permanently.</summary>
+    public static bool MustTransferVote(NodeId self, IReadOnlyList<NodeId> voters, IReadOnlyList<NodeId> active) =>
+        voters.Contains(self)
+        && active.Any(node => !voters.Contains(node))
+        && !new VotingConfiguration(voters).IsQuorum(voter => voter != self && active.Contains(voter));
+
+    /// <summary>Transfers an in-memory node's vote to a non-voter, and waits for the change to take effect. The leader would do
+    /// the same, but only after it has known the other node for a while.</summary>
+    public async Task TransferVoteAsync(CancellationToken cancellationToken)
+    {
+        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        timeout.CancelAfter(VoteTransferTimeout);
+        while (services.Options.InMemory
+            && !timeout.IsCancellationRequested
+            && MustTransferVote(host.Self, host.Status.Voters, services.Locator.ActiveNodes()))
+        {
+            try
+            {
+                await TryTransferVoteAsync(timeout.Token);
+            }
+            catch (Exception exception)
+            {
+                // The leader has not heard from the other node yet, or there is no leader. No error may abort the shutdown,
+                // because this node may still have to give up its leadership.
+                StoreLog.RegistrationFailed(services.Logger, host.Store, exception.Message);
+            }
+
+            await Task.Delay(VotePollInterval, services.Time, timeout.Token)
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        await _stop.CancelAsync();
+        await _loop;
+        _stop.Dispose();
+    }
+
+    private bool LacksVote()
+    {
+        var status = host.Status;
+        return host.Machine is null
+            || (!status.IsVoter
+                && !ControlFiles.IsStandby(node.Current, host.Self)
+                && status.Voters.Except(services.Locator.ActiveNodes()).Any());
+    }
+
+    private IReadOnlyList<Command> Genesis() =>
+        ControlFiles.Genesis(services.Options.ClusterName, host.Self, Address, Environment.MachineName, Version);
+
+    private async Task RunAsync()
+    {
+        using var timer = new PeriodicTimer(Interval, services.Time);
+        try
+        {
+            if (host.Machine is null)
+            {
+                await FetchFirstStateAsync();
+            }
+
+            do
+            {
+                await TryStepAsync();
+            }
+            while (await timer.WaitForNextTickAsync(_stop.Token));
+        }
+        catch (OperationCanceledException) when (_stop.IsCancellationRequested)
+        {
+            // The node is stopping.
+        }
+    }
+
+    /// <summary>Requests the state and waits at most one interval for it, so that a new node registers without delay.</summary>
+    private async Task FetchFirstStateAsync()
+    {
+        await TryStepAsync();
+        var start = services.Time.GetTimestamp();
+        while ((host.Machine is null || host.Leader.Node.IsNone || host.Status.IsBehind)
+            && services.Time.GetElapsedTime(start) < Interval)
+        {
+            await Task.Delay(JoinInterval, services.Time, _stop.Token);
+        }
+    }
+
+    /// <summary>Logs disk problems, which a hung journal thread cannot do. The journal logs a full disk itself.</summary>
+    private void CheckDisk()
+    {
+        var problem = services.Journal.IsFull ? null : services.Journal.Problem;
+        if (problem is not null && !_hasProblem)
+        {
+            StoreLog.DiskFails(services.Logger, host.Store, problem);
+        }
+        else if (problem is null && _hasProblem)
+        {
+            StoreLog.DiskIsWell(services.Logger, host.Store);
+        }
+
+        _hasProblem = problem is not null;
+    }
+
+    private void CheckStoreSize()
+    {
+        var size = host.Machine?.Current.SizeBytes ?? 0;
+        var isFull = size > services.Options.MaxStoreBytes;
+        if (isFull && !_isFull)
+        {
+            StoreLog.Full(services.Logger, host.Store, size, services.Options.MaxStoreBytes);
+        }
+
+        _isFull = isFull;
+    }
+
+    private async Task TryStepAsync()
+    {
+        CheckDisk();
+        CheckStoreSize();
+        try
+        {
+            await StepAsync(_stop.Token);
+        }
+        catch (Exception exception) when (exception is not OperationCanceledException || !_stop.IsCancellationRequested)
+        {
+            // After any failure (no leader, a lost race, a full store), the next tick starts again from the current state.
+            StoreLog.RegistrationFailed(services.Logger, host.Store, exception.Message);
+        }
+    }
+
+    private async Task StepAsync(CancellationToken cancellationToken)
+    {
+        if (host.Machine is null)
+        {
+            RequestState();
+            return;
+        }
+
+        // Nothing can be written without a leader, and a lagging follower would only repeat writes that are long done.
+        var status = host.Status;
+        if (host.Leader.Node.IsNone || status.IsBehind)
+        {
+            if (host.Leader.Node.IsNone)
+            {
+                // This applies to a voter too, because all the peers that it knows may have been replaced while it was down.
+                RequestState();
+            }
+
+            return;
+        }
+
+        if (host.Leader.Node == host.Self)
+        {
+            _placement.Check(node.Current);
+        }
+
+        await RegisterAsync(status.IsVoter, cancellationToken);
+        await PublishAppliedAsync(cancellationToken);
+    }
+
+    private async Task TryTransferVoteAsync(CancellationToken cancellationToken)
+    {
+        var view = node.Current;
+        var slots = ControlFiles.VoterSlots(view);
+        var successor = services.Locator.ActiveNodes().FirstOrDefault(other =>
+            slots.All(slot => slot.Voter != other)
+            && ControlFiles.Address(view, other) is not null
+            && !ControlFiles.IsStandby(view, other));
+        if (slots.FirstOrDefault(slot => slot.Voter == host.Self) is { Path: not null } own && !successor.IsNone)
+        {
+            await SetAsync(own.Path, Encoding.UTF8.GetBytes(successor.Value), own.Revision, cancellationToken);
+        }
+    }
+
+    private void RequestState()
+    {
+        var others = services.Locator.ActiveNodes().Where(other => other != host.Self).ToList();
+        if (others.Count > 0)
+        {
+            var other = others[_nextPeer++ % others.Count];
+            host.Post(new ActionInput((replica, _, effects) => replica.FetchFrom(other, effects)));
+        }
+    }
+
+    private async Task RegisterAsync(bool isVoter, CancellationToken cancellationToken)
+    {
+        await WriteFormatAsync(cancellationToken);
+        await WriteOwnAsync(NodeFileNames.Address, Address, cancellationToken);
+        await WriteOwnAsync(NodeFileNames.HostName, Environment.MachineName, cancellationToken);
+        await WriteOwnAsync(NodeFileNames.Version, Version, cancellationToken);
+        if (services.Options.Zone is { Length: > 0 } zone)
+        {
+            await WriteOwnAsync(NodeFileNames.Zone, zone, cancellationToken);
+        }
+
+        // This follows the zone and the host, because rebalancing waits for it and must not see an incomplete member.
+        var fingerprint = services.Options.Placement?.Fingerprint;
+        if (fingerprint is not null
+            || node.Current.Get(ControlFiles.NodeFile(host.Self, PlacementFiles.Fingerprint)).Revision.IsFile)
+        {
+            await WriteOwnAsync(PlacementFiles.Fingerprint, fingerprint ?? "", cancellationToken);
+        }
+
+        foreach (var (name, text) in services.Options.NodeFiles)
+        {
+            await WriteOwnAsync(name, text, cancellationToken);
+        }
+
+        await PublishDiskStateAsync(cancellationToken);
+        if (isVoter)
+        {
+            await WriteOwnAsync(NodeFileNames.Writable, "true", cancellationToken);
+            await WriteAsync(ControlPaths.AddressOf(services.Options.ClusterName, host.Self.Value), Address, cancellationToken);
+        }
+        else if (node.Current.Get(ControlFiles.NodeFile(host.Self, NodeFileNames.Writable)).Revision.IsFile)
+        {
+            await WriteOwnAsync(NodeFileNames.Writable, "false", cancellationToken);
+        }
+    }
+
+    /// <summary>Publishes the disk's state for the leader, which assigns the votes. The state must have lasted for a while,
+    /// because each change uses a revision.</summary>
+    private async Task PublishDiskStateAsync(CancellationToken cancellationToken)
+    {
+        var disk = services.Journal.IsFull ? "full" : services.Journal.Problem is null ? "ok" : "failing";
+        if (disk != _disk)
+        {
+            (_disk, _diskSince) = (disk, services.Time.GetTimestamp());
+        }
+
+        var isKnown = disk == "ok" && !node.Current.Get(ControlFiles.NodeFile(host.Self, ControlFiles.DiskState)).Revision.IsFile;
+        if (!isKnown && services.Time.GetElapsedTime(_diskSince) > DiskStateDelay)
+        {
+            await WriteOwnAsync(ControlFiles.DiskState, disk, cancellationToken);
+        }
+    }
+
+    private Task WriteFormatAsync(CancellationToken cancellationToken) =>
+        WriteOwnAsync(StoreFormat.FileName, StoreFormat.Newest.ToString(CultureInfo.InvariantCulture), cancellationToken);
+
+    private Task WriteOwnAsync(string name, string text, CancellationToken cancellationToken) =>
+        WriteAsync(ControlFiles.NodeFile(host.Self, name), text, cancellationToken);
+
+    private async Task WriteAsync(string path, string text, CancellationToken cancellationToken)
+    {
+        var value = Encoding.UTF8.GetBytes(text);
+        var current = node.Current.Get(path);
+        if (!current.Revision.IsFile || !current.Value.Span.SequenceEqual(value))
+        {
+            await SetAsync(path, value, current.Revision, cancellationToken);
+        }
+    }
+
+    private async Task PublishAppliedAsync(CancellationToken cancellationToken)
+    {
+        if (services.Options.Pulse > TimeSpan.Zero && services.Time.GetElapsedTime(_appliedPublishedAt) >= services.Options.Pulse)
+        {
+            _appliedPublishedAt = services.Time.GetTimestamp();
+            await WriteOwnAsync(
+                NodeFileNames.Applied, node.Current.Revision.Value.ToString(CultureInfo.InvariantCulture), cancellationToken);
+        }
+    }
+
+    /// <summary>Sets a file, or returns false if another write came first.</summary>
+    private async Task<bool> SetAsync(
+        string path, ReadOnlyMemory<byte> value, Revision expected, CancellationToken cancellationToken)
+    {
+        var reply = await node.WriteAsNodeAsync(path, value, expected, cancellationToken);
+        return reply.Error switch
+        {
+            DoozerErrorCode.None => true,
+            DoozerErrorCode.RevisionMismatch => false,
+            var error => throw DoozerException.From(error, $"{path}: {reply.Detail ?? error.ToString()}"),
+        };
+    }
+}

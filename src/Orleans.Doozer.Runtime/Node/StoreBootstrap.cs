@@ -1,0 +1,181 @@
+using Microsoft.Extensions.Logging;
+using Orleans.Doozer.Consensus;
+using Orleans.Doozer.Consensus.Identity;
+using Orleans.Doozer.Grains;
+using Orleans.Doozer.Runtime.Grains;
+using Orleans.Doozer.Runtime.Journal;
+using Orleans.Doozer.Runtime.Placement;
+using Orleans.Doozer.Runtime.Replication;
+
+namespace Orleans.Doozer.Runtime.Node;
+
+/// <summary>
+/// Gathers the facts for <see cref="IdentityRules.OpenStore"/> and carries out its steps. The membership table outlives a node's
+/// disk, so a node whose disk was replaced finds the store's row there and joins.
+/// </summary>
+internal sealed class StoreBootstrap(
+    IMembershipTable table, NodeIdentity identity, IGrainFactory grains, NodeLocator locator, DoozerOptions options,
+    TimeProvider time, ILogger logger)
+{
+    private static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(100);
+
+    // This type is internal to Orleans, so it is matched by name.
+    private const string DevelopmentTableType = "SystemTargetBasedMembershipTable";
+
+    private enum Answer
+    {
+        HasNone,
+        HasStore,
+        Silent,
+    }
+
+    /// <summary>Finds or inserts the row of a store, waiting for as long as the table is unavailable.</summary>
+    /// <param name="store">The store.</param>
+    /// <param name="hasState">Whether this node has a state of it.</param>
+    /// <param name="isBootstrapNode">Whether this node bootstrapped the cluster, which overrides the option <c>Join</c>.</param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
+    /// <returns>The row, or null if there is none yet and this node joins.</returns>
+    /// <exception cref="JournalException">This node has the state of another cluster's store.</exception>
+    public async Task<StoreRow?> DecideAsync(
+        string store, bool hasState, bool isBootstrapNode, CancellationToken cancellationToken)
+    {
+        var silentSince = time.GetTimestamp();
+        var lastHeartbeat = DateTime.MinValue;
+        for (; ; await Task.Delay(RetryDelay, time, cancellationToken))
+        {
+            var rows = await ReadAsync(store, cancellationToken);
+            var row = StoreRows.Find(rows, store);
+            var step = IdentityRules.OpenStore(OwnFacts(), row);
+            if (step == StoreStep.AskOthers)
+            {
+                step = IdentityRules.OpenStore(OwnFacts(), row, await SurveyAsync(rows, row));
+            }
+
+            if (step is StoreStep.Register or StoreStep.Bootstrap)
+            {
+                var node = step == StoreStep.Bootstrap || isBootstrapNode ? identity.Self : NodeId.None;
+                row = await InsertAsync(rows, store, node, cancellationToken);
+                step = row is null ? StoreStep.Wait : IdentityRules.OpenStore(OwnFacts(), row);
+            }
+
+            if (step != StoreStep.Wait)
+            {
+                return step == StoreStep.Open ? row : throw new JournalException(Describe(store, row!));
+            }
+        }
+
+        StoreFacts OwnFacts() => new(identity.Self, identity.ClusterId, hasState, MustJoin: options.Join && !isBootstrapNode);
+
+        async Task<StoreSurvey> SurveyAsync(MembershipTableData rows, StoreRow? found)
+        {
+            var answers = await QueryPeersAsync(store);
+            var silent = answers.Keys.Where(node => answers[node] == Answer.Silent).ToList();
+            var heartbeat = LastHeartbeat(rows, silent);
+            if (heartbeat > lastHeartbeat)
+            {
+                (lastHeartbeat, silentSince) = (heartbeat, time.GetTimestamp());
+            }
+
+            var isAlive = found is not null && !HasDied(rows, found.BootstrapNode);
+            return new(answers.ContainsValue(Answer.HasStore), silent.Count > 0, isAlive, time.GetElapsedTime(silentSince));
+        }
+    }
+
+    /// <summary>Warns if this node bootstrapped a store without being able to see whether other silos have one.</summary>
+    public void WarnIfAlone(string store, ISiloList? silos)
+    {
+        if (silos is { Count: 1 } && !options.RefuseOtherGrains)
+        {
+            StoreLog.FoundedAlone(
+                logger,
+                store,
+                "the list of silos names only this one",
+                "give UseDoozerClustering the same list of all silos on each of them");
+        }
+        else if (table.GetType().Name == DevelopmentTableType && !options.InMemory)
+        {
+            StoreLog.FoundedAlone(
+                logger,
+                store,
+                "the membership table is in the memory of one silo (UseLocalhostClustering)",
+                "use a table that outlives each of them, such as that of UseDoozerClustering");
+        }
+    }
+
+    // A silo that still writes heartbeats may be unreachable only from this one, and may have the store on its disk.
+    private static DateTime LastHeartbeat(MembershipTableData rows, List<NodeId> silent) => rows.Members.Select(row => row.Item1)
+        .Where(row => silent.Exists(node => node.Value == row.SiloName)).Select(row => row.IAmAliveTime).DefaultIfEmpty().Max();
+
+    // Only the Dead status counts. A starting silo does not respond until it is active, and is briefly missing from the table.
+    private static bool HasDied(MembershipTableData rows, NodeId node) =>
+        rows.Members.Any(row => row.Item1.SiloName == node.Value && row.Item1.Status == SiloStatus.Dead);
+
+    private async Task<MembershipTableData> ReadAsync(string store, CancellationToken cancellationToken)
+    {
+        while (true)
+        {
+            try
+            {
+                return await table.ReadAllAsync(cancellationToken);
+            }
+            catch (Exception exception) when (exception is not OperationCanceledException)
+            {
+                // The table responded a moment ago, so retry. An exception here would stop the silo.
+                StoreLog.TableSilent(logger, store, exception.Message);
+                await Task.Delay(RetryDelay, time, cancellationToken);
+            }
+        }
+    }
+
+    private string Describe(string store, StoreRow row) =>
+        $"This node has the store '{store}' of cluster {identity.ClusterId}, and the silos of this Orleans cluster have another "
+        + $"one, of cluster {row.ClusterId}: two stores must not serve side by side. Delete neither before you know which one to "
+        + "keep. To keep that of the silos, start this node with an empty data directory: it then joins. To keep this one, stop "
+        + "all silos, move the data directories of the other store away, empty Orleans' membership table, and start this node "
+        + "first.";
+
+    /// <summary>Inserts the row of a store, unless the table has changed since it was read.</summary>
+    private async Task<StoreRow?> InsertAsync(
+        MembershipTableData rows, string store, NodeId bootstrapNode, CancellationToken cancellationToken)
+    {
+        var row = new StoreRow(identity.ClusterId ?? DataDirectory.NewClusterId(), bootstrapNode, options.InMemory);
+        try
+        {
+            var entry = StoreRows.Encode(rows, store, row);
+            return await table.InsertRowAsync(entry, rows.Version.Next(), cancellationToken) ? row : null;
+        }
+        catch (Exception exception) when (exception is not OperationCanceledException)
+        {
+            // The insert may have succeeded anyway, which the next read shows.
+            StoreLog.NotEntered(logger, store, exception.Message);
+            return null;
+        }
+    }
+
+    private async Task<Dictionary<NodeId, Answer>> QueryPeersAsync(string store)
+    {
+        var others = locator.ActiveNodes().Where(node => node != identity.Self).Distinct().ToList();
+        var answers = await Task.WhenAll(others.Select(node => QueryPeerAsync(store, node)));
+        return others.Zip(answers).ToDictionary();
+    }
+
+    private async Task<Answer> QueryPeerAsync(string store, NodeId node)
+    {
+        try
+        {
+            var grain = grains.GetGrain<IKeyStoreGrain>(NodeGrainKeys.Create(store, node.Value));
+            var status = await grain.Status(new Envelope(identity.ClusterId, identity.Self));
+            return status.HasJoined ? Answer.HasStore : Answer.HasNone;
+        }
+        catch (Exception exception) when (exception is TimeoutException or DoozerUnavailableException or SiloUnavailableException)
+        {
+            return Answer.Silent;
+        }
+        catch (Exception exception)
+        {
+            // The silo does not host this store, or hosts no store at all.
+            StoreLog.HasNoStore(logger, store, node, exception.Message);
+            return Answer.HasNone;
+        }
+    }
+}

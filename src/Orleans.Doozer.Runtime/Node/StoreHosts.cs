@@ -1,0 +1,280 @@
+using System.Buffers.Binary;
+using System.Security.Cryptography;
+using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Options;
+using Orleans.Doozer.Consensus;
+using Orleans.Doozer.Consensus.Identity;
+using Orleans.Doozer.KeyStore;
+using Orleans.Doozer.Runtime.Access;
+using Orleans.Doozer.Runtime.Diagnostics;
+using Orleans.Doozer.Runtime.Journal;
+using Orleans.Doozer.Runtime.Placement;
+using Orleans.Doozer.Runtime.Replication;
+using Orleans.Doozer.Runtime.Requests;
+using Orleans.Doozer.Runtime.Watches;
+
+namespace Orleans.Doozer.Runtime.Node;
+
+/// <summary>
+/// The root of a node, with its identity, its journal and one host for each store. It is part of the silo's lifecycle: it opens
+/// before the first grain call and closes after the last.
+/// </summary>
+internal sealed class StoreHosts : IStoreNodes, IStoreInspectors, ILifecycleParticipant<ISiloLifecycle>, IAsyncDisposable
+{
+    // At this stage the membership table is available but does not list this silo yet. A peer that sees the silo in the table
+    // therefore finds its stores open and registered.
+    private const int OpenStage =
+        (ServiceLifecycleStage.RuntimeGrainServices + ServiceLifecycleStage.AfterRuntimeGrainServices) / 2;
+    private readonly Dictionary<string, StoreHost> _hosts = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, StoreNode> _nodes = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, StoreInspector> _inspectors = new(StringComparer.Ordinal);
+    private readonly List<NodeAgent> _agents = [];
+    private readonly List<NodeAgent> _joining = [];
+    private readonly NodeIdentity _identity;
+    private readonly NodeJournal _journal;
+    private readonly IGrainFactory _grains;
+    private readonly NodeLocator _locator;
+    private readonly SiloAddress _address;
+    private readonly SiloConnections _connections;
+    private readonly DoozerOptions _options;
+    private readonly TimeProvider _time;
+    private readonly NodeFault _fault;
+    private readonly DoozerMetrics _metrics;
+    private readonly AuditTrail _audit;
+    private readonly ILogger _logger;
+    private readonly ISiloList? _silos;
+    private readonly HostHooks? _hooks;
+    private readonly StoreBootstrap _bootstrap;
+
+    public StoreHosts(
+        NodeIdentity identity,
+        NodeJournal journal,
+        IGrainFactory grains,
+        NodeLocator locator,
+        SiloConnections connections,
+        IOptions<DoozerOptions> options,
+        TimeProvider time,
+        NodeFault fault,
+        DoozerMetrics metrics,
+        AuditTrail audit,
+        IMembershipTable table,
+        ILocalSiloDetails silo,
+        ILogger<StoreHosts> logger,
+        ISiloList? silos = null,
+        HostHooks? hooks = null)
+    {
+        _identity = identity;
+        _journal = journal;
+        _grains = grains;
+        _locator = locator;
+        _address = silo.SiloAddress;
+        _connections = connections;
+        _options = options.Value;
+        _options.SiloEndpoint = silo.SiloAddress.Endpoint.ToString();
+        _time = time;
+        _fault = fault;
+        _metrics = metrics;
+        _metrics.ExpectedStores = _options.Stores;
+        _audit = audit;
+        _logger = logger;
+        _silos = silos;
+        _hooks = hooks;
+        _bootstrap = new StoreBootstrap(table, identity, grains, locator, _options, time, logger);
+    }
+
+    public NodeId Self => _identity.Self;
+
+    public string? ClusterId => _identity.ClusterId;
+
+    public StoreHost GetHost(string store) => _hosts.TryGetValue(store, out var host) ? host : throw NoSuchStore(store);
+
+    public IStoreNode Get(string store) => _nodes.TryGetValue(store, out var node) ? node : throw NoSuchStore(store);
+
+    public StoreInspector GetInspector(string store) =>
+        _inspectors.TryGetValue(store, out var inspector) ? inspector : throw NoSuchStore(store);
+
+    IStoreInspector IStoreInspectors.Inspect(string store) => GetInspector(store);
+
+    public void Participate(ISiloLifecycle lifecycle)
+    {
+        lifecycle.Subscribe(nameof(StoreHosts), OpenStage, OpenAsync, _ => DisposeAsync().AsTask());
+        lifecycle.Subscribe(nameof(NodeAgent), ServiceLifecycleStage.Active, StartAgentsAsync, StopAgentsAsync);
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        _metrics.ObserveStores(null);
+        foreach (var host in _hosts.Values)
+        {
+            _fault.Reported -= host.Stop;
+            await host.DisposeAsync();
+        }
+
+        _hosts.Clear();
+    }
+
+    private async Task OpenAsync(CancellationToken cancellationToken)
+    {
+        var isBootstrapNode = await _journal.BootstrapAsync(join: true, cancellationToken);
+        foreach (var store in _options.Stores.Distinct(StringComparer.Ordinal))
+        {
+            var services = new StoreHostServices(
+                _identity, _grains, _locator, _journal.Journal, _options, _time, _logger, _metrics, NewSeed(), Fault)
+            {
+                MayResume = _hooks?.MayResume,
+                Directories = new DirectoryGrains(_grains, _locator, _address, store, Self),
+            };
+            var (host, bootstraps) = await OpenWithinMemoryAsync(store, services, isBootstrapNode, cancellationToken);
+            var node = new StoreNode(host, services, _audit);
+            _hosts.Add(store, host);
+            _fault.Reported += host.Stop;
+            _nodes.Add(store, node);
+            _inspectors.Add(store, new StoreInspector(host, node, services, _hooks));
+            host.Start();
+            _connections.Closed += new LeaderFailureDetector(host, services).Probe;
+            var agent = new NodeAgent(host, node, services);
+            _agents.Add(agent);
+            if (host.Machine is null)
+            {
+                _joining.Add(agent);
+            }
+
+            if (bootstraps && !agent.IsBootstrapped)
+            {
+                // This node is the only voter, so it can elect itself before the silo is active.
+                host.StartClock();
+                await agent.BootstrapAsync(cancellationToken);
+            }
+        }
+
+        _metrics.IsMissing = voter => voter != Self && (_locator.Find(voter.Value) is null || _hooks?.IsUnresponsive(voter) == true);
+        _metrics.HealthOf = store => GetInspector(store).Health;
+        _metrics.ObserveStores(() => _nodes.Values.Select(node => node.Status));
+    }
+
+    private async Task<(StoreHost Host, bool Bootstraps)> OpenWithinMemoryAsync(
+        string store, StoreHostServices services, bool isBootstrapNode, CancellationToken cancellationToken)
+    {
+        try
+        {
+            return await OpenAsync(store, services, isBootstrapNode, cancellationToken);
+        }
+        catch (Exception exception) when (exception.GetBaseException() is OutOfMemoryException)
+        {
+            var dataBytes = DiskSpace.DataBytes(_identity.Directory?.Path) ?? 0;
+            throw new OrleansConfigurationException(ProcessLimits.DescribeShortage(0, dataBytes, memory: 0)!);
+        }
+    }
+
+    private async Task<(StoreHost Host, bool Bootstraps)> OpenAsync(
+        string store, StoreHostServices services, bool isBootstrapNode, CancellationToken cancellationToken)
+    {
+        // The log must not fill a small disk, because users cannot free the space that it takes.
+        var disk = DiskSpace.Capacity(_identity.Directory?.Path)?.Total ?? long.MaxValue;
+        var historyBytes = Math.Min(_options.HistoryBytes, Math.Max(1L << 20, disk / 8));
+        var options = new ReplicaOptions
+        {
+            Times = _options.Times,
+            Voters = new VoterOptions
+            {
+                Count = _options.Voters,
+                InitialCount = Math.Min(
+                    _options.FirstVoters ?? IdentityRules.InitialVoters(_silos?.Count ?? 0, isRecovered: false), _options.Voters),
+                SilenceMs = (long)_options.VoterTimeout.TotalMilliseconds,
+                DeregisterMs = 10 * (long)_options.VoterTimeout.TotalMilliseconds,
+                Placement = _options.Placement,
+                Store = store,
+            },
+            State = new StateMachineOptions { History = _options.History, HistoryBytes = historyBytes },
+            SnapshotSlots = Math.Max(1000, _options.History / 4),
+
+            // However small the store is, a snapshot holds the results of the last 100,000 requests. At a high write rate, one
+            // snapshot per quarter of the history used 10% of the CPU and much of the disk.
+            SnapshotRevisions = Math.Max(1000, _options.History),
+            SnapshotBytes = historyBytes / 4,
+
+            // This node receives every write in the cluster, however little memory it has.
+            LogMemoryBytes = ProcessLimits.ShareOfMemory(16, 16L << 20),
+            WaitingBytes = ProcessLimits.ShareOfMemory(8, 64L << 20),
+        };
+        var saved = _journal.Journal.LoadSnapshot(store);
+        if (saved is { } kept)
+        {
+            var (files, bytes) = SnapshotCodec.ReadSize(kept.Chunks);
+            if (ProcessLimits.DescribeShortage(files, bytes) is { } shortage)
+            {
+                throw new OrleansConfigurationException(shortage);
+            }
+        }
+
+        var persisted = _journal.Journal.Load(store);
+        var entry = await _bootstrap.DecideAsync(store, saved is not null, isBootstrapNode, cancellationToken);
+        var bootstraps = entry is not null && entry.BootstrapNode == Self;
+        var isNew = saved is null && bootstraps;
+        if (isNew)
+        {
+            await _journal.BootstrapAsync(entry!.ClusterId, cancellationToken);
+            await _journal.SaveFirstStateAsync(store, new StateMachine(options.State).CaptureAt(Slot.Zero), cancellationToken);
+            saved = _journal.Journal.LoadSnapshot(store);
+            StoreLog.Founded(_logger, store, ClusterId, Self);
+            _bootstrap.WarnIfAlone(store, _silos);
+        }
+
+        var snapshot = saved is { } found ? SnapshotCodec.Decode(found.Chunks) : null;
+        var host = new StoreHost(store, services, options, persisted, snapshot);
+        if (host.Machine is not { } machine)
+        {
+            StoreLog.Joining(_logger, store, Self);
+        }
+        else if (!isNew)
+        {
+            StoreLog.Continued(_logger, store, Self, machine.Applied, machine.Current.Revision);
+        }
+
+        return (host, bootstraps);
+    }
+
+    private async Task StartAgentsAsync(CancellationToken cancellationToken)
+    {
+        foreach (var host in _hosts.Values)
+        {
+            host.StartClock();
+        }
+
+        _agents.ForEach(agent => agent.Start());
+        await Task.WhenAll(_joining.Select(agent => agent.AwaitVoteAsync(cancellationToken)));
+    }
+
+    private async Task StopAgentsAsync(CancellationToken cancellationToken)
+    {
+        await Task.WhenAll(_agents.Select(agent => agent.TransferVoteAsync(cancellationToken)));
+        await Task.WhenAll(_agents.Select(agent => agent.DisposeAsync().AsTask()));
+        await Task.WhenAll(_hosts.Values.Select(host => host.LeaveAsync(cancellationToken)));
+    }
+
+    private void Fault(Exception reason) => _ = StopAsync(reason);
+
+    private async Task StopAsync(Exception reason)
+    {
+        try
+        {
+            // Once the current leader is gone, no node could detect the lost votes at a later start, so fence the journal now.
+            await (reason is ForgottenVotesException ? _journal.FenceAsync(reason.Message) : Task.CompletedTask);
+        }
+        catch (JournalException exception)
+        {
+            StoreLog.NotBarred(_logger, exception.Message);
+        }
+        finally
+        {
+            _fault.Report(reason);
+        }
+    }
+
+    private static ulong NewSeed() => BinaryPrimitives.ReadUInt64LittleEndian(RandomNumberGenerator.GetBytes(8));
+
+    private DoozerException NoSuchStore(string store) => new(
+        DoozerErrorCode.Other,
+        $"there is no store '{(store.Length <= 64 ? store : store[..64])}' on node {Self}; "
+        + $"it has: {string.Join(", ", _options.Stores)}");
+}

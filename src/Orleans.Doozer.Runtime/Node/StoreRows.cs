@@ -1,0 +1,45 @@
+using System.Net;
+using Orleans.Doozer.Consensus;
+using Orleans.Doozer.Consensus.Identity;
+
+namespace Orleans.Doozer.Runtime.Node;
+
+/// <summary>
+/// Stores a <see cref="StoreRow"/> in Orleans' membership table, with any provider. The row looks like a dead silo, so silos of
+/// every version leave it alone.
+/// </summary>
+internal static class StoreRows
+{
+    private const string NamePrefix = "doozer:";
+    private const string Memory = "memory";
+
+    // Orleans deletes the row of a dead silo a week after its last heartbeat, so the heartbeat is in the far future.
+    private static readonly DateTime FarFuture = new(9999, 1, 1, 0, 0, 0, DateTimeKind.Utc);
+
+    /// <summary>Finds the newest row of a store.</summary>
+    public static StoreRow? Find(MembershipTableData table, string store) =>
+        Entries(table).Where(entry => entry.SiloName == NamePrefix + store).MaxBy(entry => entry.SiloAddress.Generation)
+            is { } newest ? Parse(store, newest.HostName) : null;
+
+    /// <summary>Creates the entry to insert.</summary>
+    public static MembershipEntry Encode(MembershipTableData table, string store, StoreRow row) => new()
+    {
+        SiloAddress = SiloAddress.New(
+            IPAddress.Any, 0, Entries(table).Select(entry => entry.SiloAddress.Generation).DefaultIfEmpty().Max() + 1),
+        SiloName = NamePrefix + store,
+        HostName = $"{row.ClusterId}/{row.BootstrapNode.Value}/{(row.IsInMemory ? Memory : "")}",
+        RoleName = "doozer",
+        Status = SiloStatus.Dead,
+        StartTime = FarFuture,
+        IAmAliveTime = FarFuture,
+    };
+
+    private static IEnumerable<MembershipEntry> Entries(MembershipTableData table) => table.Members.Select(member => member.Item1)
+        .Where(entry => entry.SiloName?.StartsWith(NamePrefix, StringComparison.Ordinal) == true);
+
+    private static StoreRow Parse(string store, string text) =>
+        text.Split('/') is [{ Length: > 0 } cluster, var node, var kind] && (node.Length == 0 || NodeId.TryParse(node, out _))
+            ? new(cluster, node.Length == 0 ? NodeId.None : NodeId.Parse(node), kind == Memory)
+            : throw new DoozerException(DoozerErrorCode.Other,
+                $"the membership table has an unreadable row '{NamePrefix}{store}': '{text}'");
+}

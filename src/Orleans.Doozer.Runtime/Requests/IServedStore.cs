@@ -1,0 +1,17 @@
+using Orleans.Doozer.Runtime.Watches;
+
+namespace Orleans.Doozer.Runtime.Requests;
+
+/// <summary>
+/// The store features that the gateway needs beyond <see cref="IStoreNode"/>, which is public and may have other implementations.
+/// </summary>
+internal interface IServedStore
+{
+    /// <summary>Gets the watch streams, each of which multiplexes the watches of one client.</summary>
+    WatchStreams Streams { get; }
+
+    /// <summary>
+    /// Determines whether the store may have the given size. A node with less memory than the leader uses the leader's limit.
+    /// </summary>
+    ValueTask<bool> HasRoomAsync(long bytes);
+}

@@ -1,0 +1,61 @@
+using Orleans.Doozer.Grains;
+using Orleans.Doozer.Runtime.Replication;
+
+namespace Orleans.Doozer.Runtime.Requests;
+
+/// <summary>
+/// Forwards lease requests to the leader, which tracks expiry. Retries are safe, because each renews from the time it arrives.
+/// </summary>
+internal sealed class LeaseForwarder(StoreHost host, StoreHostServices services)
+{
+    private static readonly TimeSpan CallTimeout = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(20);
+
+    public async Task<LeaseReply> SendAsync(LeaseRequest request)
+    {
+        if (request.Leases.Length > StoreBatches.MaxLeases)
+        {
+            return Reject(
+                DoozerErrorCode.LimitExceeded,
+                $"the call names {request.Leases.Length} leases; "
+                    + $"at most {StoreBatches.MaxLeases} are allowed (StoreBatches.MaxLeases)");
+        }
+
+        var started = services.Time.GetTimestamp();
+        while (host.Failure is null && services.Time.GetElapsedTime(started) < services.Options.RequestTimeout)
+        {
+            if (await TrySendAsync(request).ConfigureAwait(false) is { } remaining)
+            {
+                var now = host.Machine?.Current;
+                return new LeaseReply(
+                    new ReadStatus(DoozerErrorCode.None, null, now?.Revision ?? default, now?.Position.Value ?? 0), remaining);
+            }
+
+            await Task.Delay(RetryDelay, services.Time, host.Leader.Changed).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+
+        var detail = host.Failure is not null
+            ? host.UnavailableReason
+            : "no leader with a quorum is reachable; no lease was renewed; try again later";
+        return Reject(DoozerErrorCode.Unavailable, detail);
+    }
+
+    private static LeaseReply Reject(DoozerErrorCode error, string detail) => new(new ReadStatus(error, detail, default, 0), []);
+
+    private async Task<int[]?> TrySendAsync(LeaseRequest request)
+    {
+        var leader = host.Leader;
+        try
+        {
+            var call = leader.Node == host.Self
+                ? host.RequestLeasesAsync(request)
+                : services.Peers.Find(host.Store, leader.Node)?.RequestLeasesAsync(services.Envelope, request);
+            return call is null ? null : await call.WaitAsync(CallTimeout, services.Time, leader.Changed).ConfigureAwait(false);
+        }
+        catch (Exception exception) when (exception is not OutOfMemoryException)
+        {
+            StoreLog.MessageLost(services.Logger, host.Store, leader.Node, exception.Message);
+            return null;
+        }
+    }
+}

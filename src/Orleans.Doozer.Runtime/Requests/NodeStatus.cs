@@ -1,0 +1,156 @@
+using Orleans.Doozer.Consensus;
+
+namespace Orleans.Doozer.Runtime.Requests;
+
+/// <summary>
+/// A node's local view of one store. It needs no messages, so it is available without a quorum. Other nodes may report something
+/// different; query all nodes to determine the cluster's state.
+/// </summary>
+[GenerateSerializer, Immutable, Alias("doozer.NodeStatus")]
+public sealed record NodeStatus
+{
+    /// <summary>Gets the node's id.</summary>
+    [Id(0)]
+    public required NodeId Node { get; init; }
+
+    /// <summary>Gets the store's name.</summary>
+    [Id(1)]
+    public required string Store { get; init; }
+
+    /// <summary>Gets the address at which clients reach the node.</summary>
+    [Id(2)]
+    public required string Address { get; init; }
+
+    /// <summary>Gets the machine's name.</summary>
+    [Id(3)]
+    public required string HostName { get; init; }
+
+    /// <summary>Gets the program's version.</summary>
+    [Id(4)]
+    public required string Version { get; init; }
+
+    /// <summary>Gets the silo's uptime. It resets when a silo that was declared dead restarts in the same process.</summary>
+    [Id(5)]
+    public required TimeSpan Uptime { get; init; }
+
+    /// <summary>Gets the cluster's name.</summary>
+    [Id(6)]
+    public required string ClusterName { get; init; }
+
+    /// <summary>Gets the cluster's id, which is empty until the node has bootstrapped or joined a cluster.</summary>
+    [Id(7)]
+    public required string ClusterId { get; init; }
+
+    /// <summary>Gets the kind of journal that stores the node's votes: <c>sqlite</c>, or <c>memory</c> if not durable.</summary>
+    [Id(8)]
+    public required string Journal { get; init; }
+
+    /// <summary>Gets whether the node knows the voters and has a state. Until then, the properties below are empty.</summary>
+    [Id(9)]
+    public required bool HasJoined { get; init; }
+
+    /// <summary>Gets the leader as this node knows it, or <see cref="NodeId.None"/>.</summary>
+    [Id(10)]
+    public required NodeId Leader { get; init; }
+
+    /// <summary>Gets the round of the leader's ballot, or of the highest ballot seen.</summary>
+    [Id(11)]
+    public required long BallotRound { get; init; }
+
+    /// <summary>Gets the voters of the next slot.</summary>
+    [Id(12)]
+    public required IReadOnlyList<NodeId> Voters { get; init; }
+
+    /// <summary>Gets whether this node is one of the <see cref="Voters"/>.</summary>
+    [Id(13)]
+    public required bool IsVoter { get; init; }
+
+    /// <summary>Gets whether this node lacks slots that it knows to be decided.</summary>
+    [Id(14)]
+    public required bool IsBehind { get; init; }
+
+    /// <summary>Gets the last slot that this node applied.</summary>
+    [Id(15)]
+    public required Slot Applied { get; init; }
+
+    /// <summary>Gets the highest slot in which this node's acceptor holds a batch, decided or not.</summary>
+    [Id(16)]
+    public required Slot Accepted { get; init; }
+
+    /// <summary>Gets the latest revision on this node.</summary>
+    [Id(17)]
+    public required Revision Revision { get; init; }
+
+    /// <summary>Gets the oldest revision in the history.</summary>
+    [Id(18)]
+    public required Revision OldestRevision { get; init; }
+
+    /// <summary>Gets the number of files.</summary>
+    [Id(19)]
+    public required long Files { get; init; }
+
+    /// <summary>Gets the total size of all paths and values, in bytes.</summary>
+    [Id(20)]
+    public required long Bytes { get; init; }
+
+    /// <summary>Gets the leader's ballot, or the highest ballot seen.</summary>
+    [Id(21)]
+    public Ballot Ballot { get; init; }
+
+    /// <summary>Gets the promised ballot. This node's acceptor rejects all lower ones.</summary>
+    [Id(22)]
+    public Ballot Promised { get; init; }
+
+    /// <summary>Gets the highest slot that this node knows to be decided, whether or not it has applied it.</summary>
+    [Id(23)]
+    public Slot Decided { get; init; }
+
+    /// <summary>Gets the size of the data directory in bytes, or null if there is none or it was not measured.</summary>
+    [Id(24)]
+    public long? DataBytes { get; init; }
+
+    /// <summary>Gets the free bytes on the data disk, or null if there is none or it was not measured.</summary>
+    [Id(25)]
+    public long? FreeBytes { get; init; }
+
+    /// <summary>Gets whether this node has stopped voting because its disk is full.</summary>
+    [Id(26)]
+    public bool IsDiskFull { get; init; }
+
+    /// <summary>Gets the failure that stopped this node from voting and serving, or null if it has not failed.</summary>
+    [Id(27)]
+    public string? Broken { get; init; }
+
+    /// <summary>Gets whether the node is shutting down.</summary>
+    [Id(28)]
+    public bool IsLeaving { get; init; }
+
+    /// <summary>Gets a disk problem that does not prevent writes yet, or null if none is known.</summary>
+    [Id(29)]
+    public string? DiskProblem { get; init; }
+
+    /// <summary>Gets the number of voters that this node maintains automatically while it leads, or 0 for none.</summary>
+    [Id(30)]
+    public int VotersWanted { get; init; }
+
+    /// <summary>Gets this node's limit for <see cref="Bytes"/>. Above it, only deletes are accepted.</summary>
+    [Id(31)]
+    public long MaxBytes { get; init; }
+
+    /// <summary>Gets notices for the operator, one sentence each, or null if they were not requested.</summary>
+    [Id(32)]
+    public IReadOnlyList<string>? Notices { get; init; }
+
+    /// <summary>
+    /// Gets the ids of the nodes that host the membership register, as this node knows them. Null if they were not requested or
+    /// there is no register.
+    /// </summary>
+    [Id(33)]
+    public IReadOnlyList<string>? RegisterKeepers { get; init; }
+
+    /// <summary>Gets whether the store exceeds <see cref="MaxBytes"/>.</summary>
+    public bool IsStoreFull => MaxBytes > 0 && Bytes > MaxBytes;
+
+    /// <summary>Gets whether the node can persist its votes.</summary>
+    public bool CanWrite => !IsDiskFull && Broken is null;
+}

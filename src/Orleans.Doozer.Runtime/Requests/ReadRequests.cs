@@ -1,0 +1,146 @@
+using Orleans.Doozer.Grains;
+using Orleans.Doozer.KeyStore;
+
+namespace Orleans.Doozer.Runtime.Requests;
+
+/// <summary>
+/// Handles client reads outside the grain. In a grain, each of a read's several awaits would resume through the grain's queue.
+/// Here a read resumes on the thread that completed its quorum round, and returns to the grain only once.
+/// </summary>
+internal sealed class ReadRequests(IStoreNode node, TimeProvider time)
+{
+    private const int NamesPerPage = 4096;
+    private const int EntriesPerPage = 1000;
+    private const int BytesPerPage = 1 << 20;
+    private static readonly TimeSpan RevisionTimeout = TimeSpan.FromSeconds(5);
+
+    public async Task<GetReply> GetAsync(PathRequest request, CancellationToken cancellationToken)
+    {
+        var (status, view) = await ReadAsync(request.Read, request.Path, cancellationToken).ConfigureAwait(false);
+        if (view?.Get(request.Path) is not { } file)
+        {
+            return new GetReply(status, null);
+        }
+
+        return file.Revision == Revision.Directory
+            ? new GetReply(status with { Error = DoozerErrorCode.IsDirectory }, null)
+            : new GetReply(status, view.GetEntry(request.Path));
+    }
+
+    public async Task<StatReply> StatAsync(PathRequest request, CancellationToken cancellationToken)
+    {
+        var (status, view) = await ReadAsync(request.Read, request.Path, cancellationToken).ConfigureAwait(false);
+        return new StatReply(status, view?.Stat(request.Path) ?? default);
+    }
+
+    public async Task<ListReply> ListAsync(PathRequest request, CancellationToken cancellationToken)
+    {
+        var (status, view) = await ReadAsync(request.Read, request.Path, cancellationToken).ConfigureAwait(false);
+        if (view is null)
+        {
+            return new ListReply(status, [], false);
+        }
+
+        var limit = request.Limit <= 0 ? NamesPerPage : Math.Min(request.Limit, NamesPerPage);
+        if (request.Before is { } name)
+        {
+            return new ListReply(status, [.. view.ListBefore(request.Path, name, limit)], false);
+        }
+
+        var page = view.List(request.Path, request.After, limit);
+        var error = page.Kind == Revision.Directory ? DoozerErrorCode.None
+            : page.Kind == Revision.Missing ? DoozerErrorCode.NoEntry : DoozerErrorCode.NotDirectory;
+        return new ListReply(status with { Error = error }, [.. page.Names], page.More);
+    }
+
+    public async Task<WalkReply> WalkAsync(WalkRequest request, CancellationToken cancellationToken)
+    {
+        if (!Glob.TryParse(request.Glob, out var glob))
+        {
+            var invalid = new ReadStatus(DoozerErrorCode.BadPath, $"invalid glob pattern: {request.Glob}", default, 0);
+            return new WalkReply(invalid, [], false);
+        }
+
+        var (status, view) = await ReadAsync(request.Read, null, cancellationToken).ConfigureAwait(false);
+        if (view is null)
+        {
+            return new WalkReply(status, [], false);
+        }
+
+        var limit = request.Limit <= 0 ? EntriesPerPage : Math.Min(request.Limit, EntriesPerPage);
+        var entries = new List<DoozerEntry>();
+        long bytes = 0;
+        using var work = new SlowWorkLimiter(time);
+        foreach (var step in view.WalkSteps(glob, request.After))
+        {
+            if (work.ShouldYield)
+            {
+                await work.YieldAsync(cancellationToken).ConfigureAwait(false);
+            }
+
+            if (step is not { } entry)
+            {
+                continue;
+            }
+
+            if (entries.Count >= limit || bytes > BytesPerPage)
+            {
+                return new WalkReply(status, [.. entries], true);
+            }
+
+            entries.Add(entry);
+            bytes += entry.Value.Length;
+        }
+
+        return new WalkReply(status, [.. entries], false);
+    }
+
+    public async Task<ReadStatus> PositionAsync(DoozerRead read, CancellationToken cancellationToken) =>
+        (await ReadAsync(read, null, cancellationToken).ConfigureAwait(false)).Status with { Cluster = node.Status.ClusterId };
+
+    private async Task<(ReadStatus Status, StoreView? View)> ReadAsync(
+        DoozerRead read, string? path, CancellationToken cancellationToken)
+    {
+        if (path is not null && DoozerPath.Describe(path) is { } problem)
+        {
+            return (new ReadStatus(DoozerErrorCode.BadPath, problem, default, 0), null);
+        }
+
+        try
+        {
+            // The store has its own deadline for the other consistency levels, and a token would cost each read a registration.
+            var view = read.Consistency is ReadConsistency.At or ReadConsistency.AtLeast
+                ? await ReadRevisionAsync(read, cancellationToken).ConfigureAwait(false)
+                : await node.ReadAsync(read, CancellationToken.None).ConfigureAwait(false);
+            return (new ReadStatus(DoozerErrorCode.None, null, view.Revision, view.Position.Value), view);
+        }
+        catch (DoozerException exception)
+        {
+            return (new ReadStatus(exception.Code, exception.Message, default, 0), null);
+        }
+    }
+
+    /// <summary>
+    /// Reads a revision, and waits while this node is behind. A revision that the whole cluster has not reached came from a
+    /// different store and may never be reached, so the read fails.
+    /// </summary>
+    private async Task<StoreView> ReadRevisionAsync(DoozerRead read, CancellationToken cancellationToken)
+    {
+        using var timeout = new CancellationTokenSource(RevisionTimeout, time);
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, cancellationToken);
+        try
+        {
+            return await node.ReadAsync(read, either.Token).ConfigureAwait(false);
+        }
+        catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
+        {
+            var newest = await node.ReadAsync(DoozerRead.Linearizable, cancellationToken).ConfigureAwait(false);
+            return newest.Revision >= read.Revision
+                ? await node.ReadAsync(read, cancellationToken).ConfigureAwait(false)
+                : throw new DoozerTooLateException(
+                    $"this store has no revision {read.Revision}: its latest is {newest.Revision}. "
+                    + "If the revision came from an earlier reply, the cluster has been bootstrapped again since then. "
+                    + "Read the current state and continue from its revision");
+        }
+    }
+}

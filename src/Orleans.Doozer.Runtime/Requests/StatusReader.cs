@@ -1,0 +1,54 @@
+using Orleans.Doozer.Runtime.Replication;
+
+namespace Orleans.Doozer.Runtime.Requests;
+
+/// <summary>Builds a node's status from the state that its store host publishes, without locks or messages.</summary>
+internal sealed class StatusReader(StoreHost host, StoreHostServices services)
+{
+    private static readonly string Version = typeof(StatusReader).Assembly.GetName().Version?.ToString(3) ?? "0";
+
+    private readonly long _started = services.Time.GetTimestamp();
+
+    public NodeStatus Read()
+    {
+        // The replica's status is published after the state that it describes. Reading the state last ensures that the state is
+        // never older than the status.
+        var leader = host.Leader;
+        var replica = host.Status;
+        var machine = host.Machine;
+        var view = machine?.Current;
+        return new NodeStatus
+        {
+            Node = host.Self,
+            Store = host.Store,
+            Address = services.Options.Address,
+            HostName = Environment.MachineName,
+            Version = Version,
+            Uptime = services.Time.GetElapsedTime(_started),
+            ClusterName = services.Options.ClusterName,
+            ClusterId = services.ClusterId ?? "",
+            Journal = services.Options.InMemory ? "memory" : "sqlite",
+            HasJoined = machine is not null,
+            Leader = leader.Node,
+            BallotRound = leader.Ballot.Round,
+            Voters = replica.Voters,
+            IsVoter = replica.IsVoter,
+            IsBehind = replica.IsBehind,
+            Applied = replica.Applied,
+            Accepted = replica.Accepted,
+            Ballot = leader.Ballot,
+            Promised = replica.Promised,
+            Decided = replica.Decided,
+            Revision = view?.Revision ?? default,
+            OldestRevision = machine?.History.Oldest ?? default,
+            Files = view?.FileCount ?? 0,
+            Bytes = view?.SizeBytes ?? 0,
+            IsDiskFull = services.Journal.IsFull,
+            Broken = host.Failure?.Message,
+            IsLeaving = host.IsLeaving,
+            DiskProblem = services.Journal.Problem,
+            VotersWanted = services.Options.Voters,
+            MaxBytes = services.Options.MaxStoreBytes,
+        };
+    }
+}

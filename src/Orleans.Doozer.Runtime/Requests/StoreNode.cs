@@ -1,0 +1,209 @@
+using Orleans.Doozer.Consensus;
+using Orleans.Doozer.Grains;
+using Orleans.Doozer.KeyStore;
+using Orleans.Doozer.Runtime.Access;
+using Orleans.Doozer.Runtime.Grains;
+using Orleans.Doozer.Runtime.Replication;
+using Orleans.Doozer.Runtime.Watches;
+
+namespace Orleans.Doozer.Runtime.Requests;
+
+/// <summary>The entry point for one store's requests on this node. It validates, admits and routes them.</summary>
+internal sealed class StoreNode(StoreHost host, StoreHostServices services, AuditTrail audit) : IStoreNode, IServedStore
+{
+    private readonly WriteForwarder _forwarder = new(host, services);
+    private readonly LeaseForwarder _leases = new(host, services);
+    private readonly WatchReader _watches = new(host, services.Time);
+    private readonly StatusReader _status = new(host, services);
+    private readonly Guid _client = Guid.NewGuid();
+    private readonly CachedQuery<long> _leaderLimit = new(TimeSpan.FromSeconds(1), services.Time);
+    private long _sequence;
+
+    public string Store => host.Store;
+
+    public NodeId Self => host.Self;
+
+    public NodeId Leader => host.Leader.Node;
+
+    public bool HasJoined => host.Machine is not null;
+
+    public StoreView Current => Machine.Current;
+
+    public NodeStatus Status => _status.Read();
+
+    public WatchStreams Streams => host.WatchStreams;
+
+    private StateMachine Machine => host.RequiredMachine;
+
+    public RequestId NewRequestId() =>
+        new(_client, Interlocked.Increment(ref _sequence), host.Machine?.Current.Position.Value ?? 0);
+
+    public async Task<StoreView> ReadAsync(DoozerRead read, CancellationToken cancellationToken)
+    {
+        var started = services.Time.GetTimestamp();
+        var outcome = DoozerErrorCode.None;
+        try
+        {
+            return await ReadCoreAsync(read, cancellationToken).ConfigureAwait(false);
+        }
+        catch (DoozerException exception)
+        {
+            outcome = exception.Code;
+            throw;
+        }
+        finally
+        {
+            services.Metrics.RecordRead(services.Time.GetElapsedTime(started), outcome);
+        }
+    }
+
+    public async Task<WriteReply> WriteAsync(WriteRequest request, CancellationToken cancellationToken)
+    {
+        if (host.Failure is not null)
+        {
+            return new(DoozerErrorCode.ReadOnly, host.UnavailableReason, default, 0);
+        }
+
+        var view = host.Machine?.Current;
+        if (WriteLimits.Describe(request, services.Options) is { } problem)
+        {
+            return new(problem.Error, problem.Detail, view?.Revision ?? default, view?.Position.Value ?? 0);
+        }
+
+        if (view?.SizeBytes > services.Options.MaxStoreBytes
+            && WriteLimits.MayGrowStore(request)
+            && !await HasRoomAsync(view.SizeBytes).ConfigureAwait(false))
+        {
+            return new(
+                DoozerErrorCode.LimitExceeded,
+                $"the store is full: {view.SizeBytes} bytes; the limit of this node is {services.Options.MaxStoreBytes} "
+                + "(MaxStoreBytes, at most one eighth of its available memory), and the leader allows no more; "
+                + "delete files, or give the nodes more memory",
+                view.Revision,
+                view.Position.Value);
+        }
+
+        var started = services.Time.GetTimestamp();
+        var author = host.Format >= StoreFormat.Stamps ? request.Author : null;
+        var command = CommandCodec.Encode(new Command(request.Id, request.Transaction) { Author = author });
+        var reply = await _forwarder.WriteAsync(command, cancellationToken).ConfigureAwait(false);
+        services.Metrics.RecordWrite(services.Time.GetElapsedTime(started), reply.Error);
+        audit.RecordWrite(request, reply);
+        return request.Read is { Length: > 0 } && reply.Error is DoozerErrorCode.None or DoozerErrorCode.RevisionMismatch
+            ? reply with { Found = await ReadPathsAsync(request.Read!, reply.Revision, cancellationToken).ConfigureAwait(false) }
+            : reply;
+    }
+
+    /// <summary>
+    /// Writes a file without a client's request id (<see cref="Command.Request"/>), if the file is not newer than
+    /// <paramref name="expected"/>. A lost call is retried, so a revision mismatch may be caused by this write's first attempt.
+    /// </summary>
+    internal Task<WriteReply> WriteAsNodeAsync(
+        string path, ReadOnlyMemory<byte> value, Revision expected, CancellationToken cancellationToken) =>
+        _forwarder.WriteAsync(CommandCodec.Encode(new Command(null, WriteKind.Set, path, value, expected)), cancellationToken);
+
+    public Task<LeaseReply> RequestLeasesAsync(LeaseRequest request) => _leases.SendAsync(request);
+
+    public async ValueTask<bool> HasRoomAsync(long bytes)
+    {
+        var leader = host.Leader;
+        return bytes <= services.Options.MaxStoreBytes
+            || (leader.Node != Self
+                && bytes <= await _leaderLimit.GetAsync(leader, () => QueryLimitAsync(leader)).ConfigureAwait(false));
+    }
+
+    public async Task<WatchReply> WatchAsync(WatchRequest request, CancellationToken cancellationToken)
+    {
+        var reply = await _watches.ReadAsync(request, cancellationToken);
+        services.Metrics.RecordWatchEvents(reply.Events.Length);
+        return reply;
+    }
+
+    private async Task<long> QueryLimitAsync(LeaderView leader)
+    {
+        // Without a leader, the write is admitted. It waits for a leader and fails with that reason if none is elected.
+        if (leader.Node.IsNone || services.Locator.Find(leader.Node.Value) is null)
+        {
+            return long.MaxValue;
+        }
+
+        try
+        {
+            var grain = services.Grains.GetGrain<IKeyStoreGrain>(NodeGrainKeys.Create(Store, leader.Node.Value));
+            return (await grain.Status(services.Envelope).WaitAsync(leader.Changed).ConfigureAwait(false)).MaxBytes;
+        }
+        catch (Exception exception) when (exception is not OutOfMemoryException)
+        {
+            StoreLog.MessageLost(services.Logger, Store, leader.Node, exception.Message);
+            return long.MaxValue;
+        }
+    }
+
+    private async Task<StoreView> ReadCoreAsync(DoozerRead read, CancellationToken cancellationToken)
+    {
+        switch (read.Consistency)
+        {
+            case ReadConsistency.Local:
+                return Current;
+            case ReadConsistency.AtLeast:
+                await WaitForAsync(read.Revision, cancellationToken);
+                return Current;
+            case ReadConsistency.At:
+                return await ReadAtAsync(read.Revision, cancellationToken);
+            default:
+                _ = Machine;
+                await host.Reads.WaitAsync(cancellationToken).ConfigureAwait(false);
+                return Current;
+        }
+    }
+
+    private async Task<StoreView> ReadAtAsync(Revision revision, CancellationToken cancellationToken)
+    {
+        // As in the original Doozer, a revision below 1 is treated as 1.
+        var at = revision < new Revision(1) ? new Revision(1) : revision;
+        await WaitForAsync(at, cancellationToken);
+        return Machine.History.TryGetView(at, out var view)
+            ? view
+            : throw new DoozerTooLateException(
+                $"revision {at} is no longer in the history, which starts at revision {Machine.History.Oldest}");
+    }
+
+    private async Task WaitForAsync(Revision revision, CancellationToken cancellationToken)
+    {
+        while (true)
+        {
+            var applied = host.NextApplied;
+            if (Current.Revision >= revision)
+            {
+                return;
+            }
+
+            await applied.WaitAsync(cancellationToken);
+        }
+    }
+
+    /// <summary>
+    /// Reads paths as of a transaction's revision, so that a retry gets the same results. Returns null if the revision has left
+    /// the history, or if this node does not reach it in time, for example because it is partitioned.
+    /// </summary>
+    private async Task<DoozerFound[]?> ReadPathsAsync(string[] paths, Revision revision, CancellationToken cancellationToken)
+    {
+        if (Current.Revision < revision)
+        {
+            using var timeout = new CancellationTokenSource(services.Options.RequestTimeout, services.Time);
+            using var linked = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, timeout.Token);
+            try
+            {
+                await WaitForAsync(revision, linked.Token).ConfigureAwait(false);
+            }
+            catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
+            {
+                return null;
+            }
+        }
+
+        return Machine.History.TryGetView(revision, out var view)
+            ? Array.ConvertAll(paths, path => new DoozerFound(path, view.Stat(path), view.Get(path).Value))
+            : null;
+    }
+}

@@ -1,0 +1,171 @@
+using Orleans.Doozer.Grains;
+using Orleans.Doozer.KeyStore;
+using Orleans.Doozer.Runtime.Grains;
+using Orleans.Doozer.Runtime.Replication;
+
+namespace Orleans.Doozer.Runtime.Requests;
+
+/// <summary>
+/// Forwards a node's writes to the leader in batches (<see cref="RequestBatcher{T}"/>). If a call times out or the leader changes, the
+/// same commands are sent again. Their request ids ensure that the store applies each once and repeats its original reply.
+/// </summary>
+internal sealed class WriteForwarder
+{
+    private const int CommandsPerCall = 2048;
+    private const int BytesPerCall = 1 << 20;
+    private const long JoinGraceMs = 2_000;
+    private static readonly TimeSpan CallTimeout = TimeSpan.FromSeconds(3);
+    private static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(20);
+    private static readonly TimeSpan OverloadDelay = TimeSpan.FromMilliseconds(250);
+    private readonly StoreHost _host;
+    private readonly StoreHostServices _services;
+    private readonly RequestBatcher<PendingWrite> _batcher;
+    private readonly Action<int> _release;
+    private readonly long _started;
+    private long _pendingBytes;
+    private int _pending;
+
+    public WriteForwarder(StoreHost host, StoreHostServices services)
+    {
+        (_host, _services, _release) = (host, services, Release);
+        _batcher = new(
+            CommandsPerCall, BytesPerCall, write => write.Command.Length, writes => _ = CallAsync(writes), services.Time,
+            isLocal: () => host.Leader.Node == host.Self);
+        _started = services.Time.GetTimestamp();
+    }
+
+    private long NowMs => (long)_services.Time.GetElapsedTime(_started).TotalMilliseconds;
+
+    /// <summary>Submits an encoded write, or rejects it if too many are pending.</summary>
+    public Task<WriteReply> WriteAsync(byte[] command, CancellationToken cancellationToken)
+    {
+        var options = _services.Options;
+        var pending = Interlocked.Increment(ref _pending);
+        var bytes = Interlocked.Add(ref _pendingBytes, command.Length);
+        if (pending > options.MaxPendingRequests || bytes > options.MaxPendingBytes)
+        {
+            Release(command.Length);
+            return Task.FromResult(new WriteReply(
+                DoozerErrorCode.LimitExceeded,
+                $"node {_host.Self} is overloaded: {pending} writes with {bytes} bytes are waiting; it allows "
+                + $"{options.MaxPendingRequests} (MaxPendingRequests) "
+                + $"with {options.MaxPendingBytes} bytes (MaxPendingBytes); retry later",
+                default,
+                0));
+        }
+
+        // A write counts as pending until it completes, even if its caller cancels, so that abandoned writes are bounded too.
+        var write = new PendingWrite(command, NowMs + (long)options.RequestTimeout.TotalMilliseconds, _release);
+        _batcher.Add(write);
+        return write.Task.WaitAsync(cancellationToken);
+    }
+
+    private void Release(int bytes)
+    {
+        Interlocked.Decrement(ref _pending);
+        Interlocked.Add(ref _pendingBytes, -bytes);
+    }
+
+    private async Task CallAsync(List<PendingWrite> batch)
+    {
+        var retry = batch;
+        try
+        {
+            retry = await ProposeAsync(batch).ConfigureAwait(false);
+        }
+        catch (Exception exception) when (exception is not OutOfMemoryException)
+        {
+            // The call failed or timed out, or the leader changed. The commands may or may not have been proposed.
+            StoreLog.MessageLost(_services.Logger, _host.Store, _host.Leader.Node, exception.Message);
+            batch.ForEach(write => write.MayBeApplied = true);
+        }
+
+        retry = AbandonExpired(retry);
+        _batcher.Complete(batch.Count - retry.Count);
+        if (retry.Count > 0)
+        {
+            await Task.Delay(RetryDelay, _services.Time, _host.Leader.Changed).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            _batcher.Complete(retry.Count);
+            retry.ForEach(_batcher.Add);
+        }
+    }
+
+    /// <summary>Sends a batch to the leader, and completes the writes whose outcome is known.</summary>
+    /// <returns>The writes to send again.</returns>
+    private async Task<List<PendingWrite>> ProposeAsync(List<PendingWrite> batch)
+    {
+        var leader = _host.Leader;
+        var isLeader = leader.Node == _host.Self;
+        var peer = isLeader ? null : _services.Peers.Find(_host.Store, leader.Node);
+        if (!isLeader && peer is null)
+        {
+            return batch;
+        }
+
+        var request = new ProposeRequest([.. batch.Select(write => write.Command)]);
+        var call = peer is null ? _host.ProposeAsync(request) : peer.ProposeAsync(_services.Envelope, request);
+        var reply = await call.WaitAsync(CallTimeout, _services.Time, leader.Changed).ConfigureAwait(false);
+        var again = new List<PendingWrite>();
+        for (var i = 0; i < batch.Count; i++)
+        {
+            var result = reply.Results[i];
+            switch (result.Fate)
+            {
+                case CommandStatus.Applied:
+                    batch[i].Complete(result, isLeader);
+                    break;
+                case CommandStatus.Unreadable:
+                    batch[i].Abandon(
+                        DoozerErrorCode.UnknownVerb,
+                        "some nodes run an older version that cannot read this write; nothing was changed; "
+                        + "upgrade them first (/ctl/node/*/version shows which)");
+                    break;
+                // The leader may not have heard from a newly joined node yet, so this result is retried for a short time.
+                case CommandStatus.LosesQuorum when NowMs > SubmittedAtMs(batch[i]) + JoinGraceMs:
+                    batch[i].Abandon(
+                        DoozerErrorCode.VoteNeeded,
+                        "a majority of the resulting voters is unreachable, so the store would become unavailable; "
+                        + "nothing was changed; start those nodes, or choose others with 'doozer members'");
+                    break;
+                default:
+                    batch[i].MayBeApplied |= result.Fate == CommandStatus.Unknown;
+                    again.Add(batch[i]);
+                    break;
+            }
+        }
+
+        if (again.Count > 0)
+        {
+            // Either the node is no longer the leader, and the leader change cancels this delay, or it is overloaded, and
+            // immediate retries would only slow it down.
+            await Task.Delay(OverloadDelay, _services.Time, leader.Changed)
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+
+        return again;
+    }
+
+    private long SubmittedAtMs(PendingWrite write) => write.DeadlineMs - (long)_services.Options.RequestTimeout.TotalMilliseconds;
+
+    /// <summary>Fails the writes whose deadline has passed, or all if this node has failed, and returns the others.</summary>
+    private List<PendingWrite> AbandonExpired(List<PendingWrite> writes)
+    {
+        var now = NowMs;
+        return writes.FindAll(write =>
+        {
+            if (now < write.DeadlineMs && _host.Failure is null)
+            {
+                return true;
+            }
+
+            var badDisks = DiskProblems.Describe(_host, _services);
+            write.Abandon(
+                DoozerErrorCode.Unavailable,
+                _host.Failure is not null ? _host.UnavailableReason
+                    : badDisks is not null ? $"{badDisks}; nothing was changed; free space there"
+                    : "no leader with a quorum is reachable, or the leader is overloaded; nothing was changed; try again later",
+                badDisks);
+            return false;
+        });
+    }
+}

@@ -1,0 +1,79 @@
+using Orleans.Doozer.Grains;
+
+namespace Orleans.Doozer.Runtime.Requests;
+
+/// <summary>
+/// Validates a write before it is forwarded to the leader. Rules that affect the replicated state are checked again there.
+/// </summary>
+internal static class WriteLimits
+{
+    /// <summary>Returns the error and message with which a write is rejected, or null if it is valid.</summary>
+    public static (DoozerErrorCode Error, string Detail)? Describe(WriteRequest request, DoozerOptions options)
+    {
+        var (compares, then, otherwise) = request.Transaction;
+        var parts = compares.Length + then.Length + otherwise.Length + (request.Read?.Length ?? 0);
+        if (parts > DoozerTransaction.MaxParts)
+        {
+            return (DoozerErrorCode.LimitExceeded,
+                $"the transaction has {parts} conditions, changes and reads; at most {DoozerTransaction.MaxParts} are allowed");
+        }
+
+        foreach (var path in request.Read ?? [])
+        {
+            if (DoozerPath.Describe(path, options.MaxPathLength) is { } problem)
+            {
+                return (DoozerErrorCode.BadPath, problem);
+            }
+        }
+
+        foreach (var compare in compares)
+        {
+            if (!Enum.IsDefined(compare.Kind))
+            {
+                return (DoozerErrorCode.UnknownVerb,
+                    $"this node's version does not support conditions of kind {(int)compare.Kind}; upgrade the nodes first");
+            }
+
+            if (DoozerPath.Describe(compare.Path, options.MaxPathLength) is { } problem)
+            {
+                return (DoozerErrorCode.BadPath, problem);
+            }
+        }
+
+        return Describe(then, options) ?? Describe(otherwise, options);
+    }
+
+    /// <summary>Determines whether a write may enlarge the store. A full store must still accept deletes.</summary>
+    public static bool MayGrowStore(WriteRequest request) =>
+        request.Transaction.Then.Concat(request.Transaction.Else).Any(write => write.Kind is WriteKind.Set or WriteKind.Append);
+
+    /// <summary>Returns an error message if the total size of some values exceeds a limit; otherwise null.</summary>
+    public static string? DescribeValueSize(long bytes, int values, long limit) => bytes <= limit
+        ? null
+        : $"the {(values == 1 ? "value has" : "values total")} {bytes} bytes; at most {limit} are allowed (MaxValueBytes)";
+
+    private static (DoozerErrorCode Error, string Detail)? Describe(DoozerWrite[] writes, DoozerOptions options)
+    {
+        long bytes = 0;
+        foreach (var write in writes)
+        {
+            if (!Enum.IsDefined(write.Kind))
+            {
+                return (DoozerErrorCode.UnknownVerb,
+                    $"this node's version does not support writes of kind {(int)write.Kind}; nothing was changed; "
+                        + "upgrade the nodes first");
+            }
+
+            if (write.Kind != WriteKind.Nop && DoozerPath.Describe(write.Path, options.MaxPathLength) is { } problem)
+            {
+                return (DoozerErrorCode.BadPath, problem);
+            }
+
+            bytes += write.Value.Length;
+        }
+
+        return DescribeValueSize(bytes, writes.Length, options.MaxValueBytes) is { } excess
+            ? (DoozerErrorCode.LimitExceeded, excess)
+            : null;
+    }
+}
