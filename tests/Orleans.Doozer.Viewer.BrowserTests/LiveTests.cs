@@ -1,6 +1,5 @@
 using System.Globalization;
 using Microsoft.Playwright;
-using Orleans.Doozer.SystemTests;
 
 namespace Orleans.Doozer.Viewer.BrowserTests;
 

@@ -1,5 +1,4 @@
 using Microsoft.Playwright;
-using Orleans.Doozer.SystemTests;
 
 namespace Orleans.Doozer.Viewer.BrowserTests;
 

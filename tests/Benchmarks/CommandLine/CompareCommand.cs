@@ -42,7 +42,7 @@ internal static class CompareCommand
         Description = "The duration of a short phase; the others last up to three times as long (default 2)",
     };
 
-    private static readonly Option<string?> Doozer = new("--doozer") { Description = Programs.DoozerHelp, HelpName = "path" };
+    private static readonly Option<string?> Doozer = new("--doozer") { Description = Executables.DoozerHelp, HelpName = "path" };
     private static readonly Option<string?> Data = new("--data") { Description = "Where the nodes keep their data" };
 
     private static readonly Option<string?> Json = new("--json")
@@ -109,7 +109,7 @@ internal static class CompareCommand
         if (!choice.IsPeer)
         {
             var cluster = new ClusterSettings(DoozerdProgram.Find(choice.Doozerd), data) { Variables = choice.Variables };
-            return new DoozerSystem(choice.Name, cluster, Programs.FindDoozer(parsed.GetValue(Doozer)));
+            return new DoozerSystem(choice.Name, cluster, Executables.FindDoozer(parsed.GetValue(Doozer)));
         }
 
         var settings = new PeerSettings(await PeerLoad.BuildAsync(cancellationToken), data, choice.Variables);

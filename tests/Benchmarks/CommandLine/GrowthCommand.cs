@@ -14,7 +14,7 @@ internal static class GrowthCommand
     };
 
     private static readonly Option<string?> Doozerd = new("--doozerd") { Description = "The server; default the Release build" };
-    private static readonly Option<string?> Doozer = new("--doozer") { Description = Programs.DoozerHelp };
+    private static readonly Option<string?> Doozer = new("--doozer") { Description = Executables.DoozerHelp };
     private static readonly Option<string?> Data = new("--data") { Description = "Where the nodes keep their data" };
 
     public static Command Create()
@@ -28,7 +28,7 @@ internal static class GrowthCommand
             var files = LoadOptions.AtLeast(10, "--files", parsed.GetValue(Files));
             var data = parsed.GetValue(Data) ?? Path.GetTempPath();
             var settings = new ClusterSettings(DoozerdProgram.Find(parsed.GetValue(Doozerd)), data);
-            return new GrowthRun(settings, Programs.FindDoozer(parsed.GetValue(Doozer))).MeasureAsync(files, cancellationToken);
+            return new GrowthRun(settings, Executables.FindDoozer(parsed.GetValue(Doozer))).MeasureAsync(files, cancellationToken);
         });
         return command;
     }

@@ -7,7 +7,7 @@ internal sealed class EtcdSystem(PeerSettings settings) : PeerSystem(SystemName,
 {
     public const string SystemName = "etcd";
 
-    private readonly string _etcd = Programs.FindOnPath("etcd")
+    private readonly string _etcd = Executables.FindOnPath("etcd")
         ?? throw new UsageException("etcd is not on the PATH; install Debian's etcd-server, or omit etcd from --systems");
 
     protected override string[] Prepare(int node, int[] clientPorts, string home)

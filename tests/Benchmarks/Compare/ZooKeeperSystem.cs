@@ -10,7 +10,7 @@ internal sealed class ZooKeeperSystem(PeerSettings settings) : PeerSystem(System
     // Its manifest lists the other libraries.
     private const string Jar = "/usr/share/java/zookeeper.jar";
 
-    private readonly string _java = (File.Exists(Jar) ? Programs.FindOnPath("java") : null)
+    private readonly string _java = (File.Exists(Jar) ? Executables.FindOnPath("java") : null)
         ?? throw new UsageException($"{Jar} or java is missing; install Debian's zookeeper, or omit zookeeper from --systems");
 
     protected override string[] Prepare(int node, int[] clientPorts, string home)

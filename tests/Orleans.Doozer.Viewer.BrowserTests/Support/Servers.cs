@@ -1,5 +1,3 @@
-using Orleans.Doozer.SystemTests;
-
 namespace Orleans.Doozer.Viewer.BrowserTests;
 
 /// <summary>Real doozerd processes, the first with a web view.</summary>

@@ -2,7 +2,7 @@ using System.Diagnostics;
 using System.Text;
 using Orleans.Doozer.Protocol.Wire;
 
-namespace Orleans.Doozer.SystemTests;
+namespace Orleans.Doozer.Testing;
 
 /// <summary>A doozerd: killed for real, and started again on the same data directory.</summary>
 internal sealed class DoozerdProcess(string host, int port, IReadOnlyList<string> arguments) : IAsyncDisposable

@@ -1,4 +1,4 @@
-namespace Orleans.Doozer.SystemTests;
+namespace Orleans.Doozer.Testing;
 
 /// <summary>
 /// Detects code that a native doozerd lacks. Retries hide most such failures from clients, so a test that passes proves little

@@ -2,7 +2,7 @@ using System.Diagnostics;
 using System.Reflection;
 using System.Text;
 
-namespace Orleans.Doozer.SystemTests;
+namespace Orleans.Doozer.Testing;
 
 /// <summary>Where the programs under test are, and how a short-lived one is run.</summary>
 internal static class Programs

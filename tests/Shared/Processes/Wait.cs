@@ -1,4 +1,4 @@
-namespace Orleans.Doozer.SystemTests;
+namespace Orleans.Doozer.Testing;
 
 /// <summary>Waiting for something that other processes do.</summary>
 internal static class Wait

@@ -1,5 +1,3 @@
-extern alias doozerd;
-
 using System.Text;
 using Microsoft.Extensions.Logging.Abstractions;
 using Orleans.Doozer.Clustering;
@@ -8,9 +6,8 @@ using Orleans.Doozer.KeyStore;
 using Orleans.Doozer.Runtime.Diagnostics;
 using Orleans.Doozer.Runtime.Node;
 using Orleans.Doozer.Security;
-using doozerd::Doozer.Silo;
 
-namespace Orleans.Doozer.SystemTests;
+namespace Doozer.Silo.Tests;
 
 /// <summary>doozerd --recover: one of three nodes is left.</summary>
 public sealed class RecoveryTests : IDisposable

@@ -1,8 +1,4 @@
-extern alias doozerd;
-
-using doozerd::Doozer.Silo;
-
-namespace Orleans.Doozer.SystemTests;
+namespace Doozer.Silo.Tests;
 
 /// <summary>What a node says about who may connect: it is read among the sentences of all nodes.</summary>
 public sealed class SecurityNoticesTests

@@ -1,6 +1,3 @@
-extern alias doozerd;
-
-using doozerd::Doozer.Silo;
 using Microsoft.Extensions.Logging.Abstractions;
 using Orleans.Doozer.Clustering;
 using Orleans.Doozer.Consensus;
@@ -9,7 +6,7 @@ using Orleans.Doozer.Runtime.Diagnostics;
 using Orleans.Doozer.Runtime.Journal;
 using Orleans.Doozer.Runtime.Node;
 
-namespace Orleans.Doozer.SystemTests;
+namespace Doozer.Silo.Tests;
 
 /// <summary>What --restore refuses, without a process for each.</summary>
 public sealed class RestorationTests : IDisposable

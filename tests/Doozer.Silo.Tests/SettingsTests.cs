@@ -1,10 +1,7 @@
-extern alias doozerd;
-
 using System.Text.RegularExpressions;
 using Orleans.Doozer.Runtime.Node;
-using doozerd::Doozer.Silo;
 
-namespace Orleans.Doozer.SystemTests;
+namespace Doozer.Silo.Tests;
 
 /// <summary>What doozerd makes of variables and of appsettings.json: a name or value that it does not understand must not make a second cluster.</summary>
 public sealed partial class SettingsTests : IDisposable

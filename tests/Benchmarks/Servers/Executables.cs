@@ -1,7 +1,7 @@
 namespace Orleans.Doozer.Benchmarks.Servers;
 
 /// <summary>Finds installed programs.</summary>
-internal static class Programs
+internal static class Executables
 {
     public const string DoozerHelp = "The native doozer, which generates the load; default the one on the PATH";
 

@@ -1,8 +1,4 @@
-extern alias doozerd;
-
-using doozerd::Doozer.Silo;
-
-namespace Orleans.Doozer.SystemTests;
+namespace Doozer.Silo.Tests;
 
 public sealed class DiskNoticesTests
 {

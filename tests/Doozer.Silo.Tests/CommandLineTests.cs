@@ -1,15 +1,12 @@
-extern alias doozerd;
-
 using System.Net;
 using System.Net.Sockets;
-using doozerd::Doozer.Silo;
-using doozerd::Doozer.Silo.Web;
+using Doozer.Silo.Web;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.Logging;
 using Orleans.Doozer.Security;
 using Orleans.Doozer.Viewer;
 
-namespace Orleans.Doozer.SystemTests;
+namespace Doozer.Silo.Tests;
 
 /// <summary>What doozerd makes of its command line, without a process for each.</summary>
 public sealed class CommandLineTests
