@@ -44,7 +44,7 @@ public sealed class CommandLineTests
     [InlineData("Error: members: --slot works only with 'add'", "doozer help members", "members", "remove", "X", "--slot", "1")]
     [InlineData("Error: bad slot \"one\": give the number N of /ctl/cal/N", "doozer help members", "members", "add", "X", "--slot", "one")]
     [InlineData("Error: bad URI \"http://x\": it must start with doozer:?, for example doozer:?ca=127.0.0.1:8046", "doozer -h", "rev", "-a", "http://x")]
-    public async Task Misuse_AnyKind_IsOneLineWithAHint(string line, string hint, params string[] args)
+    public async Task UsageError_AnyKind_PrintsOneLineWithAHint(string line, string hint, params string[] args)
     {
         CommandResult result = await CommandRun.OfAsync(args);
 
@@ -53,7 +53,7 @@ public sealed class CommandLineTests
         Assert.Empty(result.Output);
     }
 
-    /// <summary>Scripts write what they find, and a value may look like anything.</summary>
+    /// <summary>Scripts write arbitrary values, including ones that look like options.</summary>
     [Theory]
     [InlineData("--help", "set", "/x", "-1", "--help")]
     [InlineData("-v", "add", "/x", "-v")]
@@ -65,7 +65,7 @@ public sealed class CommandLineTests
     [InlineData("v", "set", "/x", "-1", "-r=3", "v")]
     [InlineData("v", "set", "/x", "-1", "-r", "3", "v")]
     [InlineData("input", "set", "/x", "-1", "-r", "3")]
-    public async Task Value_ThatLooksLikeAnOption_IsWrittenAsItIs(string expected, params string[] args)
+    public async Task Value_ThatLooksLikeAnOption_IsWrittenUnchanged(string expected, params string[] args)
     {
         string? written = null;
         await using var peer = ScriptedPeer.Answering(request =>
@@ -79,7 +79,7 @@ public sealed class CommandLineTests
         Assert.Equal((0, "8\n", "", expected), (result.ExitCode, result.Output, result.Error, written));
     }
 
-    /// <summary>It may be a password.</summary>
+    /// <summary>The value may be a password.</summary>
     [Theory]
     [InlineData("write -- before a value", "set", "/x", "-1", "-a=hunter2")]
     [InlineData("write -- before a value", "set", "/x", "-1", "--timeout:hunter2", "-r", "3")]
@@ -88,7 +88,7 @@ public sealed class CommandLineTests
     [InlineData("bad revision", "set", "/x", "hunter2")]
     [InlineData("wrong number", "set", "/x", "-1", "-hunter2", "hunter2")]
     [InlineData("wrong number", "add", "/x", "-1", "hunter2")]
-    public async Task Value_InTheWrongPlace_IsRefusedAndNotRepeated(string expected, params string[] args)
+    public async Task Value_InTheWrongPosition_IsRejectedAndNotEchoed(string expected, params string[] args)
     {
         CommandResult result = await CommandRun.OfAsync(args);
 
@@ -98,7 +98,7 @@ public sealed class CommandLineTests
     }
 
     [Fact]
-    public async Task ValueOfALeader_ThatLooksLikeAnOption_IsTaken()
+    public async Task LeaderValue_ThatLooksLikeAnOption_IsAccepted()
     {
         CommandResult result = await CommandRun.OfAsync("-a", $"doozer:?ca={ScriptedPeer.DeadAddress()}", "elect", "x", "--value", "--help", "--", "true");
 
@@ -109,7 +109,7 @@ public sealed class CommandLineTests
     [InlineData("-v")]
     [InlineData("get", "-v")]
     [InlineData("--version")]
-    public async Task Version_Asked_IsPrinted(params string[] args)
+    public async Task Version_Requested_IsPrinted(params string[] args)
     {
         CommandResult result = await CommandRun.OfAsync(args);
 
@@ -117,7 +117,7 @@ public sealed class CommandLineTests
         Assert.Matches(@"^doozer 0\.1\.0( \([0-9a-f]{12}\))?\n$", result.Output);
     }
 
-    /// <summary>The number stays the second word: scripts read it.</summary>
+    /// <summary>The version number must remain the second word, because scripts parse it.</summary>
     [Theory]
     [InlineData("27fef2aa9c963faa40ef49ec759628a4e48e8d1a", "0.1.0 (27fef2aa9c96)")]
     [InlineData("dev", "0.1.0 (dev)")]
@@ -138,7 +138,7 @@ public sealed class CommandLineTests
     }
 
     [Fact]
-    public async Task Help_EveryVerb_IsTheSameThreeWays()
+    public async Task Help_EveryVerb_IsTheSameInAllThreeForms()
     {
         foreach (Verb verb in Verb.All)
         {
@@ -153,7 +153,7 @@ public sealed class CommandLineTests
     }
 
     [Fact]
-    public void Verbs_OfTheOriginal_AreAllThereAndSomeOfOurs() =>
+    public void Verbs_OriginalAndAdded_AreAllPresent() =>
         Assert.Equal(
             [
                 "access", "add", "backup", "bench", "completion", "del", "delall", "dump", "elect", "export", "find", "get", "help",
@@ -211,7 +211,7 @@ public sealed class CommandLineTests
     }
 
     [Fact]
-    public async Task Path_OfAnyShape_IsLeftToTheServer()
+    public async Task Path_OfAnyShape_IsValidatedByTheServer()
     {
         var seen = new List<string>();
         await using var peer = ScriptedPeer.Answering(request =>

@@ -11,7 +11,7 @@ using ServerError = Orleans.Doozer.Protocol.Wire.ServerError;
 
 namespace Doozer.Cli.Tests;
 
-/// <summary>backup, dump and load before a real gateway. Its store begins with six revisions, all below /ctl.</summary>
+/// <summary>Tests backup, dump and load against a real gateway. Its store starts with six revisions, all under /ctl.</summary>
 public sealed class CopyTests : IAsyncLifetime
 {
     private readonly string _directory = Directory.CreateTempSubdirectory("doozer-copy-").FullName;
@@ -26,7 +26,7 @@ public sealed class CopyTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Backup_OfAStore_IsAWholeFileAndTheSameOnStandardOutput()
+    public async Task Backup_OfAStore_IsCompleteAndIdenticalOnStandardOutput()
     {
         _host.Store.Set("/large", new string('x', 300_000));
         _host.Store.Set("/small", "s");
@@ -45,7 +45,7 @@ public sealed class CopyTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Backup_PartIsDamagedOnItsWay_LeavesTheOlderFileAlone()
+    public async Task Backup_PartCorruptedInTransit_KeepsThePreviousFile()
     {
         byte[][] chunks = [.. Backup.Encode(Filled(3).Current, Glob.Everything)];
         chunks[2][100] ^= 1;
@@ -63,7 +63,7 @@ public sealed class CopyTests : IAsyncLifetime
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task Backup_NodeFails_GoesOnAtAnotherThatHasTheSameState(bool hasState)
+    public async Task Backup_NodeFails_ResumesOnAnotherNodeWithTheSameState(bool hasState)
     {
         byte[][] chunks = [.. Backup.Encode(Filled(3).Current, Glob.Everything)];
         await using var first = new ScriptedPeer(async connection =>
@@ -94,7 +94,7 @@ public sealed class CopyTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Backup_TakesLong_SaysHowFarItIs()
+    public async Task Backup_Slow_ReportsProgress()
     {
         byte[][] chunks = [.. Backup.Encode(Filled(40).Current, Glob.Everything)];
         var run = new CommandRun();
@@ -108,7 +108,7 @@ public sealed class CopyTests : IAsyncLifetime
     [Theory]
     [InlineData("/no/such/directory/backup")]
     [InlineData("/")]
-    public async Task Backup_CannotBeWritten_SaysWhy(string file)
+    public async Task Backup_CannotBeWritten_ReportsTheReason(string file)
     {
         CommandResult result = await RunAsync("", "backup", file);
 
@@ -117,7 +117,7 @@ public sealed class CopyTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Dump_LoadedElsewhere_HasEveryByteAndNothingOfTheCluster()
+    public async Task Dump_LoadedElsewhere_KeepsEveryByteAndOmitsClusterFiles()
     {
         byte[] bytes = [.. Enumerable.Range(0, 256).Select(value => (byte)value), .. "ends with ä, 🙂 and \u202e "u8];
         var lease = new LeaseId(7);
@@ -145,7 +145,7 @@ public sealed class CopyTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Dump_NoFileLeft_SaysSo()
+    public async Task Dump_NoFileLeft_ReportsIt()
     {
         CommandResult result = await RunAsync("", "dump", "/ctl/**");
 
@@ -153,7 +153,7 @@ public sealed class CopyTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Dump_NodeThatSendsNoCopies_AsksForEachFile()
+    public async Task Dump_NodeWithoutSnapshotSupport_RequestsEachFile()
     {
         await using ScriptedPeer peer = ScriptedPeer.Answering(request => request.Verb switch
         {
@@ -169,7 +169,7 @@ public sealed class CopyTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Load_FileExists_WritesNothingUnlessToldTo()
+    public async Task Load_FileExists_WritesNothingWithoutOverwrite()
     {
         _host.Store.Set("/a", "same");
         _host.Store.Set("/b", "mine");
@@ -187,9 +187,9 @@ public sealed class CopyTests : IAsyncLifetime
         Assert.Equal("wrote 0 files; 3 had the same content already\n", (await RunAsync(Text, "load")).Output);
     }
 
-    /// <summary>More than one transaction takes, by number and by bytes; the last one is refused.</summary>
+    /// <summary>The input exceeds one transaction in both file count and bytes, and the last transaction is rejected.</summary>
     [Fact]
-    public async Task Load_RefusedInTheMiddle_SaysHowMuchWasWritten()
+    public async Task Load_RejectedMidway_ReportsHowMuchWasWritten()
     {
         string half = new('x', 600_000);
         string text = string.Concat(Enumerable.Range(0, 100).Select(number => $"/d/{number} {number}\n")) + $"/e/1 {half}\n/e/2 {half}\n/d/1/x y\n";
@@ -213,7 +213,7 @@ public sealed class CopyTests : IAsyncLifetime
     [InlineData("/a\t1\n", "line 1: the path and the value must be separated by one space")]
     [InlineData("\"/a\",1\n", "line 1: expected a path at the start of the line")]
     [InlineData("/ctl/cal/0 X", "line 1: files below /ctl are reserved for the cluster")]
-    public async Task Load_Mistake_IsNamedAndNothingWritten(string text, string expected)
+    public async Task Load_InvalidInput_IsReportedAndNothingIsWritten(string text, string expected)
     {
         CommandResult result = await RunAsync(text, "load");
 
@@ -222,14 +222,14 @@ public sealed class CopyTests : IAsyncLifetime
         Assert.Equal(6, _host.Store.Current.Revision.Value);
     }
 
-    /// <summary>As Notepad, PowerShell and spreadsheets save it.</summary>
+    /// <summary>Covers the formats in which Notepad, PowerShell and spreadsheets save text.</summary>
     [Theory]
     [InlineData("utf-8", true, "\r\n")]
     [InlineData("utf-16", true, "\r\n")]
     [InlineData("utf-16BE", true, "\n")]
     [InlineData("utf-16", false, "\n")]
     [InlineData("utf-8", false, "\r")]
-    public async Task Load_AsOtherProgramsSaveIt_IsTheSame(string encoding, bool hasMark, string lineEnd)
+    public async Task Load_SavedByOtherPrograms_GivesTheSameResult(string encoding, bool hasMark, string lineEnd)
     {
         Encoding format = Encoding.GetEncoding(encoding);
         string text = "# colours\n   \n  /a blue ü\n/b\n".Replace("\n", lineEnd, StringComparison.Ordinal);
@@ -245,7 +245,7 @@ public sealed class CopyTests : IAsyncLifetime
     [InlineData("/dir C:\\temp\\new\r\n", 0, "doozer: /dir looks like a Windows path")]
     [InlineData("# a \n/empty \n/a blue \r\n", 0, "doozer: line 3 ends in a space")]
     [InlineData("DZS1\0\0\0\0", 2, "Error: the input is a backup file, not text")]
-    public async Task Load_OfSomethingElseThanItSeems_SaysWhatItIs(string input, int exitCode, string error)
+    public async Task Load_WrongFileFormat_ReportsTheDetectedFormat(string input, int exitCode, string error)
     {
         CommandResult result = await new CommandRun().RunAsync(["-a", $"doozer:?ca={_host.Address}", "load"], Encoding.UTF8.GetBytes(input));
 
@@ -266,7 +266,7 @@ public sealed class CopyTests : IAsyncLifetime
     [InlineData("load")]
     [InlineData("txn")]
     [InlineData("set /large -1")]
-    public async Task Write_AboveTheLimitOfAValue_IsRefusedWithItAndNothingWritten(string line)
+    public async Task Write_ValueExceedsTheSizeLimit_ReportsTheLimitAndWritesNothing(string line)
     {
         string value = new('x', 1_200_000);
         string text = line switch { "load" => $"/small 1\n/large {value}\n", "txn" => $"set /small 1\nset /large {value}\n", _ => value };

@@ -9,7 +9,7 @@ using Orleans.Doozer.Protocol.Wire;
 
 namespace Doozer.Cli.Tests;
 
-/// <summary>delall, and what is said to somebody who names a directory where only files match.</summary>
+/// <summary>Tests delall, and the hints for a directory path where only files can match.</summary>
 public sealed class DelAllTests : IAsyncLifetime
 {
     private GatewayHost _host = null!;
@@ -19,7 +19,7 @@ public sealed class DelAllTests : IAsyncLifetime
     public async Task DisposeAsync() => await _host.DisposeAsync();
 
     [Fact]
-    public async Task DelAll_MoreThanOneTransactionTakes_DeletesThemAndNothingElse()
+    public async Task DelAll_MoreFilesThanFitInOneTransaction_DeletesThemAndNothingElse()
     {
         var lease = new LeaseId(7);
         await WriteAsync(new(WriteKind.Set, lease.Path, "1000 me"u8.ToArray()));
@@ -50,7 +50,7 @@ public sealed class DelAllTests : IAsyncLifetime
     [InlineData("/**")]
     [InlineData("/*")]
     [InlineData("/*/**")]
-    public async Task DelAll_GlobNamesNothing_NeedsForce(string glob)
+    public async Task DelAll_GlobWithOnlyWildcards_NeedsForce(string glob)
     {
         CommandResult result = await CommandRun.OfAsync("delall", glob);
 
@@ -85,9 +85,9 @@ public sealed class DelAllTests : IAsyncLifetime
         Assert.Equal("Error: /80 was modified concurrently; run the command again; 64 of 80 files were already deleted\n", result.Error);
     }
 
-    /// <summary>An attempt before this one, whose answer was lost, still deletes while this one reads.</summary>
+    /// <summary>An earlier attempt, whose response was lost, is still deleting files while this one reads.</summary>
     [Fact]
-    public async Task DelAll_FilesVanishMeanwhile_DeletesTheOthers()
+    public async Task DelAll_FilesAreDeletedConcurrently_DeletesTheOthers()
     {
         var store = new SingleNodeStore();
         Array.ForEach(["/a", "/b", "/c"], path => store.Set(path, "x"));
@@ -116,7 +116,7 @@ public sealed class DelAllTests : IAsyncLifetime
         }
     }
 
-    /// <summary>The protocol takes it for a path where nothing is, and so do scripts: only the words are more.</summary>
+    /// <summary>The protocol and scripts still see a nonexistent path; only the message gains a hint.</summary>
     [Theory]
     [InlineData(3, "No such file: a/b; a path begins with a slash: /a/b\n", "get", "a/b")]
     [InlineData(2, "No such file or directory: a/b; a path begins with a slash: /a/b\n", "stat", "a/b")]
@@ -128,7 +128,7 @@ public sealed class DelAllTests : IAsyncLifetime
     [InlineData(2, "Error: OTHER: invalid glob pattern: a/b; a path begins with a slash: /a/b\n", "log", "a/b")]
     [InlineData(2, "Error: BAD_PATH: the node rejects the path \"a/b\"; write it like /name/name\n", "set", "a/b", "-1", "x")]
     [InlineData(2, "Error: BAD_PATH: the node rejects the path \"a/b\"; write it like /name/name\n", "del", "a/b", "-1")]
-    public async Task Path_WithoutItsFirstSlash_IsToldHowPathsBegin(int exitCode, string error, params string[] args)
+    public async Task Path_WithoutLeadingSlash_PrintsAHint(int exitCode, string error, params string[] args)
     {
         _host.Store.Set("/a/b", "x");
 
@@ -143,7 +143,7 @@ public sealed class DelAllTests : IAsyncLifetime
     [InlineData(2, "Error: /a is a directory; for the files in it write '/a/**'\n", "delall", "/a")]
     [InlineData(2, "Error: /a is a directory; to delete the files in it: doozer delall '/a/**'\n", "del", "/a", "-1")]
     [InlineData(2, "No such file or directory: /a/**; 'find' takes the path of a directory, and lists all below it\n", "find", "/a/**")]
-    public async Task Directory_WhereFilesAreMeant_IsToldWhatToWrite(int exitCode, string error, params string[] args)
+    public async Task Directory_WhereFilesAreExpected_PrintsAHint(int exitCode, string error, params string[] args)
     {
         _host.Store.Set("/a/b", "x");
 
@@ -153,7 +153,7 @@ public sealed class DelAllTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Wait_ForADirectory_SaysWhatToWriteAndWaits()
+    public async Task Wait_ForADirectory_PrintsAHintAndWaits()
     {
         await using var peer = ScriptedPeer.Answering(request => request.Verb == DoozerVerb.Stat
             ? new Response { Rev = DoozerRevision.Directory }

@@ -59,7 +59,7 @@ public sealed class EverydayCommandTests : GatewayTest
     [InlineData("doozer -a URI put /app/port ", "")]
     [InlineData("doozer -a $UNEXPANDED get /", "")]
     [InlineData("doozer lock x -- l", "")]
-    public async Task Completion_PartialLine_OffersWhatFits(string line, string expected)
+    public async Task Completion_PartialLine_OffersMatchingCandidates(string line, string expected)
     {
         Fill();
         var run = new CommandRun

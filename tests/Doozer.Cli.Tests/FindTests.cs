@@ -62,14 +62,14 @@ public sealed class FindTests
     }
 
     [Fact]
-    public async Task Find_AnswersInReverseOrder_AreMatchedByTag()
+    public async Task Find_ResponsesInReverseOrder_AreMatchedByTag()
     {
         var tree = new Tree("/a", "/b", "/c");
         await using var peer = new ScriptedPeer(async connection =>
         {
             foreach (int batch in new[] { 1, 1, 3, 3 })
             {
-                // All of a batch is under way before anything of it is answered: one at a time would hang here.
+                // The whole batch must be in flight before the first response; sequential requests would hang here.
                 var requests = new List<Request>();
                 while (requests.Count < batch)
                 {
@@ -87,7 +87,7 @@ public sealed class FindTests
     }
 
     [Fact]
-    public async Task Find_ConnectionBreaksMidway_GoesOnElsewhereWithoutGapOrDouble()
+    public async Task Find_ConnectionBreaksMidway_ResumesOnAnotherNodeWithoutGapsOrDuplicates()
     {
         string[] files = [.. Enumerable.Range(0, 500).Select(number => string.Create(CultureInfo.InvariantCulture, $"/f{number:000}"))];
         var tree = new Tree(files);
@@ -108,7 +108,7 @@ public sealed class FindTests
     }
 
     [Fact]
-    public async Task Find_TenThousandEntriesAndAWrongCount_EndsWhereTheDirectoryEnds()
+    public async Task Find_TenThousandEntriesAndAWrongCount_StopsAtTheEndOfTheDirectory()
     {
         var tree = new Tree([.. Enumerable.Range(0, 10_000).Select(number => $"/d/{number}")]);
         await using var peer = ScriptedPeer.Answering(request =>

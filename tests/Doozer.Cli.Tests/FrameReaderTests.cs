@@ -13,7 +13,7 @@ public sealed class FrameReaderTests
     [InlineData(1)]
     [InlineData(3)]
     [InlineData(int.MaxValue)]
-    public async Task Read_StreamCutAnywhere_GivesTheSameAnswers(int bytesPerRead)
+    public async Task Read_StreamSplitAnywhere_ReturnsTheSameResponses(int bytesPerRead)
     {
         Response[] sent =
         [
@@ -35,7 +35,7 @@ public sealed class FrameReaderTests
     [InlineData(new byte[0])]
     [InlineData(new byte[] { 0, 0 })]
     [InlineData(new byte[] { 0, 0, 0, 9, 1, 2 })]
-    public async Task Read_StreamEndsInsideAFrame_IsTheEndAndNoAnswer(byte[] bytes)
+    public async Task Read_StreamEndsInsideAFrame_ReportsEndOfStreamWithoutAResponse(byte[] bytes)
     {
         var reader = new FrameReader(new Trickle(bytes, 1), Address);
 
@@ -66,7 +66,7 @@ public sealed class FrameReaderTests
         Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, 0, 1_000_000);
     }
 
-    /// <summary>Gives a few bytes at a time, at once: everything stays on the test's thread.</summary>
+    /// <summary>Returns a few bytes per read, synchronously, so that all work stays on the test's thread.</summary>
     private sealed class Trickle(byte[] bytes, int bytesPerRead) : MemoryStream(bytes)
     {
         public override ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default) =>

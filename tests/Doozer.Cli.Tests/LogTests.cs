@@ -4,7 +4,7 @@ using Orleans.Doozer.Gateway.Tests.Support;
 
 namespace Doozer.Cli.Tests;
 
-/// <summary>What changed, when, and by whom: log, and --long.</summary>
+/// <summary>Tests log and --long, which show each change with its time and author.</summary>
 public sealed class LogTests : IAsyncLifetime
 {
     private const string Noon = "2027-01-01T12:00:00.000Z";
@@ -20,7 +20,7 @@ public sealed class LogTests : IAsyncLifetime
     public async Task DisposeAsync() => await _host.DisposeAsync();
 
     [Fact]
-    public async Task Log_OfAGlob_TellsTheNewestFirstAndThenWhatIsOlderThanTheHistory()
+    public async Task Log_OfAGlob_ListsNewestFirstAndThenFilesOlderThanTheHistory()
     {
         await RunAsync("set", "/config/old", "0", "123");
         await RunAsync("set", "/config/db", "0", "1");
@@ -36,7 +36,7 @@ public sealed class LogTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Log_NothingThere_SaysWhatToWrite()
+    public async Task Log_NoMatch_PrintsAHint()
     {
         CommandResult directory = await RunAsync("log", "/config");
         CommandResult missing = await RunAsync("log", "/missing");
@@ -46,7 +46,7 @@ public sealed class LogTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Stat_Long_AlsoTellsWhenAndByWhom()
+    public async Task Stat_Long_AlsoPrintsTimeAndAuthor()
     {
         await RunAsync("set", "/a", "0", "1");
 

@@ -27,7 +27,7 @@ public sealed class NameServiceTests
     }
 
     [Fact]
-    public async Task ClusterName_NobodyRegistered_IsSaid()
+    public async Task ClusterName_NoNodeRegistered_IsReported()
     {
         await using var boot = Boot();
 
@@ -49,7 +49,7 @@ public sealed class NameServiceTests
     }
 
     [Fact]
-    public async Task BootEntry_ThatIsNoAddress_IsNamed()
+    public async Task BootEntry_InvalidAddress_IsNamedInTheError()
     {
         await using var boot = Boot("what is this");
 

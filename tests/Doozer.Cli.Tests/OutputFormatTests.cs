@@ -44,7 +44,7 @@ public sealed class OutputFormatTests
     }
 
     [Fact]
-    public async Task Get_MissingFile_PrintsNothingAndHasAStatusOfItsOwn()
+    public async Task Get_MissingFile_PrintsNothingAndHasADistinctExitCode()
     {
         await using var peer = ScriptedPeer.Answering(_ => new Response { Rev = 0 });
 
@@ -57,7 +57,7 @@ public sealed class OutputFormatTests
     [InlineData(7, 5, 0, "7 5\n", "")]
     [InlineData(-2, 3, 0, "d 3\n", "")]
     [InlineData(0, 0, 2, "", "No such file or directory: /x\n")]
-    public async Task Stat_Answer_IsPrintedByKind(long revision, int length, int exitCode, string output, string error)
+    public async Task Stat_Response_IsPrintedByKind(long revision, int length, int exitCode, string output, string error)
     {
         await using var peer = ScriptedPeer.Answering(_ => new Response { Rev = revision, Len = length });
 
@@ -67,7 +67,7 @@ public sealed class OutputFormatTests
     }
 
     [Fact]
-    public async Task Self_Answer_HasNoLineEnd()
+    public async Task Self_Response_HasNoTrailingNewline()
     {
         await using var peer = ScriptedPeer.Answering(_ => new Response { Value = ByteString.CopyFromUtf8("ABC") });
 
@@ -112,7 +112,7 @@ public sealed class OutputFormatTests
     }
 
     [Fact]
-    public async Task Wait_PastItsTimeout_SaysSo()
+    public async Task Wait_TimesOut_ReportsIt()
     {
         await using var peer = new ScriptedPeer(async connection => await connection.WaitForClientToLeaveAsync());
 
@@ -138,7 +138,7 @@ public sealed class OutputFormatTests
     }
 
     [Fact]
-    public async Task Output_WithoutReader_EndsTheCommandQuietly()
+    public async Task Output_ClosedPipe_ExitsSilently()
     {
         await using var peer = ScriptedPeer.Answering(request => request.Verb == DoozerVerb.Revision
             ? new Response { Rev = 1 }

@@ -43,11 +43,11 @@ public sealed class ProtocolTests
         Assert.Equal("Error: OTHER: a b [31mc\n", result.Error);
     }
 
-    /// <summary>Its holder needs another right, and no secret.</summary>
+    /// <summary>The token's holder needs another permission, not a secret.</summary>
     [Theory]
     [InlineData("set", "/config/a", "0", "v")]
     [InlineData("lease", "end", "0000000000000001")]
-    public async Task Refusal_OfAnAccessToken_IsToldAsTheNodeSaysIt(params string[] command)
+    public async Task Rejection_OfAnAccessToken_PrintsTheNodesMessage(params string[] command)
     {
         const string Reason = "permission denied: the access token 'ro' lacks permission to write it";
         await using var peer = new ScriptedPeer(connection => connection.AnswerAllAsync(
@@ -65,7 +65,7 @@ public sealed class ProtocolTests
     [InlineData(new byte[] { 0, 0, 0, 2, 0xff, 0xff }, "its response cannot be decoded")]
     [InlineData(new byte[] { 0, 0, 0, 0 }, "its response has no tag")]
     [InlineData(new byte[] { 0, 0, 0, 2, 8, 99 }, "it answered a request that was not sent")]
-    public async Task Garbage_AsAnswerToARead_IsOneLineAndNoRetry(byte[] garbage, string reason)
+    public async Task Garbage_AsResponseToARead_PrintsOneLineAndIsNotRetried(byte[] garbage, string reason)
     {
         await using var peer = new ScriptedPeer(async connection =>
         {
@@ -108,7 +108,7 @@ public sealed class ProtocolTests
     }
 
     [Fact]
-    public async Task SecretKey_Refused_EndsTheCommandBeforeItsRequest()
+    public async Task SecretKey_Rejected_FailsTheCommandBeforeItsRequest()
     {
         await using var peer = new ScriptedPeer(async connection =>
         {
@@ -124,7 +124,7 @@ public sealed class ProtocolTests
     }
 
     [Fact]
-    public async Task Connect_NobodyThere_NamesEveryAddress()
+    public async Task Connect_NoNodeListens_NamesEveryAddress()
     {
         string first = ScriptedPeer.DeadAddress();
         string second = ScriptedPeer.DeadAddress();

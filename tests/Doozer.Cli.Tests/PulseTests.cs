@@ -6,13 +6,15 @@ using Orleans.Doozer.Protocol.Wire;
 
 namespace Doozer.Cli.Tests;
 
-/// <summary>A node that stands still (<c>kill -STOP</c>): its system accepts connections and takes what is sent, and nobody ever answers.</summary>
+/// <summary>
+/// Tests a paused node (<c>kill -STOP</c>): its kernel accepts connections and data, but the node never responds.
+/// </summary>
 public sealed class PulseTests
 {
     [Theory]
     [InlineData(false, 1, true)]
     [InlineData(true, 4, false)]
-    public void Node_LeavesARequestUnanswered_IsGivenUpIfItDoesNotSayItsIdEither(bool isAlive, int asked, bool isGivenUp)
+    public void Node_LeavesARequestUnanswered_IsAbandonedIfTheKeepAliveAlsoFails(bool isAlive, int asked, bool isGivenUp)
     {
         var time = new FakeTimeProvider();
         (int questions, bool isOver, long bytes) = (0, false, 0);
@@ -44,7 +46,7 @@ public sealed class PulseTests
     [InlineData("del /x 3")]
     [InlineData("-r 1 dump /x")]
     [InlineData("leader x")]
-    public async Task Command_ItsNodeStandsStill_AsksAnotherWithinASecond(string line)
+    public async Task Command_NodeIsPaused_FailsOverWithinASecond(string line)
     {
         var asked = new TaskCompletionSource();
         await using var still = new ScriptedPeer(async connection =>
@@ -75,7 +77,7 @@ public sealed class PulseTests
     }
 
     [Fact]
-    public async Task Connect_NodeSaysNothing_TheNextIsTriedBesideIt()
+    public async Task Connect_NodeIsUnresponsive_TriesTheNextInParallel()
     {
         var asked = new TaskCompletionSource();
         await using var still = new ScriptedPeer(async connection =>
@@ -95,7 +97,7 @@ public sealed class PulseTests
     }
 
     [Fact]
-    public async Task Write_LargeAndSlow_GoesOnWhileTheNodeSaysItsIdOnAnotherConnection()
+    public async Task Write_LargeAndSlow_ContinuesWhileKeepAlivesSucceedOnAnotherConnection()
     {
         (var written, var alive) = (new TaskCompletionSource(), new TaskCompletionSource());
         await using var peer = new ScriptedPeer(
@@ -127,7 +129,7 @@ public sealed class PulseTests
     [Theory]
     [InlineData("get -t 50ms /x", "Error: no response within the timeout (-t)\n")]
     [InlineData("set -t 500ms /x 0 v", "Error: outcome unknown: no response within the timeout (-t); the change may or may not have happened, read the file before you try again\n")]
-    public async Task Command_WithATimeLimit_EndsByThen(string line, string error)
+    public async Task Command_WithATimeout_ExitsWithinIt(string line, string error)
     {
         await using var peer = new ScriptedPeer(async connection =>
         {

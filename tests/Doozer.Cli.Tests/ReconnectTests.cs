@@ -34,7 +34,7 @@ public sealed class ReconnectTests
     }
 
     [Fact]
-    public async Task Watch_AnswerCutInHalf_IsAskedAgainAndPrintedOnce()
+    public async Task Watch_TruncatedResponse_IsRetriedAndPrintedOnce()
     {
         using var stop = new CancellationTokenSource();
         await using var peer = new ScriptedPeer(
@@ -64,7 +64,7 @@ public sealed class ReconnectTests
     [InlineData("rev", DoozerVerb.Revision)]
     [InlineData("self", DoozerVerb.Self)]
     [InlineData("wait -r 1 /*", DoozerVerb.Wait)]
-    public async Task Read_ConnectionBreaks_IsAskedAgainElsewhere(string line, int verb)
+    public async Task Read_ConnectionBreaks_IsRetriedOnAnotherNode(string line, int verb)
     {
         await using var first = new ScriptedPeer(async connection => await connection.ExpectAsync(verb));
         await using var second = new ScriptedPeer(async connection =>
@@ -78,7 +78,7 @@ public sealed class ReconnectTests
     }
 
     [Fact]
-    public async Task Read_NobodyAnswersAnyMore_EndsAfterThirtySeconds()
+    public async Task Read_NodesStopResponding_FailsAfterThirtySeconds()
     {
         await using var peer = new ScriptedPeer(async connection => await connection.ReceiveAsync());
         var run = new CommandRun();
@@ -89,13 +89,13 @@ public sealed class ReconnectTests
         Assert.Equal($"Error: connection lost: no answer for 30 s; tried {peer.Address} (connection broke)\n", result.Error);
         Assert.InRange(run.Pauses.Sum(pause => pause.TotalSeconds), 28, 30);
 
-        // It backs off: a broken server is not hammered.
+        // The client backs off instead of flooding a broken server with connections.
         Assert.InRange(peer.Connections, 10, 60);
         Assert.Equal(TimeSpan.FromSeconds(1), run.Pauses.Max());
     }
 
     [Fact]
-    public async Task Read_ServersGoneForGood_NamesThemInTheEnd()
+    public async Task Read_ServersPermanentlyDown_NamesThemInTheFinalError()
     {
         ScriptedPeer? peer = null;
         peer = new ScriptedPeer(async connection =>
@@ -112,7 +112,7 @@ public sealed class ReconnectTests
     }
 
     [Fact]
-    public async Task Watch_TwoSecondsOfSilence_AreToldOnce()
+    public async Task Watch_TwoSecondsOfSilence_AreReportedOnce()
     {
         await using var peer = new ScriptedPeer(async connection => await connection.ReceiveAsync());
         var run = new CommandRun();
@@ -124,13 +124,13 @@ public sealed class ReconnectTests
         Assert.StartsWith("Error: connection lost", lines[1], StringComparison.Ordinal);
         Assert.Equal(3, lines.Length);
 
-        // One of the pauses ends exactly where the notice falls due.
+        // One of the backoff delays elapses exactly when the notice is due.
         TimeSpan passed = TimeSpan.Zero;
         Assert.Contains(run.Pauses, pause => (passed += pause) == TimeSpan.FromSeconds(2));
     }
 
     [Fact]
-    public async Task Watch_AnsweredInBetween_GetsItsThirtySecondsAnew()
+    public async Task Watch_ResponseBetweenFailures_ResetsTheThirtySecondTimeout()
     {
         using var stop = new CancellationTokenSource();
         long revision = 1;
@@ -154,7 +154,7 @@ public sealed class ReconnectTests
     }
 
     [Fact]
-    public async Task Watch_HistoryGoneMeanwhile_EndsWithTooLate()
+    public async Task Watch_HistoryCompactedMeanwhile_FailsWithTooLate()
     {
         await using var peer = new ScriptedPeer(
             async connection => await connection.ReceiveAsync(),
@@ -169,7 +169,7 @@ public sealed class ReconnectTests
     [Theory]
     [InlineData("the same", 0, "")]
     [InlineData("another", 2, "Error: this is another store: ")]
-    public async Task Watch_ConnectionBreaks_GoesOnInTheSameStoreOnly(string cluster, int exitCode, string error)
+    public async Task Watch_ConnectionBreaks_ResumesOnlyInTheSameStore(string cluster, int exitCode, string error)
     {
         using var stop = new CancellationTokenSource();
         await using var peer = new ScriptedPeer(
@@ -198,7 +198,7 @@ public sealed class ReconnectTests
     [Theory]
     [InlineData(1000, 0, "7 leads one\n7 leads two\n", "")]
     [InlineData(9, 2, "7 leads one\n", "Error: this is another store: ")]
-    public async Task LeaderWatched_AnotherStoreIsThereAfterABreak_IsAcceptedIfItsRevisionsGoOnAbove(long revision, int exitCode, string output, string error)
+    public async Task LeaderWatched_DifferentStoreAfterReconnect_IsAcceptedIfItsRevisionsAreHigher(long revision, int exitCode, string output, string error)
     {
         using var stop = new CancellationTokenSource();
         await using var peer = new ScriptedPeer(connection => LeadAsync(connection, "one"), connection => LeadAsync(connection, "two"))
@@ -226,7 +226,7 @@ public sealed class ReconnectTests
     }
 
     [Fact]
-    public async Task Interrupt_DuringARead_IsToldAndFails()
+    public async Task Interrupt_DuringARead_IsReportedAndFails()
     {
         using var stop = new CancellationTokenSource();
         await using var peer = new ScriptedPeer(async connection =>

@@ -6,7 +6,7 @@ namespace Doozer.Cli.Tests;
 public sealed class RequestWriterTests
 {
     [Fact]
-    public async Task Send_WhileAnotherIsWritten_LeavesWithTheNextWrite()
+    public async Task Send_WhileAnotherIsWritten_IsFlushedWithTheNextWrite()
     {
         await using var stream = new StoppedStream();
         var writer = new RequestWriter(stream, exception => throw exception);
@@ -31,7 +31,7 @@ public sealed class RequestWriterTests
         stream.Go();
         var writer = new RequestWriter(stream, exception => throw exception);
 
-        // Now and then a large one, so that buffers grow and are replaced.
+        // Some requests are large, so that buffers grow and are replaced.
         await Task.WhenAll(Enumerable.Range(0, Callers).Select(caller => Task.Run(() =>
         {
             for (var number = 0; number < Each; number++)
@@ -48,7 +48,7 @@ public sealed class RequestWriterTests
     }
 
     [Fact]
-    public async Task Send_StreamBreaks_TellsOnceAndWritesNothingMore()
+    public async Task Send_StreamBreaks_NotifiesOnceAndWritesNothingMore()
     {
         await using var stream = new StoppedStream();
         var failed = new TaskCompletionSource<Exception>();
@@ -76,7 +76,7 @@ public sealed class RequestWriterTests
         return tags;
     }
 
-    /// <summary>Takes writes, whose end it holds back until told.</summary>
+    /// <summary>Accepts writes and delays their completion until the test releases them.</summary>
     private sealed class StoppedStream : MemoryStream
     {
         private readonly TaskCompletionSource _go = new();

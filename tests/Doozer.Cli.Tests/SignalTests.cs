@@ -11,7 +11,7 @@ public sealed class SignalTests
     private const int Terminate = 15;
 
     [SkippableFact]
-    public async Task Watch_SignalledAgainAndAgainWhileItEnds_EndsCleanly()
+    public async Task Watch_SignaledRepeatedlyDuringShutdown_ExitsCleanly()
     {
         Skip.If(OperatingSystem.IsWindows(), "it has no such signals");
         var watches = new TaskCompletionSource();
@@ -19,7 +19,7 @@ public sealed class SignalTests
         {
             await connection.AnswerAsync(await connection.ExpectAsync(DoozerVerb.Revision), new Response { Rev = 10 });
 
-            // On a busy machine it asks before whether anybody is there.
+            // On a busy machine, the client may send keepalive probes first.
             while (await connection.ReceiveAsync() is { Verb: not DoozerVerb.Wait } question)
             {
                 await connection.AnswerAsync(question, new Response());

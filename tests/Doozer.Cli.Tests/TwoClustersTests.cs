@@ -5,7 +5,7 @@ using Orleans.Doozer.Protocol.Wire;
 
 namespace Doozer.Cli.Tests;
 
-/// <summary>Addresses that lead to two clusters, from the beginning or after a break.</summary>
+/// <summary>Tests addresses that belong to two different clusters, either initially or after a reconnect.</summary>
 public sealed class TwoClustersTests
 {
     [Theory]
@@ -16,13 +16,13 @@ public sealed class TwoClustersTests
     [InlineData("wait -r 5 /x")]
     [InlineData("find /")]
     [InlineData("locks")]
-    public async Task Uri_LeadsToTwoClusters_IsRefusedWhicheverWasAsked(string line)
+    public async Task Uri_SpansTwoClusters_IsRejectedWhicheverIsContacted(string line)
     {
         int writes = 0;
         await using var one = Node("one", 50, ["127.0.0.1:1"], _ => writes++);
         await using var two = Node("two", 7, ["127.0.0.1:2"], _ => writes++);
 
-        // The second address has as long as it needs: on a busy machine that is more than a command waits for it.
+        // The clock is frozen because, on a busy machine, the second address can respond later than a command waits.
         CommandResult result = await new CommandRun { Time = new() }.RunAsync(["-a", $"{one.Uri}&ca={two.Address}", .. line.Split(' ')], []);
 
         Assert.Equal(
@@ -31,7 +31,7 @@ public sealed class TwoClustersTests
     }
 
     [Fact]
-    public async Task Uri_OtherAddressIsAMembers_NobodyIsAskedThere()
+    public async Task Uri_OtherAddressBelongsToAMember_IsNotQueried()
     {
         await using var other = Node("one", 50, [], _ => { });
         await using var asked = Node("one", 50, [other.Address], _ => { });
@@ -41,7 +41,7 @@ public sealed class TwoClustersTests
     }
 
     [Fact]
-    public async Task Uri_ForwardedPortAndDeadNodeAndOldNode_AreNoMistakes()
+    public async Task Uri_ForwardedPortAndDeadNodeAndOldNode_AreNotErrors()
     {
         await using var forwarded = Node("one", 50, ["10.0.0.2:8046"], _ => { });
         await using var old = ScriptedPeer.Answering(_ => new Response());
@@ -54,7 +54,7 @@ public sealed class TwoClustersTests
     }
 
     [Fact]
-    public async Task Watch_AnotherClusterAtTheNextAddress_GoesOnWhereItsOwnIs()
+    public async Task Watch_AnotherClusterAtTheNextAddress_ResumesOnItsOwnCluster()
     {
         using var stop = new CancellationTokenSource();
         int asked = 0;
@@ -77,7 +77,7 @@ public sealed class TwoClustersTests
         Assert.Equal((0, "", 0, 1), (result.ExitCode, result.Error, asked, stranger.Connections));
     }
 
-    /// <summary>A node that tells its cluster, its revision and its members.</summary>
+    /// <summary>Creates a node that reports its cluster, revision and members.</summary>
     private static ScriptedPeer Node(string cluster, long revision, string[] members, Action<Request> onWrite, Action<Request>? onWait = null) =>
         new(connection => connection.AnswerAllAsync(request =>
         {

@@ -54,7 +54,7 @@ public sealed class UriTests
     public void Parse_BadUri_IsRefused(string text) => Assert.Throws<UsageException>(() => DoozerUri.Parse(text));
 
     [Fact]
-    public void Parse_BadSecret_IsNotRepeatedInTheMessage()
+    public void Parse_BadSecret_IsNotEchoedInTheMessage()
     {
         var exception = Assert.Throws<UsageException>(() => DoozerUri.Parse("doozer:?ca=a&sk=hunter2%"));
 

@@ -6,7 +6,7 @@ using Orleans.Doozer.Protocol.Wire;
 
 namespace Doozer.Cli.Tests;
 
-/// <summary>Nodes that run and cannot serve yet.</summary>
+/// <summary>Tests nodes that are running but cannot serve yet.</summary>
 public sealed class WaitingNodeTests
 {
     [Theory]
@@ -19,7 +19,7 @@ public sealed class WaitingNodeTests
     [InlineData("set /x 0 v")]
     [InlineData("nop")]
     [InlineData("locks")]
-    public async Task Command_FirstNodeHasJustJoined_IsCarriedOutByTheNext(string line)
+    public async Task Command_FirstNodeHasJustJoined_IsExecutedByTheNext(string line)
     {
         await using var waiting = Waiting("start db2");
         await using var serving = new ScriptedPeer(connection => connection.AnswerAllAsync(Serve)) { IsOld = false };
@@ -34,7 +34,7 @@ public sealed class WaitingNodeTests
     [InlineData("get /x")]
     [InlineData("rev")]
     [InlineData("set /x 0 v")]
-    public async Task Command_AllNodesWait_SaysWhatFor(string line)
+    public async Task Command_AllNodesAreWaiting_ReportsTheReason(string line)
     {
         await using var one = Waiting("start db2");
         await using var two = Waiting("start db1");
@@ -46,7 +46,7 @@ public sealed class WaitingNodeTests
     }
 
     [Fact]
-    public async Task Command_OnlyNodeWaits_SaysWhatFor()
+    public async Task Command_OnlyNodeIsWaiting_ReportsTheReason()
     {
         await using var only = Waiting("start db2");
 
@@ -58,7 +58,7 @@ public sealed class WaitingNodeTests
     [Theory]
     [InlineData("get /x")]
     [InlineData("set /x 0 v")]
-    public async Task Command_FirstNodeHasNoPlace_IsCarriedOutByTheNext(string line)
+    public async Task Command_FirstNodeIsAtItsConnectionLimit_IsExecutedByTheNext(string line)
     {
         await using var full = new ScriptedPeer(connection => connection.AnswerAllAsync(request => new Response
         {
@@ -75,7 +75,7 @@ public sealed class WaitingNodeTests
         Assert.True(full.Connections > 0);
     }
 
-    /// <summary>It answers STATUS, refuses writes, and ends the connection at a read.</summary>
+    /// <summary>Creates a node that answers STATUS, rejects writes, and closes the connection on a read.</summary>
     private static ScriptedPeer Waiting(string reason) => new(async connection =>
     {
         while (await connection.ReceiveAsync() is { } request && request.Verb is DoozerVerb.Status or DoozerVerb.Set or DoozerVerb.Nop)

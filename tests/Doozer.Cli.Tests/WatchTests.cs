@@ -4,7 +4,7 @@ using Orleans.Doozer.Gateway.Tests.Support;
 
 namespace Doozer.Cli.Tests;
 
-/// <summary>doozer watch before a real gateway, far behind what was written.</summary>
+/// <summary>Tests <c>doozer watch</c> against a real gateway, starting far behind the current revision.</summary>
 public sealed class WatchTests
 {
     private const int Files = 300;

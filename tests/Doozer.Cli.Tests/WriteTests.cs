@@ -14,7 +14,7 @@ public sealed class WriteTests
     [InlineData("add /x")]
     [InlineData("del /x 3")]
     [InlineData("nop")]
-    public async Task Write_ConnectionBreaksAfterSending_IsUnknownAndNotRepeated(string line)
+    public async Task Write_ConnectionBreaksAfterSending_IsUnknownAndNotRetried(string line)
     {
         await using var first = new ScriptedPeer(async connection => await connection.ReceiveAsync());
         await using var second = ScriptedPeer.Answering(_ => new Response { Rev = 1 });
@@ -27,9 +27,9 @@ public sealed class WriteTests
         Assert.Equal((1, 0), (first.Connections, second.Connections));
     }
 
-    /// <summary>It may be sent again elsewhere, but when there is nobody left, it may have happened.</summary>
+    /// <summary>The write can be retried on another node, but if none is reachable, it may already have been applied.</summary>
     [Fact]
-    public async Task Set_ServersAreGoneAfterItWasSent_OutcomeIsUnknown()
+    public async Task Set_ServersUnreachableAfterSending_OutcomeIsUnknown()
     {
         ScriptedPeer? peer = null;
         peer = new ScriptedPeer(async connection =>
@@ -51,7 +51,7 @@ public sealed class WriteTests
     }
 
     [Fact]
-    public async Task Touch_ConnectionBreaksInItsRead_GoesOnButInItsWriteIsUnknown()
+    public async Task Touch_ConnectionBreaks_RetriesTheReadButReportsTheWriteAsUnknown()
     {
         await using var first = new ScriptedPeer(async connection => await connection.ExpectAsync(DoozerVerb.Get));
         await using var second = new ScriptedPeer(async connection =>
@@ -101,7 +101,7 @@ public sealed class WriteTests
     }
 
     [Fact]
-    public async Task Write_FirstAddressDead_GoesToTheNext()
+    public async Task Write_FirstAddressDead_FailsOverToTheNext()
     {
         await using var peer = ScriptedPeer.Answering(_ => new Response { Rev = 8 });
 
@@ -112,7 +112,7 @@ public sealed class WriteTests
     }
 
     [Fact]
-    public async Task Write_ReadOnlyServer_GoesToTheNext()
+    public async Task Write_ReadOnlyServer_FailsOverToTheNext()
     {
         await using var first = ScriptedPeer.Answering(_ => new Response { ErrCode = ServerError.ReadOnly });
         await using var second = ScriptedPeer.Answering(_ => new Response { Rev = 8 });
@@ -124,7 +124,7 @@ public sealed class WriteTests
     }
 
     [Fact]
-    public async Task Write_EveryServerReadOnly_SaysSoAfterAskingEachOnce()
+    public async Task Write_EveryServerReadOnly_ReportsItAfterTryingEachOnce()
     {
         await using var first = ScriptedPeer.Answering(_ => new Response { ErrCode = ServerError.ReadOnly });
         await using var second = ScriptedPeer.Answering(_ => new Response { ErrCode = ServerError.ReadOnly });
@@ -138,7 +138,7 @@ public sealed class WriteTests
     }
 
     [Fact]
-    public async Task Set_EveryServerRefusesItsTransaction_IsNotInDoubt()
+    public async Task Set_EveryServerRejectsTheTransaction_IsADefiniteFailure()
     {
         await using var peer = new ScriptedPeer(connection => connection.AnswerAllAsync(request => request.Verb == DoozerVerb.Status
             ? new Response { Value = new StatusReport { Joined = true }.ToByteString() } : new Response { ErrCode = ServerError.ReadOnly }))
@@ -165,7 +165,7 @@ public sealed class WriteTests
     }
 
     [Fact]
-    public async Task Read_ReadOnlyAnswer_IsAnErrorLikeAnyOther()
+    public async Task Read_ReadOnlyResponse_IsAnOrdinaryError()
     {
         await using var first = ScriptedPeer.Answering(_ => new Response { ErrCode = ServerError.ReadOnly });
         await using var second = ScriptedPeer.Answering(_ => new Response());

@@ -11,7 +11,7 @@ public sealed class BenchCommandTests
     private readonly ConcurrentQueue<Request> requests = [];
 
     [Fact]
-    public async Task Put_ByTotal_WritesSoManyAndSaysHowFast()
+    public async Task Put_WithTotal_WritesThatManyAndReportsThroughput()
     {
         await using ScriptedPeer peer = Peer();
 
@@ -46,7 +46,7 @@ public sealed class BenchCommandTests
     }
 
     [Fact]
-    public async Task Put_Refused_IsCountedAndNoSuccess()
+    public async Task Put_Rejected_IsCountedAsAFailure()
     {
         await using ScriptedPeer peer = ScriptedPeer.Answering(_ => new Response { ErrCode = ServerError.ReadOnly });
 
@@ -63,7 +63,7 @@ public sealed class BenchCommandTests
     [InlineData("--val-size: \"9999999\" is not a whole number from 0 to 1048576", "put", "--val-size", "9999999")]
     [InlineData("--duration: \"10\" is not a duration; write it like 10s or 1m30s", "put", "--duration", "10")]
     [InlineData("bench: unknown option: --force", "put", "--force")]
-    public async Task Misuse_AnyKind_IsOneLineWithAHint(string line, params string[] arguments)
+    public async Task UsageError_AnyKind_PrintsOneLineWithAHint(string line, params string[] arguments)
     {
         CommandResult result = await CommandRun.OfAsync(["bench", .. arguments]);
 
@@ -71,7 +71,7 @@ public sealed class BenchCommandTests
     }
 
     [Fact]
-    public async Task Server_ThatIsNotThere_IsNamed()
+    public async Task Server_Unreachable_IsNamedInTheError()
     {
         string dead = ScriptedPeer.DeadAddress();
 

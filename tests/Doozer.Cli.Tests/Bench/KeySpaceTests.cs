@@ -5,7 +5,7 @@ namespace Doozer.Cli.Tests.Bench;
 public sealed class KeySpaceTests
 {
     [Fact]
-    public void Path_OfANumber_IsFilledToTheKeySize()
+    public void Path_OfANumber_IsPaddedToTheKeySize()
     {
         var keys = new KeySpace(new LoadSettings { KeySize = 8, KeySpaceSize = 1000 });
 

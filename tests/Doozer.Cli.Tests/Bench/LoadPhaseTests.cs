@@ -6,7 +6,7 @@ namespace Doozer.Cli.Tests.Bench;
 public sealed class LoadPhaseTests
 {
     [Fact]
-    public async Task Total_ManyClients_EachRequestIsMadeOnce()
+    public async Task Total_ManyClients_SendsEachRequestOnce()
     {
         var made = new int[1000];
         var recorder = new Recorder();
@@ -26,7 +26,7 @@ public sealed class LoadPhaseTests
     }
 
     [Fact]
-    public async Task Operation_Fails_IsCountedByKindAndNotAsAnswered()
+    public async Task Operation_Fails_IsCountedByErrorKindAndNotAsSuccess()
     {
         var recorder = new Recorder(exception => exception is TimeoutException ? "Late" : null);
         var phase = new LoadPhase(

@@ -3,7 +3,7 @@ using Orleans.Doozer.Protocol;
 
 namespace Doozer.Cli.Tests.Cluster;
 
-/// <summary>What is concluded from the nodes' words.</summary>
+/// <summary>Tests the cluster state that is derived from the nodes' status reports.</summary>
 public sealed class ClusterStateTests
 {
     [Theory]
@@ -12,7 +12,7 @@ public sealed class ClusterStateTests
     [InlineData("2 3", 1, false, "NO QUORUM: 1 of 3 voters reachable")]
     [InlineData("", 0, false, "NO LEADER: 3 of 3 voters reachable, none of them knows a leader")]
     [InlineData("1", 1, false, "NO LEADER: 2 of 3 voters reachable, the last known leader NODE1 is unreachable or no longer leads")]
-    public void Summary_BySilenceAndLeader_TellsWhetherTheStoreCanDecide(string silent, int leader, bool healthy, string summary)
+    public void Summary_ByReachabilityAndLeader_ReportsQuorum(string silent, int leader, bool healthy, string summary)
     {
         int[] nodes = [.. silent.Split(' ', StringSplitOptions.RemoveEmptyEntries).Select(int.Parse)];
 
@@ -21,7 +21,7 @@ public sealed class ClusterStateTests
         Assert.Equal((healthy, summary), (state.IsHealthy, state.Summary));
     }
 
-    /// <summary>Whoever restarts nodes one after the other rests on this line.</summary>
+    /// <summary>Rolling restarts rely on this line of the output.</summary>
     [Theory]
     [InlineData(1, "", "there is only 1 voter")]
     [InlineData(2, "", "there are only 2 voters")]
@@ -39,7 +39,7 @@ public sealed class ClusterStateTests
     [InlineData(4, "", null)]
     [InlineData(4, "full", "the disk of NODE2 is full")]
     [InlineData(5, "full", null)]
-    public void Reserve_OneMoreVoterStops_IsAllowedOnlyIfWritesGoOn(int voters, string trouble, string? reason)
+    public void Reserve_OneMoreVoterStops_IsAllowedOnlyIfWritesContinue(int voters, string trouble, string? reason)
     {
         int[] all = [.. Enumerable.Range(1, voters)];
         var answers = all.Select(node =>
@@ -75,7 +75,7 @@ public sealed class ClusterStateTests
     [InlineData("a a b c c", "")]
     [InlineData("- - -", "")]
     [InlineData("a a -", "; without zone a writes would stop")]
-    public void Summary_VotersInZones_NamesThoseThatWritesNeed(string zones, string end)
+    public void Summary_VotersInZones_NamesTheZonesRequiredForWrites(string zones, string end)
     {
         string[] of = zones.Split(' ');
         int[] all = [.. Enumerable.Range(1, of.Length)];
@@ -91,7 +91,7 @@ public sealed class ClusterStateTests
     }
 
     [Fact]
-    public void Summary_TwoVotersOfThreeAreBroken_SaysWhatToDo()
+    public void Summary_TwoVotersOfThreeAreBroken_ReportsTheRemedy()
     {
         ClusterState state = States.Of(change: report => report.Broken = report.Node == States.Id(1) ? "" : "two leaders");
 
@@ -100,11 +100,14 @@ public sealed class ClusterStateTests
         Assert.Contains("\nNODE2: two leaders\nNODE3: two leaders\nNO QUORUM", StatusText.Of(state), StringComparison.Ordinal);
     }
 
-    /// <summary>Without a majority nobody says where the voters are that are down: their ids have no address, and the addresses that the user named no id.</summary>
+    /// <summary>
+    /// Without a majority, the voters that are down cannot be located: their IDs have no address, and the addresses that the user
+    /// specified have no ID.
+    /// </summary>
     [Theory]
     [InlineData("3", "stop the node at 10.0.0.3:8046, which has the newest data")]
     [InlineData("4 3", "first stop the other node at 10.0.0.4:8046; then stop the node at 10.0.0.3:8046, which has the newest data")]
-    public void Remedy_MajorityIsLost_NamesWhomToStopAndACommandToCopy(string survivors, string steps)
+    public void Remedy_MajorityIsLost_NamesTheNodesToStopAndTheCommandToRun(string survivors, string steps)
     {
         int[] left = [.. survivors.Split(' ').Select(int.Parse)];
         IEnumerable<NodeAnswer> answers = left.Select(node =>
@@ -123,14 +126,14 @@ public sealed class ClusterStateTests
     }
 
     [Fact]
-    public void Notices_NodesOfTwoVersions_SaySo()
+    public void Notices_NodesOfTwoVersions_ReportTheMismatch()
     {
         Assert.Empty(States.Of().Notices);
         Assert.Contains("different versions", Assert.Single(States.Of(change: report => report.Version = report.Node == States.Id(2) ? "0.2.0" : "0.1.0").Notices), StringComparison.Ordinal);
     }
 
     [Fact]
-    public void Summary_RegisterHasNotFollowedTheVoters_SaysWhatToWaitFor()
+    public void Summary_MembershipRegisterLagsBehindTheVoters_ReportsWhatToWaitFor()
     {
         ClusterState state = States.Of(change: report => report.Register.Add(report.Node == States.Id(1) ? [States.Id(1)] : report.Voters));
 
@@ -140,7 +143,7 @@ public sealed class ClusterStateTests
     }
 
     [Fact]
-    public void Summary_NobodyHasJoined_SaysSo()
+    public void Summary_NoNodeHasJoined_ReportsIt()
     {
         var report = new StatusReport { Node = States.Id(1), Address = "10.0.0.1:8046", Joined = false };
 
@@ -151,9 +154,9 @@ public sealed class ClusterStateTests
         Assert.False(state.IsHealthy);
     }
 
-    /// <summary>After an outage of all nodes, those that came back wait for the others.</summary>
+    /// <summary>After a full outage, the restarted nodes wait for the others.</summary>
     [Fact]
-    public void Status_NodesWait_SaysWhatEachWaitsFor()
+    public void Status_NodesAreWaiting_ReportsEachReason()
     {
         IEnumerable<NodeAnswer> waiting = new[] { 1, 2 }.Select(node => States.Answers(
             new StatusReport { Node = States.Id(node), Address = $"{States.Address(node)}", ClusterId = "c1", ClusterName = "local", Joined = false, Waits = $"start {node + 1}" }));
@@ -182,7 +185,7 @@ public sealed class ClusterStateTests
     }
 
     [Fact]
-    public void Voters_NodesDisagree_AreThoseOfTheNodeThatIsFurthest()
+    public void Voters_NodesDisagree_ComeFromTheMostUpToDateNode()
     {
         ClusterState state = States.Of(change: report =>
         {
@@ -198,7 +201,7 @@ public sealed class ClusterStateTests
     }
 
     [Fact]
-    public void Node_LacksRevisions_IsBehindByAsMany()
+    public void Node_LacksRevisions_LagsByThatMany()
     {
         ClusterState state = States.Of(change: report => report.Revision -= report.Node == States.Id(3) ? 12 : 0);
 
@@ -208,7 +211,7 @@ public sealed class ClusterStateTests
     }
 
     [Fact]
-    public void Node_AskedAfterMoreWrites_IsNotBehind()
+    public void Node_QueriedAfterMoreWrites_IsNotLagging()
     {
         ClusterState state = States.Of(change: report => report.Revision += report.Node == States.Id(1) ? 1000 : 3);
 
@@ -216,7 +219,7 @@ public sealed class ClusterStateTests
     }
 
     [Fact]
-    public void Nodes_OfEveryKind_StandVotersBySlotThenFollowersThenTheGone()
+    public void Nodes_OfEveryKind_AreOrderedVotersBySlotThenNonVotersThenDeparted()
     {
         var control = new MemberFiles(
             States.Now,
@@ -250,7 +253,7 @@ public sealed class ClusterStateTests
     [InlineData("", "its address is not known")]
     [InlineData("no address", "its address \"no address\" is not valid")]
     [InlineData("10.0.0.8:8046", "it was not asked")]
-    public void Node_NotFoundAtItsAddress_SaysWhy(string address, string reason)
+    public void Node_NotFoundAtItsAddress_ReportsTheReason(string address, string reason)
     {
         var control = new MemberFiles(States.Now, [States.Slot(0, 1)], [States.Entry(1), States.Entry(2) with { Address = address }]);
 

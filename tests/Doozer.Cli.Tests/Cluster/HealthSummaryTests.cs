@@ -4,7 +4,7 @@ using Orleans.Doozer.Protocol;
 
 namespace Doozer.Cli.Tests.Cluster;
 
-/// <summary>What somebody is told who was just woken.</summary>
+/// <summary>Tests the health summary that an on-call operator reads first.</summary>
 public sealed class HealthSummaryTests
 {
     [Theory]
@@ -24,7 +24,7 @@ public sealed class HealthSummaryTests
     [InlineData("crowded 1 2, silent 3", "stopped", "Writes are unavailable: the store is full and accepts only deletes.", "Delete files")]
     [InlineData("crowded 1 2 3", "stopped", "Writes are unavailable: the store is full and accepts only deletes.", "Delete files")]
     [InlineData("certificate 3", "warning", "The cluster can write, and one more node may fail.", "the certificate of 10.0.0.3:8046 ends tomorrow")]
-    public void Summary_ByTrouble_SaysWhetherOneCanWriteAndWhatToDo(string trouble, string standing, string sentence, string next)
+    public void Summary_ByProblem_ReportsWriteAvailabilityAndRemedy(string trouble, string standing, string sentence, string next)
     {
         ILookup<string, int> nodes = trouble.Split(", ").Select(kind => kind.Split(' ')).SelectMany(words => words.Skip(1).Select(node => (Kind: words[0], Node: int.Parse(node))))
             .ToLookup(ill => ill.Kind, ill => ill.Node);
@@ -44,7 +44,7 @@ public sealed class HealthSummaryTests
         Assert.StartsWith(next, summary.Remedy, StringComparison.Ordinal);
         Assert.Equal(next.Length == 0, summary.Remedy.Length == 0);
 
-        // Programs and people are told the same, by every way.
+        // Machine-readable and human-readable output must agree.
         Assert.Equal(standing != "stopped", state.TakesWrites);
         Assert.Equal(standing != "stopped", state.Summary.Contains("quorum ok", StringComparison.Ordinal));
         using JsonDocument document = JsonDocument.Parse(StatusDocument.Of(state));
@@ -55,7 +55,7 @@ public sealed class HealthSummaryTests
     [Theory]
     [InlineData(1, "good", "The cluster can write. It has one voter: writes wait while it restarts.")]
     [InlineData(2, "warning", "The cluster can write, but no node may fail: there are only 2 voters.")]
-    public void Summary_FewVoters_SaysWhatThatMeans(int voters, string standing, string sentence)
+    public void Summary_FewVoters_ExplainsTheConsequence(int voters, string standing, string sentence)
     {
         int[] all = [.. Enumerable.Range(1, voters)];
         var control = new MemberFiles(States.Now, [.. all.Select(node => States.Slot(node, node))], [.. all.Select(States.Entry)]);
@@ -66,7 +66,7 @@ public sealed class HealthSummaryTests
     }
 
     [Fact]
-    public void Summary_NodesHaveJustStarted_SaysToWaitBeforeAnythingElse()
+    public void Summary_NodesHaveJustStarted_AdvisesWaitingFirst()
     {
         StatusReport report = States.Report(1, 0);
         report.Joined = false;
@@ -76,9 +76,9 @@ public sealed class HealthSummaryTests
         Assert.StartsWith("A node needs a few seconds after it starts.", summary.Remedy, StringComparison.Ordinal);
     }
 
-    /// <summary>Machines that were made from one image all have one name, and who is to go there needs the address.</summary>
+    /// <summary>Machines cloned from one image share a host name, so the operator needs the address.</summary>
     [Fact]
-    public void Summary_NodesWhoseMachinesHaveOneName_AreNamedByTheirAddresses()
+    public void Summary_NodesShareAHostName_NamesThemByAddress()
     {
         int[] all = [1, 2, 3];
         var control = new MemberFiles(States.Now, [.. all.Select(node => States.Slot(node, node))], [.. all.Select(node => States.Entry(node) with { HostName = "vm" })]);
@@ -90,7 +90,7 @@ public sealed class HealthSummaryTests
     }
 
     [Fact]
-    public void Summary_NodesHaveAnotherSecret_SaysThatAndNotThatTheyAreDown()
+    public void Summary_NodesHaveAnotherSecret_ReportsTheMismatchInsteadOfAnOutage()
     {
         int[] all = [1, 2, 3];
         var control = new MemberFiles(States.Now, [.. all.Select(node => States.Slot(node, node))], [.. all.Select(States.Entry)]);
@@ -102,9 +102,9 @@ public sealed class HealthSummaryTests
         Assert.StartsWith("Give all nodes the same secret", summary.Remedy, StringComparison.Ordinal);
     }
 
-    /// <summary>Its connections to the other nodes are older than the end.</summary>
+    /// <summary>The leader's connections to the other nodes were opened before the certificate expired.</summary>
     [Fact]
-    public void Summary_CertificateOfTheLeaderHasEnded_SaysToReplaceIt()
+    public void Summary_LeaderCertificateExpired_AdvisesReplacingIt()
     {
         int[] all = [1, 2, 3];
         var control = new MemberFiles(States.Now, [.. all.Select(node => States.Slot(node, node))], [.. all.Select(States.Entry)]);
@@ -116,13 +116,15 @@ public sealed class HealthSummaryTests
         Assert.Contains("unexpired certificates from one CA. A replaced certificate reloads", summary.Remedy, StringComparison.Ordinal);
     }
 
-    /// <summary>They were started with an empty data directory and without the list of nodes, and founded clusters of their own.</summary>
+    /// <summary>
+    /// The nodes were started with an empty data directory and no node list, and bootstrapped their own clusters.
+    /// </summary>
     [Theory]
     [InlineData("The cluster can write, but no other node may fail now: 10.0.0.3:8046 belongs to cluster c2.",
         "Stop 10.0.0.3:8046, and start it with another, empty data directory and -a 10.0.0.1:8046,10.0.0.2:8046,10.0.0.3:8046.", 3)]
     [InlineData("Writes are unavailable: 10.0.0.2:8046 and 10.0.0.3:8046 belong to cluster c2.",
         "Stop 10.0.0.2:8046 and 10.0.0.3:8046, and start them with the data directory that belongs to this cluster.", 2, 3)]
-    public void Summary_AnotherClusterIsAtANodesAddress_SaysThatAndHowItComesBack(string sentence, string next, params int[] strangers)
+    public void Summary_AnotherClusterIsAtANodesAddress_ReportsItAndHowToRejoin(string sentence, string next, params int[] strangers)
     {
         int[] all = [1, 2, 3];
         var control = new MemberFiles(States.Now, [.. all.Select(node => States.Slot(node, node))], [.. all.Select(States.Entry)]);
@@ -135,7 +137,10 @@ public sealed class HealthSummaryTests
         Assert.Equal(strangers.Length == 2, state.Remedy?.StartsWith(next, StringComparison.Ordinal) == true);
     }
 
-    /// <summary>Nodes 1 and 2 came back with empty disks, or only 2; the web view knows it of the membership register, 'doozer status' by asking there.</summary>
+    /// <summary>
+    /// Nodes 1 and 2, or only node 2, restarted with empty disks. The web UI learns this from the membership register, and
+    /// 'doozer status' by querying the nodes.
+    /// </summary>
     [Theory]
     [InlineData(true, "stopped", "Writes are unavailable: the disks of 10.0.0.1:8046 and 10.0.0.2:8046 were replaced by empty ones.",
         "Start 10.0.0.1:8046 and 10.0.0.2:8046 with the old disks if they still exist; only if they are permanently lost, stop 10.0.0.3:8046, which has the data, and start it once more at a terminal with --recover.", 1, 2)]
@@ -143,7 +148,7 @@ public sealed class HealthSummaryTests
         "Start 10.0.0.1:8046 and 10.0.0.2:8046 with the old disks if they still exist; only if they are permanently lost, stop 10.0.0.3:8046, which has the data, and start it once more at a terminal with --recover.", 1, 2)]
     [InlineData(true, "warning", "The cluster can write, but no other node may fail now: the disk of 10.0.0.2:8046 was replaced by an empty one.",
         "Wait: 10.0.0.2:8046 copies the data, and gets a vote after a minute (--timeout).", 2)]
-    public void Summary_DisksWereReplaced_SaysSoAndTheWayOut(bool isAsked, string standing, string sentence, string next, params int[] replaced)
+    public void Summary_DisksWereReplaced_ReportsItAndTheRemedy(bool isAsked, string standing, string sentence, string next, params int[] replaced)
     {
         int[] all = [1, 2, 3];
         var control = new MemberFiles(States.Now, [.. all.Select(node => States.Slot(node, node))], [.. all.Select(States.Entry)]);
@@ -173,7 +178,7 @@ public sealed class HealthSummaryTests
         + "Only if too many of their disks are permanently lost, stop c, which has the data, and start it once more at a terminal with --recover")]
     [InlineData("", "a b", "c", "the disks of a and b were replaced by empty ones, there is no answer from c, and the data of most of the 3 nodes is needed. "
         + "Start a and b with the old disks if they still exist; only if they are permanently lost, stop a node that has its data, and start it once more at a terminal with --recover")]
-    public void Wait_ForAMajority_SaysWhoIsMissingAndBothWaysOn(string here, string replaced, string silent, string? expected) =>
+    public void Wait_ForAMajority_NamesMissingNodesAndRemedies(string here, string replaced, string silent, string? expected) =>
         Assert.Equal(expected, LostDisks.Explain(Names(here), Names(replaced), Names(silent)));
 
     private static string[] Names(string text) => text.Split(' ', StringSplitOptions.RemoveEmptyEntries);

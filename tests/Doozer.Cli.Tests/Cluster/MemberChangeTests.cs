@@ -4,7 +4,7 @@ using Orleans.Doozer.Protocol.Wire;
 
 namespace Doozer.Cli.Tests.Cluster;
 
-/// <summary>Which changes of the voters are refused, and with which words.</summary>
+/// <summary>Tests which voter changes are rejected, and the error messages.</summary>
 public sealed class MemberChangeTests
 {
     [Theory]
@@ -12,7 +12,7 @@ public sealed class MemberChangeTests
     [InlineData("node4")]
     [InlineData("10.0.0.4:8046")]
     [InlineData("10.0.0.4")]
-    public void Add_Follower_TakesANewSlotAndWarnsOfTheEvenNumber(string who)
+    public void Add_NonVoter_TakesANewSlotAndWarnsOfTheEvenNumber(string who)
     {
         MemberChange change = MemberChange.Add(States.Of(four: true), who, null, force: false);
 
@@ -21,13 +21,13 @@ public sealed class MemberChangeTests
         Assert.Equal("4 voters tolerate no more failures than 3; use an odd number", change.Warning);
     }
 
-    /// <summary>A vote was taken for a repair, and another node has got it since.</summary>
+    /// <summary>A voter was removed for a repair, and another node has since replaced it.</summary>
     [Theory]
-    [InlineData("a b c c", "", "NODE3")]      // the one that shares its zone
-    [InlineData("a a b c", "", "NODE2")]      // of two that share one, not the leader
-    [InlineData("- - - -", "", "NODE3")]      // the youngest
-    [InlineData("a b c c", "NODE2", "NODE2")] // one that cannot vote
-    public void Add_AsManyVotersAsAskedFor_TakesTheVoteThatHelpsLeast(string zones, string full, string replaced)
+    [InlineData("a b c c", "", "NODE3")]      // the voter in the same zone
+    [InlineData("a a b c", "", "NODE2")]      // the non-leader of the two in one zone
+    [InlineData("- - - -", "", "NODE3")]      // the newest voter
+    [InlineData("a b c c", "NODE2", "NODE2")] // a voter that cannot vote
+    public void Add_TargetVoterCountReached_ReplacesTheLeastUsefulVoter(string zones, string full, string replaced)
     {
         string[] of = zones.Split(' ');
         ClusterState state = States.Of(
@@ -43,7 +43,7 @@ public sealed class MemberChangeTests
     }
 
     [Fact]
-    public void Remove_TheOtherHasNoRoom_IsRefused()
+    public void Remove_OtherVoterIsOutOfSpace_IsRejected()
     {
         ClusterState state = States.Of(change: report => report.DiskFull = report.Node == States.Id(3));
 
@@ -75,7 +75,7 @@ public sealed class MemberChangeTests
     }
 
     [Fact]
-    public void Add_VoterThatWasToBeKeptOut_OnlyUndoesThat()
+    public void Add_ExcludedVoter_OnlyClearsTheExclusion()
     {
         var control = new MemberFiles(States.Now, [States.Slot(0, 1)], [States.Entry(1) with { IsStandby = true, StandbyRevision = 9 }]);
         ClusterState state = ClusterState.From(control, [States.Answers(States.Report(1, 1, 1))], States.Now);
@@ -89,7 +89,7 @@ public sealed class MemberChangeTests
     [InlineData("10.0.0.9:8046", "the cluster has no node \"10.0.0.9:8046\"; 'doozer members' lists the nodes")]
     [InlineData("NODE", "\"NODE\" matches several nodes: NODE1, NODE2, NODE3, NODE4; give more characters of the id")]
     [InlineData("NODE2", "node NODE2 is already a voter: it has the slot /ctl/cal/1")]
-    public void Add_WrongNode_IsRefusedAlsoWithForce(string who, string message)
+    public void Add_WrongNode_IsRejectedEvenWithForce(string who, string message)
     {
         ClusterState state = States.Of(four: true);
 
@@ -98,7 +98,7 @@ public sealed class MemberChangeTests
     }
 
     [Fact]
-    public void Add_SlotIsHeld_IsRefusedAlsoWithForce() => Assert.Equal(
+    public void Add_SlotIsHeld_IsRejectedEvenWithForce() => Assert.Equal(
         "the slot /ctl/cal/1 belongs to node NODE2; remove that node first, or leave out --slot",
         Refusal(() => MemberChange.Add(States.Of(four: true), States.Id(4), 1, force: true)));
 
@@ -187,12 +187,12 @@ public sealed class MemberChangeTests
     }
 
     [Fact]
-    public void Remove_Follower_IsNoVoter() => Assert.Equal(
+    public void Remove_NonVoter_ReportsThatItIsNotAVoter() => Assert.Equal(
         "node NODE4 is not a voter; 'doozer members' lists the voters",
         Refusal(() => MemberChange.Remove(States.Of(four: true), "NODE4", force: true)));
 
     [Fact]
-    public void Find_AddressOfAnEmptiedNode_MeansTheOneThatIsThereNow()
+    public void Find_AddressOfAWipedNode_ResolvesToTheCurrentNode()
     {
         var control = new MemberFiles(
             States.Now, [States.Slot(0, 1)], [States.Entry(1), States.Entry(2), States.Entry(3) with { Address = "10.0.0.2:8046" }]);

@@ -3,7 +3,7 @@ using Orleans.Doozer.Protocol.Wire;
 
 namespace Doozer.Cli.Tests.Cluster;
 
-/// <summary>doozer members: what is written, at which revisions, and what is said when it goes wrong.</summary>
+/// <summary>Tests <c>doozer members</c>: its writes, their expected revisions, and its error messages.</summary>
 public sealed class MembersCommandTests
 {
     private const string Warning = "Warning: 2 voters tolerate no more failures than 1; use an odd number\n";
@@ -26,7 +26,7 @@ public sealed class MembersCommandTests
     [Theory]
     [InlineData(DoozerVerb.Delete, "/ctl/cal/2")]
     [InlineData(DoozerVerb.Set, "/ctl/cal/1")]
-    public async Task Add_ClusterIsFaster_LeavesItAtOneSlot(int before, string slot)
+    public async Task Add_ClusterAssignsASlotFirst_NodeHoldsOnlyOneSlot(int before, string slot)
     {
         await using MemberStore store = OneVoterAndOneFollower(out string uri);
         store.Put("/ctl/node/NODE2/standby", "true");
@@ -71,7 +71,7 @@ public sealed class MembersCommandTests
     }
 
     [Fact]
-    public async Task Remove_Voter_IsKeptOutBeforeItsSlotIsEmptied()
+    public async Task Remove_Voter_IsExcludedBeforeItsSlotIsEmptied()
     {
         await using MemberStore store = TwoVoters(out string uri);
 
@@ -123,7 +123,7 @@ public sealed class MembersCommandTests
     }
 
     [Fact]
-    public async Task Remove_TakesLong_TellsAndGivesUpWithTheChangeMade()
+    public async Task Remove_Slow_ReportsProgressAndTimesOutWithTheChangeApplied()
     {
         await using MemberStore store = TwoVoters(out string uri);
         store.Report = report =>
@@ -144,7 +144,7 @@ public sealed class MembersCommandTests
     }
 
     [Fact]
-    public async Task Remove_NodeTakesItsSlotBack_IsSaid()
+    public async Task Remove_NodeTakesItsSlotBack_IsReported()
     {
         await using MemberStore store = TwoVoters(out string uri);
         bool isEmptied = false;
@@ -166,7 +166,7 @@ public sealed class MembersCommandTests
     }
 
     [Fact]
-    public async Task Add_AnswerIsLost_IsUnknown()
+    public async Task Add_ResponseIsLost_OutcomeIsUnknown()
     {
         await using MemberStore store = OneVoterAndOneFollower(out string uri);
         store.Before = (_, request) => request.Verb == DoozerVerb.Set ? throw new IOException("gone") : null;
@@ -178,7 +178,7 @@ public sealed class MembersCommandTests
     }
 
     [Fact]
-    public async Task Members_WithoutArguments_ListsAlsoWithoutAQuorum()
+    public async Task Members_WithoutArguments_ListsEvenWithoutAQuorum()
     {
         await using MemberStore store = TwoVoters(out string uri);
         store.Put("/ctl/node/NODE2/addr", ScriptedPeer.DeadAddress());

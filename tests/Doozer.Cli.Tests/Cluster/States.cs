@@ -3,7 +3,7 @@ using Orleans.Doozer.Protocol.Wire;
 
 namespace Doozer.Cli.Tests.Cluster;
 
-/// <summary>Clusters as plain data: node n is "NODEn..." at 10.0.0.n, slot n holds it.</summary>
+/// <summary>Builds cluster states as plain data. Node n is "NODEn..." at 10.0.0.n and occupies slot n.</summary>
 internal static class States
 {
     internal const long Now = 500;
@@ -48,7 +48,10 @@ internal static class States
 
     internal static NodeAnswer Silent(int node, string reason = "connection refused") => new(Address(node), null, reason);
 
-    /// <summary>Nodes 1 to 3 vote and 1 leads; those named are silent. Node 4 follows, unless there is none.</summary>
+    /// <summary>
+    /// Builds a cluster with voters 1 to 3, led by node 1 by default. The nodes in <paramref name="silent"/> do not respond. Node
+    /// 4, if present, is a non-voter.
+    /// </summary>
     internal static ClusterState Of(int[]? silent = null, bool four = false, int leader = 1, Action<StatusReport>? change = null, Func<int, string>? zoneOf = null)
     {
         int[] all = four ? [1, 2, 3, 4] : [1, 2, 3];

@@ -7,11 +7,11 @@ using Orleans.Doozer.Security;
 
 namespace Doozer.Cli.Tests.Cluster;
 
-/// <summary>doozer status against nodes that answer, in every way that nodes do.</summary>
+/// <summary>Tests <c>doozer status</c> against every kind of node response.</summary>
 public sealed class StatusCommandTests
 {
     [Fact]
-    public async Task Status_OneAddress_FindsAndAsksTheOthers()
+    public async Task Status_OneAddress_DiscoversAndQueriesTheOtherNodes()
     {
         await using MemberStore store = Three(out string[] addresses);
 
@@ -25,7 +25,7 @@ public sealed class StatusCommandTests
     [Theory]
     [InlineData("status")]
     [InlineData("rev")]
-    public async Task AnyCommand_WithoutTheSecret_IsToldThatItWasRefused(string command)
+    public async Task AnyCommand_WithoutTheSecret_ReportsTheRejection(string command)
     {
         await using var peer = new ScriptedPeer(async connection =>
         {
@@ -43,7 +43,7 @@ public sealed class StatusCommandTests
     }
 
     [Fact]
-    public async Task Status_OwnCertificateHasEnded_SaysSoAsGetDoes()
+    public async Task Status_ClientCertificateExpired_ReportsTheSameErrorAsGet()
     {
         using var authority = new Authority();
         await using GatewayHost host = await GatewayHost.StartAsync(listen: options => options.UseTls(authority.Certify()));
@@ -78,13 +78,13 @@ public sealed class StatusCommandTests
     }
 
     [Fact]
-    public async Task Status_NodeThatKnowsMore_ItsNewsAreFollowed()
+    public async Task Status_PeerHasNewerMembership_UsesIt()
     {
         await using MemberStore store = Three(out string[] addresses);
         string fourth = store.AddNode("NODE4");
         long old = 0;
 
-        // The node asked has never heard of NODE4.
+        // The first node queried does not know NODE4.
         store.Report = report => report.Revision = report.Node == "NODE3" ? old = report.Revision - 1 : report.Revision;
         store.Before = (_, request) => request.Verb == DoozerVerb.Walk && request.Rev == old && request.Offset == 3
             ? new Response { ErrCode = ServerError.Range }
@@ -126,7 +126,7 @@ public sealed class StatusCommandTests
     }
 
     [Fact]
-    public async Task Status_ValueIsNoReport_IsSaidToBeUnreadable()
+    public async Task Status_InvalidReport_IsShownAsUnreadable()
     {
         var garbage = new Response { Value = ByteString.CopyFrom(0xff, 0xff) };
         await using var peer = new ScriptedPeer(connection => connection.AnswerAllAsync(_ => garbage)) { IsOld = false };
@@ -155,14 +155,14 @@ public sealed class StatusCommandTests
     }
 
     [Fact]
-    public async Task Status_NoQuorum_NeedsNoneAndFails()
+    public async Task Status_NoQuorum_StillReportsAndFails()
     {
         await using MemberStore store = Three(out string[] addresses);
         store.Put("/ctl/node/NODE2/addr", ScriptedPeer.DeadAddress());
         store.Put("/ctl/node/NODE3/addr", ScriptedPeer.DeadAddress());
         store.Report = report => report.Leader = "";
 
-        // What a quorum would have to answer is refused.
+        // Requests that need a quorum are rejected.
         store.Before = (_, request) => request.Verb == DoozerVerb.Status || request.HasRev
             ? null
             : new Response { ErrCode = ServerError.Other, ErrDetail = "unavailable" };
@@ -177,11 +177,11 @@ public sealed class StatusCommandTests
         Assert.Contains("\"healthy\": false", document.Output, StringComparison.Ordinal);
     }
 
-    /// <summary>On the host of containers the names of the others are not known.</summary>
+    /// <summary>On a container host, the other nodes' names do not resolve.</summary>
     [Theory]
     [InlineData("NODE1")]
     [InlineData("NODE2")]
-    public async Task Status_OthersAreOutOfReachHereOnly_QuorumIsOk(string leader)
+    public async Task Status_PeersUnreachableOnlyFromTheClient_QuorumIsOk(string leader)
     {
         await using MemberStore store = Three(out string[] addresses);
         store.Put("/ctl/node/NODE2/addr", ScriptedPeer.DeadAddress());
@@ -197,7 +197,7 @@ public sealed class StatusCommandTests
     }
 
     [Fact]
-    public async Task Status_Secret_IsShownToEveryNode()
+    public async Task Status_Secret_IsSentToEveryNode()
     {
         await using MemberStore store = Three(out string[] addresses);
         var shown = new System.Collections.Concurrent.ConcurrentBag<string>();

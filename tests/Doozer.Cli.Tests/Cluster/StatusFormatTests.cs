@@ -2,7 +2,7 @@ using Doozer.Cli.Cluster;
 
 namespace Doozer.Cli.Tests.Cluster;
 
-/// <summary>The table and the document, to the character.</summary>
+/// <summary>Tests the exact text of the status table and the JSON document.</summary>
 public sealed class StatusFormatTests
 {
     [Fact]
@@ -26,7 +26,7 @@ public sealed class StatusFormatTests
     }
 
     [Fact]
-    public void Members_EmptyAndStrangeSlots_AreListed()
+    public void Members_EmptyAndUnrecognizedSlots_AreListed()
     {
         var control = new MemberFiles(
             States.Now, [States.Slot(0, 1), States.Slot(1, null), new VoteSlot("2", "STRANGER", 4)], [States.Entry(1), States.Entry(2)]);

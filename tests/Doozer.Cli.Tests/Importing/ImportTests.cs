@@ -28,7 +28,7 @@ public sealed class ImportTests : GatewayTest
     [InlineData("utf-16", "{\r\n\"Db:Host\": \"ü\"}\r\n")]
     [InlineData("utf-16", "# shop\r\n\r\nexport Db__Host = \"ü\" # comment")]
     [InlineData("utf-16BE", "[{\"key\": \"Db/Host\", \"value\": \"w7w=\"}]")]
-    public async Task Import_AsEditorsSaveIt_IsTheSameAsAClean(string encoding, string text)
+    public async Task Import_SavedByEditors_MatchesCleanInput(string encoding, string text)
     {
         Encoding format = Encoding.GetEncoding(encoding);
 

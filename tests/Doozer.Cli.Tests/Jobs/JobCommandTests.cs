@@ -3,7 +3,9 @@ using Orleans.Doozer.Gateway.Tests.Support;
 
 namespace Doozer.Cli.Tests.Jobs;
 
-/// <summary>doozer job and doozer jobs before a real gateway. No job is due by itself here: somebody asks for each run.</summary>
+/// <summary>
+/// Tests <c>doozer job</c> and <c>doozer jobs</c> against a real gateway. Every run is triggered manually, not by the schedule.
+/// </summary>
 public sealed class JobCommandTests : IAsyncLifetime
 {
     private const string Never = "0 0 1 1 *";
@@ -29,7 +31,7 @@ public sealed class JobCommandTests : IAsyncLifetime
     [SkippableTheory]
     [InlineData("test $DOOZER_JOB_COUNT$DOOZER_JOB_ATTEMPT = 01 && exec $0 -a $1 get $DOOZER_LOCK_FILE >/dev/null", "well, after")]
     [InlineData("exit 7", "failed: exit code 7")]
-    public async Task Job_SomebodyAsksForIt_RunsTheCommandAndTellsHowItEnded(string script, string ended)
+    public async Task Job_TriggeredManually_RunsTheCommandAndReportsTheOutcome(string script, string ended)
     {
         Task<CommandResult> job = Start("sh", "-c", script, Program, Uri);
         await WaitAsync("waits");
@@ -101,7 +103,7 @@ public sealed class JobCommandTests : IAsyncLifetime
     [InlineData("unknown time zone 'Nowhere'", "job", "x", Never, "--zone", "Nowhere", "--", "true")]
     [InlineData("wrong number of arguments", "job", "x", "--", "true")]
     [InlineData("wrong arguments", "jobs", "stop", "x")]
-    public async Task Job_WrongUse_SaysSo(string expected, params string[] arguments)
+    public async Task Job_UsageError_IsReported(string expected, params string[] arguments)
     {
         CommandResult result = await CommandRun.OfAsync(arguments);
 
@@ -116,7 +118,7 @@ public sealed class JobCommandTests : IAsyncLifetime
     [System.Runtime.InteropServices.DllImport("libc", EntryPoint = "kill")]
     private static extern int SendSignal(int process, int signal);
 
-    /// <summary>The line of the job, once it says that.</summary>
+    /// <summary>Waits until the job's line contains <paramref name="text"/>, and returns the line.</summary>
     private async Task<string> WaitAsync(string text)
     {
         using var patience = new CancellationTokenSource(TimeSpan.FromSeconds(30));

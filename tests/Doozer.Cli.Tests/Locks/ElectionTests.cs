@@ -6,7 +6,10 @@ using Orleans.Doozer.Protocol.Wire;
 
 namespace Doozer.Cli.Tests.Locks;
 
-/// <summary>doozer elect and doozer leader. What must happen while somebody leads is done by the command that runs then.</summary>
+/// <summary>
+/// Tests <c>doozer elect</c> and <c>doozer leader</c>. Steps that must happen during leadership are performed by the child
+/// command.
+/// </summary>
 public sealed class ElectionTests
 {
     private static readonly string Program = Environment.GetEnvironmentVariable("DOOZER_TEST_DOOZER") ?? Path.Combine(AppContext.BaseDirectory, "doozer");
@@ -17,7 +20,7 @@ public sealed class ElectionTests
     [InlineData("$0 -a $1 elect -t 0 'a b' -- true 2>/dev/null", 124)]
     [InlineData("$0 -a $1 elect -t 0 other -- true", 0)]
     [InlineData("$0 -a $1 del $DOOZER_LOCK_FILE -1 && sleep 600", 123)]
-    public async Task Elect_NobodyLeads_PublishesAndRunsTheCommandAndResigns(string script, int exitCode)
+    public async Task Elect_NoLeader_PublishesAndRunsTheCommandAndResigns(string script, int exitCode)
     {
         Skip.If(OperatingSystem.IsWindows(), "the commands are for sh");
         await using GatewayHost host = await GatewayHost.StartAsync();
@@ -32,7 +35,7 @@ public sealed class ElectionTests
     }
 
     [Fact]
-    public async Task Leader_Watched_IsToldNowAndAtEachChange()
+    public async Task Leader_Watched_IsPrintedInitiallyAndOnEachChange()
     {
         using var stop = new CancellationTokenSource();
         await using var peer = new ScriptedPeer(async connection =>
@@ -42,7 +45,7 @@ public sealed class ElectionTests
             await AnswerAsync(DoozerVerb.Wait, 11, new Response { Path = "/leader/x", Rev = 12, Flags = DoozerFlag.Delete });
             await AnswerAsync(DoozerVerb.Wait, 13, new Response { Path = "/leader/x", Rev = 13, Flags = DoozerFlag.Set, Value = ByteString.CopyFromUtf8("b\nc") });
 
-            // The history does not reach so far back; nothing has changed.
+            // The revision is no longer in the history, and nothing has changed.
             await AnswerAsync(DoozerVerb.Wait, 14, new Response { ErrCode = ServerError.TooLate });
             await AnswerAsync(DoozerVerb.Revision, 0, new Response { Rev = 50 });
             await AnswerAsync(DoozerVerb.Get, 50, new Response { Rev = 13, Value = ByteString.CopyFromUtf8("b\nc") });

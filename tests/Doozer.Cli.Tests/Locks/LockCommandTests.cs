@@ -7,7 +7,10 @@ using Orleans.Doozer.Security;
 
 namespace Doozer.Cli.Tests.Locks;
 
-/// <summary>doozer lock before a real gateway. What must happen while the lock is held is done by the command that runs then.</summary>
+/// <summary>
+/// Tests <c>doozer lock</c> against a real gateway. Steps that must happen while the lock is held are performed by the child
+/// command.
+/// </summary>
 public sealed class LockCommandTests : IAsyncLifetime
 {
     private static readonly string Program = Environment.GetEnvironmentVariable("DOOZER_TEST_DOOZER") ?? Path.Combine(AppContext.BaseDirectory, "doozer");
@@ -32,7 +35,7 @@ public sealed class LockCommandTests : IAsyncLifetime
     [InlineData("$0 -a $1 lock -t 0 other -- true", 0)]
     [InlineData("$0 -a $1 del $DOOZER_LOCK_FILE -1 && sleep 600", 123)]
     [InlineData("$0 -a $1 lease end $($0 -a $1 lease | sed -n 's/ .*//;2p') && sleep 600 & wait", 123)]
-    public async Task Lock_Free_RunsTheCommandAndLetsGo(string script, int exitCode)
+    public async Task Lock_Free_RunsTheCommandAndReleases(string script, int exitCode)
     {
         CommandResult result = await LockAsync("-t", "0", "job", "--", "sh", "-c", script, Program, Uri);
 
@@ -43,11 +46,11 @@ public sealed class LockCommandTests : IAsyncLifetime
     [SkippableTheory]
     [InlineData("no-such-program", 127)]
     [InlineData("/dev/null", 126)]
-    public async Task Lock_CommandCannotRun_HasAShellsStatus(string command, int exitCode) =>
+    public async Task Lock_CommandCannotRun_UsesTheShellExitCode(string command, int exitCode) =>
         Assert.Equal(exitCode, (await LockAsync("job", "--", command)).ExitCode);
 
     [SkippableFact]
-    public async Task Lock_DoozerIsKilled_TakesItsCommandAlong()
+    public async Task Lock_DoozerIsKilled_TerminatesTheCommand()
     {
         Skip.IfNot(OperatingSystem.IsLinux(), "only Linux does that");
         string[] arguments = ["-a", Uri, "lock", "job", "--", "sh", "-c", "echo up; exec sleep 600"];
@@ -56,12 +59,12 @@ public sealed class LockCommandTests : IAsyncLifetime
 
         doozer.Kill();
 
-        // The command holds the other end for as long as it lives.
+        // The command keeps the pipe's write end open until it exits.
         Assert.Equal("", await doozer.StandardOutput.ReadToEndAsync().WaitAsync(TimeSpan.FromSeconds(60)));
     }
 
     [SkippableFact]
-    public async Task Lock_DoozerGetsSignals_TheCommandGetsThemAndTheLockStays()
+    public async Task Lock_DoozerReceivesSignals_ForwardsThemAndKeepsTheLock()
     {
         // USR1, USR2, ALRM, CONT, WINCH and a real-time signal. No shell can catch HUP under nohup, or QUIT in the background.
         int[] signals = OperatingSystem.IsLinux() ? [10, 12, 14, 18, 28, 40] : [30, 31, 14, 19, 28];
@@ -69,7 +72,7 @@ public sealed class LockCommandTests : IAsyncLifetime
         using var doozer = System.Diagnostics.Process.Start(
             new System.Diagnostics.ProcessStartInfo(Program, ["-a", Uri, "lock", "job", "--", "sh", "-c", script]) { RedirectStandardOutput = true })!;
 
-        // The first one comes while doozer is still about to start the command.
+        // The first signal arrives while doozer is still starting the command.
         Assert.Equal($"{signals[0]}", await ReadLineAsync());
 
         foreach (int signal in signals)
@@ -87,7 +90,7 @@ public sealed class LockCommandTests : IAsyncLifetime
     [SkippableTheory]
     [InlineData("access remove team", "the access token is not known here")]
     [InlineData("access change team --read /lock/** --write /other/**", "permission denied")]
-    public async Task Lock_RightsAreTakenAway_EndsTheCommandAtOnce(string change, string reason)
+    public async Task Lock_PermissionsRevoked_TerminatesTheCommandImmediately(string change, string reason)
     {
         string secret = ClusterSecret.Create();
         ClusterIdentity cluster = ClusterIdentity.FromSecret(secret);
@@ -106,13 +109,13 @@ public sealed class LockCommandTests : IAsyncLifetime
     }
 
     [SkippableFact]
-    public async Task Lock_OthersWereFirst_WaitsForTheOneBeforeItAndThenForTheHolder()
+    public async Task Lock_Contended_WaitsForItsPredecessorAndThenForTheHolder()
     {
         string[] others = [File(1), File(2), "/lock/job/shared/0000000000000003"];
         Array.ForEach(others, path => _host.Store.Set(path, "somebody"));
         Task<CommandResult> waiting = LockAsync("job", "--", "true");
 
-        // It watches the nearest.
+        // The waiter watches its immediate predecessor.
         await _host.Store.Watching.UntilAsync(1);
         _host.Store.Delete(others[1]);
         _host.Store.Delete(others[2]);
@@ -141,7 +144,7 @@ public sealed class LockCommandTests : IAsyncLifetime
     [InlineData("wrong number of arguments", "lock", "job", "--")]
     [InlineData("--lease must be from 1s to 24h", "lock", "--lease", "10ms", "job", "--", "true")]
     [InlineData("unknown option: -x", "lock", "job", "-x", "--", "true")]
-    public async Task Lock_WrongUse_SaysSo(string expected, params string[] arguments)
+    public async Task Lock_UsageError_IsReported(string expected, params string[] arguments)
     {
         CommandResult result = await CommandRun.OfAsync(arguments);
 
@@ -150,7 +153,7 @@ public sealed class LockCommandTests : IAsyncLifetime
     }
 
     [SkippableFact]
-    public async Task Lock_OldNode_SaysThatItHasNone()
+    public async Task Lock_OldNode_ReportsThatLocksAreUnsupported()
     {
         await using var old = ScriptedPeer.Answering(_ => new Orleans.Doozer.Protocol.Response());
 
@@ -162,7 +165,7 @@ public sealed class LockCommandTests : IAsyncLifetime
     [SkippableTheory]
     [InlineData("lock")]
     [InlineData("elect")]
-    public async Task Lock_NobodyAnswersWithinTheLimit_EndsByThen(string verb)
+    public async Task Lock_NoNodeResponds_ExitsWithinTheTimeout(string verb)
     {
         var asked = new TaskCompletionSource();
         await using var peer = new ScriptedPeer(async connection =>
@@ -182,11 +185,11 @@ public sealed class LockCommandTests : IAsyncLifetime
     }
 
     [SkippableFact]
-    public async Task Lock_OutcomeIsUnknown_SaysWhatThatMeansForALock()
+    public async Task Lock_OutcomeIsUnknown_ExplainsTheEffectOnTheLock()
     {
         await using var peer = new ScriptedPeer(async connection =>
         {
-            // Hangs up on the transaction.
+            // Closes the connection when the transaction arrives.
             for (Request request = await connection.ReceiveAsync(); request.Verb == DoozerVerb.Status; request = await connection.ReceiveAsync())
             {
                 await connection.AnswerAsync(request, new Response { Value = new StatusReport { Joined = true }.ToByteString() });

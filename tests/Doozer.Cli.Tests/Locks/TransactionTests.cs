@@ -3,7 +3,9 @@ using Orleans.Doozer.Gateway.Tests.Support;
 
 namespace Doozer.Cli.Tests.Locks;
 
-/// <summary>Exact writes, txn, lease and locks before a real gateway. Its store begins with six revisions.</summary>
+/// <summary>
+/// Tests exact-revision writes, txn, lease and locks against a real gateway. Its store starts with six revisions.
+/// </summary>
 public sealed class TransactionTests : IAsyncLifetime
 {
     private GatewayHost _host = null!;
@@ -42,7 +44,7 @@ public sealed class TransactionTests : IAsyncLifetime
     [Theory]
     [InlineData("if /f is old value\nif /g missing\nif /f exists\nif /f at 7", 0, "then 9\n/f 8 5\n new \n/q d 1\n/g missing\n")]
     [InlineData("if /f is old", 1, "else 8\n/f missing\n/q missing\n/g missing\n")]
-    public async Task Transaction_OfText_DoesWhatItSays(string conditions, int exitCode, string output)
+    public async Task Transaction_FromText_IsExecuted(string conditions, int exitCode, string output)
     {
         _host.Store.Set("/f", "old value");
 
@@ -52,9 +54,9 @@ public sealed class TransactionTests : IAsyncLifetime
         Assert.Equal((exitCode, output, ""), (result.ExitCode, result.Output, result.Error));
     }
 
-    /// <summary>Windows' line ends, its mark, and lines that somebody indented.</summary>
+    /// <summary>The input has CRLF line endings, a byte order mark and indented lines.</summary>
     [Fact]
-    public async Task Transaction_AsNotepadSavesIt_IsTheSame()
+    public async Task Transaction_SavedByNotepad_GivesTheSameResult()
     {
         _host.Store.Set("/f", "old");
 
@@ -73,7 +75,7 @@ public sealed class TransactionTests : IAsyncLifetime
     [InlineData("set-file /f /no/such/file", "cannot read the file")]
     [InlineData("del x", "BAD_PATH")]
     [InlineData("set /key -----BEGIN\nhunter2\n", "line 2 is not a valid transaction statement; nothing was changed; a multi-line value needs set-file")]
-    public async Task Transaction_Mistake_IsNamedAndNothingDone(string text, string expected)
+    public async Task Transaction_InvalidInput_IsReportedAndNothingIsApplied(string text, string expected)
     {
         CommandResult result = await RunAsync(text, "txn");
 
@@ -84,7 +86,7 @@ public sealed class TransactionTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task LocksAndLeases_AreListedAndEnded()
+    public async Task LocksAndLeases_AreListedAndRevoked()
     {
         Assert.Equal("", (await RunAsync("", "locks")).Output + (await RunAsync("", "lease")).Output);
         _host.Store.Set("/ctl/lease/00000000000000ff", "5000 host app");

@@ -3,14 +3,16 @@ using Microsoft.Extensions.Time.Testing;
 
 namespace Doozer.Cli.Tests.Support;
 
-/// <summary>Runs the real command line in this process, with streams, environment, chance and time in the test's hand.</summary>
+/// <summary>
+/// Runs the real command line in this process. The test controls the streams, environment, randomness and time.
+/// </summary>
 internal sealed class CommandRun
 {
     internal Dictionary<string, string> Environment { get; } = [];
 
     internal Stream Output { get; init; } = new MemoryStream();
 
-    /// <summary>Stands still except while the command pauses: a pause takes no real time.</summary>
+    /// <summary>Gets the clock, which advances only when the command sleeps, so that a delay takes no real time.</summary>
     internal FakeTimeProvider Time { get; init; } = new StandingTime();
 
     internal List<TimeSpan> Pauses { get; } = [];
@@ -27,7 +29,7 @@ internal sealed class CommandRun
             DelayAsync = PauseAsync,
         };
 
-        // A test that hangs says so instead of holding up the suite.
+        // A test that hangs fails instead of blocking the suite.
         int exitCode = await Program.RunAsync(args, console, cancellationToken).WaitAsync(TimeSpan.FromSeconds(60), CancellationToken.None);
         byte[] output = Output is MemoryStream memory ? memory.ToArray() : [];
         return new CommandResult(exitCode, output, Encoding.UTF8.GetString(error.ToArray()));
@@ -46,7 +48,7 @@ internal sealed class CommandRun
         cancellationToken.ThrowIfCancellationRequested();
     }
 
-    /// <summary>What comes within a moment comes by itself: so long a lock is held before it is looked after.</summary>
+    /// <summary>Fires timers of up to 100 ms in real time, because a lock is held for that long before it is monitored.</summary>
     private sealed class StandingTime : FakeTimeProvider
     {
         private static readonly TimeSpan Moment = TimeSpan.FromMilliseconds(100);
@@ -55,7 +57,7 @@ internal sealed class CommandRun
             dueTime > TimeSpan.Zero && dueTime <= Moment ? TimeProvider.System.CreateTimer(callback, state, dueTime, period) : base.CreateTimer(callback, state, dueTime, period);
     }
 
-    /// <summary>Takes the first of what is left: addresses are tried in the order the URI gives them.</summary>
+    /// <summary>Always picks the first remaining item, so that addresses are tried in URI order.</summary>
     private sealed class FirstRandom : Random
     {
         public override int Next(int maxValue) => 0;
@@ -64,7 +66,7 @@ internal sealed class CommandRun
     }
 }
 
-/// <summary>What a run left behind.</summary>
+/// <summary>The exit code and output of a run.</summary>
 internal sealed record CommandResult(int ExitCode, byte[] OutputBytes, string Error)
 {
     internal string Output => Encoding.UTF8.GetString(OutputBytes);

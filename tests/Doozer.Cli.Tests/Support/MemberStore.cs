@@ -5,8 +5,10 @@ using Orleans.Doozer.Protocol.Wire;
 
 namespace Doozer.Cli.Tests.Support;
 
-/// <summary>One store and a peer for each of its nodes, on loopback: each answers STATUS for itself and the rest out of the same
-/// files, with the store's rules for revisions.</summary>
+/// <summary>
+/// Simulates one store with a loopback peer for each node. Each peer answers STATUS for itself and serves other requests from the
+/// shared files, following the store's revision rules.
+/// </summary>
 internal sealed class MemberStore : IAsyncDisposable
 {
     private readonly Lock gate = new();
@@ -14,7 +16,7 @@ internal sealed class MemberStore : IAsyncDisposable
     private readonly List<ScriptedPeer> peers = [];
     private long revision;
 
-    /// <summary>Runs before a request is answered; an answer stands in for the store's.</summary>
+    /// <summary>Runs before a request is handled. A non-null result replaces the store's response.</summary>
     internal Func<string, Request, Response?> Before { get; set; } = (_, _) => null;
 
     /// <summary>Runs on each report before it is sent.</summary>
@@ -23,7 +25,7 @@ internal sealed class MemberStore : IAsyncDisposable
     /// <summary>The paths of SET and DEL in order, with the revision expected.</summary>
     internal List<string> Writes { get; } = [];
 
-    /// <summary>A node that serves; its address.</summary>
+    /// <summary>Adds a serving node and returns its address.</summary>
     internal string AddNode(string id)
     {
         var peer = new ScriptedPeer(connection => connection.AnswerAllAsync(request => Before(id, request) ?? Answer(id, request))) { IsOld = false };

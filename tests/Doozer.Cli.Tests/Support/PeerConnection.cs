@@ -6,12 +6,15 @@ using Orleans.Doozer.Protocol.Wire;
 
 namespace Doozer.Cli.Tests.Support;
 
-/// <summary>The server's end of one connection; it speaks the wire format by itself, not through the code under test.</summary>
+/// <summary>The server side of one connection. It implements the wire format independently of the code under test.</summary>
 internal sealed class PeerConnection(Socket socket, bool isOld, CancellationToken cancellationToken) : IDisposable
 {
     private readonly NetworkStream stream = new(socket, ownsSocket: true);
 
-    /// <summary>The next request; throws when the client has left. An old server answers by itself what Doozer never had.</summary>
+    /// <summary>
+    /// Receives the next request, and throws if the client has disconnected. An old server automatically answers verbs that the
+    /// original Doozer lacks.
+    /// </summary>
     internal async Task<Request> ReceiveAsync()
     {
         while (true)
@@ -30,7 +33,7 @@ internal sealed class PeerConnection(Socket socket, bool isOld, CancellationToke
         }
     }
 
-    /// <summary>The next request, which must have this verb.</summary>
+    /// <summary>Receives the next request and asserts its verb.</summary>
     internal async Task<Request> ExpectAsync(int verb)
     {
         Request request = await ReceiveAsync();
@@ -59,7 +62,7 @@ internal sealed class PeerConnection(Socket socket, bool isOld, CancellationToke
         await stream.FlushAsync(cancellationToken);
     }
 
-    /// <summary>Stays connected and silent until the client leaves or the test ends.</summary>
+    /// <summary>Keeps the connection open without responding until the client disconnects or the test completes.</summary>
     internal async Task WaitForClientToLeaveAsync()
     {
         byte[] buffer = new byte[256];

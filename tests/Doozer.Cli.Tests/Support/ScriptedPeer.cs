@@ -3,7 +3,7 @@ using System.Net.Sockets;
 
 namespace Doozer.Cli.Tests.Support;
 
-/// <summary>A server on the loopback interface that does what a test says: the n-th connection runs the n-th script.</summary>
+/// <summary>A scripted loopback server: the nth connection runs the nth script.</summary>
 internal sealed class ScriptedPeer : IAsyncDisposable
 {
     private readonly TcpListener listener = new(IPAddress.Loopback, 0);
@@ -18,24 +18,24 @@ internal sealed class ScriptedPeer : IAsyncDisposable
         serving = ServeAsync(scripts);
     }
 
-    /// <summary>Whether it is a doozerd of 2011, without the verbs that came later.</summary>
+    /// <summary>Whether the peer emulates the original doozerd (2011), which lacks the newer verbs.</summary>
     internal bool IsOld { get; init; } = true;
 
     internal string Address { get; }
 
     internal string Uri => $"doozer:?ca={Address}";
 
-    /// <summary>How many clients came.</summary>
+    /// <summary>The number of accepted connections.</summary>
     internal int Connections => Volatile.Read(ref connections);
 
-    /// <summary>The address of a port where nobody listens.</summary>
+    /// <summary>Returns the address of a port with no listener.</summary>
     internal static string DeadAddress() => $"127.0.0.1:{TestPorts.Take()}";
 
-    /// <summary>A peer that answers every request of every connection by the same rule.</summary>
+    /// <summary>Creates a peer that answers every request on every connection with the same function.</summary>
     internal static ScriptedPeer Answering(Func<Orleans.Doozer.Protocol.Request, Orleans.Doozer.Protocol.Response> answer) =>
         new(connection => connection.AnswerAllAsync(answer));
 
-    /// <summary>From now on connections are refused.</summary>
+    /// <summary>Stops listening, so that new connections are refused.</summary>
     internal void StopListening() => listener.Stop();
 
     public async ValueTask DisposeAsync()
@@ -61,7 +61,7 @@ internal sealed class ScriptedPeer : IAsyncDisposable
         }
         catch (Exception exception) when (exception is OperationCanceledException or SocketException or InvalidOperationException)
         {
-            // Stopped; the last, when that came between two clients.
+            // The listener was stopped. InvalidOperationException means that it stopped between two accepts.
         }
 
         await Task.WhenAll(running);
@@ -76,7 +76,7 @@ internal sealed class ScriptedPeer : IAsyncDisposable
         }
         catch (Exception exception) when (exception is OperationCanceledException or IOException)
         {
-            // The client left, or the test is over.
+            // The client disconnected, or the test completed.
         }
     }
 }

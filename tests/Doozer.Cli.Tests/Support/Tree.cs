@@ -3,7 +3,7 @@ using Orleans.Doozer.Protocol.Wire;
 
 namespace Doozer.Cli.Tests.Support;
 
-/// <summary>A fixed tree of files, and the answers a server gives about it.</summary>
+/// <summary>A fixed tree of files, and a server's responses to requests for it.</summary>
 internal sealed class Tree
 {
     internal const long Revision = 100;
