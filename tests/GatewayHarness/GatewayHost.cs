@@ -11,7 +11,7 @@ using Orleans.Doozer.Runtime;
 
 namespace Orleans.Doozer.Gateway.Tests.Support;
 
-/// <summary>A real Kestrel on a free port with the gateway on it.</summary>
+/// <summary>Hosts the gateway in a real Kestrel server on a free port.</summary>
 internal sealed class GatewayHost : IAsyncDisposable
 {
     private readonly WebApplication _app;

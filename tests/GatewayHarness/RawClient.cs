@@ -6,7 +6,7 @@ using Orleans.Doozer.Protocol;
 
 namespace Orleans.Doozer.Gateway.Tests.Support;
 
-/// <summary>A client that speaks frames and nothing more.</summary>
+/// <summary>A minimal client that sends and receives raw frames.</summary>
 internal sealed class RawClient : IAsyncDisposable
 {
     public static readonly TimeSpan Patience = TimeSpan.FromSeconds(20);
@@ -46,7 +46,7 @@ internal sealed class RawClient : IAsyncDisposable
 
     public Task SendBytesAsync(byte[] bytes) => Stream.WriteAsync(bytes).AsTask().WaitAsync(Patience);
 
-    /// <summary>The bytes of the next frame's content; null when the server has ended the connection.</summary>
+    /// <summary>Receives the next frame's payload, or null if the server has closed the connection.</summary>
     public async Task<byte[]?> ReceiveBytesAsync()
     {
         using var patience = new CancellationTokenSource(Patience);
@@ -73,7 +73,7 @@ internal sealed class RawClient : IAsyncDisposable
         return await ReceiveAsync();
     }
 
-    /// <summary>Ends the client's side only.</summary>
+    /// <summary>Half-closes the connection by shutting down the client's sending side.</summary>
     public void EndSending() => _socket.Shutdown(SocketShutdown.Send);
 
     /// <summary>Breaks the connection with a reset.</summary>

@@ -1,6 +1,6 @@
 namespace Orleans.Doozer.Gateway.Tests.Support;
 
-/// <summary>A number that a test can wait for, so that nothing sleeps.</summary>
+/// <summary>A counter that a test can await instead of sleeping.</summary>
 internal sealed class Signal
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(20);

@@ -7,7 +7,7 @@ using Orleans.Doozer.Runtime.Requests;
 
 namespace Orleans.Doozer.Gateway.Tests.Support;
 
-/// <summary>A store of one node: the shipping state machine, every write a slot of its own.</summary>
+/// <summary>A single-node store that uses the production state machine, with one slot per write.</summary>
 internal sealed class SingleNodeStore : IStoreNode, IStoreNodes
 {
     public const string SelfId = "ABCDEFGHIJKLMNOP";
@@ -43,7 +43,7 @@ internal sealed class SingleNodeStore : IStoreNode, IStoreNodes
     /// <summary>Runs after <see cref="Current"/> has taken its view, to apply writes that race with the caller.</summary>
     public Action? AfterCurrent { get; set; }
 
-    /// <summary>What STATUS is to answer with.</summary>
+    /// <summary>The status that STATUS returns.</summary>
     public NodeStatus Status { get; set; } = new()
     {
         Node = NodeId.Parse(SelfId),
@@ -69,7 +69,7 @@ internal sealed class SingleNodeStore : IStoreNode, IStoreNodes
         Bytes = 3456,
     };
 
-    /// <summary>The clock of what is written, in milliseconds since 1970; 0 for a store that keeps no times.</summary>
+    /// <summary>The timestamp of writes in Unix milliseconds, or 0 for a store that records no timestamps.</summary>
     public long WallMs { get; set; }
 
     /// <summary>Calls of <see cref="WatchAsync"/> that have not returned.</summary>
@@ -78,7 +78,7 @@ internal sealed class SingleNodeStore : IStoreNode, IStoreNodes
     /// <summary>Calls of <see cref="WriteAsync"/> that have begun.</summary>
     public Signal WritesBegun { get; } = new();
 
-    /// <summary>Runs before a write: to hold it back, or to answer it otherwise.</summary>
+    /// <summary>Runs before a write, to delay it or replace its reply.</summary>
     public Func<WriteRequest, Task<WriteReply?>>? OnWrite { get; set; }
 
     /// <summary>Runs before a watch.</summary>
@@ -143,7 +143,7 @@ internal sealed class SingleNodeStore : IStoreNode, IStoreNodes
         };
     }
 
-    /// <summary>This store keeps no time: a lease always has all of its own.</summary>
+    /// <summary>Reports the full TTL for every lease, because time does not advance in this store.</summary>
     public Task<LeaseReply> RequestLeasesAsync(LeaseRequest request) => Task.FromResult(new LeaseReply(
         StatusOf(DoozerErrorCode.None),
         Array.ConvertAll(request.Leases, lease => LeaseFile.TryReadTime(Current.Get(lease.Path).Value.Span, out var timeMs) ? timeMs : -1)));
