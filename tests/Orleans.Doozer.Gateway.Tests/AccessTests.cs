@@ -10,11 +10,13 @@ using static Orleans.Doozer.Gateway.Tests.Support.Messages;
 
 namespace Orleans.Doozer.Gateway.Tests;
 
-/// <summary>Secrets.</summary>
+/// <summary>Tests authentication with secrets.</summary>
 public sealed class AccessTests
 {
-    /// <summary>With these two secrets (read-write, read-only), sending one (none: no ACCESS at all): is it accepted, may it read,
-    /// may it write? Doozer's rules, also where they are strange: a read-only secret alone protects nothing.</summary>
+    /// <summary>
+    /// Given the read-write and read-only secrets and the secret sent (null: no ACCESS request), checks acceptance and read and
+    /// write permission. The rules are the original Doozer's, quirks included: a read-only secret alone protects nothing.
+    /// </summary>
     [Theory]
     [InlineData("", "", null, true, true, true)]
     [InlineData("", "", "", true, true, true)]
@@ -33,7 +35,7 @@ public sealed class AccessTests
     [InlineData("rw", "ro", "rw", true, true, true)]
     [InlineData("rw", "ro", "rw ", false, false, false)]
     [InlineData("same", "same", "same", true, true, true)]
-    public async Task Secrets_Matrix_AllowsAsDoozerd(
+    public async Task Secrets_Matrix_MatchesDoozerd(
         string? readWrite, string? readOnly, string? sent, bool accepted, bool reads, bool writes)
     {
         await using var host = await GatewayHost.StartAsync(options =>
@@ -74,7 +76,7 @@ public sealed class AccessTests
     [InlineData(DoozerVerb.Status)]
     [InlineData(DoozerVerb.Transaction)]
     [InlineData(DoozerVerb.Lease)]
-    public async Task Verb_NotAllowed_IsDeniedBeforeAnythingElseIsJudged(int verb)
+    public async Task Verb_NotAllowed_IsDeniedBeforeOtherValidation(int verb)
     {
         await using var host = await GatewayHost.StartAsync(WithSecrets);
         host.Store.HasJoined = false;
@@ -84,7 +86,7 @@ public sealed class AccessTests
     }
 
     [Fact]
-    public async Task Access_Pipelined_CountsForWhatComesAfterIt()
+    public async Task Access_Pipelined_AppliesToSubsequentRequests()
     {
         await using var host = await GatewayHost.StartAsync(WithSecrets);
         await using var client = await host.ConnectAsync();
@@ -96,7 +98,7 @@ public sealed class AccessTests
     }
 
     [Fact]
-    public async Task Access_WrongAfterRight_KeepsTheRights()
+    public async Task Access_WrongSecretAfterCorrectOne_KeepsThePermissions()
     {
         await using var host = await GatewayHost.StartAsync(WithSecrets);
         await using var client = await host.ConnectAsync();
@@ -108,7 +110,7 @@ public sealed class AccessTests
     }
 
     [Fact]
-    public async Task Access_WrongTooOften_EndsTheConnectionAfterTheAnswer()
+    public async Task Access_TooManyFailures_ClosesTheConnectionAfterTheResponse()
     {
         await using var host = await GatewayHost.StartAsync(options =>
         {
@@ -127,7 +129,7 @@ public sealed class AccessTests
     }
 
     [Fact]
-    public async Task Access_AfterManyWrongSecretsFromOneAddress_WaitsThereAlone()
+    public async Task Access_AfterManyWrongSecretsFromOneAddress_ThrottlesOnlyThatAddress()
     {
         var time = new FakeTimeProvider();
         await using var host = await GatewayHost.StartAsync(WithSecrets, services: services => services.AddSingleton<TimeProvider>(time));
@@ -143,7 +145,7 @@ public sealed class AccessTests
         await using var client = await host.ConnectAsync();
         var answer = client.CallAsync(Access("rw"));
 
-        // Several, because two addresses may share a line.
+        // Several addresses are used because two addresses may share a throttle queue.
         var others = new List<RawClient>();
         for (var i = 2; i < 6; i++)
         {
@@ -175,7 +177,7 @@ public sealed class AccessTests
     }
 
     [Fact]
-    public async Task Frame_LargeFromOneWhoMayNotWrite_IsNotRead()
+    public async Task Frame_LargeFromClientWithoutWritePermission_IsNotRead()
     {
         await using var host = await GatewayHost.StartAsync(WithSecrets);
         await using var client = await host.ConnectAsync();

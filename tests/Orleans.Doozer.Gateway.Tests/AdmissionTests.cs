@@ -10,14 +10,14 @@ using static Orleans.Doozer.Gateway.Tests.Support.Messages;
 
 namespace Orleans.Doozer.Gateway.Tests;
 
-/// <summary>Access tokens while no majority can confirm them, and secrets that no longer count.</summary>
+/// <summary>Tests access tokens when no majority can confirm them, and revoked secrets.</summary>
 public sealed class AdmissionTests
 {
     private static readonly string Secret = ClusterSecret.Create();
     private readonly ClusterIdentity _cluster = ClusterIdentity.FromSecret(Secret);
 
     [Fact]
-    public async Task Token_NoMajorityAnswers_IsJudgedByTheNodesOwnCopyForWhatComesOutOfIt()
+    public async Task Token_NoMajority_IsValidatedLocallyForLocalReads()
     {
         await using var host = await StartAsync(_cluster);
         var token = Add(host.Store, "shop");
@@ -30,7 +30,7 @@ public sealed class AdmissionTests
         Same(Answer(path: "/config/a", value: "v", rev: revision, flags: 4), await client.CallAsync(Wait("/config/*", 1)));
         Assert.StartsWith("permission denied", (await client.CallAsync(Get("/other", revision))).ErrDetail, StringComparison.Ordinal);
 
-        // These could tell or do what the token allows no more.
+        // These requests could read or change data that the token no longer permits.
         Assert.StartsWith("unavailable", (await client.CallAsync(Get("/config/a"))).ErrDetail, StringComparison.Ordinal);
         Assert.StartsWith("unavailable", (await client.CallAsync(Set("/config/a", "w"))).ErrDetail, StringComparison.Ordinal);
         Assert.Equal("v", host.Store.Current.GetEntry("/config/a")?.Text);
@@ -40,7 +40,7 @@ public sealed class AdmissionTests
     }
 
     [Fact]
-    public async Task Token_TakenBackWhenTheNodeCatchesUp_EndsTheConnectionBeforeItSeesMore()
+    public async Task Token_RevokedWhenTheNodeCatchesUp_ClosesTheConnectionBeforeItSeesMore()
     {
         await using var host = await StartAsync(_cluster);
         var token = Add(host.Store, "shop");
@@ -57,7 +57,7 @@ public sealed class AdmissionTests
     }
 
     [Fact]
-    public async Task Secret_NotAcceptedAnyMore_EndsTheConnection()
+    public async Task Secret_Revoked_ClosesTheConnection()
     {
         var time = new FakeTimeProvider();
         var file = Path.GetTempFileName();
@@ -86,9 +86,9 @@ public sealed class AdmissionTests
         }
     }
 
-    /// <summary>Whoever is refused can only mend what he is told: the token, the right and the path.</summary>
+    /// <summary>The error must name the token, the permission and the path, so that the user can fix the problem.</summary>
     [Fact]
-    public async Task Token_WithoutTheRight_IsToldWhichOneItIs()
+    public async Task Token_LacksPermission_ErrorNamesThePermission()
     {
         await using var host = await StartAsync(_cluster);
         await using var reader = await ConnectAsync(host, ClusterIdentity.FromToken(Add(host.Store, "ro", reads: ["/config/**"])));
@@ -104,14 +104,14 @@ public sealed class AdmissionTests
         await RequireAsync(reader, "'ro' lacks permission to read /other", Get("/other"));
         await RequireAsync(writer, "'rw' lacks permission to write /lock/other/*", Commit(Append("/lock/other"), "/lock/other"));
 
-        // The store chooses the name of what is appended, and never this one.
+        // The store chooses the name of an appended file, and never chooses this one.
         await RequireAsync(writer, "'rw' lacks permission to write /queue/*", Commit(Append("/queue")));
         Assert.False((await writer.CallAsync(Commit(Append("/lock/shop")))).HasErrCode);
     }
 
     /// <summary>A token for monitoring sees all leases.</summary>
     [Fact]
-    public async Task Lease_OfSomebodyElse_IsEndedByAnOperatorOnly()
+    public async Task Lease_OfAnotherClient_CanBeRevokedOnlyByAnOperator()
     {
         await using var host = await StartAsync(_cluster);
         await using var shop = await ConnectAsync(host, ClusterIdentity.FromToken(Add(host.Store, "shop", writes: ["/lock/shop/**"])));
@@ -139,9 +139,9 @@ public sealed class AdmissionTests
         Assert.False((await operate.CallAsync(Commit(Delete(3)))).HasErrCode);
     }
 
-    /// <summary>The first pages have only those of others.</summary>
+    /// <summary>The first pages contain only other clients' leases.</summary>
     [Fact]
-    public async Task Leases_AMemberAsksForAll_AreTheOwnOnes()
+    public async Task Leases_MemberListsAll_ReturnsOnlyItsOwn()
     {
         await using var host = await StartAsync(_cluster);
         await using var shop = await ConnectAsync(host, ClusterIdentity.FromToken(Add(host.Store, "shop", writes: ["/lock/shop/**"])));
@@ -163,7 +163,7 @@ public sealed class AdmissionTests
     }
 
     [Fact]
-    public async Task Token_Renewed_WorksBesideTheOneBeforeIt()
+    public async Task Token_Renewed_WorksAlongsideThePreviousToken()
     {
         await using var host = await StartAsync(_cluster);
         var (old, next) = (Add(host.Store, "shop"), AccessToken.Create("shop", _cluster));
@@ -177,9 +177,9 @@ public sealed class AdmissionTests
         }
     }
 
-    /// <summary>What a token allows stands in the store that it was made in, and says nothing of others.</summary>
+    /// <summary>A token's permissions are recorded in the store that issued it and do not apply to other stores.</summary>
     [Fact]
-    public async Task Token_AsksForAnotherStore_IsToldWhatOpensIt()
+    public async Task Token_SelectsAnotherStore_ErrorExplainsTheRestriction()
     {
         await using var host = await GatewayHost.StartAsync(options => options.OtherStores.Add("other"), listen: options => options.UseTls(_cluster));
         await using var client = await ConnectAsync(host, ClusterIdentity.FromToken(Add(host.Store, "shop")));
@@ -188,7 +188,7 @@ public sealed class AdmissionTests
     }
 
     [Fact]
-    public async Task Connection_ThatHasAskedItsStore_StaysWithIt()
+    public async Task Connection_AfterUsingAStore_StaysBoundToIt()
     {
         await using var host = await GatewayHost.StartAsync(options => options.OtherStores.Add("other"));
         await using var client = await host.ConnectAsync();
@@ -226,9 +226,11 @@ public sealed class AdmissionTests
 
     private static TransactionWrite Delete(long lease) => new() { Kind = (int)WriteKind.Delete, Path = new LeaseId(lease).Path };
 
-    /// <summary>A whole data centre may be behind one address: holders of the secret, and of each token, share no places with others there.</summary>
+    /// <summary>
+    /// A whole data center may share one address, so the secret and each token have separate connection limits.
+    /// </summary>
     [Fact]
-    public async Task Connections_OfKnownClientsBehindOneAddress_TakeNoPlaceFromEachOther()
+    public async Task Connections_AuthenticatedClientsBehindOneAddress_HaveSeparateLimits()
     {
         await using var host = await GatewayHost.StartAsync(listen: options =>
         {
@@ -253,7 +255,7 @@ public sealed class AdmissionTests
     }
 
     [Fact]
-    public async Task Connection_ThereIsNoPlaceForIt_IsToldSoAndEnds()
+    public async Task Connection_LimitReached_ReceivesAnErrorAndCloses()
     {
         var (nameless, known) = (new ConnectionLimit(9), new ConnectionLimit(1));
         await using var host = await GatewayHost.StartAsync(listen: options =>
@@ -285,7 +287,7 @@ public sealed class AdmissionTests
         return new(socket, await Handshake.AsClientAsync(new NetworkStream(socket), identity, "localhost", CancellationToken.None));
     }
 
-    /// <summary>The next answer; null when the connection ends, in whichever way.</summary>
+    /// <summary>Receives the next response, or null if the connection is closed or reset.</summary>
     private static async Task<Response?> ReceiveAsync(RawClient client, params Request[] requests)
     {
         try

@@ -4,11 +4,11 @@ using static Orleans.Doozer.Gateway.Tests.Support.Messages;
 
 namespace Orleans.Doozer.Gateway.Tests;
 
-/// <summary>The requests of one connection run side by side; tags tell the answers apart.</summary>
+/// <summary>Tests concurrent requests on one connection, whose responses are matched by tag.</summary>
 public sealed class ConcurrencyTests
 {
     [Fact]
-    public async Task Requests_FirstIsHeldBack_AreAnsweredOutOfOrder()
+    public async Task Requests_FirstIsDelayed_AreAnsweredOutOfOrder()
     {
         var gate = new TaskCompletionSource();
         await using var host = await GatewayHost.StartAsync();
@@ -39,14 +39,14 @@ public sealed class ConcurrencyTests
     }
 
     [Fact]
-    public async Task Wait_StoreReportsNothingInTime_AsksAgainFromThere()
+    public async Task Wait_StoreWatchTimesOut_ResumesFromTheSameRevision()
     {
         await using var host = await GatewayHost.StartAsync(options => options.MaxWait = TimeSpan.FromMilliseconds(1));
         await using var client = await host.ConnectAsync();
         var rounds = 0;
         await client.SendAsync(Wait("/later", 1));
 
-        // Each round begins a watch and ends it: ten of them have passed without an answer.
+        // Each round starts and completes one watch, so ten watches complete without a response.
         while (rounds++ < 10)
         {
             await host.Store.Watching.UntilAsync(1);
@@ -84,7 +84,7 @@ public sealed class ConcurrencyTests
     }
 
     [Fact]
-    public async Task Tag_InUse_IsRefusedAndTheEarlierRequestGoesOn()
+    public async Task Tag_InUse_IsRejectedAndTheEarlierRequestContinues()
     {
         await using var host = await GatewayHost.StartAsync();
         await using var client = await host.ConnectAsync();
@@ -127,7 +127,7 @@ public sealed class ConcurrencyTests
     }
 
     [Fact]
-    public async Task Requests_AsManyAsAllowed_HoldBackTheRestUntilOneIsAnswered()
+    public async Task Requests_AtTheConcurrencyLimit_QueueTheRestUntilOneCompletes()
     {
         var gate = new SemaphoreSlim(0);
         await using var host = await GatewayHost.StartAsync(options => options.MaxOutstanding = 2);
@@ -138,7 +138,7 @@ public sealed class ConcurrencyTests
         await host.Store.WritesBegun.UntilAsync(2);
         await using (var other = await host.ConnectAsync())
         {
-            // Another connection has slots of its own; its answer shows that the server had the time to read the third.
+            // Another connection has its own limit. Its response shows that the server had time to read the third request.
             Same(Answer(rev: 6), await other.CallAsync(Ask(DoozerVerb.Revision)));
         }
 
@@ -150,7 +150,7 @@ public sealed class ConcurrencyTests
     }
 
     [Fact]
-    public async Task Waits_MoreThanMayRun_DoNotStopTheWriteTheyWaitFor()
+    public async Task Waits_AboveTheConcurrencyLimit_DoNotBlockTheWriteTheyWaitFor()
     {
         await using var host = await GatewayHost.StartAsync(options => options.MaxOutstanding = 2);
         await using var client = await host.ConnectAsync();
@@ -169,7 +169,7 @@ public sealed class ConcurrencyTests
     }
 
     [Fact]
-    public async Task Waits_MoreThanAllowed_AreRefused_AndTheOthersGoOn()
+    public async Task Waits_AboveTheLimit_AreRejectedAndTheOthersContinue()
     {
         await using var host = await GatewayHost.StartAsync(options => options.MaxWaiting = 1);
         await using var client = await host.ConnectAsync();
@@ -184,7 +184,7 @@ public sealed class ConcurrencyTests
     }
 
     [Fact]
-    public async Task Waits_FromLongAgo_LookThroughTheHistoryOneAfterTheOther()
+    public async Task Waits_FromOldRevisions_ScanTheHistorySequentially()
     {
         var store = new SingleNodeStore(history: 5000);
         for (var i = 0; i < 2000; i++)
@@ -226,7 +226,7 @@ public sealed class ConcurrencyTests
     }
 
     [Fact]
-    public async Task Waits_OnManyConnectionsOfOneAddress_AreBoundedTogether()
+    public async Task Waits_OnManyConnectionsOfOneAddress_ShareOneLimit()
     {
         await using var host = await GatewayHost.StartAsync(options => options.MaxWaitingOfAddress = 1);
         await using var first = await host.ConnectAsync();

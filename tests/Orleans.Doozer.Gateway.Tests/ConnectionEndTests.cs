@@ -6,7 +6,7 @@ using static Orleans.Doozer.Gateway.Tests.Support.Messages;
 
 namespace Orleans.Doozer.Gateway.Tests;
 
-/// <summary>How connections end, and that nothing is left of them.</summary>
+/// <summary>Tests how connections close, and that they leak nothing.</summary>
 public sealed class ConnectionEndTests
 {
     [Theory]
@@ -14,7 +14,7 @@ public sealed class ConnectionEndTests
     [InlineData("close")]
     [InlineData("reset")]
     [InlineData("garbage")]
-    public async Task Connection_Ends_ItsWaitsAreGone(string how)
+    public async Task Connection_Closes_CancelsItsWaits(string how)
     {
         await using var host = await GatewayHost.StartAsync();
         await using var client = await host.ConnectAsync();
@@ -44,7 +44,7 @@ public sealed class ConnectionEndTests
     }
 
     [Fact]
-    public async Task Connection_HalfClosed_StillGetsTheAnswersUnderWay()
+    public async Task Connection_HalfClosed_StillReceivesPendingResponses()
     {
         var gate = new TaskCompletionSource();
         await using var host = await GatewayHost.StartAsync();
@@ -60,7 +60,7 @@ public sealed class ConnectionEndTests
     }
 
     [Fact]
-    public async Task Write_ClientIsGone_IsCarriedOutNevertheless()
+    public async Task Write_ClientDisconnects_IsStillApplied()
     {
         var gate = new TaskCompletionSource();
         await using var host = await GatewayHost.StartAsync();
@@ -79,16 +79,16 @@ public sealed class ConnectionEndTests
     }
 
     [Fact]
-    public async Task Server_Stops_EndsConnectionsAndWaitsSoon()
+    public async Task Server_Stops_ClosesConnectionsAndCancelsWaitsPromptly()
     {
         await using var host = await GatewayHost.StartAsync(options => options.DrainTimeout = TimeSpan.FromHours(1));
         await using var client = await host.ConnectAsync();
-        host.Store.OnWrite = _ => new TaskCompletionSource<WriteReply?>().Task;     // as without a majority
+        host.Store.OnWrite = _ => new TaskCompletionSource<WriteReply?>().Task;     // simulates a lost majority
         await client.SendAsync(Wait("/never", 1, tag: 1), Set("/a", "v", tag: 2));
         await host.Store.Watching.UntilAsync(1);
         await host.Store.WritesBegun.UntilAsync(1);
 
-        // By itself it would wait 30 s for them.
+        // By default, the host would wait 30 s for the connections.
         await host.StopAsync().WaitAsync(TimeSpan.FromSeconds(20));
 
         Assert.Null(await client.TryReceiveAsync());
@@ -115,7 +115,7 @@ public sealed class ConnectionEndTests
     }
 
     [Fact]
-    public async Task Client_TakesNothingForTooLong_IsDisconnected()
+    public async Task Client_StopsReadingForTooLong_IsDisconnected()
     {
         await using var host = await GatewayHost.StartAsync(options => options.SendTimeout = TimeSpan.FromMilliseconds(200));
         host.Store.Set("/big", new string('x', 1024 * 1024));
@@ -127,9 +127,9 @@ public sealed class ConnectionEndTests
         await host.Store.Watching.UntilAsync(0);
     }
 
-    /// <summary>A client that got an error would give up; without an answer it asks another node.</summary>
+    /// <summary>A client gives up after an error response, but tries another node if it receives no response.</summary>
     [Fact]
-    public async Task Node_FoundItselfBroken_TellsItsStatusAndNothingElse()
+    public async Task Node_Faulted_AnswersOnlyStatus()
     {
         await using var host = await GatewayHost.StartAsync();
         await using var client = await host.ConnectAsync();
@@ -143,7 +143,7 @@ public sealed class ConnectionEndTests
     }
 
     [Fact]
-    public async Task Store_NotHere_EndsTheConnection()
+    public async Task Store_NotHosted_ClosesTheConnection()
     {
         await using var host = await GatewayHost.StartAsync(options => options.Store = "other");
         await using var client = await host.ConnectAsync();

@@ -6,7 +6,7 @@ using static Orleans.Doozer.Gateway.Tests.Support.Messages;
 
 namespace Orleans.Doozer.Gateway.Tests;
 
-/// <summary>Bytes: frames in pieces, frames together, and what is no frame.</summary>
+/// <summary>Tests framing: fragmented frames, coalesced frames and malformed input.</summary>
 public sealed class FrameTests(FrameTests.Fixture fixture) : IClassFixture<FrameTests.Fixture>
 {
     [Fact]
@@ -49,7 +49,7 @@ public sealed class FrameTests(FrameTests.Fixture fixture) : IClassFixture<Frame
     [InlineData("80000000", "-2147483648")]
     [InlineData("7FFFFFFF", "2147483647")]
     [InlineData("00110001", "1114113")]
-    public async Task Frame_LengthOutOfRange_IsProtestedAtOnceAndEndsTheConnection(string header, string length)
+    public async Task Frame_LengthOutOfRange_IsRejectedImmediatelyAndClosesTheConnection(string header, string length)
     {
         await using var client = await fixture.Host.ConnectAsync();
         await client.SendBytesAsync(Convert.FromHexString(header));
@@ -76,7 +76,7 @@ public sealed class FrameTests(FrameTests.Fixture fixture) : IClassFixture<Frame
     [InlineData("0801100122")]
     [InlineData("08011001220A2F61")]
     [InlineData("08FFFFFFFFFFFFFFFFFFFFFF01")]
-    public async Task Frame_NoProtobuf_IsProtestedAfterTheEarlierAnswers(string content)
+    public async Task Frame_InvalidProtobuf_IsRejectedAfterTheEarlierResponses(string content)
     {
         await using var client = await fixture.Host.ConnectAsync();
         var bytes = Convert.FromHexString(content);
@@ -94,7 +94,7 @@ public sealed class FrameTests(FrameTests.Fixture fixture) : IClassFixture<Frame
     {
         await using var client = await fixture.Host.ConnectAsync();
 
-        // Field 6 is other_tag, field 200 is nobody's.
+        // Field 6 is other_tag; field 200 is undefined.
         await client.SendBytesAsync([0, 0, 0, 11, 0x08, 1, 0x10, 20, 0x30, 7, 0xC2, 0x0C, 2, 0xFF, 0xFE]);
 
         Same(Answer(value: SingleNodeStore.SelfId), await client.ReceiveAsync());
@@ -103,7 +103,7 @@ public sealed class FrameTests(FrameTests.Fixture fixture) : IClassFixture<Frame
     [Theory]
     [InlineData("0801100222022FFF48FFFFFFFFFFFFFFFFFF01", "08013006")]
     [InlineData("0801100122022FFF", "080118003200")]
-    public async Task Path_NotUtf8_IsABadPathAndNoReasonToHangUp(string content, string expected)
+    public async Task Path_NotUtf8_IsABadPathAndKeepsTheConnectionOpen(string content, string expected)
     {
         await using var client = await fixture.Host.ConnectAsync();
         var bytes = Convert.FromHexString(content);
@@ -115,7 +115,7 @@ public sealed class FrameTests(FrameTests.Fixture fixture) : IClassFixture<Frame
     }
 
     [Fact]
-    public async Task Garbage_AnyBytes_NeverHurtOthers()
+    public async Task Garbage_AnyBytes_DoesNotAffectOtherClients()
     {
         var random = new Random(2011);
         for (var round = 0; round < 50; round++)
@@ -136,7 +136,7 @@ public sealed class FrameTests(FrameTests.Fixture fixture) : IClassFixture<Frame
     }
 
     [Fact]
-    public async Task Glob_LongerThanAPath_IsRefusedWithoutSendingItBack()
+    public async Task Glob_LongerThanAPath_IsRejectedWithoutEchoingIt()
     {
         await using var client = await fixture.Host.ConnectAsync();
         var answer = await client.CallAsync(Wait("/" + new string('*', 500_000), 1));

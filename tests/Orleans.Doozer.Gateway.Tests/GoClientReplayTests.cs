@@ -3,8 +3,9 @@ using Orleans.Doozer.Gateway.Tests.Support;
 namespace Orleans.Doozer.Gateway.Tests;
 
 /// <summary>
-/// What the Go client of 2011 sends, byte by byte as its protobuf library wrote it (fields in order, optional ones only when set, negative
-/// numbers in ten bytes), and what it must get back. It asks one thing after the other and uses tag 0 again each time.
+/// Replays the exact bytes that the original Go client (2011) sends, and checks the responses. Its protobuf library writes fields
+/// in order, optional fields only when set, and negative numbers in ten bytes. The client sends requests sequentially and reuses
+/// tag 0.
 /// </summary>
 public sealed class GoClientReplayTests
 {

@@ -11,7 +11,7 @@ using static Orleans.Doozer.Gateway.Tests.Support.Messages;
 
 namespace Orleans.Doozer.Gateway.Tests;
 
-/// <summary>Options and encryption.</summary>
+/// <summary>Tests gateway options and TLS.</summary>
 public sealed class HostingTests
 {
     [Theory]
@@ -72,7 +72,7 @@ public sealed class HostingTests
     }
 
     [Fact]
-    public async Task Listener_SecretTakenBack_EndsWhoCameWithIt()
+    public async Task Listener_SecretRevoked_ClosesConnectionsThatUsedIt()
     {
         var (old, next) = (ClusterSecret.Create(), ClusterSecret.Create());
         var file = Path.GetTempFileName();

@@ -5,7 +5,7 @@ using Orleans.Doozer.Protocol.Wire;
 
 namespace Orleans.Doozer.Gateway.Tests;
 
-/// <summary>ROUTE, READ and FOLLOW: what .NET clients ask for.</summary>
+/// <summary>Tests ROUTE, READ and FOLLOW, the verbs that .NET clients use.</summary>
 public sealed class PageVerbTests : IAsyncLifetime
 {
     private GatewayHost _host = null!;
@@ -24,7 +24,7 @@ public sealed class PageVerbTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Route_OfAnyClient_TellsWhereItIsAndWhatFits()
+    public async Task Route_OfAnyClient_ReportsTheNodeAndItsLimits()
     {
         var answer = RouteAnswer.Parser.ParseFrom((await AskAsync(DoozerVerb.Route, new RouteCall())).Value);
 
@@ -34,7 +34,7 @@ public sealed class PageVerbTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Read_MoreThanOnePage_GoesOnAtTheSameRevision()
+    public async Task Read_MoreThanOnePage_ContinuesAtTheSameRevision()
     {
         foreach (var name in new[] { "a", "b", "c" })
         {
@@ -51,7 +51,7 @@ public sealed class PageVerbTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Follow_OnePattern_TellsWhatIsThereAndHowFar()
+    public async Task Follow_OnePattern_ReportsChangesAndProgress()
     {
         var revision = _host.Store.Set("/f", "1");
         var call = new FollowCall { Alone = new() { Glob = "/f", From = revision }, WaitMs = 5000, Limit = 10 };
@@ -65,14 +65,14 @@ public sealed class PageVerbTests : IAsyncLifetime
     [Theory]
     [InlineData(9, 0)]
     [InlineData(1, 9)]
-    public async Task Read_OfAKindThatNobodyKnows_IsRefusedInOneSentence(int kind, int consistency)
+    public async Task Read_UnknownKind_IsRejectedWithAShortMessage(int kind, int consistency)
     {
         var answer = await AskAsync(DoozerVerb.Read, new ReadCall { Kind = kind, Path = "/f", Consistency = consistency });
         Assert.Contains("does not support", answer.ErrDetail, StringComparison.Ordinal);
     }
 
     [Fact]
-    public async Task Refusal_OfOurVerbs_HasTheExactReasonAndOfDoozersNone()
+    public async Task Rejection_ByVerb_HasTheExactReasonOnlyForNewVerbs()
     {
         var ours = await AskAsync(DoozerVerb.Read, new ReadCall { Kind = 3, Path = "/none" });
         Assert.Equal((int)DoozerErrorCode.NoEntry, ours.Reason);

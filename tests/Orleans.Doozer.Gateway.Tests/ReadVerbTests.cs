@@ -5,7 +5,7 @@ using static Orleans.Doozer.Gateway.Tests.Support.Messages;
 
 namespace Orleans.Doozer.Gateway.Tests;
 
-/// <summary>Every case of the verbs that read, as doozerd 0.9 answers it.</summary>
+/// <summary>Checks that the read verbs respond as doozerd 0.9 does in every case.</summary>
 public sealed class ReadVerbTests(ReadVerbTests.Fixture fixture) : IClassFixture<ReadVerbTests.Fixture>
 {
     private static readonly (string Case, Request Request, Response Expected)[] Table =
@@ -111,7 +111,7 @@ public sealed class ReadVerbTests(ReadVerbTests.Fixture fixture) : IClassFixture
     }
 
     [Fact]
-    public async Task Walk_NegativeOffsetAndGoneRevision_IsRange()
+    public async Task Walk_NegativeOffsetAndCompactedRevision_IsARangeError()
     {
         var store = new SingleNodeStore(history: 1);
         await using var host = await GatewayHost.StartAsync(store: store);
@@ -156,7 +156,7 @@ public sealed class ReadVerbTests(ReadVerbTests.Fixture fixture) : IClassFixture
     }
 
     [Fact]
-    public async Task Store_CannotDecide_IsOtherThatSaysSo()
+    public async Task Store_NoQuorum_ReturnsOtherWithDetail()
     {
         var store = new SingleNodeStore { OnRead = (_, _) => throw new DoozerUnavailableException("no majority answered") };
         await using var host = await GatewayHost.StartAsync(store: store);

@@ -11,11 +11,11 @@ using Orleans.Doozer.Protocol.Wire;
 
 namespace Orleans.Doozer.Gateway.Tests;
 
-/// <summary>What the network's own delay would hide.</summary>
+/// <summary>Tests timing behavior that network latency would hide.</summary>
 public sealed class RequestRunnerTests
 {
     [Fact]
-    public async Task Requests_ThatTakeLongTogether_GiveTheThreadBackInBetween()
+    public async Task Requests_LongRunningBatch_YieldTheThreadInBetween()
     {
         await using var services = new ServiceCollection().AddMetrics().BuildServiceProvider();
         var begun = 0;
@@ -42,7 +42,7 @@ public sealed class RequestRunnerTests
     }
 
     [Fact]
-    public async Task Tag_UsedAgainTheMomentItsAnswerLeaves_IsFree()
+    public async Task Tag_ReusedAsItsResponseIsSent_IsFree()
     {
         await using var services = new ServiceCollection().AddMetrics().BuildServiceProvider();
         var metrics = new GatewayMetrics(services.GetRequiredService<IMeterFactory>());
@@ -56,7 +56,7 @@ public sealed class RequestRunnerTests
                 answers.Add(answer);
                 if (answers.Count == 1)
                 {
-                    // The quickest client there can be. SELF is answered before the call returns.
+                    // This simulates the fastest possible client. SELF is answered before the call returns.
                     Assert.True(runner.StartAsync(request).AsTask().IsCompletedSuccessfully);
                 }
             },

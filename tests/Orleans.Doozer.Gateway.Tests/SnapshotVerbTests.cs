@@ -5,7 +5,7 @@ using static Orleans.Doozer.Gateway.Tests.Support.Messages;
 
 namespace Orleans.Doozer.Gateway.Tests;
 
-/// <summary>SNAPSHOT: the files of one moment, however long a client takes for them.</summary>
+/// <summary>Tests SNAPSHOT, which returns the files at one revision regardless of how slowly the client reads.</summary>
 public sealed class SnapshotVerbTests
 {
     [Theory]
@@ -50,7 +50,7 @@ public sealed class SnapshotVerbTests
     }
 
     [Fact]
-    public async Task Snapshot_Refusals_AreThoseOfWalk()
+    public async Task Snapshot_Errors_MatchThoseOfWalk()
     {
         await using var host = await GatewayHost.StartAsync(options =>
         {

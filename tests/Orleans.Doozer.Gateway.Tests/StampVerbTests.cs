@@ -5,7 +5,7 @@ using static Orleans.Doozer.Gateway.Tests.Support.Messages;
 
 namespace Orleans.Doozer.Gateway.Tests;
 
-/// <summary>When files were changed, and by whom: in STAT, WAIT and HISTORY.</summary>
+/// <summary>Tests the time and author of changes in STAT, WAIT and HISTORY.</summary>
 public sealed class StampVerbTests
 {
     private const long Noon = 1_798_804_800_000;
@@ -15,7 +15,7 @@ public sealed class StampVerbTests
     [InlineData(null, "")]
     [InlineData("token:ci", "says token:ci")]
     [InlineData(" \u001B[2J\u202Eann\n", "?[2J?ann")]
-    public async Task Set_ClientSaysWhoItIs_StatAndWaitTell(string? said, string author)
+    public async Task Set_WithClientName_StatAndWaitReportIt(string? said, string author)
     {
         await using var host = await GatewayHost.StartAsync();
         await using var client = await host.ConnectAsync();
@@ -28,7 +28,7 @@ public sealed class StampVerbTests
     }
 
     [Fact]
-    public async Task Set_NameOfTenThousandCharacters_IsCutAndNoReasonToRefuse()
+    public async Task Set_NameOfTenThousandCharacters_IsTruncatedAndAccepted()
     {
         await using var host = await GatewayHost.StartAsync();
         await using var client = await host.ConnectAsync();
@@ -39,7 +39,7 @@ public sealed class StampVerbTests
     }
 
     [Fact]
-    public async Task History_Pages_TellTheNewestFirst()
+    public async Task History_Pages_ReturnNewestFirst()
     {
         await using var host = await GatewayHost.StartAsync();
         await using var client = await host.ConnectAsync();

@@ -6,11 +6,11 @@ using static Orleans.Doozer.Gateway.Tests.Support.Messages;
 
 namespace Orleans.Doozer.Gateway.Tests;
 
-/// <summary>STATUS, the verb that Doozer had not.</summary>
+/// <summary>Tests STATUS, which the original Doozer lacks.</summary>
 public sealed class StatusVerbTests
 {
     [Fact]
-    public async Task Status_Asked_TellsEachFigureOfTheNode()
+    public async Task Status_Requested_ReportsEveryNodeStatistic()
     {
         await using var host = await GatewayHost.StartAsync();
         await using var client = await host.ConnectAsync();
@@ -55,19 +55,22 @@ public sealed class StatusVerbTests
         await using var client = await host.ConnectAsync();
         await client.SendAsync(Get("/ctl/name", tag: 1), Ask(DoozerVerb.Status, tag: 2));
 
-        // The read waits for ever; the status comes past it.
+        // The read blocks indefinitely, and the status response overtakes it.
         var answer = await client.ReceiveAsync();
         Assert.Equal(2, answer.Tag);
         var report = Read(answer);
         Assert.Equal((false, "", 0), (report.Joined, report.Leader, report.Voters.Count));
     }
 
-    /// <summary>A client of 2011 gives up at an error; where the connection ends it asks another node. One of today has read why.</summary>
+    /// <summary>
+    /// An original (2011) client gives up after an error, but tries another node if the connection closes. A current client has
+    /// already read the reason from the status.
+    /// </summary>
     [Theory]
     [InlineData(DoozerVerb.Get)]
     [InlineData(DoozerVerb.Revision)]
     [InlineData(DoozerVerb.Walk)]
-    public async Task Read_NotJoined_EndsTheConnectionAfterTheStatus(int verb)
+    public async Task Read_NotJoined_ClosesTheConnectionAfterTheStatus(int verb)
     {
         await using var host = await GatewayHost.StartAsync(options => options.Waits = () => "start db2");
         host.Store.OnRead = (_, _) => throw new DoozerUnavailableException("use another node");

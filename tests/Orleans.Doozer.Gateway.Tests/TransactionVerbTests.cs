@@ -7,7 +7,7 @@ using static Orleans.Doozer.Gateway.Tests.Support.Messages;
 
 namespace Orleans.Doozer.Gateway.Tests;
 
-/// <summary>TXN and LEASE. The store begins with six revisions.</summary>
+/// <summary>Tests TXN and LEASE. The store starts with six revisions.</summary>
 public sealed class TransactionVerbTests
 {
     private const int Set = (int)WriteKind.Set;
@@ -16,7 +16,7 @@ public sealed class TransactionVerbTests
     [Theory]
     [InlineData(7, true, 9, "new", "")]
     [InlineData(8, false, 8, "old", "wrong")]
-    public async Task Transaction_Conditions_ChooseWhatIsDoneAndReadsTellOfIt(long revision, bool succeeds, long last, string file, string other)
+    public async Task Transaction_Conditions_SelectTheBranchAndReadsReflectIt(long revision, bool succeeds, long last, string file, string other)
     {
         await using var host = await GatewayHost.StartAsync();
         host.Store.Set("/f", "old");
@@ -37,7 +37,7 @@ public sealed class TransactionVerbTests
     }
 
     [Fact]
-    public async Task Transaction_SentAgainOverAnotherConnection_GetsTheFirstAnswer()
+    public async Task Transaction_RetriedOnAnotherConnection_ReturnsTheOriginalResponse()
     {
         await using var host = await GatewayHost.StartAsync();
         await using var first = await host.ConnectAsync();
@@ -55,7 +55,7 @@ public sealed class TransactionVerbTests
     }
 
     [Fact]
-    public async Task Transaction_ReadsMoreThanAnAnswerHolds_LeavesValuesToGet()
+    public async Task Transaction_ReadsExceedTheResponseLimit_OmitsValuesForALaterGet()
     {
         await using var host = await GatewayHost.StartAsync(options => options.MaxValueBytes = 10);
         host.Store.Set("/a", "12345678");
@@ -82,7 +82,7 @@ public sealed class TransactionVerbTests
 
     [Theory]
     [MemberData(nameof(Refused))]
-    public async Task Transaction_ThatCannotBeMeant_IsRefusedAndHarmsNobody(string problem, string expected)
+    public async Task Transaction_Malformed_IsRejectedWithoutSideEffects(string problem, string expected)
     {
         var call = new TransactionCall { Then = { Write(Set, "/f", "v") } };
         switch (problem)
@@ -123,7 +123,7 @@ public sealed class TransactionVerbTests
     }
 
     [Fact]
-    public async Task Transaction_RefusedByTheStore_SaysWhy()
+    public async Task Transaction_RejectedByTheStore_ReportsTheReason()
     {
         await using var host = await GatewayHost.StartAsync();
         host.Store.OnWrite = _ => Task.FromResult<WriteReply?>(new(DoozerErrorCode.BadPath, "the path '/a b' has a blank", default, 0));
@@ -135,7 +135,7 @@ public sealed class TransactionVerbTests
     }
 
     [Fact]
-    public async Task Lease_GrantedLookedAtProlongedAndEnded_TellsWhatRemains()
+    public async Task Lease_GrantedInspectedRenewedAndRevoked_ReportsTheRemainingTime()
     {
         await using var host = await GatewayHost.StartAsync();
         await using var client = await host.ConnectAsync();
@@ -155,7 +155,7 @@ public sealed class TransactionVerbTests
     }
 
     [Fact]
-    public async Task Lease_ReadOnlyClient_MayLookButNotProlong()
+    public async Task Lease_ReadOnlyClient_CanInspectButNotRenew()
     {
         await using var host = await GatewayHost.StartAsync(options => (options.ReadWriteSecret, options.ReadOnlySecret) = ("rw", "ro"));
         await using var client = await host.ConnectAsync();

@@ -15,7 +15,7 @@ public sealed class WalkCursorTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task Walk_OffsetsInTurnOverTheWire_CostsOneStepForEachFile(bool atRevision)
+    public async Task Walk_SequentialOffsetsOverTheWire_CostsOneStepForEachFile(bool atRevision)
     {
         await using var host = await GatewayHost.StartAsync(store: Filled());
         using var listener = Count(host, out var steps);
@@ -57,7 +57,7 @@ public sealed class WalkCursorTests
     }
 
     [Fact]
-    public async Task Find_BackBeyondTheWindowOrAnotherGlobOrView_BeginsAnewAndIsRight()
+    public async Task Find_BackBeyondTheWindowOrAnotherGlobOrView_RestartsAndIsCorrect()
     {
         var store = new SingleNodeStore(history: 5000);
         for (var i = 0; i < WalkCursor.Window + 10; i++)
@@ -78,9 +78,9 @@ public sealed class WalkCursorTests
         Assert.Equal(Name(5), (await cursor.FindAsync(old, glob, 5, default))?.Path);
     }
 
-    /// <summary>Otherwise a few clients that ask for what is not there keep every thread from the consensus.</summary>
+    /// <summary>Otherwise, a few clients whose globs match nothing could starve consensus of threads.</summary>
     [Fact]
-    public async Task Find_NothingMatchesForLong_WaitsForItsTurn()
+    public async Task Find_LongScanWithoutMatches_IsThrottled()
     {
         var store = new SingleNodeStore();
         for (var i = 0; i < 30_000; i++)

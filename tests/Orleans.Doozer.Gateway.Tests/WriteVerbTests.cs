@@ -6,7 +6,9 @@ using static Orleans.Doozer.Gateway.Tests.Support.Messages;
 
 namespace Orleans.Doozer.Gateway.Tests;
 
-/// <summary>Every case of SET, DEL and NOP. The store begins with six revisions; <c>/f</c> is written at 7 and <c>/d/x</c> at 8.</summary>
+/// <summary>
+/// Tests every case of SET, DEL and NOP. The store starts with six revisions; <c>/f</c> is written at 7 and <c>/d/x</c> at 8.
+/// </summary>
 public sealed class WriteVerbTests
 {
     private static readonly (string Case, Request Request, Response Expected, long Revision)[] Table =
@@ -65,7 +67,7 @@ public sealed class WriteVerbTests
     [InlineData(DoozerVerb.Set)]
     [InlineData(DoozerVerb.Delete)]
     [InlineData(DoozerVerb.Nop)]
-    public async Task Write_NotJoined_IsReadOnlyBeforeItsArgumentsAreJudged(int verb)
+    public async Task Write_NotJoined_IsReadOnlyBeforeArgumentValidation(int verb)
     {
         await using var host = await GatewayHost.StartAsync();
         host.Store.HasJoined = false;
@@ -83,7 +85,7 @@ public sealed class WriteVerbTests
     [InlineData(DoozerErrorCode.LimitExceeded, "the store is full", "limit exceeded: the store is full")]
     [InlineData(DoozerErrorCode.AccessDenied, null, "permission denied")]
     [InlineData(DoozerErrorCode.Other, "so it is", "so it is")]
-    public async Task Write_RefusedForOurReasons_IsOtherWithDetail(DoozerErrorCode code, string? detail, string expected)
+    public async Task Write_RejectedWithANewErrorCode_IsOtherWithDetail(DoozerErrorCode code, string? detail, string expected)
     {
         await using var host = await GatewayHost.StartAsync();
         host.Store.OnWrite = _ => Task.FromResult<WriteReply?>(new(code, detail, default, 0));
@@ -96,7 +98,7 @@ public sealed class WriteVerbTests
     }
 
     [Fact]
-    public async Task Write_StoreThrows_SaysThatTheOutcomeIsUnknownAndGoesOn()
+    public async Task Write_StoreThrows_ReportsAnUnknownOutcomeAndContinues()
     {
         await using var host = await GatewayHost.StartAsync();
         host.Store.OnWrite = _ => throw new InvalidOperationException("secret details");
@@ -110,7 +112,7 @@ public sealed class WriteVerbTests
     }
 
     [Fact]
-    public async Task Set_LargestValue_IsTaken_OneByteMore_IsRefused()
+    public async Task Set_LargestValue_IsAccepted_OneByteMore_IsRejected()
     {
         await using var host = await GatewayHost.StartAsync();
         await using var client = await host.ConnectAsync();

@@ -4,7 +4,7 @@ using Orleans.Doozer.Protocol.Wire;
 
 namespace Orleans.Doozer.Gateway.Tests.Support;
 
-/// <summary>Requests and responses in one line. What is not given is absent from the message.</summary>
+/// <summary>Builds requests and responses concisely. Omitted arguments are absent from the message.</summary>
 internal static class Messages
 {
     public static Request Ask(
@@ -70,7 +70,7 @@ internal static class Messages
         return response;
     }
 
-    /// <summary>A refusal of a verb that Doozer never had: it has the exact reason.</summary>
+    /// <summary>Adds the exact reason, which errors carry for verbs that the original Doozer lacks.</summary>
     public static Response WithReason(Response refusal, DoozerErrorCode? reason = null)
     {
         refusal.Reason = (int?)reason ?? refusal.ErrCode;
@@ -79,7 +79,7 @@ internal static class Messages
 
     public static Response Denied(int? tag = 1) => Error(DoozerErrorCode.Other, "permission denied", tag);
 
-    /// <summary>Equal to the byte: which fields are there counts, not only what they hold.</summary>
+    /// <summary>Asserts byte-for-byte equality, so field presence matters as well as field values.</summary>
     public static void Same(Response expected, Response? actual) =>
         Assert.Equal(
             $"{expected} {Convert.ToHexString(expected.ToByteArray())}",
