@@ -47,7 +47,7 @@ public sealed class AccessTests(OneNode one)
     [InlineData("::ffff:127.0.0.1", false, null, AccessLevel.Read)]
     [InlineData("127.0.0.1", false, "ro", AccessLevel.None)]
     [InlineData(null, false, null, AccessLevel.None)]
-    internal void Rights_OfWhoHasNotSignedIn_FollowPlaceAndSecrets(string? remote, bool allowed, string? readSecret, AccessLevel expected)
+    internal void Rights_AnonymousUser_DependOnAddressAndSecrets(string? remote, bool allowed, string? readSecret, AccessLevel expected)
     {
         using var node = new ViewerNode();
         var rights = new AccessPolicy(
@@ -57,7 +57,7 @@ public sealed class AccessTests(OneNode one)
         Assert.Equal(expected, rights.Anonymous(context).Level);
     }
 
-    /// <summary>Whoever is refused reads what to send, and where it stands.</summary>
+    /// <summary>The error tells a rejected user which secret to send and where it is configured.</summary>
     [Theory]
     [InlineData(null, null, false, AccessLevel.Read, "start doozerd with DOOZER_SECRET or DOOZER_RWSECRET")]
     [InlineData(null, null, true, AccessLevel.Read, "with this node's DOOZER_SECRET, or")]
@@ -65,7 +65,7 @@ public sealed class AccessTests(OneNode one)
     [InlineData("w", "r", true, AccessLevel.Read, "with this node's DOOZER_ROSECRET or DOOZER_RWSECRET, or")]
     [InlineData(null, "r", true, AccessLevel.Write, "with this node's DOOZER_SECRET, or")]
     [InlineData(null, "r", false, AccessLevel.Write, "start doozerd with DOOZER_SECRET or DOOZER_RWSECRET")]
-    internal void Remedy_BySecretsThatAreSet_NamesThoseThatHelp(string? readWrite, string? readOnly, bool isPrivate, AccessLevel needed, string expected)
+    internal void Remedy_ByConfiguredSecrets_NamesTheOnesToSend(string? readWrite, string? readOnly, bool isPrivate, AccessLevel needed, string expected)
     {
         var options = new DoozerViewerOptions { ReadWriteSecret = readWrite, ReadOnlySecret = readOnly, Cluster = isPrivate ? ClusterIdentity.FromSecret(ClusterSecret.Create()) : null };
 
@@ -73,7 +73,7 @@ public sealed class AccessTests(OneNode one)
     }
 
     [Fact]
-    public async Task Secrets_BothSet_EachAllowsItsOwn()
+    public async Task Secrets_BothSet_EachGrantsItsOwnAccessLevel()
     {
         await using var site = await Site.StartWithSecretsAsync(one.Node);
         var path = one.NewDirectory() + "/x";
@@ -98,7 +98,7 @@ public sealed class AccessTests(OneNode one)
     }
 
     [Fact]
-    public async Task SignIn_WithMoreRights_EndsTheSessionBefore()
+    public async Task SignIn_WithMorePermissions_InvalidatesThePreviousSession()
     {
         await using var site = await Site.StartWithSecretsAsync(one.Node);
         await site.SignInAsync(Site.ReadSecret);
@@ -110,7 +110,7 @@ public sealed class AccessTests(OneNode one)
     }
 
     [Fact]
-    public async Task Cookies_AfterSigningIn_AreOutOfReachForScriptsAndOtherSites()
+    public async Task Cookies_AfterSigningIn_AreInaccessibleToScriptsAndOtherSites()
     {
         await using var site = await Site.StartWithSecretsAsync(one.Node);
         await site.GetSessionAsync();
@@ -126,7 +126,7 @@ public sealed class AccessTests(OneNode one)
     }
 
     [Fact]
-    public async Task Secret_AfterManyWrongOnes_WaitsButIsTaken()
+    public async Task Secret_AfterManyWrongOnes_IsDelayedButAccepted()
     {
         var time = new FakeTimeProvider();
         await using var site = await Site.StartWithSecretsAsync(one.Node, time: time);
@@ -146,7 +146,7 @@ public sealed class AccessTests(OneNode one)
     }
 
     [Fact]
-    public async Task SignOut_EndsTheSession_AlsoForACopyOfTheCookie()
+    public async Task SignOut_CookieWasCopied_InvalidatesTheCopyToo()
     {
         await using var site = await Site.StartWithSecretsAsync(one.Node);
         await site.SignInAsync(Site.WriteSecret);
@@ -193,7 +193,7 @@ public sealed class AccessTests(OneNode one)
     [InlineData("http://evil.example")]
     [InlineData("https://localhost")]
     [InlineData("null")]
-    public async Task Change_FromAForeignPage_IsRefused(string origin)
+    public async Task Change_CrossOrigin_IsRejected(string origin)
     {
         await using var site = await Site.StartWithSecretsAsync(one.Node);
         await site.SignInAsync(Site.WriteSecret);
@@ -204,7 +204,7 @@ public sealed class AccessTests(OneNode one)
     }
 
     [Fact]
-    public async Task Host_ThatIsNotOurs_IsRefusedExceptForProbes()
+    public async Task Host_NotAllowed_IsRejectedExceptForProbes()
     {
         await using var site = await Site.StartAsync(one.Node, options => options.HostNames.Add("doozer.example"));
         foreach (var address in new[] { "/", "/api/tree", "/api/session", "/metrics" })
@@ -224,7 +224,7 @@ public sealed class AccessTests(OneNode one)
     }
 
     [Fact]
-    public async Task Bearer_OfAProgram_NeedsNoCookieAndNoToken()
+    public async Task Bearer_FromAnApiClient_NeedsNoCookieOrCsrfToken()
     {
         await using var site = await Site.StartWithSecretsAsync(one.Node);
         var path = one.NewDirectory() + "/x";
@@ -251,9 +251,9 @@ public sealed class AccessTests(OneNode one)
         Assert.Equal(HttpStatusCode.OK, put.StatusCode);
     }
 
-    /// <summary>By each way in: a session, an open page, a program with its header.</summary>
+    /// <summary>Covers every kind of access: a session, an open page, and an API client with an authorization header.</summary>
     [Fact]
-    public async Task ClusterSecret_Changed_IsFollowedWithinASecond()
+    public async Task ClusterSecret_Changed_TakesEffectWithinASecond()
     {
         var (old, next) = (ClusterSecret.Create(), ClusterSecret.Create());
         var file = Path.GetTempFileName();
@@ -289,7 +289,7 @@ public sealed class AccessTests(OneNode one)
     }
 
     [Fact]
-    public void SessionStore_WithTooManySessions_EndsTheOldest()
+    public void SessionStore_WithTooManySessions_EvictsTheOldest()
     {
         using var sessions = new SessionStore(new(), TimeProvider.System);
         var names = Enumerable.Range(0, SessionStore.MaxSessions + 1).Select(_ => Begin(sessions)).ToList();
@@ -300,7 +300,7 @@ public sealed class AccessTests(OneNode one)
     }
 
     [Fact]
-    public void SessionStore_WhenTheTimeIsOver_EndsTheSession()
+    public void SessionStore_LifetimeElapsed_ExpiresTheSession()
     {
         var time = new FakeTimeProvider();
         using var sessions = new SessionStore(new() { SessionTime = TimeSpan.FromHours(1) }, time);

@@ -9,7 +9,7 @@ namespace Orleans.Doozer.Viewer.Tests;
 public sealed partial class FeedTests
 {
     [Fact]
-    public async Task Feeds_OfThreeNodes_ComeFromEachNodesOwnWord()
+    public async Task Feeds_OfThreeNodes_ComeFromEachNodesOwnReport()
     {
         await using var cluster = await DoozerTestCluster.StartAsync(3);
         var leader = await cluster.LeaderAsync();
@@ -23,7 +23,7 @@ public sealed partial class FeedTests
         Assert.Equal(leader.Id.Value, nodes.Single(node => node.GetProperty("role").GetString() == "leader").GetProperty("node").GetString());
         Assert.Equal(["0", "1", "2"], nodes.Select(node => node.GetProperty("calSlot").GetString()!).Order());
 
-        // The first frame turned the taps on; what is written now is seen at each acceptor.
+        // The first frame enabled tracing, so later writes are observed at each acceptor.
         await page.ReceiveAsync("paxos");
         await site.SetAsync("/x", "voted on");
         var seen = new Dictionary<string, List<JsonElement>>();
@@ -44,7 +44,7 @@ public sealed partial class FeedTests
             Assert.Equal(numbers.Distinct().Order(), numbers);
         }
 
-        // The leader sent Accept to all voters, and each voter's own account holds its Accepted for the same slot.
+        // The leader sent Accept to all voters, and each voter's own trace contains its Accepted for the same slot.
         var slot = seen[leader.Id.Value].Last(happened => Is(happened, "accept", "out")).GetProperty("slot").GetInt64();
         Assert.All(seen.Where(node => node.Key != leader.Id.Value), node =>
             Assert.Contains(node.Value, happened => Is(happened, "accepted", "out") && happened.GetProperty("slot").GetInt64() == slot));
@@ -71,7 +71,7 @@ public sealed partial class FeedTests
         await page.SendAsync(new { type = "feeds", on = new[] { "series" } });
         await page.SendAsync(new { type = "watch", id = "w", glob = "/x" });
 
-        // Its first second begins when it first looks at the node.
+        // The series starts when the node is first sampled.
         var known = (await page.ReceiveAsync("series")).GetProperty("points")[0].GetProperty("at").GetInt64();
         for (var i = 0; i < 100; i++)
         {
@@ -115,7 +115,7 @@ public sealed partial class FeedTests
     }
 
     [Fact]
-    public void LatencyWindow_OfKnownTimes_TellsTheirPercentiles()
+    public void LatencyWindow_KnownSamples_ReportsTheirPercentiles()
     {
         var window = new LatencyWindow();
         for (var i = 1; i <= 1000; i++)
@@ -137,7 +137,7 @@ public sealed partial class FeedTests
     [InlineData(0.0005, 0.5)]
     [InlineData(1, 1000)]
     [InlineData(10, 10_000)]
-    public void LatencyWindow_OfOneTime_IsNearIt(double seconds, double milliseconds)
+    public void LatencyWindow_SingleSample_ApproximatesIt(double seconds, double milliseconds)
     {
         var window = new LatencyWindow();
         window.Add(seconds);
@@ -145,7 +145,7 @@ public sealed partial class FeedTests
     }
 
     [Fact]
-    public void LatencyWindow_OfADay_IsCounted()
+    public void LatencyWindow_SampleOfOneDay_IsCounted()
     {
         var window = new LatencyWindow();
         window.Add(86_400);

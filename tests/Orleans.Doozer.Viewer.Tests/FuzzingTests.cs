@@ -2,19 +2,19 @@ using Orleans.Doozer.Fuzzing;
 
 namespace Orleans.Doozer.Viewer.Tests;
 
-/// <summary>A moment of what tests/Fuzzing does for long, without its coverage; and that it finds what is wrong.</summary>
+/// <summary>Runs tests/Fuzzing briefly, without coverage guidance, and checks that it detects an injected bug.</summary>
 public sealed class FuzzingTests
 {
     private const int Frames = 300;
 
     [Fact]
-    public void Gateway_ChangedFrames_NoProblem() => Assert.Null(Send(new GatewayTarget()));
+    public void Gateway_MutatedFrames_NoFailure() => Assert.Null(Send(new GatewayTarget()));
 
     [Fact]
-    public void Register_ChangedFrames_NoProblem() => Assert.Null(Send(new RegisterTarget()));
+    public void Register_MutatedFrames_NoFailure() => Assert.Null(Send(new RegisterTarget()));
 
     [Fact]
-    public void Gateway_TokenThatReadsTooMuch_IsFound() => Assert.Contains("he was told", Send(new GatewayTarget(readable: "/**")), StringComparison.Ordinal);
+    public void Gateway_TokenThatReadsTooMuch_IsDetected() => Assert.Contains("he was told", Send(new GatewayTarget(readable: "/**")), StringComparison.Ordinal);
 
     private static string? Send(ITarget target)
     {

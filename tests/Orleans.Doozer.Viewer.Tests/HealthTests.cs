@@ -23,7 +23,7 @@ public sealed class HealthTests
     }
 
     [Fact]
-    public async Task Checks_WhileSilentConnectionsTakeAllPlaces_Answer()
+    public async Task Checks_IdleConnectionsExhaustTheLimit_StillRespond()
     {
         await using var cluster = await DoozerTestCluster.StartAsync(1);
         await using var site = await Site.StartAsync(cluster.Node(0));
@@ -60,7 +60,7 @@ public sealed class HealthTests
     }
 
     [Fact]
-    public async Task Checks_CertificateHasEnded_IsNotReady()
+    public async Task Checks_CertificateExpired_IsNotReady()
     {
         using var authority = new Authority();
         using var shown = new ViewerNode();
@@ -82,7 +82,7 @@ public sealed class HealthTests
         await voters.StopNodeAsync(1);
         await voters.StopNodeAsync(2);
 
-        // The last read's answer is good for a second: until then only the leader may be missed.
+        // The last read's result is cached for a second. Until it expires, only the leader check can fail.
         var answer = await AskAsync(site, "/readyz?verbose");
         for (var tries = 0; !answer.Text.Contains("[-]quorum", StringComparison.Ordinal); tries++)
         {
@@ -97,13 +97,13 @@ public sealed class HealthTests
         Assert.EndsWith("readyz check failed\n", answer.Text, StringComparison.Ordinal);
         Assert.Equal((HttpStatusCode.OK, "ok"), await AskAsync(site, "/livez"));
 
-        // And the page still shows what this node has.
+        // The page still shows this node's local data.
         await site.GetJsonAsync("/api/tree");
         var nodes = (await site.GetJsonAsync("/api/cluster")).GetProperty("nodes").EnumerateArray().ToList();
         Assert.Equal(3, nodes.Count);
         Assert.Equal(2, nodes.Count(node => !node.GetProperty("reachable").GetBoolean() && node.GetProperty("voter").GetBoolean()));
 
-        // All say the same, and since when; who looks for the first time cannot know the beginning.
+        // All endpoints report the same outage. A first-time observer cannot know when it started.
         var cluster = await site.GetJsonAsync("/api/cluster");
         Assert.Equal("stopped", cluster.GetProperty("standing").GetString());
         Assert.StartsWith("Writes are unavailable: ", cluster.GetProperty("sentence").GetString(), StringComparison.Ordinal);
@@ -113,7 +113,7 @@ public sealed class HealthTests
         Assert.Matches("""\ndoozer_writable\{[^}]*\} 0[ \n]""", (await AskAsync(site, "/metrics")).Text);
     }
 
-    /// <summary>A store that is too large for one node is the trouble of that node only.</summary>
+    /// <summary>Asserts that a store that exceeds one node's memory limit affects only that node.</summary>
     private static async Task RequireOneIsCrowdedAsync(Site site, DoozerTestNode small)
     {
         var cluster = await site.GetJsonAsync("/api/cluster");
@@ -121,7 +121,7 @@ public sealed class HealthTests
         Assert.Matches(" has too little memory: the store has [0-9]+ bytes, and this node takes 1 ", cluster.GetProperty("nextStep").GetString());
         Assert.False(site.Shown.State.Serving!.Health.AreWritesUnavailable);
 
-        // Nor does it matter to a client which node it came to.
+        // Clients connected to that node are not affected either.
         Assert.Equal(DoozerErrorCode.None, (await small.Store.WriteAsync(new(small.Store.NewRequestId(), WriteKind.Set, "/f", default, Revision.Clobber), default)).Error);
 
         await using var crowded = await Site.StartAsync(small);

@@ -32,7 +32,7 @@ public sealed class HistoryTests
     }
 
     [Fact]
-    public async Task Changes_OfBusyFilesAndLocks_AreTheNewestOfEachFileOfApplications()
+    public async Task Changes_OfBusyFilesAndLocks_AreTheNewestOfEachApplicationFile()
     {
         await using var cluster = await QuietAsync(5000);
         await using var site = await Site.StartAsync(cluster.Node(0));
@@ -55,7 +55,7 @@ public sealed class HistoryTests
     }
 
     [Fact]
-    public async Task History_ThatIsNoLongerKept_SaysSo()
+    public async Task History_Compacted_ReportsIt()
     {
         await using var cluster = await QuietAsync(20);
         await using var site = await Site.StartAsync(cluster.Node(0));
@@ -74,7 +74,7 @@ public sealed class HistoryTests
         Assert.Equal([still], Revisions(unchanged));
         Assert.True(unchanged.GetProperty("versions")[0].GetProperty("beforeHistory").GetBoolean());
 
-        // What has not changed since is still what it was, and so is what was there before the first kept change.
+        // Files unchanged since then remain readable, as do values from before the first retained change.
         foreach (var (path, revision, value) in new[] { ("/still", still, "old"), ("/still", first, "old"), ("/x", first, "first") })
         {
             using var raw = await site.GetAsync($"/api/raw?path={path}&revision={revision}");
@@ -90,7 +90,7 @@ public sealed class HistoryTests
     }
 
     [Fact]
-    public async Task Events_ByPages_AreAllOfThemOnce()
+    public async Task Events_Paginated_ReturnsEachExactlyOnce()
     {
         await using var cluster = await QuietAsync(1000);
         await using var site = await Site.StartAsync(cluster.Node(0));

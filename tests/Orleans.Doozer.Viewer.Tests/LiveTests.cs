@@ -10,7 +10,7 @@ namespace Orleans.Doozer.Viewer.Tests;
 public sealed class LiveTests(OneNode one)
 {
     [Fact]
-    public async Task Tree_WhenSomethingChanges_TellsTheStateOfTheOpenDirectoriesChildren()
+    public async Task Tree_WhenSomethingChanges_ReportsTheChildrenOfOpenDirectories()
     {
         await using var site = await Site.StartAsync(one.Node);
         var directory = one.NewDirectory();
@@ -36,7 +36,7 @@ public sealed class LiveTests(OneNode one)
     }
 
     [Fact]
-    public async Task Tree_WhenMoreChangesThanFit_SaysThatThereAreMany()
+    public async Task Tree_WhenMoreChangesThanFit_ReportsOverflow()
     {
         await using var site = await Site.StartAsync(one.Node);
         var directory = one.NewDirectory();
@@ -51,7 +51,7 @@ public sealed class LiveTests(OneNode one)
     }
 
     [Fact]
-    public async Task Watch_OverManyConnections_TellsEachChangeOnceInOrder()
+    public async Task Watch_OverManyConnections_DeliversEachChangeOnceInOrder()
     {
         await using var site = await Site.StartAsync(one.Node);
         var directory = one.NewDirectory();
@@ -65,7 +65,7 @@ public sealed class LiveTests(OneNode one)
             }
         });
 
-        // A page that loses its connection again and again, each time after a few frames.
+        // Simulates a page that repeatedly loses its connection after a few frames.
         var seen = new List<long>();
         while (!writing.IsCompleted || seen.Count < written.Count)
         {
@@ -84,7 +84,7 @@ public sealed class LiveTests(OneNode one)
     }
 
     [Fact]
-    public async Task Watch_OfTheLatest_TellsManyChangesOfAFileAsOne()
+    public async Task Watch_LatestMode_CoalescesChangesToAFile()
     {
         await using var site = await Site.StartAsync(one.Node);
         var directory = one.NewDirectory();
@@ -105,7 +105,7 @@ public sealed class LiveTests(OneNode one)
     }
 
     [Fact]
-    public async Task Watch_OfAPageThatDoesNotRead_HoldsNobodyUpAndSaysWhatItSkipped()
+    public async Task Watch_PageDoesNotRead_DoesNotBlockOthersAndReportsSkippedChanges()
     {
         await using var site = await Site.StartAsync(one.Node);
         var directory = one.NewDirectory();
@@ -116,7 +116,7 @@ public sealed class LiveTests(OneNode one)
         await page.SendAsync(new { type = "watch", id = "w", glob = directory + "/**", from, mode = "all" });
         await page.SendAsync(new { type = "tree", directories = new[] { directory } });
 
-        // 36 MB of values: many times what sockets hold. The page takes nothing meanwhile.
+        // The 36 MB of values far exceed the socket buffers, and the page reads nothing meanwhile.
         var last = from;
         for (var round = 0; round < 40; round++)
         {
@@ -198,7 +198,8 @@ public sealed class LiveTests(OneNode one)
         {
             while (true)
             {
-                // Asked for in each round: a store this fast leaves the page behind its kept history, and then no more is sent.
+                // The watch is requested in each round, because the page falls behind the retained history of a store this fast,
+                // and the server then stops sending.
                 patience.Token.ThrowIfCancellationRequested();
                 await page.SendAsync(new { type = "watch", id = "w", glob = directory + "/**", mode = "latest" });
                 await Task.WhenAll(Enumerable.Range(0, 1000).Select(i => site.SetAsync($"{directory}/{i}", value)));
@@ -209,7 +210,7 @@ public sealed class LiveTests(OneNode one)
     }
 
     [Fact]
-    public async Task Message_ThatCannotBeCarriedOut_IsRefusedAndTheRestGoesOn()
+    public async Task Message_CannotBeExecuted_IsRejectedAndTheConnectionContinues()
     {
         await using var site = await Site.StartAsync(one.Node);
         using var page = await site.ConnectAsync();
@@ -240,7 +241,7 @@ public sealed class LiveTests(OneNode one)
     [InlineData("{}")]
     [InlineData("""{"type":"drop tables"}""")]
     [InlineData("""{"type":"tree","directories":7}""")]
-    public async Task Message_ThatIsNone_EndsTheConnection(string text)
+    public async Task Message_Malformed_ClosesTheConnection(string text)
     {
         await using var site = await Site.StartAsync(one.Node);
         using var page = await site.ConnectAsync();
@@ -249,7 +250,7 @@ public sealed class LiveTests(OneNode one)
     }
 
     [Fact]
-    public async Task Message_ThatIsTooLong_EndsTheConnection()
+    public async Task Message_ThatIsTooLong_ClosesTheConnection()
     {
         await using var site = await Site.StartAsync(one.Node);
         using var page = await site.ConnectAsync();
@@ -258,7 +259,7 @@ public sealed class LiveTests(OneNode one)
     }
 
     [Fact]
-    public async Task SignOut_InAnotherTab_EndsTheConnection()
+    public async Task SignOut_InAnotherTab_ClosesTheConnection()
     {
         await using var site = await Site.StartWithSecretsAsync(one.Node);
         await site.SignInAsync(Site.ReadSecret);
@@ -269,7 +270,7 @@ public sealed class LiveTests(OneNode one)
     }
 
     [Fact]
-    public async Task Silo_ThatStops_EndsTheConnectionAndTheSessionSaysWhy()
+    public async Task Silo_ThatStops_ClosesTheConnectionAndTheSessionReportsTheReason()
     {
         await using var site = await Site.StartAsync(one.Node);
         using var page = await site.ConnectAsync();
@@ -290,7 +291,7 @@ public sealed class LiveTests(OneNode one)
     }
 
     [Fact]
-    public async Task Watch_FromBeforeTheKeptHistory_IsTooLate()
+    public async Task Watch_FromBeforeTheRetainedHistory_IsTooLate()
     {
         await using var cluster = await DoozerTestCluster.StartAsync(1, options =>
             options.ConfigureNode = (_, node) => node.History = 20);
@@ -308,7 +309,7 @@ public sealed class LiveTests(OneNode one)
         await page.SendAsync(new { type = "tree", directories = new[] { "/" }, from = 1 });
         Assert.False((await page.ReceiveAsync("tooLate")).TryGetProperty("id", out _));
 
-        // From there on it can go on again.
+        // The watch can resume from the reported revision.
         await page.SendAsync(new { type = "watch", id = "w", glob = "/**", from = late.GetProperty("revision").GetInt64() + 1 });
         await site.SetAsync("/y", "new");
         var frame = await page.ReceiveAsync("events");
@@ -326,7 +327,7 @@ public sealed class LiveTests(OneNode one)
             }
             catch (HttpRequestException exception)
             {
-                // Refused while the first still leaves the only place: by the route, or by the server itself.
+                // The route or the server rejects the connection until the first one has released the only connection slot.
                 Assert.Contains((int)exception.StatusCode!, new[] { 429, 503 });
             }
         }

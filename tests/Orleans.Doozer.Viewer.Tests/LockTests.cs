@@ -10,7 +10,7 @@ public sealed class LockTests(OneNode one)
     private static readonly DateTimeOffset Since = new(2026, 12, 17, 21, 0, 0, TimeSpan.Zero);
 
     [Fact]
-    public async Task Locks_ThousandsWait_TheFirstAreToldAndAllAreCounted()
+    public async Task Locks_ThousandsOfWaiters_ListsTheFirstAndCountsAll()
     {
         await using var site = await Site.StartAsync(one.Node);
         await using var lease = await one.Cluster.Client.TakeLeaseAsync(TimeSpan.FromMinutes(1));
@@ -38,7 +38,7 @@ public sealed class LockTests(OneNode one)
     }
 
     [Fact]
-    public async Task Locks_OfEachKind_SayWhoHoldsAndWhoWaits()
+    public async Task Locks_OfEachKind_ReportHoldersAndWaiters()
     {
         await using var site = await Site.StartAsync(one.Node);
         await site.SetAsync("/lock/read/shared/0000000000000001", "2026-12-17T21:00:00Z first");
@@ -64,7 +64,9 @@ public sealed class LockTests(OneNode one)
 
     private static string Text(JsonElement part, string name) => part.GetProperty(name).GetString()!;
 
-    /// <summary>As a page is told of it: the node's answer is at most a second old, so the lock may come only with the next.</summary>
+    /// <summary>
+    /// Finds the lock in the page's feed. The data can be a second old, so the lock may appear only in the next frame.
+    /// </summary>
     private static async Task<JsonElement> FindAsync(Site site, string path)
     {
         using var page = await site.ConnectAsync();

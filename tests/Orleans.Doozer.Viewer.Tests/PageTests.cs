@@ -30,7 +30,7 @@ public sealed class PageTests(OneNode one)
     }
 
     [Fact]
-    public async Task Answers_OfAllKinds_CarryThePolicy()
+    public async Task Responses_OfAllKinds_CarryTheSecurityPolicy()
     {
         await using var site = await Site.StartAsync(one.Node);
         foreach (var address in new[] { "/", "/api", "/api/tree", "/api/none", "/none.js", "/livez", "/metrics" })
@@ -51,7 +51,7 @@ public sealed class PageTests(OneNode one)
     [InlineData("/%2e%2e/http-api.md")]
     [InlineData("/wwwroot/index.html")]
     [InlineData("/none.js")]
-    public async Task File_ThatIsNotOfThePage_IsNotFound(string address)
+    public async Task File_NotAPageAsset_IsNotFound(string address)
     {
         await using var site = await Site.StartAsync(one.Node);
         using var response = await site.GetAsync(address);
@@ -68,7 +68,7 @@ public sealed class PageTests(OneNode one)
     }
 
     [Fact]
-    public async Task Tls_WithACertificate_EncryptsAndItsCookiesStayThere()
+    public async Task Tls_WithACertificate_EncryptsAndSetsSecureCookies()
     {
         await using var site = await Site.StartWithSecretsAsync(one.Node, options => options.Identity = ClusterIdentity.FromSecret(ClusterSecret.Create()));
         Assert.Equal("https", site.Address.Scheme);
@@ -82,7 +82,7 @@ public sealed class PageTests(OneNode one)
     }
 
     [Fact]
-    public async Task Start_WhereSomebodyListens_SaysThatTheAddressIsInUse()
+    public async Task Start_PortIsTaken_ReportsThatTheAddressIsInUse()
     {
         using var taken = new TcpListener(IPAddress.Loopback, 0);
         taken.Start();
@@ -92,7 +92,7 @@ public sealed class PageTests(OneNode one)
     }
 
     [Fact]
-    public async Task Start_OnAnAddressOfAnotherMachine_SaysWhatIsWrong()
+    public async Task Start_OnAnAddressOfAnotherMachine_ReportsTheCause()
     {
         using var node = new ViewerNode();
         var refusal = await Assert.ThrowsAnyAsync<IOException>(

@@ -5,14 +5,14 @@ using Orleans.Doozer.Viewer.Tests.Support;
 
 namespace Orleans.Doozer.Viewer.Tests;
 
-/// <summary>What a program does that has curl and nothing else.</summary>
+/// <summary>Tests the HTTP API as used by a plain client such as curl.</summary>
 [Collection(nameof(OneNode))]
 public sealed class ProgramTests(OneNode one)
 {
     private static readonly (string, string) Member = ("Authorization", $"Bearer {Site.WriteSecret}");
 
     [Fact]
-    public async Task AccessToken_OfATeam_OpensItsFilesAndNoOthers()
+    public async Task AccessToken_OfATeam_GrantsAccessOnlyToItsFiles()
     {
         await using var site = await Site.StartWithSecretsAsync(one.Node);
         var directory = one.NewDirectory();
@@ -47,7 +47,7 @@ public sealed class ProgramTests(OneNode one)
     }
 
     [Fact]
-    public async Task Events_WithAWait_AnswerAtTheNextChangeOrAfterTheTime()
+    public async Task Events_WithAWait_RespondAtTheNextChangeOrAfterTheTimeout()
     {
         await using var site = await Site.StartWithSecretsAsync(one.Node);
         var directory = one.NewDirectory();
@@ -115,7 +115,7 @@ public sealed class ProgramTests(OneNode one)
     [InlineData("""{"changes":[{"path":"/x","revision":0,"delete":true}]}""")]
     [InlineData("""{"changes":[{"path":"/x","revision":1,"delete":true,"value":"both"}]}""")]
     [InlineData("""{"changes":[{"path":"/x","revision":0,"value":"v","lease":"none"}]}""")]
-    public async Task Transaction_ThatDoesNotSayWhatItReplaces_IsRefused(string body)
+    public async Task Transaction_WithoutExpectedRevision_IsRejected(string body)
     {
         await using var site = await Site.StartWithSecretsAsync(one.Node);
         using var document = JsonDocument.Parse(body);
@@ -124,7 +124,7 @@ public sealed class ProgramTests(OneNode one)
     }
 
     [Fact]
-    public async Task Lease_ThatEnds_TakesItsFilesAlong()
+    public async Task Lease_Revoked_DeletesItsFiles()
     {
         await using var site = await Site.StartWithSecretsAsync(one.Node);
         var path = $"{one.NewDirectory()}/lock";
@@ -143,7 +143,7 @@ public sealed class ProgramTests(OneNode one)
     }
 
     [Fact]
-    public async Task Restore_OfADirectory_BringsAllOfItBackInOneStep()
+    public async Task Restore_OfADirectory_RestoresAllFilesAtomically()
     {
         await using var site = await Site.StartWithSecretsAsync(one.Node);
         var directory = one.NewDirectory();
@@ -175,7 +175,7 @@ public sealed class ProgramTests(OneNode one)
         Assert.Equal(0, (await CallAsync(site, HttpMethod.Get, $"/api/compare?path={directory}&revision={good}", Member)).GetProperty("count").GetInt32());
         Assert.Equal("good", (await CallAsync(site, HttpMethod.Get, $"/api/file?path={directory}/deleted", Member)).GetProperty("value").GetString());
 
-        // A lock that came back without its lease would be taken for ever.
+        // A lock restored without its lease would be held forever.
         using var held = await site.SendAsync(HttpMethod.Post, "/api/restore", new { revision = good, files = new[] { new { path = $"{directory}/lock", revision = 0 } } }, Member);
         await AccessTests.RequireRefusalAsync(held, HttpStatusCode.BadRequest, "badRequest");
     }

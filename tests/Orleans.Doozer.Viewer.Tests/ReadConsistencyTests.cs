@@ -82,7 +82,7 @@ public sealed class ReadConsistencyTests : IAsyncLifetime, IDisposable
     [InlineData("/api/raw?path=/app/x&fresh=false")]
     [InlineData("/api/tree?path=/app&fresh=true")]
     [InlineData("/api/find?glob=/app/**")]
-    public async Task Read_OfARevisionOnItsWay_WaitsForIt(string route)
+    public async Task Read_OfARevisionNotYetApplied_WaitsForIt(string route)
     {
         ApplyWritesAt(ReadConsistency.AtLeast);
         var read = await GetAsync($"{route}&revision={_store.Current.Revision.Value + 2}");

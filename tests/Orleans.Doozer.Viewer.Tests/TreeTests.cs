@@ -30,7 +30,7 @@ public sealed class TreeTests(OneNode one)
     }
 
     [Fact]
-    public async Task List_AsOfARevision_IsTheTreeOfThen()
+    public async Task List_AsOfARevision_ReturnsTheTreeAtThatRevision()
     {
         await using var site = await Site.StartAsync(one.Node);
         var directory = one.NewDirectory();
@@ -58,7 +58,7 @@ public sealed class TreeTests(OneNode one)
     [InlineData("/api/find?glob=no", HttpStatusCode.BadRequest, "badPath")]
     [InlineData("/api/find", HttpStatusCode.BadRequest, "badPath")]
     [InlineData("/api/unknown", HttpStatusCode.NotFound, "notFound")]
-    public async Task Read_OfWhatIsNotThere_IsRefusedInOneSentence(string address, HttpStatusCode status, string code)
+    public async Task Read_OfAMissingPath_IsRejectedWithAShortMessage(string address, HttpStatusCode status, string code)
     {
         await using var site = await Site.StartAsync(one.Node);
         using var response = await site.GetAsync(address);
@@ -67,7 +67,7 @@ public sealed class TreeTests(OneNode one)
     }
 
     [Fact]
-    public async Task Find_OfMoreThanAPage_GoesOnWhereItEnded()
+    public async Task Find_OfMoreThanAPage_ContinuesAfterThePreviousPage()
     {
         await using var site = await Site.StartAsync(one.Node);
         var directory = one.NewDirectory();
@@ -87,7 +87,7 @@ public sealed class TreeTests(OneNode one)
     }
 
     [Fact]
-    public async Task File_ThatIsLarge_IsCutAndWholeByItsOwnRoute()
+    public async Task File_ThatIsLarge_IsTruncatedAndDownloadableInFull()
     {
         await using var site = await Site.StartAsync(one.Node);
         var path = one.NewDirectory() + "/page.html";

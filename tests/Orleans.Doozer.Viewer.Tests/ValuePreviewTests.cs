@@ -37,7 +37,7 @@ public sealed class ValuePreviewTests
     [InlineData("€€", 3, "€")]
     [InlineData("\U0001F600\U0001F600", 7, "\U0001F600")]
     [InlineData("abc", 0, "")]
-    public void Of_TextThatIsTooLong_EndsBetweenCharacters(string text, int bytes, string shown)
+    public void Of_TextThatIsTooLong_IsTruncatedAtACharacterBoundary(string text, int bytes, string shown)
     {
         var value = ValuePreview.Of(Encoding.UTF8.GetBytes(text), bytes);
         Assert.Equal(("text", shown, true), (value.Encoding, value.Value, value.Truncated));
@@ -45,7 +45,7 @@ public sealed class ValuePreviewTests
     }
 
     [Fact]
-    public void Of_BytesThatAreTooMany_IsTheirBeginning()
+    public void Of_TooManyBytes_IsTruncated()
     {
         var value = ValuePreview.Of([0, 1, 2, 3], 3);
         Assert.Equal(("base64", Convert.ToBase64String([0, 1, 2]), true, 4), (value.Encoding, value.Value, value.Truncated, value.Length));
@@ -55,7 +55,7 @@ public sealed class ValuePreviewTests
     [InlineData("hex", "00")]
     [InlineData("base64", "not base64!")]
     [InlineData("base64", "AAA")]
-    public void Parse_WhatIsNotItsEncoding_IsRefused(string encoding, string value) =>
+    public void Parse_InvalidForItsEncoding_IsRejected(string encoding, string value) =>
         Assert.Throws<ViewerException>(() => ValuePreview.Parse(encoding, value));
 
     [Fact]

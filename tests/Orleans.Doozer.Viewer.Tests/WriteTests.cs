@@ -43,7 +43,7 @@ public sealed class WriteTests(OneNode one)
     }
 
     [Fact]
-    public async Task Put_OfAFileThatWasDeletedMeanwhile_IsAConflictAndMakesNone()
+    public async Task Put_OfAFileThatWasDeletedMeanwhile_IsAConflictAndCreatesNothing()
     {
         await using var site = await SignedInAsync();
         var path = one.NewDirectory() + "/x";
@@ -59,9 +59,9 @@ public sealed class WriteTests(OneNode one)
         Assert.Equal(HttpStatusCode.NotFound, gone.StatusCode);
     }
 
-    /// <summary>Whoever comes second is refused, however close: a file that somebody deleted must not be back.</summary>
+    /// <summary>The later of the two requests is rejected, however close the race, so a deleted file never reappears.</summary>
     [Fact]
-    public async Task Put_WhileSomebodyDeletesTheFile_OneOfTheTwoSucceeds()
+    public async Task Put_ConcurrentWithADelete_OneOfTheTwoSucceeds()
     {
         await using var site = await SignedInAsync();
         var directory = one.NewDirectory();
@@ -78,7 +78,7 @@ public sealed class WriteTests(OneNode one)
     }
 
     [Fact]
-    public async Task Put_WhereADirectoryOrAFileIsInTheWay_IsAConflict()
+    public async Task Put_PathCollidesWithADirectoryOrFile_IsAConflict()
     {
         await using var site = await SignedInAsync();
         var directory = one.NewDirectory();
@@ -97,7 +97,7 @@ public sealed class WriteTests(OneNode one)
     [InlineData("""{"revision":0,"encoding":null,"value":"x"}""", HttpStatusCode.BadRequest, "badRequest")]
     [InlineData("nonsense", HttpStatusCode.BadRequest, "badRequest")]
     [InlineData("null", HttpStatusCode.BadRequest, "badRequest")]
-    public async Task Put_OfWhatIsNoWrite_IsRefused(string body, HttpStatusCode status, string code)
+    public async Task Put_InvalidRequest_IsRejected(string body, HttpStatusCode status, string code)
     {
         await using var site = await SignedInAsync();
         using var document = TryParse(body);
@@ -108,7 +108,7 @@ public sealed class WriteTests(OneNode one)
     }
 
     [Fact]
-    public async Task Put_OfTooMuch_IsRefusedWithTheLimit()
+    public async Task Put_TooLarge_IsRejectedWithTheLimit()
     {
         await using var site = await SignedInAsync();
         foreach (var length in new[] { (1 << 20) + 1, 3 << 20 })

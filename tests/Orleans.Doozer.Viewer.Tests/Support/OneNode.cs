@@ -2,7 +2,7 @@ using Orleans.Doozer.TestingHost;
 
 namespace Orleans.Doozer.Viewer.Tests.Support;
 
-/// <summary>A cluster of one node, shared by the tests that do no harm to it; each has files of its own.</summary>
+/// <summary>A single-node cluster shared by non-destructive tests. Each test uses its own files.</summary>
 public sealed class OneNode : IAsyncLifetime
 {
     private DoozerTestCluster? _cluster;

@@ -3,20 +3,20 @@ using System.Text.Json;
 
 namespace Orleans.Doozer.Viewer.Tests.Support;
 
-/// <summary>A page's side of the socket.</summary>
+/// <summary>The browser's side of the WebSocket.</summary>
 internal sealed class PageSocket(ClientWebSocket socket) : IDisposable
 {
-    // For all that a test waits for: some frames come each second, and a test that waits for what was in an earlier one would never end.
+    // One timeout covers all waits. Some frames arrive every second, so a test that missed a frame would otherwise hang.
     private readonly CancellationTokenSource _patience = new(TimeSpan.FromMinutes(1));
 
-    /// <summary>Why the server closed; null while it has not.</summary>
+    /// <summary>The server's close code, or null while the socket is open.</summary>
     public int? CloseCode => (int?)socket.CloseStatus;
 
     public Task SendAsync(object message) => SendTextAsync(JsonSerializer.SerializeToUtf8Bytes(message));
 
     public Task SendTextAsync(byte[] text) => socket.SendAsync(text, WebSocketMessageType.Text, true, CancellationToken.None);
 
-    /// <summary>The next frame; null when the server has closed.</summary>
+    /// <summary>Receives the next frame, or null if the server has closed the socket.</summary>
     public async Task<JsonElement?> ReceiveAsync()
     {
         var buffer = new byte[1 << 20];
@@ -37,7 +37,7 @@ internal sealed class PageSocket(ClientWebSocket socket) : IDisposable
         }
     }
 
-    /// <summary>The next frame of a type, or of one of several.</summary>
+    /// <summary>Receives the next frame of one of the specified types.</summary>
     public async Task<JsonElement> ReceiveAsync(params string[] types)
     {
         while (await ReceiveAsync() is { } frame)
@@ -52,7 +52,7 @@ internal sealed class PageSocket(ClientWebSocket socket) : IDisposable
     }
 
     /// <summary>Reads until the server closes.</summary>
-    /// <returns>Its reason.</returns>
+    /// <returns>The close code.</returns>
     public async Task<int?> ReceiveCloseAsync()
     {
         while (await ReceiveAsync() is not null)

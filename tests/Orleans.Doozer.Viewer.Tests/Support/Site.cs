@@ -9,7 +9,7 @@ using Orleans.Doozer.TestingHost;
 
 namespace Orleans.Doozer.Viewer.Tests.Support;
 
-/// <summary>The web view of a node on a free port, and a browser's side of it: cookies, the CSRF header, sockets.</summary>
+/// <summary>Hosts a node's web UI on a free port and acts as the browser: cookies, the CSRF header and WebSockets.</summary>
 internal sealed class Site : IAsyncDisposable
 {
     public const string WriteSecret = "write it";
@@ -25,7 +25,7 @@ internal sealed class Site : IAsyncDisposable
         _host = host;
         _node = node;
         Shown = shown;
-#pragma warning disable CA5359 // The test made the certificate itself, a moment ago; nobody vouches for it.
+#pragma warning disable CA5359 // The test has just created this self-signed certificate.
         _client = new HttpClient(new SocketsHttpHandler
         {
             CookieContainer = _cookies,
@@ -58,7 +58,7 @@ internal sealed class Site : IAsyncDisposable
             configure?.Invoke(options);
         }, time);
 
-    /// <summary>Sends a request with the CSRF header that the page was last told.</summary>
+    /// <summary>Sends a request with the most recently received CSRF token.</summary>
     public Task<HttpResponseMessage> SendAsync(HttpMethod method, string address, object? body = null, params (string, string)[] headers)
     {
         var request = new HttpRequestMessage(method, address) { Content = body is null ? null : JsonContent.Create(body) };
@@ -75,7 +75,7 @@ internal sealed class Site : IAsyncDisposable
         return _client.SendAsync(request);
     }
 
-    /// <summary>Sends a text as it is, as a program without a cookie does.</summary>
+    /// <summary>Sends raw text without a cookie, as an API client does.</summary>
     public async Task<HttpResponseMessage> SendTextAsync(HttpMethod method, string address, string? text, (string Name, string Value) header)
     {
         using var request = new HttpRequestMessage(method, address) { Content = text is null ? null : new StringContent(text) };
@@ -86,7 +86,7 @@ internal sealed class Site : IAsyncDisposable
     public Task<HttpResponseMessage> GetAsync(string address, params (string, string)[] headers) =>
         SendAsync(HttpMethod.Get, address, null, headers);
 
-    /// <summary>Gets JSON; fails with what came instead.</summary>
+    /// <summary>Gets JSON, or fails with the actual response.</summary>
     public async Task<JsonElement> GetJsonAsync(string address)
     {
         using var response = await GetAsync(address);
@@ -95,10 +95,10 @@ internal sealed class Site : IAsyncDisposable
         return Json(text);
     }
 
-    /// <summary>What the page asks first; it also learns the CSRF token.</summary>
+    /// <summary>Requests the session, as the page does on load, and stores the CSRF token.</summary>
     public async Task<JsonElement> GetSessionAsync() => Learn(await GetJsonAsync("/api/session"));
 
-    /// <summary>Signs in; the status tells whether it worked.</summary>
+    /// <summary>Signs in and returns the HTTP status.</summary>
     public async Task<HttpStatusCode> SignInAsync(string secret)
     {
         await GetSessionAsync();
@@ -112,8 +112,8 @@ internal sealed class Site : IAsyncDisposable
     }
 
     /// <summary>Opens the page's socket.</summary>
-    /// <param name="origin">The page it comes from; ours unless told otherwise.</param>
-    /// <param name="receiveBuffer">How many bytes the kernel keeps for a page that does not read; megabytes unless told otherwise.</param>
+    /// <param name="origin">The Origin header. Defaults to this site.</param>
+    /// <param name="receiveBuffer">The kernel's receive buffer size in bytes. The default is several megabytes.</param>
     public async Task<PageSocket> ConnectAsync(string? origin = null, int? receiveBuffer = null)
     {
         var socket = new ClientWebSocket();
@@ -138,7 +138,7 @@ internal sealed class Site : IAsyncDisposable
         return new(socket);
     }
 
-    /// <summary>Sets a file behind the page's back.</summary>
+    /// <summary>Sets a file directly in the store, bypassing the web UI.</summary>
     public Task<long> SetAsync(string path, string value) => SetAsync(path, Encoding.UTF8.GetBytes(value));
 
     public Task<long> SetAsync(string path, byte[] value) => WriteAsync(WriteKind.Set, path, value);
