@@ -2,7 +2,7 @@ using Orleans.Doozer.Consensus;
 
 namespace Orleans.Doozer.Clustering.Tests;
 
-/// <summary>Who keeps the register in an application's own cluster.</summary>
+/// <summary>Tests the choice of membership register acceptors in an application's own cluster.</summary>
 public sealed class AcceptorChangesTests
 {
     [Fact]
@@ -26,7 +26,7 @@ public sealed class AcceptorChangesTests
     }
 
     [Fact]
-    public void Join_AcceptorAtANewAddress_CorrectsItAlsoWhenThereAreEnough()
+    public void Join_AcceptorAtANewAddress_CorrectsItEvenWithEnoughAcceptors()
     {
         var moved = AcceptorChanges.Join(With("A", "B", "C"), [Peer("B") with { Address = "elsewhere:1" }], wanted: 3)!;
 
@@ -40,13 +40,13 @@ public sealed class AcceptorChangesTests
     [InlineData("D", "", null)]
     [InlineData("D", "X", null)]
     [InlineData("A", "C", null)]
-    public void DropGone_AcceptorsThatAreGone_OneGoesWhenThereIsAReplacement(string replacement, string gone, string? left) => Assert.Equal(
+    public void DropLost_LostAcceptors_DropsOneIfThereIsAReplacement(string replacement, string gone, string? left) => Assert.Equal(
         left?.Split(','),
         Names(AcceptorChanges.DropLost(
             With("A", "B", "C"), NodeId.Parse(replacement), gone.Split(',', StringSplitOptions.RemoveEmptyEntries).Select(NodeId.Parse).ToHashSet())));
 
     [Fact]
-    public void Drop_TheLastAcceptorOrAStranger_StaysAsItIs()
+    public void Drop_LastAcceptorOrNonAcceptor_ChangesNothing()
     {
         Assert.Null(AcceptorChanges.Drop(With("A"), NodeId.Parse("A")));
         Assert.Null(AcceptorChanges.Drop(With("A", "B"), NodeId.Parse("C")));

@@ -32,7 +32,7 @@ public sealed class AddressParsingTests
     [InlineData("node:65536", null, null, null)]
     [InlineData("a b:1", null, null, null)]
     [InlineData("[::1]x", null, null, null)]
-    public void Parse_EachForm_MeansWhatItDidInReleasedVersions(string text, string? client, string? option, string? register)
+    public void Parse_EachForm_MatchesReleasedVersions(string text, string? client, string? option, string? register)
     {
         Assert.Equal(client, ServerAddress.TryParse(text, out var address) ? $"{address.Host} {address.Port}" : null);
         var error = ServerAddress.ParseNodeSetting(text, ServerAddress.DefaultPort, out address);
@@ -45,7 +45,7 @@ public sealed class AddressParsingTests
     [InlineData("doozer:?cn=x&ca=a:1", "a:1")]
     [InlineData("doozer:?ca=%5B::1%5D:2&&ca&sk=100%", "[::1]:2")]
     [InlineData("doozer:?ca=[fe80::1%eth0]:2", "[fe80::1%eth0]:2")]
-    public void ParseUri_GoodUri_GivesItsAddresses(string uri, string expected) =>
+    public void ParseUri_ValidUri_ReturnsItsAddresses(string uri, string expected) =>
         Assert.Equal(expected, string.Join(' ', RegisterAddress.ParseUri(uri)));
 
     [Theory]
@@ -56,6 +56,6 @@ public sealed class AddressParsingTests
     [InlineData("doozer:?ca=a:0")]
     [InlineData("doozer:?ca=:1")]
     [InlineData("doozer:?ca=a:1,b:2")]
-    public void ParseUri_BadUri_IsRefusedWithASentence(string uri) =>
+    public void ParseUri_InvalidUri_IsRejectedWithAMessage(string uri) =>
         Assert.EndsWith(".", Assert.Throws<FormatException>(() => RegisterAddress.ParseUri(uri)).Message, StringComparison.Ordinal);
 }

@@ -2,7 +2,7 @@ using System.Net;
 
 namespace Orleans.Doozer.Clustering.Tests;
 
-/// <summary>Nodes whose addresses change, and addresses that change hands.</summary>
+/// <summary>Tests nodes whose addresses change, and addresses that are reused by other nodes.</summary>
 public sealed class AddressTests
 {
     [Fact]
@@ -27,7 +27,7 @@ public sealed class AddressTests
     }
 
     [Fact]
-    public async Task Restart_AcceptorsThatSwappedTheirAddresses_AreFoundOnceTheyGreet()
+    public async Task Restart_AcceptorsThatSwappedTheirAddresses_AreFoundAfterTheirHandshake()
     {
         await using var cluster = await RegisterCluster.StartAsync(3);
         var addresses = Enumerable.Range(0, 3).Select(i => IPEndPoint.Parse(cluster.Nodes[i].Address)).ToList();
@@ -45,7 +45,7 @@ public sealed class AddressTests
     }
 
     [Fact]
-    public async Task Restart_AllNodesAtNewAddresses_FindEachOtherThroughOneThatTheyAttachTo()
+    public async Task Restart_AllNodesAtNewAddresses_FindEachOtherThroughTheAttachNode()
     {
         await using var cluster = await RegisterCluster.StartAsync(3);
         for (var i = 0; i < 3; i++)
@@ -65,7 +65,7 @@ public sealed class AddressTests
 
         await RequireServingAsync(cluster);
 
-        // The keeper of the acceptors then writes down where they are.
+        // The acceptor reconciler then records the new addresses.
         await first.SetAcceptorsAsync([.. cluster.Nodes.Values.Select(node => (node.Self, node.Address))]);
         Assert.Equal(
             cluster.Nodes.Values.Select(node => node.Address).Order(),

@@ -8,11 +8,11 @@ using Orleans.Doozer.Testing;
 
 namespace Orleans.Doozer.Clustering.Tests;
 
-/// <summary>What a node that joins says about addresses at which no cluster answers, and that it never stops trying.</summary>
+/// <summary>Tests what a joining node logs about addresses where no cluster responds, and that it retries forever.</summary>
 public sealed class AttachTests
 {
     [Fact]
-    public async Task Attach_NobodyThere_SaysSoAtOnceAndThenLessAndLessOften()
+    public async Task Attach_NoListener_LogsImmediatelyAndThenBacksOff()
     {
         var time = new RestingTime();
         var lines = new Lines(time);
@@ -21,7 +21,7 @@ public sealed class AttachTests
         var starting = node.StartAsync(stop.Token);
         while (lines.Said.Count < 7)
         {
-            // Time stands still while the node tries: what it says has the time at which it decided to.
+            // The clock does not advance during an attempt, so each log line has the time at which the node decided to write it.
             Assert.True(await time.Rests.WaitAsync(TimeSpan.FromMinutes(2)), "the node tries again and again");
             time.Advance(RestingTime.Rest);
         }
@@ -37,7 +37,7 @@ public sealed class AttachTests
     }
 
     [Fact]
-    public async Task Attach_GarbageAMutePortAndAnUnknownName_AreToldApartAndTheClusterIsFoundBehindThem()
+    public async Task Attach_GarbageSilentPortAndUnknownHost_DistinguishesThemAndFindsTheCluster()
     {
         await using var cluster = await RegisterCluster.StartAsync(1);
         using var mute = Listen();
@@ -63,7 +63,7 @@ public sealed class AttachTests
     }
 
     [Fact]
-    public async Task Attach_ANodeThatItselfStillWaits_IsToldAndWaitedFor()
+    public async Task Attach_PeerIsAlsoWaiting_LogsItAndWaits()
     {
         var lines = new Lines(TimeProvider.System);
         var (one, other) = ($"127.0.0.1:{TestPorts.Take()}", $"127.0.0.1:{TestPorts.Take()}");
@@ -84,7 +84,7 @@ public sealed class AttachTests
 
     private static async Task ShoutAsync(TcpListener noisy)
     {
-        // Ends with the listener.
+        // The loop exits when the listener is closed.
         while (true)
         {
             using var client = await noisy.AcceptTcpClientAsync();
@@ -115,7 +115,7 @@ public sealed class AttachTests
         return listener;
     }
 
-    /// <summary>Tells when the node rests between two tries.</summary>
+    /// <summary>Signals when the node sleeps between two attempts.</summary>
     private sealed class RestingTime : FakeTimeProvider
     {
         public static TimeSpan Rest { get; } = TimeSpan.FromMilliseconds(250);

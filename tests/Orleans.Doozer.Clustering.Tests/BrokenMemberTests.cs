@@ -3,13 +3,15 @@ using Orleans.Doozer.Consensus;
 
 namespace Orleans.Doozer.Clustering.Tests;
 
-/// <summary>A member that is broken or stolen, and disks that hold what one could write to them once: the others go on.</summary>
+/// <summary>
+/// Verifies that the other nodes tolerate a faulty or compromised member, and invalid data that earlier versions stored.
+/// </summary>
 public sealed class BrokenMemberTests
 {
     private static readonly NodeId Liar = NodeId.Parse("LIAR");
 
     [Fact]
-    public async Task Prepare_RoundNearTheLastOne_IsRefusedAndNothingChanges()
+    public async Task Prepare_RoundNearTheMaximum_IsRejectedAndNothingChanges()
     {
         await using var cluster = await RegisterCluster.StartAsync(3);
         var before = cluster.Storage(1).Load();
@@ -20,7 +22,7 @@ public sealed class BrokenMemberTests
     }
 
     [Fact]
-    public async Task Accept_OneBallotWithTwoValues_IsRefusedAndTheNodesGoOnVoting()
+    public async Task Accept_OneBallotWithTwoValues_IsRejectedAndVotingContinues()
     {
         await using var cluster = await RegisterCluster.StartAsync(3);
         var state = await cluster.Nodes[0].ReadAsync();
@@ -31,13 +33,13 @@ public sealed class BrokenMemberTests
             Assert.IsType<RejectedReply>(await CallAsync(cluster, node, new AcceptRequest(ballot, state with { Recent = [node] })));
         }
 
-        // Both are needed now.
+        // Both remaining nodes are now required for a majority.
         await cluster.StopAsync(0);
         Assert.True((await cluster.Nodes[1].UpdateAsync(Bump)).Changed);
     }
 
     [Fact]
-    public async Task Hello_InTheNamesOfNodesThatAreWhereTheyWere_TakesNoVoteFromThem()
+    public async Task Hello_ImpersonatesNodesThatHaveNotMoved_DoesNotTakeTheirVotes()
     {
         await using var cluster = await RegisterCluster.StartAsync(3);
         await using var trap = new RegisterListener(
@@ -52,13 +54,16 @@ public sealed class BrokenMemberTests
 
         Assert.True((await cluster.Nodes[0].UpdateAsync(Bump)).Changed);
 
-        // One that is down is not looked for there either: the others are a majority.
+        // A node that is down is not contacted at the claimed address either, because the others form a majority.
         await cluster.StopAsync(2);
         Assert.True((await cluster.Nodes[0].UpdateAsync(Bump)).Changed);
         Assert.True((await cluster.Nodes[0].UpdateAsync(Bump)).Changed);
     }
 
-    /// <summary>Which disks hold a promise that an earlier version was talked into. The fourth node is no acceptor.</summary>
+    /// <summary>
+    /// Each case lists the disks that hold an excessive promise accepted by an earlier version. The fourth node is not an
+    /// acceptor.
+    /// </summary>
     [Theory]
     [InlineData(0)]
     [InlineData(1)]
@@ -66,7 +71,7 @@ public sealed class BrokenMemberTests
     [InlineData(1, 2)]
     [InlineData(3)]
     [InlineData(0, 1, 2)]
-    public async Task Start_PromisesNearTheLastRound_AreFollowedAndEveryNodeServes(params int[] poisoned)
+    public async Task Start_PromisesNearTheMaximumRound_AreHonoredAndEveryNodeServes(params int[] poisoned)
     {
         await using var cluster = await RegisterCluster.StartAsync(3);
         await cluster.StartNodeAsync(3);
@@ -95,7 +100,7 @@ public sealed class BrokenMemberTests
     }
 
     [Fact]
-    public async Task Start_RowThatOrleansCannotRead_IsLeftOut()
+    public async Task Start_RowThatOrleansCannotRead_IsSkipped()
     {
         await using var cluster = await RegisterCluster.StartAsync(1);
         await cluster.StopAsync(0);
@@ -110,7 +115,7 @@ public sealed class BrokenMemberTests
     }
 
     [Fact]
-    public async Task Heartbeat_SignOfTheFarFuture_IsKeptAsOneOfTomorrow()
+    public async Task Heartbeat_TimestampInTheFarFuture_IsClampedToTomorrow()
     {
         await using var cluster = await RegisterCluster.StartAsync(1);
 

@@ -10,7 +10,7 @@ public sealed class ClockTests
     private static readonly DoozerTableOptions Patient = new() { WatchFor = TimeSpan.FromHours(1) };
 
     [Fact]
-    public async Task Joining_DeadSilosSignsAreAnHourAhead_MarksItDeadAllTheSame()
+    public async Task Joining_DeadSilosHeartbeatsAreAnHourAhead_StillMarksItDead()
     {
         await using var cluster = await RegisterCluster.StartAsync(1);
         var gone = await InsertAsync(cluster, "GONE", port: 9, DateTime.UtcNow.AddHours(1));
@@ -27,7 +27,7 @@ public sealed class ClockTests
     [Theory]
     [InlineData(1)]
     [InlineData(-1)]
-    public async Task Joining_OwnClockIsAnHourOff_BuriesNobodyWhoLives(int hours)
+    public async Task Joining_OwnClockIsAnHourOff_MarksNoLiveSiloDead(int hours)
     {
         await using var cluster = await RegisterCluster.StartAsync(1);
         using var listening = new TcpListener(IPAddress.Loopback, 0);

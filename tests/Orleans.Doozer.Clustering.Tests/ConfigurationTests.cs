@@ -9,7 +9,9 @@ using Orleans.Doozer.Testing;
 
 namespace Orleans.Doozer.Clustering.Tests;
 
-/// <summary>Clustering by configuration alone, of silos and of clients, and a store beside another clustering provider.</summary>
+/// <summary>
+/// Tests silos and clients that are clustered through configuration only, and a store with another clustering provider.
+/// </summary>
 public sealed class ConfigurationTests : IDisposable
 {
     private readonly string _root = Directory.CreateTempSubdirectory("doozer-configuration-").FullName;
@@ -60,7 +62,7 @@ public sealed class ConfigurationTests : IDisposable
     [InlineData("Acceptors", "two", "Acceptors 'two' is not a number")]
     [InlineData("ServiceKey", "coordination", "there is no connection string 'coordination'")]
     [InlineData("Acceptors", "2", "must be 1, 3 or 5")]
-    public async Task Configuration_OfASiloWithAMistake_IsRefusedInOneLine(string key, string? value, string expected)
+    public async Task Configuration_InvalidSiloSettings_AreRejectedInOneLine(string key, string? value, string expected)
     {
         var section = Section("127.0.0.1:1", ("InMemory", "true")).Where(pair => pair.Key != $"Orleans:Clustering:{key}")
             .Append(($"Orleans:Clustering:{key}", value)).ToArray();
@@ -77,11 +79,11 @@ public sealed class ConfigurationTests : IDisposable
     [InlineData("Attach", null, "no address is set")]
     [InlineData("Attach", "nonsense", "Attach 'nonsense' is not an address")]
     [InlineData("ConnectionString", "doozer:?", "names no address")]
-    public async Task Configuration_OfAClientWithAMistake_IsRefusedInOneLine(string key, string? value, string expected) =>
+    public async Task Configuration_InvalidClientSettings_AreRejectedInOneLine(string key, string? value, string expected) =>
         await RequireRefusalAsync(() => Client((key, value)), expected);
 
     [Fact]
-    public async Task Configuration_DataDirectoryThatCannotBeHad_IsRefusedInOneLine()
+    public async Task Configuration_UnusableDataDirectory_IsRejectedInOneLine()
     {
         var file = Path.Combine(_root, "file");
         await File.WriteAllTextAsync(file, "x");

@@ -3,11 +3,11 @@ using System.Net.Sockets;
 
 namespace Orleans.Doozer.Clustering.Tests;
 
-/// <summary>More connections than a listener keeps.</summary>
+/// <summary>Tests a listener that receives more connections than its limit.</summary>
 public sealed class ConnectionLimitsTests
 {
     [Fact]
-    public void Enter_MoreStrangersThanPlaces_EndsTheOneThatWasSilentForTheLongest()
+    public void Enter_TooManyUnauthenticatedConnections_ClosesTheLongestIdle()
     {
         var (limits, all) = (new ConnectionLimits(unknown: 2, peers: 2), Enumerable.Range(0, 5).Select(_ => new Connection()).ToList());
         var peer = limits.Enter(all[0]);
@@ -24,7 +24,7 @@ public sealed class ConnectionLimitsTests
     }
 
     [Fact]
-    public void Spoke_MorePeersThanPlaces_EndsTheOneThatWasSilentForTheLongest()
+    public void Activity_TooManyPeerConnections_ClosesTheLongestIdle()
     {
         var (limits, all) = (new ConnectionLimits(unknown: 9, peers: 2), Enumerable.Range(0, 4).Select(_ => new Connection()).ToList());
         var places = all.Select(limits.Enter).ToList();
@@ -38,7 +38,7 @@ public sealed class ConnectionLimitsTests
     }
 
     [Fact]
-    public async Task Listener_FloodOfConnectionsThatSayNothing_ServesItsPeersAllTheSame()
+    public async Task Listener_FloodOfSilentConnections_StillServesItsPeers()
     {
         await using var cluster = await RegisterCluster.StartAsync(3);
         var silent = new List<TcpClient>();
@@ -49,7 +49,7 @@ public sealed class ConnectionLimitsTests
             await client.ConnectAsync(IPEndPoint.Parse(cluster.Nodes[i % 2].Address));
         }
 
-        // Both must answer: one over a new connection, one over that which it has.
+        // Both remaining nodes must respond: one over a new connection, the other over its existing connection.
         await cluster.StopAsync(2);
         var joining = await cluster.StartNodeAsync(3);
         Assert.True((await joining.UpdateAsync(state => state with { TableVersion = state.TableVersion + 1 })).Changed);

@@ -4,11 +4,11 @@ using static Orleans.Doozer.Clustering.Tests.Entries;
 
 namespace Orleans.Doozer.Clustering.Tests;
 
-/// <summary>A data directory that was copied makes two processes with one identity: one vote would count twice.</summary>
+/// <summary>Tests a copied data directory, which gives two processes the same identity and would count one vote twice.</summary>
 public sealed class DoubleTests
 {
     [Fact]
-    public async Task Start_CopyOfALivingAcceptor_IsRefusedAndTheRegisterGoesOn()
+    public async Task Start_CopyOfARunningAcceptor_IsRejectedAndTheRegisterContinues()
     {
         await using var cluster = await RegisterCluster.StartAsync(3);
         var copy = await CopyAsync(cluster, 1);
@@ -21,7 +21,7 @@ public sealed class DoubleTests
     }
 
     [Fact]
-    public async Task Start_CopyOlderThanTheMoveOfItsOriginal_LearnsOfItFirstAndIsRefused()
+    public async Task Start_CopyPredatesTheOriginalsMove_LearnsTheNewAddressAndIsRejected()
     {
         await using var cluster = await RegisterCluster.StartAsync(3);
         var (copy, oldAddress) = (await CopyAsync(cluster, 1), IPEndPoint.Parse(cluster.Nodes[1].Address));
@@ -35,7 +35,7 @@ public sealed class DoubleTests
     }
 
     [Fact]
-    public async Task Start_MovedAcceptorWhoseOldAddressAnotherNodeHas_GoesOn()
+    public async Task Start_MovedAcceptorWhoseOldAddressIsReused_Succeeds()
     {
         await using var cluster = await RegisterCluster.StartAsync(3);
         var oldAddress = IPEndPoint.Parse(cluster.Nodes[2].Address);
@@ -48,7 +48,7 @@ public sealed class DoubleTests
     }
 
     [Fact]
-    public async Task FindDouble_BothStartedBeforeTheyCouldMeet_IsToldToTheOneWithoutTheSeat()
+    public async Task FindDouble_BothStartedWithoutContact_ReportsToTheOneAtTheUnregisteredAddress()
     {
         await using var cluster = await RegisterCluster.StartAsync(3);
         var copy = await CopyAsync(cluster, 1);
@@ -88,7 +88,7 @@ public sealed class DoubleTests
     }
 
     [Fact]
-    public async Task InitializeMembershipTable_NodeMovedAndAnotherListensAtItsOldEndpoint_GoesOn()
+    public async Task InitializeMembershipTable_NodeMovedAndAnotherListensAtItsOldEndpoint_Succeeds()
     {
         await using var cluster = await RegisterCluster.StartAsync(1);
         using var listening = new TcpListener(IPAddress.Loopback, 0);
@@ -110,7 +110,7 @@ public sealed class DoubleTests
         return entry;
     }
 
-    /// <summary>What cp -r makes of a node's data.</summary>
+    /// <summary>Copies a node's data, as cp -r would.</summary>
     private static async Task<MemoryRegisterStorage> CopyAsync(RegisterCluster cluster, int index)
     {
         var copy = new MemoryRegisterStorage();

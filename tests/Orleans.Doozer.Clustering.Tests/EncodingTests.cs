@@ -7,7 +7,7 @@ using Orleans.Doozer.Consensus;
 
 namespace Orleans.Doozer.Clustering.Tests;
 
-/// <summary>Votes on disk and messages between nodes, also damaged ones and those of strangers.</summary>
+/// <summary>Tests the encoding of stored votes and peer messages, including corrupt and foreign input.</summary>
 public sealed class EncodingTests
 {
     private static readonly RegisterPeer Peer = new(NodeId.Parse("A"), "a:1");
@@ -28,7 +28,7 @@ public sealed class EncodingTests
     }
 
     [Fact]
-    public void Votes_AnyByteFlippedOrCutOff_AreRefused()
+    public void Votes_AnyByteFlippedOrTruncated_AreRejected()
     {
         var bytes = RegisterVotesCodec.Encode(Votes());
         for (var at = 0; at < bytes.Length; at++)
@@ -95,7 +95,7 @@ public sealed class EncodingTests
     }
 
     [Fact]
-    public async Task Messages_OfEveryKind_ArriveAsTheyLeft()
+    public async Task Messages_OfEveryKind_RoundTrip()
     {
         var (ballot, state) = (new Ballot(7, Peer.Node), Votes().Accepted!);
         RegisterRequest[] requests =
@@ -139,11 +139,11 @@ public sealed class EncodingTests
     [InlineData("""{"ClusterId":"C","To":"A","Request":{"$type":"heartbeat","Alive":null}}""")]
     [InlineData("""{"ClusterId":"C","To":"A","Request":{"$type":"heartbeat","Alive":[null]}}""")]
     [InlineData("""{"ClusterId":"C","To":"A","Request":{"$type":"heartbeat","Alive":[{"Ticks":1}]}}""")]
-    public async Task Request_ThatIsNone_IsRefused(string json) =>
+    public async Task Request_Malformed_IsRejected(string json) =>
         await Assert.ThrowsAsync<InvalidDataException>(() => ReadAsync(Frame([0xD2, 2, .. Encoding.UTF8.GetBytes(json)])));
 
     [Fact]
-    public async Task Request_WithALongUnknownField_IsRefusedInFewWords()
+    public async Task Request_WithALongUnknownField_IsRejectedWithAShortMessage()
     {
         var json = $$"""{"ClusterId":"C","To":"A","{{new string('<', 100_000)}}":1}""";
 
@@ -169,7 +169,7 @@ public sealed class EncodingTests
     }
 
     [Fact]
-    public async Task Frame_WithRandomBytesChanged_IsReadOrRefusedAndNothingElse()
+    public async Task Frame_WithRandomBytesChanged_IsEitherDecodedOrRejected()
     {
         var (random, refused) = (new Random(1), 0);
         var good = await FrameAsync(new AcceptRequest(new Ballot(7, Peer.Node), Votes().Accepted!));
@@ -192,7 +192,7 @@ public sealed class EncodingTests
     }
 
     [Fact]
-    public async Task Listener_FrameOfVersion1_SaysWhichVersionsMeet()
+    public async Task Listener_FrameOfVersion1_ReportsBothVersions()
     {
         await using var cluster = await RegisterCluster.StartAsync(1);
         using var client = new TcpClient();
@@ -202,7 +202,7 @@ public sealed class EncodingTests
         var answer = new MemoryStream();
         await client.GetStream().CopyToAsync(answer).WaitAsync(TimeSpan.FromMinutes(2));
 
-        // A node of version 1 reads the mark and the version, and logs that.
+        // A version 1 node reads the marker and the version, and logs the mismatch.
         Assert.Equal([0xD2, 2], answer.ToArray()[4..6]);
         Assert.Contains("it speaks version 1 and this program version 2", Encoding.UTF8.GetString(answer.ToArray()), StringComparison.Ordinal);
     }

@@ -1,6 +1,8 @@
 namespace Orleans.Doozer.Clustering.Tests;
 
-/// <summary>Real time that runs 20 times as fast, for waits at whose end nothing can have changed; may be set wrong.</summary>
+/// <summary>
+/// A real clock that runs 20 times as fast, with optional skew. It shortens waits during which nothing can change.
+/// </summary>
 internal sealed class FastTime(TimeSpan skew = default) : TimeProvider
 {
     private const int Speed = 20;

@@ -19,7 +19,7 @@ public sealed class FoundingTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task Nodes_WithOneList_FoundOneClusterAndTheFirstJoinsItWithAnEmptyDisk()
+    public async Task Nodes_SameList_BootstrapOneClusterAndTheFirstRejoinsWithAnEmptyDisk()
     {
         var first = Create(0, "FIRST", _addresses);
         var starting = new[] { first.StartAsync(), Create(1, "SECOND", _addresses).StartAsync() };
@@ -36,7 +36,7 @@ public sealed class FoundingTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task Nodes_EachFirstOnItsOwnList_FoundOneCluster()
+    public async Task Nodes_EachFirstOnItsOwnList_BootstrapOneCluster()
     {
         // The last two do not know each other.
         var starting = _addresses.Select((own, i) => Create(i, $"N{i ^ 1}", i == 0 ? _addresses : [own, _addresses[0]]).StartAsync()).ToList();
@@ -46,9 +46,11 @@ public sealed class FoundingTests : IAsyncDisposable
         Assert.Equal(1, _created);
     }
 
-    /// <summary>The only node that kept its data has moved, and the others, whose disks were replaced, do not have it on their list.</summary>
+    /// <summary>
+    /// The only node that kept its data has moved. The others have new disks, and their list lacks its new address.
+    /// </summary>
     [Fact]
-    public async Task Node_AMemberThatMovedAsksForIt_JoinsThatClusterAndFoundsNone()
+    public async Task Node_ContactedByAMemberThatMoved_JoinsThatClusterWithoutBootstrapping()
     {
         await using var cluster = await RegisterCluster.StartAsync(1);
         var member = cluster.Nodes[0];
@@ -62,9 +64,9 @@ public sealed class FoundingTests : IAsyncDisposable
         Assert.Equal((cluster.ClusterId, 0), (node.ClusterId, _created));
     }
 
-    /// <summary>Its disk was replaced, and somebody forgot the list. Nobody may write to the second cluster.</summary>
+    /// <summary>The node's disk was replaced and the node list was omitted. The second cluster must accept no writes.</summary>
     [Fact]
-    public async Task Founder_AnotherClusterCallsForANodeAtItsAddress_IsToldOfIt()
+    public async Task BootstrapNode_AnotherClusterClaimsItsAddress_IsNotified()
     {
         var told = new List<string>();
         var options = new RegisterNodeOptions
@@ -87,9 +89,9 @@ public sealed class FoundingTests : IAsyncDisposable
         Assert.Equal(["old", "old"], told);
     }
 
-    /// <summary>Two disks of three were replaced, and the list that their nodes were given lacks the third.</summary>
+    /// <summary>Two of three disks were replaced, and the list given to those nodes lacks the third node.</summary>
     [Fact]
-    public async Task Nodes_AnotherClusterCallsForOneOfThem_FoundNoneAndJoinItOnceItIsFound()
+    public async Task Nodes_AnotherClusterClaimsOneOfThem_DoNotBootstrapAndJoinItOnceReachable()
     {
         await using var cluster = await RegisterCluster.StartAsync(1);
         var member = cluster.Nodes[0];

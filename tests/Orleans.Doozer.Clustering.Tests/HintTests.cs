@@ -2,13 +2,13 @@ using Orleans.Doozer.Consensus;
 
 namespace Orleans.Doozer.Clustering.Tests;
 
-/// <summary>What nodes remember of each other beside the register.</summary>
+/// <summary>Tests the hints that nodes keep about each other outside the register.</summary>
 public sealed class HintTests
 {
     private static readonly RegisterPeer Other = new(NodeId.Parse("OTHER"), "a:1");
 
     [Fact]
-    public void KnownPeers_OlderOrEmptyAcceptorSet_TeachesNothing()
+    public void KnownPeers_OlderOrEmptyAcceptorSet_IsIgnored()
     {
         var peers = new KnownPeers(NodeId.Parse("SELF"));
         peers.Learn(2, [Other]);
@@ -20,7 +20,7 @@ public sealed class HintTests
     }
 
     [Fact]
-    public void KnownPeers_NodeThatGreetedFromElsewhere_IsLookedForThereOnlyWithoutAMajorityAtTheKnownAddresses()
+    public void KnownPeers_HandshakeFromANewAddress_IsUsedOnlyWithoutAMajorityAtTheKnownAddresses()
     {
         var (peers, third) = (new KnownPeers(NodeId.Parse("SELF")), new RegisterPeer(NodeId.Parse("THIRD"), "c:1"));
         peers.Learn(1, [Other, peers.Self, third]);
@@ -49,7 +49,7 @@ public sealed class HintTests
     }
 
     [Fact]
-    public async Task Heartbeat_SignsOfMoreSilosThanFitIntoAnAnswer_KeepsTheNewestOfEach()
+    public async Task Heartbeat_MoreSilosThanFitInAReply_KeepsTheNewestOfEach()
     {
         await using var cluster = await RegisterCluster.StartAsync(1);
         using var client = new RegisterClient(TimeSpan.FromMinutes(1), TimeSpan.FromMinutes(1), TimeProvider.System);

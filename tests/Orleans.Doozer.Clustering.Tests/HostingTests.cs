@@ -12,7 +12,7 @@ namespace Orleans.Doozer.Clustering.Tests;
 public sealed class HostingTests
 {
     [Fact]
-    public async Task Silo_WithoutAnything_IsRefusedWithAllMistakesInSentences()
+    public async Task Silo_WithoutSettings_IsRejectedWithEveryError()
     {
         var builder = Builder();
         builder.UseOrleans(silo => silo.UseDoozerClustering(_ => { }));
@@ -26,7 +26,7 @@ public sealed class HostingTests
     [Theory]
     [InlineData("nonsense", "it must start with doozer:?")]
     [InlineData("doozer:?ca=a:60000", "port 60000 + 15000 is not a valid port")]
-    public void Client_BadUri_IsRefusedWithASentence(string uri, string expected)
+    public void Client_InvalidUri_IsRejectedWithAMessage(string uri, string expected)
     {
         var refusal = Assert.Throws<OrleansConfigurationException>(
             () => Builder().UseOrleansClient(client => client.UseDoozerClustering(uri)));
@@ -35,7 +35,7 @@ public sealed class HostingTests
     }
 
     [Fact]
-    public void Silo_OfAnApplication_TakesNodeAndClusterNamesAndIsAsPatientAsOrleans()
+    public void Silo_OfAnApplication_TakesNodeAndClusterNamesAndKeepsOrleansTimeouts()
     {
         var builder = Builder();
         builder.UseOrleans(silo => silo.UseDoozerClustering(options =>
@@ -55,7 +55,7 @@ public sealed class HostingTests
     }
 
     [Fact]
-    public async Task Silo_OnARegisterOfItsCaller_MayRestartBesideIt()
+    public async Task Silo_OnACallerOwnedRegister_CanRestartWhileTheRegisterRuns()
     {
         await using var cluster = await RegisterCluster.StartAsync(1);
         for (var life = 1; life <= 2; life++)

@@ -6,7 +6,7 @@ using static Orleans.Doozer.Clustering.Tests.Entries;
 
 namespace Orleans.Doozer.Clustering.Tests;
 
-/// <summary>What Orleans' own membership table tests ask of every provider, against registers of one and three nodes.</summary>
+/// <summary>Runs the checks of Orleans' own membership table tests against registers of one and three nodes.</summary>
 public sealed class MembershipTableContractTests
 {
     public static TheoryData<int> Sizes => new() { 1, 3 };
@@ -85,7 +85,7 @@ public sealed class MembershipTableContractTests
 
     [Theory]
     [MemberData(nameof(Sizes))]
-    public async Task InsertAndUpdateRow_RacingFromEveryNode_OneInsertWinsAndUpdatesSerialise(int nodes)
+    public async Task InsertAndUpdateRow_RacingFromEveryNode_OneInsertWinsAndUpdatesSerialize(int nodes)
     {
         await using var cluster = await RegisterCluster.StartAsync(nodes);
         var tables = cluster.Nodes.Values.Select(node => new DoozerMembershipTable(node)).ToList();
@@ -111,7 +111,7 @@ public sealed class MembershipTableContractTests
                 }
                 catch (RegisterUnavailableException)
                 {
-                    // Racing proposers may starve one of them for a while; Orleans tries again too.
+                    // Racing proposers may starve one another for a while; Orleans also retries.
                 }
             }
         })).WaitAsync(TimeSpan.FromMinutes(2));
@@ -163,7 +163,7 @@ public sealed class MembershipTableContractTests
     }
 
     [Fact]
-    public async Task DeleteMembershipTableEntries_RowsThere_EmptiesTheTable()
+    public async Task DeleteMembershipTableEntries_RowsExist_EmptiesTheTable()
     {
         await using var cluster = await RegisterCluster.StartAsync(1);
         using var table = new DoozerMembershipTable(cluster.Nodes[0]);
@@ -210,7 +210,7 @@ public sealed class MembershipTableContractTests
     }
 
     [Fact]
-    public async Task InitializeMembershipTable_HostStopsWhileWaiting_Ends()
+    public async Task InitializeMembershipTable_HostStopsWhileWaiting_StopsWaiting()
     {
         await using var cluster = await RegisterCluster.StartAsync(2);
         await cluster.StopAsync(1);
@@ -225,7 +225,7 @@ public sealed class MembershipTableContractTests
     }
 
     [Fact]
-    public async Task UpdateRow_OwnFarewellWithoutAMajority_IsTakenAsDoneSoonButNobodyElsesIs()
+    public async Task UpdateRow_ShutdownWithoutAMajority_SucceedsPromptlyForTheOwnRowOnly()
     {
         await using var cluster = await RegisterCluster.StartAsync(2);
         await cluster.StopAsync(0);
@@ -252,7 +252,7 @@ public sealed class MembershipTableContractTests
     }
 
     [Fact]
-    public async Task UpdateRow_OwnFarewellWhileOthersChangeTheTable_IsNotedAtOnce()
+    public async Task UpdateRow_OwnShutdownWhileOthersChangeTheTable_IsRecordedImmediately()
     {
         await using var cluster = await RegisterCluster.StartAsync(1);
         using var leaving = new CancellationTokenSource();
@@ -306,7 +306,7 @@ public sealed class MembershipTableContractTests
     }
 
     [Fact]
-    public async Task InitializeMembershipTable_SilentRows_BuriesOnlyThoseThatNobodyListensFor()
+    public async Task InitializeMembershipTable_SilentRows_MarksDeadOnlyThoseWithoutAListener()
     {
         await using var cluster = await RegisterCluster.StartAsync(1);
         using var earlier = new DoozerMembershipTable(cluster.Nodes[0]);

@@ -2,11 +2,14 @@ using static Orleans.Doozer.Clustering.Tests.Entries;
 
 namespace Orleans.Doozer.Clustering.Tests;
 
-/// <summary>Silos that start together, at first or after a power cut: Orleans waits for seconds after each change that came too late.</summary>
+/// <summary>
+/// Tests silos that start together, initially or after a power failure. Orleans backs off for seconds after each update that
+/// loses a race.
+/// </summary>
 public sealed class MembershipTableJoiningTests
 {
     [Fact]
-    public async Task InsertRow_OwnJoiningRowWhileOthersChangeTheTable_IsThereAtOnce()
+    public async Task InsertRow_OwnJoiningRowWhileOthersChangeTheTable_SucceedsImmediately()
     {
         await using var cluster = await RegisterCluster.StartAsync(1);
         var own = Entry();
@@ -47,7 +50,7 @@ public sealed class MembershipTableJoiningTests
         using var tableOfSecond = Table(cluster, second, new PatientTime());
         await JoinAsync(tableOfFirst, first);
 
-        // Both are joining if the second one's insert has waited in vain, or if it runs an earlier version.
+        // Both silos are joining if the wait in the second one's insert timed out, or if it runs an earlier version.
         using var tableThatDoesNotWait = new DoozerMembershipTable(cluster.Nodes[0]);
         await JoinAsync(tableThatDoesNotWait, second);
 
@@ -60,7 +63,7 @@ public sealed class MembershipTableJoiningTests
     }
 
     [Fact]
-    public async Task ReadAll_AnotherSiloDiedWhileItJoined_WaitsNotForLong()
+    public async Task ReadAll_AnotherSiloDiedWhileItJoined_WaitsOnlyBriefly()
     {
         await using var cluster = await RegisterCluster.StartAsync(1);
         var (dead, own) = InOrder();
@@ -91,7 +94,7 @@ public sealed class MembershipTableJoiningTests
         Assert.True(await table.UpdateRowAsync(own, data.TryGet(own.SiloAddress)!.Item2, data.Version.Next(), default));
     }
 
-    /// <summary>Its waits are 20 times as long: a busy machine must not end them.</summary>
+    /// <summary>Makes timeouts 20 times as long, so that they do not expire on a busy machine.</summary>
     private sealed class PatientTime : TimeProvider
     {
         public TaskCompletionSource FirstWait { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);

@@ -2,7 +2,7 @@ using static Orleans.Doozer.Clustering.Tests.Entries;
 
 namespace Orleans.Doozer.Clustering.Tests;
 
-/// <summary>Rules of Orleans' contract that its own provider tests do not ask for, but that silos die by.</summary>
+/// <summary>Tests rules of Orleans' contract that its provider tests do not cover, but whose violation kills silos.</summary>
 public sealed class MembershipTableRuleTests
 {
     [Theory]
@@ -36,7 +36,7 @@ public sealed class MembershipTableRuleTests
     }
 
     [Fact]
-    public async Task CleanupDefunctSiloEntries_DeadRowWithALateStartVoteOrSignOfLife_IsKept()
+    public async Task CleanupDefunctSiloEntries_DeadRowWithARecentStartVoteOrHeartbeat_IsKept()
     {
         await using var cluster = await RegisterCluster.StartAsync(1);
         using var table = new DoozerMembershipTable(cluster.Nodes[0]);
@@ -70,7 +70,7 @@ public sealed class MembershipTableRuleTests
     }
 
     [Fact]
-    public async Task ReadAll_WhileRowsAreInserted_ShowsRowsAndVersionOfOneMomentAndNeverGoesBack()
+    public async Task ReadAll_WhileRowsAreInserted_ReturnsConsistentAndMonotonicSnapshots()
     {
         await using var cluster = await RegisterCluster.StartAsync(3);
         using var writer = new DoozerMembershipTable(cluster.Nodes[0]);
@@ -102,7 +102,7 @@ public sealed class MembershipTableRuleTests
     [Fact]
     public async Task ReadAll_AtAnyOtherNodeRightAfterAnInsert_ShowsTheRow()
     {
-        // A silo that misses its own row takes itself for dead.
+        // A silo that does not find its own row considers itself dead.
         await using var cluster = await RegisterCluster.StartAsync(3);
         var tables = cluster.Nodes.Values.Select(node => new DoozerMembershipTable(node)).ToList();
         for (var round = 0; round < 10; round++)
@@ -156,7 +156,7 @@ public sealed class MembershipTableRuleTests
     }
 
     [Fact]
-    public async Task UpdateIAmAlive_BesideRacingUpdates_CostsNobodyAnEtag()
+    public async Task UpdateIAmAlive_DuringRacingUpdates_InvalidatesNoEtag()
     {
         await using var cluster = await RegisterCluster.StartAsync(3);
         using var table = new DoozerMembershipTable(cluster.Nodes[0]);
@@ -202,7 +202,7 @@ public sealed class MembershipTableRuleTests
     }
 
     [Fact]
-    public async Task MembersWithoutCancellation_CalledByOlderCode_DoTheSame()
+    public async Task MembersWithoutCancellation_CalledByOlderCode_BehaveTheSame()
     {
         await using var cluster = await RegisterCluster.StartAsync(1);
         using var current = new DoozerMembershipTable(cluster.Nodes[0]);

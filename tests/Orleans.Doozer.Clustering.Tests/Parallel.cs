@@ -1,2 +1,2 @@
-// Most of these tests wait, for a socket, a silence or a process: more of them run at once than there are cores.
+// Most of these tests wait for a socket, a timeout or a process, so more of them run in parallel than there are cores.
 [assembly: CollectionBehavior(MaxParallelThreads = 4)]

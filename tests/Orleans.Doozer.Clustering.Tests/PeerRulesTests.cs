@@ -2,7 +2,7 @@ using Orleans.Doozer.Consensus;
 
 namespace Orleans.Doozer.Clustering.Tests;
 
-/// <summary>Field by field: what another node can say, and what not. Each wrong message differs in one field from one that is taken.</summary>
+/// <summary>Tests the validation of peer messages. Each invalid message differs from a valid one in a single field.</summary>
 public sealed class PeerRulesTests
 {
     private const string Silo = "127.0.0.1:9@1";
@@ -93,16 +93,16 @@ public sealed class PeerRulesTests
 
     [Theory]
     [MemberData(nameof(Requests))]
-    public void Request_FieldByField_IsTakenOrRefused(string what, RegisterRequest request, bool isTaken) =>
+    public void Request_FieldByField_IsAcceptedOrRejected(string what, RegisterRequest request, bool isTaken) =>
         Assert.True(isTaken == PeerRules.Validate(request, Promised) is null, what);
 
     [Theory]
     [MemberData(nameof(Replies))]
-    public void Reply_FieldByField_IsTakenOrRefused(string what, RegisterReply reply, bool isTaken) =>
+    public void Reply_FieldByField_IsAcceptedOrRejected(string what, RegisterReply reply, bool isTaken) =>
         Assert.True(isTaken == PeerRules.Validate(reply) is null, what);
 
     [Fact]
-    public void Change_AfterTheLastTableVersion_IsTakenByTheOthers()
+    public void Change_AfterTheMaximumTableVersion_IsAcceptedByPeers()
     {
         var last = State with { Number = int.MaxValue, TableVersion = int.MaxValue };
         var ballot = new Ballot(int.MaxValue, Peer.Node);

@@ -2,7 +2,7 @@ using System.Diagnostics;
 
 namespace Orleans.Doozer.Clustering.Tests;
 
-/// <summary>Waits for what real silos do, up to a deadline, and says how long it took.</summary>
+/// <summary>Polls a condition on real silos until a deadline, and returns the elapsed time.</summary>
 internal static class Poll
 {
     public static async Task<TimeSpan> UntilAsync(Func<Task<bool>> holds, TimeSpan deadline, string what)

@@ -38,7 +38,7 @@ internal static class Program
     }
 }
 
-/// <summary>Votes in a file, replaced whole.</summary>
+/// <summary>Stores votes in a file that is replaced on every save.</summary>
 internal sealed class FileRegisterStorage(string directory) : IRegisterStorage
 {
     private string Path => System.IO.Path.Combine(directory, "register");

@@ -2,7 +2,7 @@ using Orleans.Doozer.Consensus;
 
 namespace Orleans.Doozer.Clustering.Tests;
 
-/// <summary>The acceptor's rules over every relation between the ballot asked, the one promised and the one accepted.</summary>
+/// <summary>Tests the acceptor for every ordering of the requested, promised and accepted ballots.</summary>
 public sealed class RegisterAcceptorTests
 {
     private static readonly NodeId Node = NodeId.Parse("A");
@@ -30,7 +30,7 @@ public sealed class RegisterAcceptorTests
 
     [Theory]
     [MemberData(nameof(Relations))]
-    public void Prepare_EveryRelation_PromisesUnlessLowerAndTellsWhatItHolds(long promised, long accepted, long asked)
+    public void Prepare_EveryBallotOrder_PromisesUnlessLowerAndReturnsTheAcceptedValue(long promised, long accepted, long asked)
     {
         var votes = Votes(promised, accepted);
 
@@ -51,7 +51,7 @@ public sealed class RegisterAcceptorTests
 
     [Theory]
     [MemberData(nameof(Relations))]
-    public void Accept_EveryRelation_TakesUnlessLowerAndPromisesWithIt(long promised, long accepted, long asked)
+    public void Accept_EveryBallotOrder_AcceptsAndPromisesUnlessLower(long promised, long accepted, long asked)
     {
         var votes = Votes(promised, accepted);
         var state = asked == accepted && votes.Accepted is { } same ? same : State(99);

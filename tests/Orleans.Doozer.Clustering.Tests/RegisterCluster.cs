@@ -4,7 +4,7 @@ using Orleans.Doozer.Testing;
 
 namespace Orleans.Doozer.Clustering.Tests;
 
-/// <summary>Some register nodes over loopback TCP, with memory for disks that outlives them.</summary>
+/// <summary>Register nodes over loopback TCP, with in-memory storage that survives restarts.</summary>
 internal sealed class RegisterCluster : IAsyncDisposable
 {
     private static int _next;
@@ -27,10 +27,12 @@ internal sealed class RegisterCluster : IAsyncDisposable
         return cluster;
     }
 
-    /// <summary>Nobody else is given this address, also not between two lives of a node.</summary>
+    /// <summary>Reserves an address that no other test receives, even while its node restarts.</summary>
     public static IPEndPoint NewAddress() => new(IPAddress.Loopback, TestPorts.Take());
 
-    /// <summary>For a node that is to find out that it has no majority: it then need not try for seconds.</summary>
+    /// <summary>
+    /// Shortens the timeouts of a node that is expected to lack a majority, so that it does not retry for seconds.
+    /// </summary>
     public static void GivesUpSoon(RegisterNodeOptions options) =>
         options.CallTimeout = options.OperationTimeout = TimeSpan.FromMilliseconds(300);
 
@@ -61,7 +63,7 @@ internal sealed class RegisterCluster : IAsyncDisposable
         return Nodes[index] = node;
     }
 
-    /// <summary>Stops all and starts the first again, without a majority.</summary>
+    /// <summary>Stops all nodes and restarts the first, without a majority.</summary>
     public async Task<RegisterNode> StartAloneAsync()
     {
         foreach (var index in Nodes.Keys.ToList())

@@ -6,11 +6,11 @@ using Orleans.Doozer.Security;
 
 namespace Orleans.Doozer.Clustering.Tests;
 
-/// <summary>Register nodes over loopback TCP: who may join whom, who votes, and what strangers can do to them.</summary>
+/// <summary>Tests register nodes over loopback TCP: joining, acceptor changes, and input from foreign peers.</summary>
 public sealed class RegisterNodeTests
 {
     [Fact]
-    public async Task SetAcceptors_GrowThenShrinkToOthers_WalksThereAndKeepsTheValue()
+    public async Task SetAcceptors_GrowThenShrinkToOthers_ReconfiguresInStepsAndKeepsTheValue()
     {
         await using var cluster = await RegisterCluster.StartAsync(1);
         var all = new List<RegisterNode> { cluster.Nodes[0] };
@@ -45,7 +45,7 @@ public sealed class RegisterNodeTests
     }
 
     [Fact]
-    public async Task AddAcceptor_NobodyOrAnotherNodeThere_IsRefusedAndTheRegisterGoesOn()
+    public async Task AddAcceptor_NoNodeOrWrongNodeAtTheAddress_IsRejectedAndTheRegisterContinues()
     {
         await using var cluster = await RegisterCluster.StartAsync(2);
         await cluster.StopAsync(0);
@@ -75,9 +75,9 @@ public sealed class RegisterNodeTests
         Assert.True((await second.UpdateAsync(Bump)).Changed);
     }
 
-    /// <summary>All that can still answer say the same, the new nodes of themselves too.</summary>
+    /// <summary>Every responding node reports the same result, including a new node about its own address.</summary>
     [Fact]
-    public async Task CountAcceptors_OneDiskWasReplacedAndOneNodeIsAway_TellsThemApart()
+    public async Task SurveyAcceptors_OneDiskReplacedAndOneNodeUnreachable_DistinguishesThem()
     {
         await using var cluster = await RegisterCluster.StartAsync(3);
         var (here, replaced, silent) = (cluster.Nodes[0].Address, cluster.Nodes[1].Address, cluster.Nodes[2].Address);
@@ -93,9 +93,9 @@ public sealed class RegisterNodeTests
         }
     }
 
-    /// <summary>The operator is told to recover from it, and must find it.</summary>
+    /// <summary>The operator is advised to recover from this node, and so needs its current address.</summary>
     [Fact]
-    public async Task CountAcceptors_TheOnlyOneLeftHasMoved_NamesItWhereItIs()
+    public async Task SurveyAcceptors_OnlySurvivorHasMoved_ReportsItsNewAddress()
     {
         await using var cluster = await RegisterCluster.StartAsync(3);
         foreach (var index in (int[])[0, 1, 2])
@@ -108,9 +108,9 @@ public sealed class RegisterNodeTests
         Assert.Equal(moved.Address, Assert.Single((await moved.SurveyAcceptorsAsync(default)).Reachable));
     }
 
-    /// <summary>It looks like silence, and no start of a node mends it.</summary>
+    /// <summary>The mismatch looks like an unreachable node, but no restart fixes it.</summary>
     [Fact]
-    public async Task WhyRefused_OnlyOneNodeHasASecret_SaysSoToBoth()
+    public async Task GetRejectionReason_OnlyOneNodeHasASecret_ReportsItOnBothNodes()
     {
         await using var cluster = await RegisterCluster.StartAsync(2);
         await cluster.StopAsync(1);
@@ -123,9 +123,9 @@ public sealed class RegisterNodeTests
         Assert.Equal(Handshake.Wanted, open.GetRejectionReason(locked.Address));
     }
 
-    /// <summary>It was started with an empty disk and without the list of nodes.</summary>
+    /// <summary>The node was started with an empty disk and without the node list.</summary>
     [Fact]
-    public async Task OtherClusterAt_ANodeFoundedAClusterOfItsOwn_NamesItUntilTheNodeIsBack()
+    public async Task OtherClusterAt_NodeBootstrappedItsOwnCluster_ReportsItUntilTheNodeRejoins()
     {
         await using var cluster = await RegisterCluster.StartAsync(2);
         await cluster.StopAsync(1);
@@ -160,7 +160,7 @@ public sealed class RegisterNodeTests
     }
 
     [Fact]
-    public async Task Start_EmptiedNodeWithAttach_JoinsAndFoundsNothing()
+    public async Task Start_EmptiedNodeWithAttach_JoinsWithoutBootstrapping()
     {
         await using var cluster = await RegisterCluster.StartAsync(1);
         var joiner = await cluster.StartNodeAsync(1, options => options.ClusterId = null);
@@ -184,7 +184,7 @@ public sealed class RegisterNodeTests
     }
 
     [Fact]
-    public async Task Start_WhatDoesNotFit_IsRefusedWithASentence()
+    public async Task Start_MismatchedSettings_AreRejectedWithAMessage()
     {
         await using var cluster = await RegisterCluster.StartAsync(1);
         await using var other = await RegisterCluster.StartAsync(1);
@@ -232,7 +232,7 @@ public sealed class RegisterNodeTests
     }
 
     [Fact]
-    public async Task Listener_GarbageHugeLengthsAndHalfOpenPeers_ServesOthersAllTheSame()
+    public async Task Listener_GarbageHugeLengthsAndHalfOpenPeers_StillServesOthers()
     {
         await using var cluster = await RegisterCluster.StartAsync(1);
         var address = IPEndPoint.Parse(cluster.Nodes[0].Address);
@@ -249,7 +249,7 @@ public sealed class RegisterNodeTests
             await client.ConnectAsync(address);
             await client.GetStream().WriteAsync(bytes);
 
-            // The listener says what it did not understand and hangs up; soon also on a frame whose rest never comes.
+            // The listener reports the error and closes the connection. It also soon closes one whose frame stays incomplete.
             await ReadToEndAsync(client).WaitAsync(TimeSpan.FromMinutes(2));
         }
 
@@ -266,7 +266,7 @@ public sealed class RegisterNodeTests
     }
 
     [Fact]
-    public async Task Read_AcceptorThatConnectsButNeverAnswers_GoesOnWithTheOthers()
+    public async Task Read_AcceptorThatConnectsButNeverAnswers_ContinuesWithTheOthers()
     {
         await using var cluster = await RegisterCluster.StartAsync(3);
         var address = IPEndPoint.Parse(cluster.Nodes[2].Address);
@@ -300,9 +300,9 @@ public sealed class RegisterNodeTests
         Assert.True((await cluster.Nodes[0].UpdateAsync(Bump)).Changed);
     }
 
-    /// <summary>On a full disk a save waits until there is room.</summary>
+    /// <summary>On a full disk, a save blocks until space is available.</summary>
     [Fact]
-    public async Task DisposeAsync_AVoteForAnotherNodeIsNeverSaved_EndsAllTheSame()
+    public async Task DisposeAsync_SavingAVoteForAnotherNodeHangs_StillCompletes()
     {
         await using var cluster = await RegisterCluster.StartAsync(1);
         var disk = new FailingStorage();
@@ -332,7 +332,7 @@ public sealed class RegisterNodeTests
         }
         catch (IOException)
         {
-            // Reset instead of closed: bytes were left unread.
+            // The connection was reset instead of closed, because bytes were left unread.
         }
     }
 
@@ -342,7 +342,7 @@ public sealed class RegisterNodeTests
 
         public bool Fails { get; set; }
 
-        /// <summary>If there is one, it is told of a save, which then never ends.</summary>
+        /// <summary>Gets or sets a signal that the next save completes before it hangs forever.</summary>
         public TaskCompletionSource? Stuck { get; set; }
 
         public RegisterVotes? Load() => _inner.Load();
@@ -355,9 +355,9 @@ public sealed class RegisterNodeTests
         }
     }
 
-    /// <summary>As in a deployment of silos that keep their votes in memory: each comes back as another one.</summary>
+    /// <summary>Models a rolling deployment of silos that keep their votes in memory: each returns with a new identity.</summary>
     [Fact]
-    public async Task LeaveAsync_OneAfterTheOther_GivesItsPlaceAwayAndTheValueStays()
+    public async Task LeaveAsync_OneNodeAtATime_HandsOverItsVoteAndKeepsTheValue()
     {
         var silos = Enumerable.Range(0, 3).Select(_ => RegisterCluster.NewAddress()).ToList();
         await using var cluster = new RegisterCluster();

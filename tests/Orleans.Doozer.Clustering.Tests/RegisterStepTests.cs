@@ -3,7 +3,7 @@ using Orleans.Doozer.Consensus;
 
 namespace Orleans.Doozer.Clustering.Tests;
 
-/// <summary>What a proposer and a reader do with one answer after the other.</summary>
+/// <summary>Tests how a proposer and a reader handle replies, one at a time.</summary>
 public sealed class RegisterStepTests
 {
     private static readonly RegisterPeer A = new(NodeId.Parse("A"), "a:1");
@@ -12,7 +12,7 @@ public sealed class RegisterStepTests
     private static readonly ImmutableArray<RegisterPeer> All = [A, B, C];
 
     [Fact]
-    public void Begin_OwnPromiseKnown_DrawsAHigherRoundAndAsksTheOwnAcceptorAlone()
+    public void Begin_OwnPromiseKnown_PicksAHigherRoundAndAsksOnlyTheLocalAcceptor()
     {
         var proposer = new RegisterProposer(A);
 
@@ -25,7 +25,7 @@ public sealed class RegisterStepTests
     }
 
     [Fact]
-    public void Receive_PromiseOfAnOldBallotOrAStranger_CountsForNothing()
+    public void Receive_PromiseOfAnOldBallotOrANonAcceptor_IsIgnored()
     {
         var proposer = new RegisterProposer(A);
         proposer.Begin(All, Ballot.Zero, _ => null, 1);
@@ -38,7 +38,7 @@ public sealed class RegisterStepTests
     }
 
     [Fact]
-    public void Receive_RefusedByAMajority_LosesAndGoesAboveNextTime()
+    public void Receive_RejectedByAMajority_LosesAndUsesAHigherBallotNext()
     {
         var proposer = new RegisterProposer(A);
         proposer.Begin(All, Ballot.Zero, _ => null, 1);
@@ -95,7 +95,7 @@ public sealed class RegisterStepTests
     }
 
     [Fact]
-    public void Read_SentBackAndForthBetweenTwoSets_SettlesByAWrite()
+    public void Read_RedirectedBetweenTwoSets_SettlesByAWrite()
     {
         var reader = new RegisterReader(0);
         reader.Begin([A]);

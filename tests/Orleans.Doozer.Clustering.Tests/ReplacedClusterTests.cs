@@ -4,7 +4,7 @@ using Orleans.Doozer.Consensus;
 
 namespace Orleans.Doozer.Clustering.Tests;
 
-/// <summary>A cluster that was made of one surviving node, and the old nodes that come back: never may both serve.</summary>
+/// <summary>Verifies that a cluster recovered from one surviving node and the returning old nodes never both serve.</summary>
 public sealed class ReplacedClusterTests
 {
     [Theory]
@@ -15,7 +15,7 @@ public sealed class ReplacedClusterTests
     [InlineData("a", "a", false)]
     [InlineData("b~7", "a", false)]
     [InlineData("a~x", "a", false)]
-    public void Replaces_TwoIds_TellWhichClusterIsOver(string later, string earlier, bool expected)
+    public void Succeeds_TwoIds_DeterminesWhichClusterIsSuperseded(string later, string earlier, bool expected)
     {
         Assert.Equal(expected, ClusterIncarnation.Succeeds(later, earlier));
         Assert.True(ClusterIncarnation.Succeeds(Recovered(later, 9), later));
@@ -30,7 +30,7 @@ public sealed class ReplacedClusterTests
     [InlineData("old~9", "b", false)]
     [InlineData("old-restored-9-", "b", false)]
     [InlineData("old-restored-6-~9", "b", false)]
-    public void ShutsOut_ClusterWasRestored_TellsItToEarlierOnesAtItsAddresses(string other, string address, bool expected)
+    public void Fencing_ClusterWasRestored_FencesEarlierClustersAtItsAddresses(string other, string address, bool expected)
     {
         var restored = Restored("new", 7, ["a", "b"]);
 
@@ -42,7 +42,7 @@ public sealed class ReplacedClusterTests
     }
 
     [Fact]
-    public async Task OldNodes_AMajorityOfThemRunsWhenTheNewClusterStarts_HearOfItAndDoNotStartAgain()
+    public async Task OldNodes_MajorityRunsWhenTheNewClusterStarts_AreFencedAndDoNotRestart()
     {
         await using var cluster = await RegisterCluster.StartAsync(3);
         var address = IPEndPoint.Parse(cluster.Nodes[2].Address);
@@ -54,7 +54,7 @@ public sealed class ReplacedClusterTests
             await cluster.StartNodeAsync(old, options => options.Replaced = () => told.TrySetResult());
         }
 
-        // It starts though the old ones have a majority, and is nobody that they know.
+        // The survivor starts although the old nodes have a majority, and its identity is unknown to them.
         await using var survivor = await StartSurvivorAsync(Recovered(cluster.ClusterId, 7), address);
         Assert.Equal(Recovered(cluster.ClusterId, 7), survivor.ClusterId);
         await cluster.Nodes[0].NoteAliveAsync("127.0.0.1:1@1", 1);
@@ -67,7 +67,7 @@ public sealed class ReplacedClusterTests
     }
 
     [Fact]
-    public async Task OldNode_ThatNeverAsksTheNewCluster_HearsOfItWhenThatAsks()
+    public async Task OldNode_NeverContactsTheNewCluster_IsFencedWhenContactedByIt()
     {
         await using var cluster = await RegisterCluster.StartAsync(1);
         await cluster.StopAsync(0);
@@ -84,11 +84,11 @@ public sealed class ReplacedClusterTests
         Assert.Equal(1, told);
     }
 
-    /// <summary>Where another cluster is by mistake, the old one goes on once that is gone.</summary>
+    /// <summary>If the other cluster is at the address by mistake, the old node continues once that cluster is gone.</summary>
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task OldNode_ThatMeetsARestoredCluster_IsOverOnlyIfThatTookItsPlace(bool expected)
+    public async Task OldNode_MeetsARestoredCluster_IsFencedOnlyIfSuperseded(bool expected)
     {
         await using var cluster = await RegisterCluster.StartAsync(1);
         var (address, place) = (RegisterCluster.NewAddress(), expected ? cluster.Nodes[0].Address : "elsewhere:1");
@@ -100,11 +100,13 @@ public sealed class ReplacedClusterTests
         Assert.Equal(expected, refusal.IsReplaced);
     }
 
-    /// <summary>Each node was given the backup. A node that is refused only while the other one answers would serve in its turn.</summary>
+    /// <summary>
+    /// The backup was restored on each node. A node that is rejected only while the other one responds would serve later.
+    /// </summary>
     [Theory]
     [InlineData("a", "b")]
     [InlineData("b", "a")]
-    public async Task RestoredNode_AnotherOneServes_IsOverForGood(string first, string second)
+    public async Task RestoredNode_AnotherOneServes_IsFencedPermanently(string first, string second)
     {
         var address = RegisterCluster.NewAddress();
         await using var serving = await StartSurvivorAsync(Restored(first, 7, []), address);
@@ -121,7 +123,7 @@ public sealed class ReplacedClusterTests
     [Theory]
     [InlineData(0, true)]
     [InlineData(2, false)]
-    public async Task RestoredNode_TheOldClusterIsBack_IsOverOnlyIfThatHasItsMajority(int stopped, bool expected)
+    public async Task RestoredNode_TheOldClusterIsBack_IsFencedOnlyIfThatHasAMajority(int stopped, bool expected)
     {
         await using var cluster = await RegisterCluster.StartAsync(3);
         for (var i = 1; i <= stopped; i++)
@@ -157,7 +159,7 @@ public sealed class ReplacedClusterTests
 
     /// <summary>A disk was replaced, and its node started without the list of all nodes while the others were down.</summary>
     [Fact]
-    public async Task Node_MeetsANewClusterAtAnAddressOfItsOwn_GoesOnOnceThatGaveWay()
+    public async Task Node_MeetsANewClusterAtAMemberAddress_ContinuesOnceThatYields()
     {
         await using var cluster = await RegisterCluster.StartAsync(3);
         var address = IPEndPoint.Parse(cluster.Nodes[2].Address);
@@ -177,7 +179,7 @@ public sealed class ReplacedClusterTests
     }
 
     [Fact]
-    public async Task CheckIdentity_OneOfThemIsANewClusters_IsToldToThatOnly()
+    public async Task CheckIdentity_NewClusterAtAListedAddress_NotifiesOnlyThatCluster()
     {
         var (address, told) = (RegisterCluster.NewAddress(), new List<string>());
         await using var cluster = await RegisterCluster.StartAsync(2);
@@ -192,11 +194,11 @@ public sealed class ReplacedClusterTests
         Assert.Equal([cluster.ClusterId], told);
     }
 
-    /// <summary>The old node started while the restored cluster was away.</summary>
+    /// <summary>The old node started while the restored cluster was unreachable.</summary>
     [Theory]
     [InlineData(1, false)]
     [InlineData(3, true)]
-    public async Task CheckIdentity_ARestoredClusterWaits_EndsTheOldOneOnlyIfOthersHadJoinedIt(int acceptors, bool expected)
+    public async Task CheckIdentity_ARestoredClusterWaits_FencesTheOldOneOnlyIfOthersHadJoinedIt(int acceptors, bool expected)
     {
         await using var cluster = await RegisterCluster.StartAsync(1);
         await cluster.StopAsync(0);
@@ -217,11 +219,14 @@ public sealed class ReplacedClusterTests
         Assert.Equal(expected, isTold);
     }
 
-    /// <summary>A restored node that starts beside the old cluster ends itself. One that started while the old nodes stood still has taken writes.</summary>
+    /// <summary>
+    /// A restored node that starts while the old cluster runs stops itself. One that started while the old nodes were
+    /// unresponsive has accepted writes.
+    /// </summary>
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task CheckIdentity_ARestoredNodeIsAlone_EndsTheOldClusterOnlyOnceItServes(bool serves)
+    public async Task CheckIdentity_ARestoredNodeIsAlone_FencesTheOldClusterOnlyOnceItServes(bool serves)
     {
         await using var cluster = await RegisterCluster.StartAsync(1);
         await cluster.StopAsync(0);
@@ -241,9 +246,9 @@ public sealed class ReplacedClusterTests
         await using var late = serves ? null : await starting;
     }
 
-    /// <summary>Its connection was open when it ended, and nobody has called it since.</summary>
+    /// <summary>The member's connection was open when it stopped, and has not been used since.</summary>
     [Fact]
-    public async Task CheckIdentity_ANewClusterFollowsAMemberAtOnce_IsToldAtTheFirstTurn()
+    public async Task CheckIdentity_NewClusterImmediatelyReplacesAMember_IsNotifiedOnTheFirstCheck()
     {
         await using var cluster = await RegisterCluster.StartAsync(3);
         var (address, told) = (IPEndPoint.Parse(cluster.Nodes[2].Address), new List<string>());

@@ -8,7 +8,7 @@ public sealed class SiloProcessTests(ITestOutputHelper output)
     private static readonly TimeSpan Notice = TimeSpan.FromMinutes(1);
 
     [Testing.UnixFact("sh")]
-    public async Task Cluster_OneKilledThenAllAndTheFounderStaysAway_NoticesAndComesBack()
+    public async Task Cluster_OneKilledThenAllAndTheBootstrapNodeStaysDown_DetectsItAndRecovers()
     {
         using var silos = new SiloProcesses();
         for (var index = 0; index < 3; index++)
@@ -21,7 +21,7 @@ public sealed class SiloProcessTests(ITestOutputHelper output)
         silos.Kill(2);
         Report("Dead after kill -9", await silos.UntilAsync(Notice, at: 0, acceptors: 3, SiloStatus.Active, SiloStatus.Active, SiloStatus.Dead));
 
-        // The row of a silo that never comes back, Active for ever, must not keep the others out.
+        // The row of a silo that never returns stays Active, and must not block the others from joining.
         silos.Kill(0);
         silos.Kill(1);
         silos.Start(1);

@@ -3,7 +3,7 @@ using Orleans.Doozer.Testing;
 
 namespace Orleans.Doozer.Clustering.Tests;
 
-/// <summary>Three silos in processes of their own, which can be killed for real, watched through the register.</summary>
+/// <summary>Three silos in separate processes, which can be killed and are observed through the register.</summary>
 internal sealed class SiloProcesses : IDisposable
 {
     private readonly string _root = Directory.CreateTempSubdirectory("doozer-register-").FullName;
@@ -26,7 +26,9 @@ internal sealed class SiloProcesses : IDisposable
         _running[index]!.WaitForExit();
     }
 
-    /// <summary>Waits until the register at one silo tells of some acceptors, and of each silo's newest generation how it is.</summary>
+    /// <summary>
+    /// Waits until one silo's register reports the acceptor count and the expected status of each silo's newest generation.
+    /// </summary>
     public async Task<TimeSpan> UntilAsync(TimeSpan deadline, int at, int acceptors, params SiloStatus[] expected)
     {
         var seen = "nothing";
@@ -72,7 +74,7 @@ internal sealed class SiloProcesses : IDisposable
         }
         catch (IOException)
         {
-            // It starts, or has no majority yet.
+            // The silo is still starting, or has no majority yet.
             return null;
         }
     }

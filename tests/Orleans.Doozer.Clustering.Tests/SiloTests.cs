@@ -39,9 +39,9 @@ public sealed class SiloTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Cluster_ThreeSilosAndTheFounderRestarts_StaysOneClusterThatClientsReach()
+    public async Task Cluster_ThreeSilosAndTheBootstrapNodeRestarts_StaysOneClusterThatClientsReach()
     {
-        // The same section everywhere but for Listen and Data: the first finds nobody but itself in Attach.
+        // The silos share one section except for Listen and Data. The first finds only itself in Attach.
         for (var index = 0; index < 3; index++)
         {
             await StartAsync(index);
@@ -69,7 +69,7 @@ public sealed class SiloTests : IAsyncLifetime
 
     private RegisterNode Register(int index) => _hosts[index]!.Services.GetRequiredService<RegisterNode>();
 
-    /// <summary>The statuses of a node's silos as another silo sees them, the newest first.</summary>
+    /// <summary>Gets the statuses of a node's silos as another silo sees them, newest first.</summary>
     private async Task<SiloStatus[]> StatusesAsync(string node) =>
         [.. (await Register(1).ReadAsync()).Rows.Values.Where(row => row.SiloName == node)
             .OrderByDescending(row => SiloAddress.FromParsableString(row.Silo).Generation).Select(row => (SiloStatus)row.Status)];

@@ -4,15 +4,16 @@ using Orleans.Doozer.Consensus.Identity;
 namespace Orleans.Doozer.Clustering.Tests.Identity;
 
 /// <summary>
-/// Three nodes that find their cluster, in random order: each asks one address after the other, and the answers are old when it decides. Nodes are away for a while,
-/// their lists differ and need not name everybody, and once there is a cluster one disk after the other is lost. There must never be a second cluster, and with one list for all they are in it in the end.
+/// Models three nodes that discover their cluster in random order. Each probes one address at a time, so the replies are stale
+/// when it decides. Nodes are temporarily unreachable, their lists differ and may be incomplete, and once a cluster exists its
+/// disks are lost one at a time. There must never be a second cluster, and with identical lists every node eventually joins.
 /// </summary>
 public sealed class BootstrapModelTests
 {
     private const int Seeds = 2_000;
     private static readonly string[] All = ["a", "b", "c"];
 
-    /// <summary>What could go wrong.</summary>
+    /// <summary>The bugs that can be injected into the model.</summary>
     public enum Bug
     {
         None,
@@ -23,7 +24,7 @@ public sealed class BootstrapModelTests
     }
 
     [Fact]
-    public void ThreeNodes_WhateverTheOrder_HaveOneCluster() =>
+    public void ThreeNodes_AnyOrder_FormOneCluster() =>
         Assert.All(Enumerable.Range(1, Seeds), seed => Assert.Equal("one cluster", Run(seed, Bug.None)));
 
     [Theory]
@@ -39,7 +40,7 @@ public sealed class BootstrapModelTests
         var random = new Random(seed);
         var isSame = random.Next(2) == 0;
 
-        // Without a node that all lists share nobody could tell two candidates of each other.
+        // Without a node that is on every list, two bootstrap candidates could not learn of each other.
         var shared = All[random.Next(All.Length)];
         var known = All.First(name => name != shared);
         string[] ListOf(string name) => [.. All.Where(other => other == name || other == shared || (name == shared && other == known) || random.Next(2) == 0).OrderBy(_ => random.Next())];
@@ -52,7 +53,7 @@ public sealed class BootstrapModelTests
             node.IsAway = !isCalm && (random.Next(20) == 0 ? !node.IsAway : node.IsAway);
             if (lost < 4 && nodes.TrueForAll(one => one.Cluster.Length > 0) && random.Next(10) == 0)
             {
-                // Another id: nobody knows the old one any more.
+                // The node gets a new id, and the old id is lost with the disk.
                 nodes[nodes.IndexOf(node)] = new(node.Address, node.List, $"{node.Address}{++lost}") { IsAlone = bug == Bug.LostDiskBootstrapsAgain };
             }
             else if (!node.IsAway)
@@ -66,7 +67,7 @@ public sealed class BootstrapModelTests
             }
         }
 
-        // With different lists each may wait for another, as the log of each says.
+        // With different lists, each node may wait for another; each node logs that it is waiting.
         return !isSame || nodes.TrueForAll(one => one.Cluster.Length > 0) ? "one cluster" : "somebody waits for ever";
     }
 
@@ -83,14 +84,14 @@ public sealed class BootstrapModelTests
 
         public string[] List => list;
 
-        /// <summary>It starts as if it had no list.</summary>
+        /// <summary>Gets whether the node starts as if it had no list.</summary>
         public bool IsAlone { get; init; }
 
         public string Cluster { get; private set; } = "";
 
         public bool IsAway { get; set; }
 
-        /// <summary>Asks one address, or decides when it has asked all.</summary>
+        /// <summary>Probes one address, or decides once all addresses have been probed.</summary>
         public void Step(List<Node> nodes, Bug bug)
         {
             if (Cluster.Length > 0)

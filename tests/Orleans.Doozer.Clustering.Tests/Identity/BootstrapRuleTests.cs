@@ -3,8 +3,10 @@ using Orleans.Doozer.Consensus.Identity;
 
 namespace Orleans.Doozer.Clustering.Tests.Identity;
 
-/// <summary>Which node bootstraps a cluster. Each case is what is heard at the addresses a, b and c: a node without a cluster (-), one that is about to bootstrap one (!), one
-/// of the cluster X, one of the cluster that took its place (Y), or nobody (.).</summary>
+/// <summary>
+/// Tests which node bootstraps a cluster. Each case gives the replies from the addresses a, b and c: a node without a cluster
+/// (-), one that is about to bootstrap (!), a member of cluster X, a member of its successor (Y), or no reply (.).
+/// </summary>
 public sealed class BootstrapRuleTests
 {
     private static readonly string[] All = ["a", "b", "c"];

@@ -4,8 +4,8 @@ using Xunit.Abstractions;
 namespace Orleans.Doozer.Clustering.Tests.Identity;
 
 /// <summary>
-/// Checks the invariants of cluster identity against the shipping rules. <c>DOOZER_TEST_IDENTITY_FAULTS</c> sets how many faults and
-/// operator mistakes are combined: one by default, and two in CI.
+/// Checks the invariants of cluster identity against the shipping rules. <c>DOOZER_TEST_IDENTITY_FAULTS</c> sets how many
+/// faults and operator mistakes are combined: one by default, and two in CI.
 /// <list type="number">
 /// <item>A minority never stops a running majority, except by a recovery confirmed while that majority was unreachable.</item>
 /// <item>Two clusters that reach each other do not both keep serving.</item>

@@ -20,7 +20,7 @@ internal sealed class Call(Stream caller, Stream called) : IAsyncDisposable
         return new(await Handshake.AsClientAsync(socket.GetStream(), client, "127.0.0.1", patience.Token), (await answering)!);
     }
 
-    /// <summary>Whether what one says reaches the other.</summary>
+    /// <summary>Checks whether data written on one side reaches the other.</summary>
     public async Task<bool> IsOpenAsync()
     {
         using var patience = new CancellationTokenSource(Patience);

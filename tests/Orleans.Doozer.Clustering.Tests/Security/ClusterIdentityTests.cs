@@ -6,7 +6,7 @@ using Orleans.Doozer.Testing;
 
 namespace Orleans.Doozer.Clustering.Tests.Security;
 
-/// <summary>Who gets in, on a real connection. Every port of a node begins with this handshake.</summary>
+/// <summary>Tests authentication on a real connection. Every port of a node begins with this handshake.</summary>
 public sealed class ClusterIdentityTests : IDisposable
 {
     private static readonly string Old = ClusterSecret.Create();
@@ -21,11 +21,11 @@ public sealed class ClusterIdentityTests : IDisposable
     }
 
     [Fact]
-    public async Task Secret_TheSame_LetsIn() =>
+    public async Task Secret_Matching_Authenticates() =>
         Assert.True((await Meeting.OfAsync(ClusterIdentity.FromSecret(Old), ClusterIdentity.FromSecret(Old))).Succeeded);
 
     [Fact]
-    public async Task Secret_Another_IsToldToBoth()
+    public async Task Secret_Mismatched_IsReportedOnBothSides()
     {
         var meeting = await Meeting.OfAsync(ClusterIdentity.FromSecret(Old), ClusterIdentity.FromSecret(New));
 
@@ -34,15 +34,17 @@ public sealed class ClusterIdentityTests : IDisposable
     }
 
     [Fact]
-    public async Task Secret_OnlyOneHasOne_IsTold()
+    public async Task Secret_OnOneSideOnly_IsReported()
     {
         Assert.Equal("plain", (await Meeting.OfAsync(null, ClusterIdentity.FromSecret(Old))).Server);
         Assert.Contains("does not encrypt", (await Meeting.OfAsync(ClusterIdentity.FromSecret(Old), null)).Client, StringComparison.Ordinal);
     }
 
-    /// <summary>A node that is killed just then: whoever takes it for a stranger gives up for good.</summary>
+    /// <summary>
+    /// A node may be killed during the handshake. A client that took this for an authentication failure would never retry.
+    /// </summary>
     [Fact]
-    public async Task AsClientAsync_OtherSideHangsUp_IsNoStranger()
+    public async Task AsClientAsync_PeerDisconnects_IsNotAnAuthenticationFailure()
     {
         using var listener = new TcpListener(IPAddress.Loopback, 0);
         listener.Start();
@@ -55,12 +57,14 @@ public sealed class ClusterIdentityTests : IDisposable
         Assert.IsNotType<StrangerException>(problem);
     }
 
-    /// <summary>The three steps of a change: at each, those who have made it and those who have not get along.</summary>
+    /// <summary>
+    /// At each of the three rotation steps, nodes that have taken the step interoperate with those that have not.
+    /// </summary>
     [Theory]
     [InlineData("O", "O N")]
     [InlineData("O N", "N O")]
     [InlineData("N O", "N")]
-    public async Task Secret_WhileItChanges_AllGetAlong(string before, string after)
+    public async Task Secret_DuringRotation_AllNodesAuthenticate(string before, string after)
     {
         var (earlier, later) = (ClusterIdentity.FromSecret(Secrets(before)), ClusterIdentity.FromSecret(Secrets(after)));
 
@@ -74,11 +78,11 @@ public sealed class ClusterIdentityTests : IDisposable
     [InlineData("")]
     [InlineData("secret")]
     [InlineData("aaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaa")]
-    public void Secret_ThatCouldBeGuessed_IsRefused(string secret) =>
+    public void Secret_Weak_IsRejected(string secret) =>
         Assert.Contains("doozer secret", Assert.Throws<FormatException>(() => ClusterIdentity.FromSecret(secret)).Message, StringComparison.Ordinal);
 
     [Fact]
-    public async Task SecretFile_Changed_CountsASecondLaterAndWhatIsWrongDoesNot()
+    public async Task SecretFile_Changed_ReloadsAfterASecondAndIgnoresInvalidContent()
     {
         var time = new FakeTimeProvider();
         File.WriteAllText(_file, Old);
@@ -96,9 +100,11 @@ public sealed class ClusterIdentityTests : IDisposable
         Assert.Null(identity.Problem);
     }
 
-    /// <summary>The caller knows both secrets and came with the old one, as who has it from a thief.</summary>
+    /// <summary>
+    /// The client knows both secrets and authenticated with the old one, as the holder of a stolen secret would.
+    /// </summary>
     [Fact]
-    public async Task Secret_TakenBack_EndsWhatItOpenedASecondLater()
+    public async Task Secret_Revoked_ClosesItsConnectionsAfterASecond()
     {
         var time = new FakeTimeProvider();
         File.WriteAllText(_file, Old);
@@ -123,7 +129,7 @@ public sealed class ClusterIdentityTests : IDisposable
     }
 
     [Fact]
-    public async Task Authority_Replaced_EndsWhomItLetInButARenewedCertificateDoesNot()
+    public async Task Ca_Replaced_ClosesItsConnectionsButARenewedCertificateDoesNot()
     {
         var time = new FakeTimeProvider();
         using var other = new Authority();
@@ -141,11 +147,11 @@ public sealed class ClusterIdentityTests : IDisposable
     }
 
     [Fact]
-    public async Task Certificates_OfOneAuthority_LetIn() =>
+    public async Task Certificates_FromTheSameCa_Authenticate() =>
         Assert.True((await Meeting.OfAsync(_authority.Certify(host: "client"), _authority.Certify(wanted: "client"))).Succeeded);
 
     [Fact]
-    public async Task Certificates_WithAnotherNameOrEndedOrNone_GetNothing()
+    public async Task Certificates_WrongNameExpiredOrMissing_AreRejected()
     {
         using var other = new Authority();
         var server = _authority.Certify(wanted: "client");
@@ -157,7 +163,7 @@ public sealed class ClusterIdentityTests : IDisposable
     }
 
     [Fact]
-    public async Task Certificates_Refused_SayWhyOnBothSides()
+    public async Task Certificates_Rejected_ReportTheReasonOnBothSides()
     {
         var stranger = await Meeting.OfAsync(_authority.Certify(host: "somebody"), _authority.Certify(wanted: "client"));
         Assert.Contains("'somebody' does not contain the name 'client'", stranger.Server, StringComparison.Ordinal);
@@ -170,11 +176,11 @@ public sealed class ClusterIdentityTests : IDisposable
         Assert.Contains("'ended' expired on ", ended.OwnProblem, StringComparison.Ordinal);
     }
 
-    /// <summary>Whoever makes an authority a second time gives it the same name.</summary>
+    /// <summary>A CA that is created again usually has the same name.</summary>
     [Theory]
     [InlineData("other", "'CN=other' issued 'db1', and DOOZER_TLSCA has only 'CN=authority'")]
     [InlineData("authority", "another CA named 'CN=authority' issued 'db1'")]
-    public void Certificate_OfAnotherAuthority_SaysWhichIssuedIt(string name, string expected)
+    public void Certificate_FromAnotherCa_ReportsTheIssuer(string name, string expected)
     {
         using var other = new Authority(name: name);
         other.Write("db1", days: 9);
@@ -183,9 +189,9 @@ public sealed class ClusterIdentityTests : IDisposable
         Assert.Contains(expected, ClusterIdentity.FromCertificates(_authority.FilesOf("").Authority, own.Certificate, own.Key).OwnProblem, StringComparison.Ordinal);
     }
 
-    /// <summary>A program judges its own certificate as the others will.</summary>
+    /// <summary>A process validates its own certificate as its peers will.</summary>
     [Fact]
-    public void Certificate_WithoutItsIssuers_SaysWhichOneIsMissing()
+    public void Certificate_WithoutItsIssuers_ReportsWhichOneIsMissing()
     {
         using var issuing = new Authority(_authority, "issuing");
         issuing.Write("node", days: 9);
@@ -198,18 +204,18 @@ public sealed class ClusterIdentityTests : IDisposable
         Assert.Null(ClusterIdentity.FromCertificates(root, own.Certificate, own.Key).OwnProblem);
     }
 
-    /// <summary>An authority gives wildcards to web servers, which are to be kept out.</summary>
+    /// <summary>A CA issues wildcard certificates to web servers, which must not be admitted.</summary>
     [Theory]
     [InlineData("doozer.example.com", "doozer.example.com", true)]
     [InlineData("doozer.example.com", "DOOZER.example.com", true)]
     [InlineData("*.example.com", "doozer.example.com", false)]
     [InlineData("*.example.com", "*.example.com", true)]
     [InlineData("node1", "doozer node", false)]
-    public void Name_ThatIsAskedFor_IsComparedAsItIs(string host, string wanted, bool isAccepted) =>
+    public void Name_Required_IsComparedLiterally(string host, string wanted, bool isAccepted) =>
         Assert.Equal(isAccepted, _authority.Certify(host: host, wanted: wanted).OwnProblem is null);
 
     [Fact]
-    public void Token_InThePlaceOfTheSecret_IsToldAsSuch()
+    public void Token_UsedAsTheSecret_IsReportedAsAToken()
     {
         var token = AccessToken.Create("shop", ClusterIdentity.FromSecret(Old)).ToString();
 
@@ -218,7 +224,7 @@ public sealed class ClusterIdentityTests : IDisposable
     }
 
     [Fact]
-    public void TokenFile_Changed_IsShownASecondLater()
+    public void TokenFile_Changed_IsPresentedAfterASecond()
     {
         var time = new FakeTimeProvider();
         var cluster = ClusterIdentity.FromSecret(Old);
@@ -235,7 +241,7 @@ public sealed class ClusterIdentityTests : IDisposable
     }
 
     [Fact]
-    public void Tokens_ThatDoNotKnowAllSecrets_AreNamedBeforeAndAfterTheChange()
+    public void Tokens_NotValidForAllSecrets_AreReportedBeforeAndAfterRotation()
     {
         var (old, both) = (AccessToken.Create("old", ClusterIdentity.FromSecret(Old)), AccessToken.Create("both", ClusterIdentity.FromSecret($"{Old} {New}")));
         (string, string?)[] tokens = [("old", KnownKeys.Format(old)), ("both", KnownKeys.Format(both)), ("earlier", null)];
@@ -248,7 +254,7 @@ public sealed class ClusterIdentityTests : IDisposable
     }
 
     [Fact]
-    public async Task Certificates_Renewed_AreReadByThemselves()
+    public async Task Certificates_Renewed_ReloadAutomatically()
     {
         var time = new FakeTimeProvider();
         var server = _authority.Certify(days: -1, host: "server", time: time);

@@ -4,16 +4,16 @@ using Orleans.Doozer.Security;
 
 namespace Orleans.Doozer.Clustering.Tests.Security;
 
-/// <summary>Two programs on one connection: what each makes of the other.</summary>
-/// <param name="Client">Why the caller gave up, or was cut off; null when it got an answer.</param>
-/// <param name="Server">Why the other did, or "plain"; null when it got a question.</param>
+/// <summary>The result of a handshake between two processes, as seen from each side.</summary>
+/// <param name="Client">Why the client failed or was disconnected; null if it received a reply.</param>
+/// <param name="Server">Why the server failed, or "plain"; null if it received a request.</param>
 internal sealed record Meeting(string? Client, string? Server)
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(10);
 
     public bool Succeeded => Client is null && Server is null;
 
-    /// <summary>One calls the other, asks a byte and gets it back.</summary>
+    /// <summary>Connects the client to the server, which echoes one byte.</summary>
     public static async Task<Meeting> OfAsync(ClusterIdentity? client, ClusterIdentity? server)
     {
         using var patience = new CancellationTokenSource(Patience);
@@ -38,7 +38,7 @@ internal sealed record Meeting(string? Client, string? Server)
             var asked = new byte[1];
             await stream.ReadExactlyAsync(asked, stop);
 
-            // As much as a sentence has: that it does not encrypt is seen by what it answers.
+            // The reply is as long as a short message, because the client detects a plaintext server from its reply.
             await stream.WriteAsync(new byte[64], stop);
             return null;
         }

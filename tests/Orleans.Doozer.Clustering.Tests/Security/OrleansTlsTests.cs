@@ -11,7 +11,7 @@ namespace Orleans.Doozer.Clustering.Tests.Security;
 public sealed class OrleansTlsTests
 {
     [Fact]
-    public async Task Connection_SecretTakenBack_Ends()
+    public async Task Connection_SecretRevoked_Closes()
     {
         var (old, next, file) = (ClusterSecret.Create(), ClusterSecret.Create(), Path.GetTempFileName());
         File.WriteAllText(file, $"{next}\n{old}");

@@ -3,8 +3,8 @@ using Orleans.Doozer.Consensus;
 namespace Orleans.Doozer.Clustering.Tests.Simulation;
 
 /// <summary>
-/// What happened, and the checker: committed values form one chain without forks, no acknowledged change is lost, no answer is older
-/// than one that was there before its question.
+/// Records a run and checks linearizability: committed values form one chain without forks, no acknowledged change is lost, and
+/// no response is older than one that completed before its request.
 /// </summary>
 internal sealed class History
 {
@@ -32,10 +32,10 @@ internal sealed class History
         }
     }
 
-    /// <summary>The code under test gave up by itself.</summary>
+    /// <summary>Records a failure that the code under test detected itself.</summary>
     public void Break(string reason) => Violation ??= reason;
 
-    /// <summary>An accept became durable. With a majority of the set that the value names, the value is committed.</summary>
+    /// <summary>Records a durable accept. The value is committed once a majority of its acceptor set has accepted it.</summary>
     public void Accepted(NodeId by, Ballot ballot, RegisterState state)
     {
         if (!_accepted.TryGetValue(ballot, out var held))
@@ -81,7 +81,7 @@ internal sealed class History
         _highestFinished = Math.Max(_highestFinished, state.Number);
     }
 
-    /// <summary>At the end: the whole chain, and that it went on.</summary>
+    /// <summary>Checks the whole chain at the end of a run, and that it made progress.</summary>
     public void Check(long now, int busy)
     {
         if (Violation is not null || _chain.Count == 0)

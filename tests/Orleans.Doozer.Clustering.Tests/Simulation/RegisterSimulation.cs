@@ -2,7 +2,7 @@ using Orleans.Doozer.Consensus;
 
 namespace Orleans.Doozer.Clustering.Tests.Simulation;
 
-/// <summary>How a run departs from the shipping register; the defaults do not.</summary>
+/// <summary>Deviations of a run from the production register. The defaults match production.</summary>
 internal sealed record Variant
 {
     public static Variant Shipping { get; } = new();
@@ -10,19 +10,19 @@ internal sealed record Variant
     /// <summary>What a node finds on its disk after a crash.</summary>
     public Func<RegisterVotes, RegisterVotes> Recover { get; init; } = votes => votes;
 
-    /// <summary>Makes a node's proposer.</summary>
+    /// <summary>Gets the factory for a node's proposer.</summary>
     public Func<RegisterPeer, RegisterProposer> Proposer { get; init; } = self => new RegisterProposer(self);
 
-    /// <summary>Whether an answer waits until the votes behind it are durable.</summary>
+    /// <summary>Gets whether a reply waits until the votes it depends on are durable.</summary>
     public bool AnswerWaitsForDisk { get; init; } = true;
 
-    /// <summary>Whether a request that cannot be true is refused.</summary>
+    /// <summary>Gets whether an impossible request is rejected.</summary>
     public bool RefusesLies { get; init; } = true;
 }
 
 /// <summary>
-/// Five nodes with the shipping acceptor, proposer and reader, in virtual time on one thread: messages are lost, doubled and
-/// reordered, disks sync late, nodes crash and lose what was not synced; and somebody sends what cannot be true in the name of others. Fixed by its seed.
+/// Runs five nodes with the production acceptor, proposer and reader, in virtual time on one thread. Messages are lost,
+/// duplicated, reordered and forged; disks sync late; nodes crash and lose unsynced data. The seed determines the run.
 /// </summary>
 internal sealed class RegisterSimulation
 {
@@ -57,7 +57,7 @@ internal sealed class RegisterSimulation
 
     public History History { get; } = new();
 
-    /// <summary>Runs the safety phase with faults, then the liveness phase without; the history holds what broke.</summary>
+    /// <summary>Runs the safety phase with faults, then the liveness phase without. The history records any violation.</summary>
     public void Run()
     {
         // Grow first, as a cluster does, so that most of the run has more than one acceptor.
@@ -119,7 +119,7 @@ internal sealed class RegisterSimulation
 
     private void At(long delay, Action action) => _events.Enqueue(action, (_now + delay, _order++));
 
-    // The network: in the fault phase an eighth is lost, an eighth doubled, and delays differ enough to reorder everything.
+    // In the fault phase, 1 in 8 messages is lost, 1 in 8 is duplicated, and delays vary enough to reorder the rest.
     private void Carry(Action deliver)
     {
         var copies = !_faults ? 1 : _random.Between(0, 15) switch { < 2 => 0, < 4 => 2, _ => 1 };
@@ -159,7 +159,7 @@ internal sealed class RegisterSimulation
 
         public void Crash()
         {
-            // What was not synced is gone: the promise in memory, the answers that waited for it, the operation under way.
+            // A crash loses all unsynced state: the in-memory promise, the replies waiting for it, and the operation in progress.
             _up = false;
             _life++;
             _saving = false;
@@ -181,7 +181,10 @@ internal sealed class RegisterSimulation
             Attempt(_operation);
         }
 
-        /// <summary>What a broken or stolen member may send. Some is under the ballot that this node accepted last, which must keep its value.</summary>
+        /// <summary>
+        /// Receives a message that a faulty or compromised member could send. Some use the ballot that this node accepted last,
+        /// whose value must not change.
+        /// </summary>
         public void HearLie(SimNode inNameOf, DeterministicRandom random)
         {
             var far = new Ballot(-random.Between(1, 3), inNameOf.Peer.Node);
@@ -197,7 +200,7 @@ internal sealed class RegisterSimulation
                 inNameOf);
         }
 
-        // One request at a time, and none before the votes behind the last answer are on disk.
+        // Requests are handled one at a time, and only after the votes for the previous reply are on disk.
         private void Receive(RegisterRequest request, SimNode from)
         {
             if (!_up)
@@ -282,7 +285,7 @@ internal sealed class RegisterSimulation
             var life = _life;
             world.At(world._random.Between(150, 600), () =>
             {
-                // Silence, or a lost attempt: begin again after a random moment.
+                // After a timeout or a lost attempt, the node retries with a random backoff.
                 if (_up && life == _life && _operation == operation && operation.Attempts == attempt)
                 {
                     Attempt(operation);
@@ -358,7 +361,7 @@ internal sealed class RegisterSimulation
 
         public static SimChange Toggle(int node) => new(SimKind.Toggle, node);
 
-        /// <summary>From one acceptor to three; from more to one less, so that it happens again.</summary>
+        /// <summary>Grows one acceptor to three, or shrinks a larger set by one so that it can grow again.</summary>
         public static SimChange Grow(int first) => new(SimKind.Grow, first);
 
         public Func<RegisterState, RegisterState?> Apply(IReadOnlyList<RegisterPeer> peers) => Kind switch

@@ -35,27 +35,27 @@ public sealed class RegisterSimulationTests(ITestOutputHelper output)
     }
 
     [Fact]
-    public void Sabotage_PromiseForgottenAtRestart_IsCaught() =>
+    public void InjectedBug_PromiseForgottenAtRestart_IsCaught() =>
         Caught(Variant.Shipping with { Recover = votes => votes with { Promised = votes.AcceptedBallot } });
 
     [Fact]
-    public void Sabotage_AcceptedValueForgottenAtRestart_IsCaught() =>
+    public void InjectedBug_AcceptedValueForgottenAtRestart_IsCaught() =>
         Caught(Variant.Shipping with { Recover = votes => votes.Node == NodeId.Parse("N0") ? votes : votes with { AcceptedBallot = Ballot.Zero, Accepted = null } });
 
     [Fact]
-    public void Sabotage_AnswerBeforeDisk_IsCaught() => Caught(Variant.Shipping with { AnswerWaitsForDisk = false });
+    public void InjectedBug_ReplyBeforeSync_IsCaught() => Caught(Variant.Shipping with { AnswerWaitsForDisk = false });
 
     [Fact]
-    public void Sabotage_LiesAreBelieved_IsCaught() => Caught(Variant.Shipping with { RefusesLies = false });
+    public void InjectedBug_ForgedRequestsAccepted_IsCaught() => Caught(Variant.Shipping with { RefusesLies = false });
 
     [Fact]
-    public void Sabotage_QuorumOneShort_IsCaught() => Caught(Variant.Shipping with { Proposer = self => new OneShort(self) });
+    public void InjectedBug_QuorumOneShort_IsCaught() => Caught(Variant.Shipping with { Proposer = self => new OneShort(self) });
 
     [Fact]
-    public void Sabotage_HighestAcceptedValueIgnored_IsCaught() => Caught(Variant.Shipping with { Proposer = self => new AnyValue(self) });
+    public void InjectedBug_HighestAcceptedValueIgnored_IsCaught() => Caught(Variant.Shipping with { Proposer = self => new AnyValue(self) });
 
     [Fact]
-    public void Sabotage_SecondWriteOfASetChangeSkipped_IsCaught() =>
+    public void InjectedBug_SecondWriteOfASetChangeSkipped_IsCaught() =>
         Caught(Variant.Shipping with { Proposer = self => new NoSecondWrite(self) });
 
     private void Caught(Variant variant)
