@@ -3,8 +3,10 @@ using Orleans.Doozer.Grains;
 
 namespace Orleans.Doozer.KeyStore.Tests;
 
-/// <summary>A command that can be decoded gets into the log, whoever sent it, and no front door need have seen it. Were there one at which the state
-/// machine throws, every node would stop at it, and again at each start.</summary>
+/// <summary>
+/// Any decodable command can enter the log, whatever its sender and without passing request validation. A command that made the
+/// state machine throw would crash every node, and again on each restart.
+/// </summary>
 public sealed class AnyCommandTests
 {
     private const long Edge = long.MaxValue;
@@ -34,7 +36,7 @@ public sealed class AnyCommandTests
         (byNode, sequence, since, compares, then, otherwise) =>
             new Command(byNode ? null : new RequestId(Commands.Client, sequence, since), new DoozerTransaction(compares, then, otherwise)));
 
-    /// <summary>Bytes of a command, some of which somebody changed.</summary>
+    /// <summary>Generates encoded commands with some bytes mutated.</summary>
     private static readonly Gen<byte[]> Mangled = Gen.Select(All, Gen.Select(Gen.Int[0, 1000], Gen.Byte).Array[0, 3], (command, changes) =>
     {
         var bytes = CommandCodec.Encode(command);
@@ -47,7 +49,7 @@ public sealed class AnyCommandTests
     });
 
     [Fact]
-    public void Apply_WhateverCanBeDecoded_IsTheSameOnEachNodeAndAfterARestart() => Mangled.Array[1, 30].Sample(
+    public void Apply_AnyDecodableCommand_IsTheSameOnEachNodeAndAfterARestart() => Mangled.Array[1, 30].Sample(
         commands =>
         {
             var (machine, other) = (NewMachine(), NewMachine());
@@ -55,7 +57,7 @@ public sealed class AnyCommandTests
             {
                 if (CommandCodec.TryDecode(command, out var decoded))
                 {
-                    // One node has decoded it when it came; the other reads it from its journal.
+                    // One node decoded the command on arrival; the other reads it from its journal.
                     var batch = BatchCodec.Encode([command]);
                     Assert.Equal(machine.Apply(machine.Applied.Next, batch, [decoded]), other.Apply(other.Applied.Next, batch));
                     _ = ControlFiles.Voters(machine.Current);

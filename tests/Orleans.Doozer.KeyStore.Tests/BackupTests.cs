@@ -9,13 +9,13 @@ public sealed class BackupTests
     private const long Second = 1_000_000;
     private const long Day = 86_400 * Second;
 
-    /// <summary>What a cluster counts from that is founded then.</summary>
+    /// <summary>The base revision of a cluster that is bootstrapped at that time.</summary>
     private const long First = Microseconds + (100 * Day);
     private static readonly LeaseId Lease = new(7);
     private static readonly IReadOnlyList<Command> Genesis = ControlFiles.Genesis("new", NodeId.Parse("NEW"), "10.0.0.9:8046", "host", "1.0");
 
     [Fact]
-    public void Refound_Backup_HasTheUsersFilesAboveEveryOldRevisionAndNothingOfTheOldCluster()
+    public void CreateSuccessor_Backup_HasUserFilesAboveEveryOldRevisionAndNoOldClusterState()
     {
         var old = Filled();
 
@@ -37,7 +37,7 @@ public sealed class BackupTests
     [InlineData(true, Microseconds)]
     [InlineData(false, 0)]
     [InlineData(true, 0)]
-    public void Refound_RequestOfTheOldClusterIsRetried_IsNotAppliedAgain(bool isBackup, long microseconds)
+    public void CreateSuccessor_RequestOfTheOldClusterIsRetried_IsNotAppliedAgain(bool isBackup, long microseconds)
     {
         var old = Filled();
         var append = Append(Request(1, since: old.Applied.Value));
@@ -51,7 +51,7 @@ public sealed class BackupTests
     }
 
     [Fact]
-    public void Refound_BackupOfARestoredCluster_StartsAboveThatClustersSlots()
+    public void CreateSuccessor_BackupOfARestoredCluster_StartsAboveThatClustersSlots()
     {
         var first = Backup.CreateSuccessor(Copy(Filled().Current), Microseconds, Genesis);
 
@@ -61,7 +61,7 @@ public sealed class BackupTests
     }
 
     [Fact]
-    public void Refound_RestoreSoonAfterARecovery_DoesNotApplyARetryAgain()
+    public void CreateSuccessor_RestoreSoonAfterARecovery_DoesNotApplyARetryAgain()
     {
         var restored = Backup.CreateSuccessor(Copy(Filled().Current), Microseconds, Genesis);
         var recovered = Start(Backup.CreateSuccessor(restored.View, Microseconds + Second, Genesis));
@@ -75,17 +75,20 @@ public sealed class BackupTests
     }
 
     [Fact]
-    public void Refound_ClockIsCenturiesAhead_LeavesRoomForTheLog() =>
+    public void CreateSuccessor_ClockIsCenturiesAhead_LeavesRoomForTheLog() =>
         Assert.Equal(
             MessageValidator.MaxSlot / 2,
             Backup.CreateSuccessor(Copy(Filled().Current), Microseconds + (100_000 * Day), Genesis).Slot.Value);
 
-    /// <summary>A lock's token, and what a write expects, must not come a second time. The restore knows nothing of the clusters since its backup.</summary>
-    /// <param name="daysAhead">How far older versions have led the store ahead of the clock.</param>
+    /// <summary>
+    /// Fencing tokens and expected revisions must never repeat, although a restore knows nothing of the clusters created since
+    /// its backup.
+    /// </summary>
+    /// <param name="daysAhead">How far older versions have advanced the store beyond the clock.</param>
     [Theory]
     [InlineData(0)]
     [InlineData(90)]
-    public void Refound_OldBackupAfterSeveralRecoveries_IsAboveAllOfThem(int daysAhead)
+    public void CreateSuccessor_OldBackupAfterSeveralRecoveries_IsAboveAllOfThem(int daysAhead)
     {
         var backup = Copy(Filled().Current);
         var store = Backup.CreateSuccessor(backup, Microseconds - (100 * Day) + (daysAhead * Day), Genesis);
@@ -101,7 +104,7 @@ public sealed class BackupTests
     }
 
     [Fact]
-    public void Refound_ClockIsWrong_IsStillFarAboveTheBackup()
+    public void CreateSuccessor_ClockIsWrong_IsStillFarAboveTheBackup()
     {
         var first = Backup.CreateSuccessor(Copy(Filled().Current), Microseconds, Genesis);
 
@@ -111,19 +114,19 @@ public sealed class BackupTests
     }
 
     [Fact]
-    public void Refounded_Store_TakesWritesAndGoesThroughASnapshot()
+    public void Successor_Store_AcceptsWritesAndSurvivesASnapshot()
     {
         var state = Backup.CreateSuccessor(Copy(Filled().Current), Microseconds, Genesis);
         var machine = Start(state);
         Assert.Equal((machine.Current.FileCount, machine.Current.SizeBytes), SnapshotCodec.ReadSize(SnapshotCodec.Encode(state, [])));
 
-        // The revision that a client knew is good for nothing now.
+        // The revision that a client read before the restore no longer matches.
         Assert.Equal(DoozerErrorCode.RevisionMismatch, machine.ApplyOne(Set("/b", "late", expected: 8)).Error);
         Assert.Equal(First + 10, machine.ApplyOne(Set("/b", "new")).Revision.Value);
         Assert.Equal("new", machine.Current.Get("/b").Value.Text());
     }
 
-    /// <summary>So a client whose node fails can go on at another one.</summary>
+    /// <summary>Identical chunks let a client resume on another node when its node fails.</summary>
     [Fact]
     public void Encode_SameRevisionOnANodeThatJoinedLater_GivesTheSameChunks()
     {

@@ -5,7 +5,7 @@ public sealed class BatchPaceTests
     private readonly BatchPacer _pace = new();
 
     [Fact]
-    public void BatchPace_FirstBatch_BeginsAtOnce() => Assert.True(_pace.IsDue(1, 0));
+    public void BatchPace_FirstBatch_StartsImmediately() => Assert.True(_pace.IsDue(1, 0));
 
     [Fact]
     public void BatchPace_SingleClient_NeverWaits()
@@ -24,7 +24,7 @@ public sealed class BatchPaceTests
     [InlineData(64, 64, 64, false)]
     [InlineData(64, 64, 96, true)]
     [InlineData(0, 3, 3, true)]
-    public void BatchPace_ClientsOnTheirWay_WaitsForThreeQuartersOfThem(int size, int waitedAtItsEnd, int waiting, bool due)
+    public void BatchPace_ClientsAreExpectedBack_WaitsFor75PercentOfThem(int size, int waitedAtItsEnd, int waiting, bool due)
     {
         _pace.OnProposed(new(1), size, 100);
         _pace.OnApplied(new(1), waitedAtItsEnd, 104);
@@ -36,7 +36,7 @@ public sealed class BatchPaceTests
     [InlineData(4, 112)]
     [InlineData(10, 120)]
     [InlineData(500, 610)]
-    public void BatchPace_ClientsStayAway_WaitsTwiceAsLongAsTheLastBatchTookAndNeverMoreThanTenMs(int took, int due)
+    public void BatchPace_ClientsDoNotReturn_WaitsTwiceTheLastBatchTimeUpToTenMs(int took, int due)
     {
         _pace.OnProposed(new(1), 64, 100);
         _pace.OnApplied(new(1), 0, 100 + took);
@@ -46,7 +46,7 @@ public sealed class BatchPaceTests
     }
 
     [Fact]
-    public void BatchPace_ClientsStayAwayAgainAndAgain_AreWaitedForEverMoreSeldom()
+    public void BatchPace_ClientsRepeatedlyDoNotReturn_WaitsLessOften()
     {
         var waits = new List<int>();
         _pace.OnProposed(new(1), 64, 0);
@@ -73,7 +73,7 @@ public sealed class BatchPaceTests
     [InlineData(1, 1, true)]
     [InlineData(64, 31, false)]
     [InlineData(64, 32, true)]
-    public void BatchPace_OneIsUnderWay_AnotherBeginsBesideItWithHalfAsMany(int underWay, int waiting, bool due)
+    public void BatchPace_OneBatchInFlight_StartsAnotherAtHalfItsSize(int underWay, int waiting, bool due)
     {
         _pace.OnProposed(new(1), underWay, 100);
         Assert.Equal(due, _pace.IsDue(waiting, 1_000_000));
@@ -81,7 +81,7 @@ public sealed class BatchPaceTests
     }
 
     [Fact]
-    public void BatchPace_OneOfTwoIsApplied_WaitsForItsClientsAndThenBeginsBesideTheOther()
+    public void BatchPace_OneOfTwoIsApplied_WaitsForItsClientsAndThenStartsConcurrently()
     {
         _pace.OnProposed(new(1), 64, 100);
         _pace.OnProposed(new(2), 40, 101);
@@ -99,9 +99,11 @@ public sealed class BatchPaceTests
         Assert.True(_pace.IsDue(45, 104));
     }
 
-    /// <summary>A slot may be learned from others: what this node proposed there is no longer under way, whoever decided it.</summary>
+    /// <summary>
+    /// A slot may be learned from peers. This node's proposal for it is then no longer in flight, whichever node decided it.
+    /// </summary>
     [Fact]
-    public void BatchPace_LaterSlotIsApplied_NothingIsUnderWay()
+    public void BatchPace_LaterSlotIsApplied_NothingIsInFlight()
     {
         _pace.OnProposed(new(1), 64, 100);
         _pace.OnProposed(new(2), 40, 101);
@@ -114,15 +116,17 @@ public sealed class BatchPaceTests
     }
 
     [Fact]
-    public void BatchPace_LeadIsLost_BeginsAtOnceWhenItLeadsAgain()
+    public void BatchPace_LeadershipIsLost_StartsImmediatelyWhenReelected()
     {
         _pace.OnProposed(new(1), 64, 100);
         _pace.Reset();
         Assert.True(_pace.IsDue(1, 101));
     }
 
-    /// <summary>A batch is applied, and the next one begins: with 64 commands, or with those who come back while it waits.</summary>
-    /// <returns>Whether it waited.</returns>
+    /// <summary>
+    /// Applies a batch and starts the next, with 64 commands or with those of the clients that return during the wait.
+    /// </summary>
+    /// <returns>Whether the pacer waited.</returns>
     private bool Follow(int slot, int comeBack)
     {
         _pace.OnApplied(new(slot), 0, (slot * 100) + 4);

@@ -34,7 +34,7 @@ public sealed class CodecTests
     [Fact]
     public void Command_OfVersionTwo_KeepsItsBytes()
     {
-        // What is in a journal must stay readable: if this fails, a new version is needed, not a new expectation.
+        // Existing journals must stay readable. If this fails, add a format version instead of changing the expected bytes.
         var command = new Command(
             new(new("00112233-4455-6677-8899-aabbccddeeff"), 5, 300),
             new([new("/a", CompareKind.At, new(3))], [new(WriteKind.Set, "/a", new byte[] { 1, 2 }, new(1))], []));
@@ -66,7 +66,7 @@ public sealed class CodecTests
         {
             try
             {
-                // A cut between two fields cannot be seen here; checksums of the journal and of messages see it.
+                // Truncation between two fields is undetectable here; the checksums of the journal and of messages detect it.
                 Assert.NotEqual(bytes, CommandCodec.Encode(CommandCodec.Decode(bytes.AsMemory(0, length))));
             }
             catch (InvariantViolationException)
@@ -85,14 +85,14 @@ public sealed class CodecTests
     [InlineData("08021A021009", "cannot read")]
     [InlineData("08023801", "cannot read")]
     [InlineData("0802FFFF", "cannot be decoded")]
-    public void Command_ThatThisProgramCannotRead_SaysSo(string hex, string reason)
+    public void Command_UnreadableByThisVersion_ReportsIt(string hex, string reason)
     {
         var problem = Assert.Throws<InvariantViolationException>(() => CommandCodec.Decode(Convert.FromHexString(hex)));
         Assert.Contains(reason, problem.Message, StringComparison.Ordinal);
     }
 
     [Fact]
-    public void Command_WithAFieldOfTheFuture_IsRefused()
+    public void Command_WithAnUnknownField_IsRejected()
     {
         var bytes = CommandCodec.Encode(Commands.Set("/a"));
         using var stream = new MemoryStream();
@@ -114,7 +114,7 @@ public sealed class CodecTests
     });
 
     [Fact]
-    public void Batch_WithoutCommands_IsNoBytes()
+    public void Batch_WithoutCommands_IsEmpty()
     {
         Assert.Empty(BatchCodec.Encode([]));
         Assert.Empty(BatchCodec.Empty);
@@ -131,7 +131,7 @@ public sealed class CodecTests
     public void Batch_WithALengthThatDoesNotFit_IsRefused(string hex) =>
         Assert.Throws<InvariantViolationException>(() => BatchCodec.Decode(Convert.FromHexString(hex)));
 
-    // A condition without a path is one about the first file that is written.
+    // A condition without a path refers to the first file that is written.
     private static bool HasPaths(Command command) => command.Transaction.If.All(compare => compare.Path.Length > 0);
 
     private static string Show(Command command) =>

@@ -2,8 +2,9 @@ using static Orleans.Doozer.KeyStore.Tests.Commands;
 
 namespace Orleans.Doozer.KeyStore.Tests;
 
-/// <summary>Doozer's revision rules. The store at the start of each: /a/f of revision 1, /a/g of revision 2, /e (empty) of
-/// revision 3.</summary>
+/// <summary>
+/// Tests Doozer's revision rules. Each test starts with /a/f at revision 1, /a/g at revision 2 and /e (empty) at revision 3.
+/// </summary>
 public sealed class CommandRulesTests
 {
     private readonly StateMachine _machine = NewMachine();

@@ -4,7 +4,7 @@ using Orleans.Doozer.Grains;
 
 namespace Orleans.Doozer.KeyStore.Tests;
 
-/// <summary>Short ways to write commands, to apply them and to compare what came of them.</summary>
+/// <summary>Helpers that build commands, apply them and compare the results.</summary>
 internal static class Commands
 {
     public static readonly Guid Client = new("11111111-2222-3333-4444-555555555555");
@@ -27,7 +27,7 @@ internal static class Commands
 
     public static CommandOutcome ApplyOne(this StateMachine machine, Command command) => machine.Apply(command)[0];
 
-    /// <summary>A machine that keeps the state after each revision and slot, unless it is told otherwise.</summary>
+    /// <summary>Creates a state machine that by default keeps the state after each revision and slot.</summary>
     public static StateMachine NewMachine(
         int history = 1000, int requests = 1000, int logSlots = 0, int wholeStates = 1, long historyBytes = long.MaxValue) => new(new()
         {
@@ -38,7 +38,7 @@ internal static class Commands
             HistoryBytes = historyBytes,
         });
 
-    /// <summary>The state of a slot, through the bytes of a snapshot.</summary>
+    /// <summary>Round-trips the state at a slot through an encoded snapshot.</summary>
     public static StateMachine Reload(StateMachine machine, Slot slot) =>
         StateMachine.Restore(SnapshotCodec.Decode(SnapshotCodec.Encode(machine.CaptureAt(slot), [], 256)), machine.Options);
 

@@ -46,7 +46,7 @@ public sealed class ControlFilesTests
     [InlineData("")]
     [InlineData("a/b/")]
     [InlineData("with space")]
-    public void Genesis_WithANameThatIsNoName_IsRefused(string name) =>
+    public void Genesis_WithAnInvalidName_IsRejected(string name) =>
         Assert.Throws<DoozerBadPathException>(() => ControlFiles.Genesis(name, Self, "a", "h", "v"));
 
     [Fact]

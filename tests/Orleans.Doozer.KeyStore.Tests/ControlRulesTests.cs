@@ -3,7 +3,7 @@ using static Orleans.Doozer.KeyStore.Tests.Commands;
 
 namespace Orleans.Doozer.KeyStore.Tests;
 
-/// <summary>What clients do to /ctl by mistake. The store has the voters A and B; C has joined and does not vote.</summary>
+/// <summary>Tests mistaken client writes to /ctl. The store has the voters A and B; C has joined as a non-voter.</summary>
 public sealed class ControlRulesTests
 {
     private readonly StateMachine _machine = NewMachine();
@@ -31,11 +31,11 @@ public sealed class ControlRulesTests
     [InlineData("/ctl/node/A/addr", "10.0.0.1:8046", DoozerErrorCode.Reserved)]
     [InlineData("/ctl/node/A/standby", "true", DoozerErrorCode.None)]
     [InlineData("/ctl/boot/shop", "X", DoozerErrorCode.None)]
-    public void Set_OfAClient_TakesOnlyWhatLeavesVotersThatExist(string path, string value, DoozerErrorCode expected) =>
+    public void Set_ByAClient_IsAcceptedOnlyIfExistingVotersRemain(string path, string value, DoozerErrorCode expected) =>
         Assert.Equal(expected, Client(new DoozerWrite(WriteKind.Set, path, System.Text.Encoding.UTF8.GetBytes(value))));
 
     [Fact]
-    public void Delete_OfAllThatIsThere_LeavesTheVotersAndTheirNodes()
+    public void Delete_OfEverything_KeepsTheVotersAndTheirNodes()
     {
         foreach (var file in _machine.Current.Walk(Glob.Everything).ToList())
         {
@@ -88,7 +88,7 @@ public sealed class ControlRulesTests
     [InlineData(DoozerErrorCode.NoMember)]
     [InlineData(DoozerErrorCode.VoteNeeded)]
     [InlineData(DoozerErrorCode.Reserved)]
-    public void Refusal_OfAVote_NamesTheWayThatWorks(DoozerErrorCode code) =>
+    public void Rejection_OfAVoterChange_NamesTheMembersCommand(DoozerErrorCode code) =>
         Assert.Contains("'doozer members", DoozerException.From(code, null).Message, StringComparison.Ordinal);
 
     private DoozerErrorCode Client(params DoozerWrite[] writes) =>

@@ -5,7 +5,7 @@ using static Orleans.Doozer.KeyStore.Tests.Commands;
 
 namespace Orleans.Doozer.KeyStore.Tests;
 
-/// <summary>Where values are large, bytes bound the history and the log.</summary>
+/// <summary>Verifies that a byte limit bounds the history and the log when values are large.</summary>
 public sealed class HistoryBytesTests
 {
     private static readonly Gen<List<Command>[]> Batches =
@@ -81,7 +81,7 @@ public sealed class HistoryBytesTests
     }
 
     [Fact]
-    public void History_BeyondItsBytes_LetsGoOfTheValues()
+    public void History_BeyondItsBytes_ReleasesTheValues()
     {
         var machine = NewMachine(historyBytes: 10_000, wholeStates: 1000);
         var values = Enumerable.Range(0, 100).Select(_ => SetAndRefer(machine)).ToList();
@@ -89,13 +89,13 @@ public sealed class HistoryBytesTests
 
         GC.Collect();
 
-        // Ten that are kept, and the value that the first of them replaced.
+        // The ten retained values are alive, and possibly the value that the first of them replaced.
         Assert.InRange(values.Count(value => value.IsAlive), 10, 11);
         GC.KeepAlive(machine);
     }
 
     [Fact]
-    public void History_AfterAReadOfAnOldRevision_DoesNotKeepItForEver()
+    public void History_AfterAReadOfAnOldRevision_DoesNotRetainItForever()
     {
         var machine = NewMachine(history: 10, wholeStates: 10);
         var value = SetAndRefer(machine);

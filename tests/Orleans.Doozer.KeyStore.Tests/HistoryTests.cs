@@ -127,7 +127,7 @@ public sealed class HistoryTests
     }
 
     [Fact]
-    public void View_BetweenWholeStates_IsTheOneThatWas() =>
+    public void View_BetweenFullStates_MatchesTheOriginalState() =>
         Gen.Select(Programs.Batches, Gen.Int[1, 30], Gen.Int[1, 12], Gen.Int[0, 1000].Array[20]).Sample((batches, history, wholeStates, order) =>
         {
             var every = NewMachine();

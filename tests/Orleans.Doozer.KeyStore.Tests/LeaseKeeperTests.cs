@@ -24,14 +24,14 @@ public sealed class LeaseKeeperTests
     }
 
     [Fact]
-    public void Tick_BeforeALeaseIsOver_LeavesIt()
+    public void Tick_BeforeALeaseExpires_KeepsIt()
     {
         Assert.Empty(TickTo(999));
         Assert.Equal(Id.Path, Assert.Single(Assert.Single(TickTo(1010)).Transaction.Then).Path);
     }
 
     [Fact]
-    public void Renewal_BeforeAMajorityConfirmed_ProlongsNothing()
+    public void Renewal_BeforeAMajorityConfirmed_DoesNotExtendTheLease()
     {
         TickTo(500);
         Ask(1, prolong: true);
@@ -41,7 +41,7 @@ public sealed class LeaseKeeperTests
     }
 
     [Fact]
-    public void Renewal_ConfirmedByAMajority_GivesTheFullTimeAgain()
+    public void Renewal_ConfirmedByAMajority_RestoresTheFullTtl()
     {
         TickTo(500);
         Ask(1, prolong: true);
@@ -64,7 +64,7 @@ public sealed class LeaseKeeperTests
     }
 
     [Fact]
-    public void Renewal_AfterTheEndWasProposed_ComesTooLate()
+    public void Renewal_AfterExpiryWasProposed_IsTooLate()
     {
         Assert.Single(TickTo(1010));
         Ask(1, prolong: true);
@@ -74,7 +74,7 @@ public sealed class LeaseKeeperTests
     }
 
     [Fact]
-    public void Tick_AfterTheNodeStoodStill_GivesThatTimeBack()
+    public void Tick_AfterANodePause_ExtendsTheLeaseByThePause()
     {
         TickTo(500);
         _nowMs += 60_000;
@@ -84,7 +84,7 @@ public sealed class LeaseKeeperTests
     }
 
     [Fact]
-    public void Tick_AfterTheClockAloneStoodStill_GivesAllThatTimeBack()
+    public void Tick_AfterOnlyTheClockPaused_ExtendsTheLeaseByTheWholePause()
     {
         TickTo(500);
         _keeper.Tick(_machine.Leases, mayExpire: true, _nowMs);
@@ -94,11 +94,11 @@ public sealed class LeaseKeeperTests
         Assert.Single(TickTo(_nowMs + 20));
     }
 
-    /// <summary>As on a machine that has too little processor time.</summary>
+    /// <summary>Models a machine that is short of CPU time.</summary>
     [Theory]
     [InlineData(151, 1_100)]
     [InlineData(300, 2_100)]
-    public void Tick_AlwaysLate_EndsTheLeaseAllTheSame(int everyMs, int byMs)
+    public void Tick_AlwaysLate_StillExpiresTheLease(int everyMs, int byMs)
     {
         var ends = 0;
         for (var nowMs = everyMs; nowMs <= byMs; nowMs += everyMs)
@@ -110,7 +110,7 @@ public sealed class LeaseKeeperTests
     }
 
     [Fact]
-    public void Renewal_IsTheFirstToComeAfterTheNodeStoodStill_GivesTheFullTimeAndNoMore()
+    public void Renewal_FirstInputAfterANodePause_GrantsExactlyTheFullTtl()
     {
         TickTo(500);
         _nowMs += 60_000;
@@ -122,7 +122,7 @@ public sealed class LeaseKeeperTests
     }
 
     [Fact]
-    public void NewLeader_BeforeItAppliedWhatItFound_GivesNoTime()
+    public void NewLeader_BeforeApplyingRecoveredSlots_GrantsNoTime()
     {
         _keeper.StepDown(_effects);
         _keeper.Begin(_machine.Applied.Next, 500);
@@ -130,7 +130,7 @@ public sealed class LeaseKeeperTests
         Ask(1, prolong: true);
         Assert.Equal(0, _keeper.Round);
 
-        // What it found is the end of the lease.
+        // The recovered slot expires the lease.
         _machine.Apply(Delete(Id.Path));
         _keeper.OnApplied(_machine.Applied, _machine.Leases, 510);
         Assert.True(_keeper.TryStart());
@@ -140,7 +140,7 @@ public sealed class LeaseKeeperTests
     }
 
     [Fact]
-    public void NewLeader_OfALeaseThatIsNearlyOver_GivesItsFullTime()
+    public void NewLeader_LeaseHasNearlyExpired_GrantsTheFullTtl()
     {
         TickTo(900);
         _keeper.StepDown(_effects);
@@ -152,7 +152,7 @@ public sealed class LeaseKeeperTests
     }
 
     [Fact]
-    public void Forget_WithRequestsThatWait_SendsThemElsewhere()
+    public void StepDown_WithPendingRequests_RedirectsThem()
     {
         Ask(1, prolong: true);
         Ask(2, prolong: true);

@@ -47,7 +47,7 @@ public sealed class LeaseTests
     }
 
     [Fact]
-    public void Set_BoundToALeaseThatHasEnded_IsRefused()
+    public void Set_BoundToAnExpiredLease_IsRejected()
     {
         Grant(Id);
         _machine.Apply(Delete(Id.Path));
@@ -63,9 +63,12 @@ public sealed class LeaseTests
         Assert.Equal(new CommandOutcome(DoozerErrorCode.None, new(2), false), outcome);
     }
 
-    /// <summary>A file that outlived its lease was in no lease table until a restart, and in one after it: nodes with the same log differed.</summary>
+    /// <summary>
+    /// Regression: a file that outlived its lease entered the lease table only after a restart, so nodes with the same log
+    /// diverged.
+    /// </summary>
     [Fact]
-    public void Transaction_ThatBindsAndEndsTheLease_LeavesNothing()
+    public void Transaction_ThatBindsAndRevokesTheLease_LeavesNothing()
     {
         Grant(Id);
         _machine.ApplyOne(new Command(null, new([], [new(WriteKind.Set, "/a", default, Id), new(WriteKind.Delete, Id.Path)], [])));
@@ -74,7 +77,7 @@ public sealed class LeaseTests
     }
 
     [Fact]
-    public void Transaction_ThatTakesAFileFromTheLeaseItEnds_KeepsTheFile()
+    public void Transaction_ThatUnbindsAFileAndRevokesItsLease_KeepsTheFile()
     {
         Grant(Id);
         Bind("/a", Id);
@@ -95,7 +98,7 @@ public sealed class LeaseTests
     [InlineData("/ctl/lease/000000000000001f/x", "5000", DoozerErrorCode.BadPath)]
     [InlineData("/ctl/lease/000000000000001f", "1000", DoozerErrorCode.None)]
     [InlineData("/ctl/leases", "anything", DoozerErrorCode.None)]
-    public void Set_BelowTheLeases_TakesOnlyLeases(string path, string value, DoozerErrorCode expected) =>
+    public void Set_InTheLeaseDirectory_AcceptsOnlyLeases(string path, string value, DoozerErrorCode expected) =>
         Assert.Equal(expected, _machine.ApplyOne(Set(path, value)).Error);
 
     [Fact]

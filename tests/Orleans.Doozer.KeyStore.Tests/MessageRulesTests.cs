@@ -3,7 +3,9 @@ using static Orleans.Doozer.KeyStore.Tests.Commands;
 
 namespace Orleans.Doozer.KeyStore.Tests;
 
-/// <summary>What a broken or stolen member says to a voter: each pair is the last message that can be true and the first that cannot.</summary>
+/// <summary>
+/// Tests messages from a faulty or compromised member to a voter. Each pair is the last valid and the first invalid message.
+/// </summary>
 public sealed class MessageRulesTests
 {
     private const long Lead = Ballot.MaxRoundGap;
@@ -35,7 +37,7 @@ public sealed class MessageRulesTests
 
     [Theory]
     [MemberData(nameof(Pairs))]
-    public void Receive_AtTheEdge_TakesWhatCanBeTrueAndNothingElse(Message possible, Message impossible)
+    public void Receive_AtTheBoundary_AcceptsOnlyValidMessages(Message possible, Message impossible)
     {
         var effects = new Effects();
         Assert.IsType<InvalidMessage>(_replica.Receive(Peer, impossible, 0, effects));
@@ -46,7 +48,7 @@ public sealed class MessageRulesTests
     }
 
     [Fact]
-    public void Accept_FurtherAheadThanAVoterFollows_GetsNoVoteAndTellsHowFarThereIsToGo()
+    public void Accept_BeyondTheVotersWindow_GetsNoVoteButAdvancesTheDecidedSlot()
     {
         var effects = new Effects();
         var far = new Accept(new(new(501), new(1, Peer), Good), new(500));
@@ -57,9 +59,9 @@ public sealed class MessageRulesTests
     }
 
     [Fact]
-    public void Elect_AfterAMemberProposedAsFarAheadAsItCould_GoesOn()
+    public void Elect_AfterAMemberProposedAtTheEndOfTheWindow_MakesProgress()
     {
-        // It said that all before was decided, to everybody, and is gone.
+        // The member claimed to every node that all earlier slots were decided, and then disappeared.
         Dictionary<NodeId, Replica> honest = new() { [Self] = _replica, [NodeId.Parse("THIRD")] = Create(NodeId.Parse("THIRD")) };
         foreach (var replica in honest.Values)
         {

@@ -4,7 +4,8 @@ namespace Orleans.Doozer.KeyStore.Tests;
 
 public sealed class NameKeyTests
 {
-    // Few characters, so that heads are often alike; the ends of what a byte holds, and what no file's name has.
+    // A small alphabet makes equal prefixes common. It includes the boundary values of a byte and characters that are invalid in
+    // file names.
     private static readonly Gen<string> Names = Gen.Char["\0\u0001ab\u007E\u00FE\u00FF\u0100\uFFFF"].Array[0, 20].Select(letters => new string(letters));
     private static readonly Gen<string> Files = Gen.Char["-ab~"].Array[1, 20].Select(letters => new string(letters));
 

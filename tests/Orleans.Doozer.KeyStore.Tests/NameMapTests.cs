@@ -18,7 +18,7 @@ public sealed class NameMapTests
         var versions = new List<(NameMap? Map, SortedDictionary<string, object> Content)>();
         for (var i = 0; i < steps.Count; i++)
         {
-            // So many changes are published together; none of them changes what was published before.
+            // This many changes are published together, and none may alter a version that was published earlier.
             var edit = together == 0 ? 0 : 1 + (uint)(i / together);
             map = Change(map, steps[i], model, edit);
             RequireShape(map);
@@ -71,7 +71,7 @@ public sealed class NameMapTests
             var model = new SortedDictionary<string, object>(StringComparer.Ordinal);
             for (var wave = 0; wave < waves.Length; wave++)
             {
-                // Waves that mostly add and waves that mostly remove: nodes are split and joined on all levels.
+                // Alternating waves of mostly additions and mostly removals split and merge nodes on every level.
                 foreach (var (coin, number) in waves[wave])
                 {
                     map = Change(map, ((number % 8 != 0 || coin) == (wave % 4 < 2), number), model, edit: (uint)wave + 1);
@@ -84,7 +84,7 @@ public sealed class NameMapTests
         iter: 20);
 
     [Fact]
-    public void Cursor_FromAnyName_GoesOnFromThere() => Gen.Int[0, 999].List[0, 500].Select(Gen.Int[0, 999]).Sample((numbers, from) =>
+    public void Cursor_FromAnyName_ResumesFromThere() => Gen.Int[0, 999].List[0, 500].Select(Gen.Int[0, 999]).Sample((numbers, from) =>
     {
         NameMap? map = null;
         foreach (var number in numbers)
@@ -147,7 +147,7 @@ public sealed class NameMapTests
     private static NameMap Put(NameMap? map, string name, object item, uint edit) =>
         NameMap.Put(map, Directory + name, Directory.Length, Directory.Length + name.Length, item, edit);
 
-    /// <summary>All leaves are equally deep, no node is too wide or too narrow, and its bounds and counts are right.</summary>
+    /// <summary>Asserts that all leaves have the same depth, and that each node has a valid width, bounds and counts.</summary>
     private static void RequireShape(NameMap? map)
     {
         if (map is null)

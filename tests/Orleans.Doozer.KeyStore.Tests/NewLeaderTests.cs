@@ -4,8 +4,10 @@ using static Orleans.Doozer.KeyStore.Tests.Commands;
 
 namespace Orleans.Doozer.KeyStore.Tests;
 
-/// <summary>A node that has just begun to lead, a voter that follows it, and one that comes back late with what the leader before had proposed to it
-/// alone.</summary>
+/// <summary>
+/// Tests a new leader, a voter that follows it, and a voter that returns late with a proposal that only it received from the
+/// previous leader.
+/// </summary>
 public sealed class NewLeaderTests
 {
     private static readonly LeaseId Lease = new(7);
@@ -29,7 +31,7 @@ public sealed class NewLeaderTests
     }
 
     [Fact]
-    public void Lease_ProlongedByTheNewLeader_IsNotEndedByWhatTheOldOneProposed()
+    public void Lease_RenewedByTheNewLeader_IsNotExpiredByTheOldLeadersProposal()
     {
         Run(effects => _replica.SubmitLeaseRequest(1, new LeaseRequest([Lease], Prolong: true), _nowMs, effects));
         while (_answers.Count == 0)
@@ -55,7 +57,7 @@ public sealed class NewLeaderTests
         Run(effects => _replica.Tick(_nowMs, effects));
     }
 
-    /// <summary>One input, and all that comes of it at once.</summary>
+    /// <summary>Runs one input and all its immediate effects.</summary>
     private void Run(Action<Effects> input)
     {
         var effects = new Effects();

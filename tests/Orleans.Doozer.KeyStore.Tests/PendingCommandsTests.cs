@@ -19,7 +19,7 @@ public sealed class PendingCommandsTests
     }
 
     [Fact]
-    public void PendingCommands_OwnCommandsApplied_AreNotTheHostsBusiness()
+    public void PendingCommands_OwnCommandsApplied_AreNotReportedToTheHost()
     {
         var completions = new List<CommandCompletion>();
         _pending.AddOwn([Nop()]);
@@ -30,7 +30,7 @@ public sealed class PendingCommandsTests
     }
 
     [Fact]
-    public void PendingCommands_GivenUp_ForgetsTheOwnAndTellsTheOthersFates()
+    public void PendingCommands_Abandoned_DropsOwnCommandsAndReportsTheStatusOfOthers()
     {
         var completions = new List<CommandCompletion>();
         _pending.TryAdd(7, CommandCodec.Encode(Nop()));

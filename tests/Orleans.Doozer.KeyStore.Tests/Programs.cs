@@ -3,8 +3,10 @@ using Orleans.Doozer.Grains;
 
 namespace Orleans.Doozer.KeyStore.Tests;
 
-/// <summary>Random inputs that collide often: few names, few revisions, few requests. Some names order differently as names and
-/// as parts of a path ('.' and '-' come before '/').</summary>
+/// <summary>
+/// Generates inputs that collide often, from few names, revisions and requests. Some names sort differently as names and as parts
+/// of a path ('.' and '-' come before '/').
+/// </summary>
 internal static class Programs
 {
     public static readonly Gen<string> Name = Gen.OneOf("a", "b", "a.b", "a-", "ab", "c");
@@ -25,6 +27,6 @@ internal static class Programs
         (kind, path, value, expected, request) => new Command(
             request, kind, path, kind == WriteKind.Set ? System.Text.Encoding.UTF8.GetBytes(value) : default, new(expected)));
 
-    /// <summary>The batches of some slots, among them empty ones.</summary>
+    /// <summary>Generates the batches of several slots, including empty batches.</summary>
     public static readonly Gen<List<List<Command>>> Batches = Command.List[0, 4].List[1, 25];
 }

@@ -3,7 +3,7 @@ using static Orleans.Doozer.KeyStore.Tests.Commands;
 
 namespace Orleans.Doozer.KeyStore.Tests;
 
-/// <summary>What a leader takes into the log: a replica that is the only voter.</summary>
+/// <summary>Tests which commands a leader admits to the log, using a replica that is the only voter.</summary>
 public sealed class ProposeTests
 {
     private const byte Newer = StoreFormat.Newest + 1;
@@ -46,7 +46,7 @@ public sealed class ProposeTests
     }
 
     [Fact]
-    public void Propose_WhatOnlyANewerVersionReads_IsRefusedUntilAllMembersRunIt()
+    public void Propose_CommandOfANewerVersion_IsRejectedUntilAllMembersRunIt()
     {
         var (a, newer) = (ControlFiles.NodeFile(Self, "addr"), CommandCodec.Encode(Set("/a")));
         newer[1] = Newer;
@@ -65,7 +65,7 @@ public sealed class ProposeTests
     }
 
     [Fact]
-    public void Propose_MoreThanMayWait_IsRefusedUntilThereIsRoom()
+    public void Propose_QueueIsFull_IsRejectedUntilThereIsRoom()
     {
         Propose(1, Set("/large", new string('x', 1000)));
         Propose(2, Set("/a"));
@@ -85,7 +85,7 @@ public sealed class ProposeTests
 
     private void Pump() => Run(effects => _replica.Pump(0, effects));
 
-    /// <summary>One input, and all that the node then says to itself.</summary>
+    /// <summary>Runs one input and all messages that the node then sends to itself.</summary>
     private void Run(Action<Effects> input)
     {
         var effects = new Effects();

@@ -5,7 +5,9 @@ namespace Orleans.Doozer.KeyStore.Tests;
 
 public sealed class QuorumPlannerTests
 {
-    /// <summary>Moves come one after the other, each judged anew. They must end, and help.</summary>
+    /// <summary>
+    /// Moves are planned one at a time, each from the current state. They must terminate and improve the placement.
+    /// </summary>
     [Fact]
     public void FindMove_AnyZonesAndHosts_EndsWithNoZoneThatHasTwoMoreVotersThanItMust()
     {
@@ -48,7 +50,7 @@ public sealed class QuorumPlannerTests
     [InlineData("a b b", "b", "")]
     [InlineData("- - -", "a", "")]
     [InlineData("a b c", "d", "")]
-    public void FindMove_OfThreeVotersAndACandidate_MovesOnlyWhatHelps(string voters, string candidate, string expected)
+    public void FindMove_OfThreeVotersAndACandidate_MovesOnlyToImprovePlacement(string voters, string candidate, string expected)
     {
         var store = NewMachine();
         string[] zones = [.. voters.Split(' '), candidate];

@@ -2,7 +2,7 @@ using Orleans.Doozer.Consensus;
 
 namespace Orleans.Doozer.KeyStore.Tests;
 
-/// <summary>A voter whose two colleagues do not answer.</summary>
+/// <summary>Tests the read rounds of a voter whose two peers do not respond.</summary>
 public sealed class ReadRoundsTests
 {
     private static readonly NodeId Self = NodeId.Parse("SELF");
@@ -13,7 +13,7 @@ public sealed class ReadRoundsTests
     private readonly Effects _effects = new();
 
     [Fact]
-    public void Remove_AllReadersOfARound_AsksNobodyAnyMore()
+    public void Remove_AllReadersOfARound_StopsQueryingPeers()
     {
         _rounds.Add(1);
         Start(0);
@@ -28,7 +28,7 @@ public sealed class ReadRoundsTests
     }
 
     [Fact]
-    public void Remove_OneReader_ItsRoundGoesOnForTheOthers()
+    public void Remove_OneReader_ItsRoundContinuesForTheOthers()
     {
         _rounds.Add(1);
         _rounds.Add(2);
@@ -43,7 +43,7 @@ public sealed class ReadRoundsTests
         Assert.Equal([2], _effects.Reads);
     }
 
-    /// <summary>The disks of the others are full: nobody will ever decide what the leader proposed last.</summary>
+    /// <summary>The other voters' disks are full, so the leader's last proposal will never be decided.</summary>
     [Fact]
     public void Applied_OnlyOneCouldVoteForTheNextSlot_ReadsOnceAllHaveAnswered()
     {

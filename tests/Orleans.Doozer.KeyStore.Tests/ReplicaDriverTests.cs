@@ -3,7 +3,7 @@ using static Orleans.Doozer.KeyStore.Tests.Commands;
 
 namespace Orleans.Doozer.KeyStore.Tests;
 
-/// <summary>A host that notes what it is told to do, and gives the replica its own answers back as the next inputs.</summary>
+/// <summary>Uses a host that records the driver's calls and feeds the replica's own replies back as inputs.</summary>
 public sealed class ReplicaDriverTests : IReplicaHost
 {
     private static readonly NodeId Self = NodeId.Parse("SELF");
@@ -40,7 +40,7 @@ public sealed class ReplicaDriverTests : IReplicaHost
             _done);
     }
 
-    /// <summary>The state that was due is not known any more when the step ends.</summary>
+    /// <summary>The state that was due for a snapshot is no longer available when the step completes.</summary>
     [Fact]
     public void Finish_ASnapshotIsInstalledAfterOneWasDue_SavesWhatWasDue()
     {
@@ -79,7 +79,7 @@ public sealed class ReplicaDriverTests : IReplicaHost
     {
     }
 
-    /// <summary>The store as of a slot; SELF is its only voter.</summary>
+    /// <summary>Creates a snapshot of the store at a slot, with SELF as the only voter.</summary>
     private static StoreSnapshot SnapshotOf(int slot)
     {
         var machine = StateMachine.CreateGenesis([Set("/ctl/node/SELF/addr"), Set("/ctl/cal/0", "SELF")], new StateMachineOptions());

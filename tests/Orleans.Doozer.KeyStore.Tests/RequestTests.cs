@@ -6,7 +6,7 @@ namespace Orleans.Doozer.KeyStore.Tests;
 public sealed class RequestTests
 {
     [Fact]
-    public void Request_AppliedTwice_IsDoneOnceAndAnsweredAlike()
+    public void Request_AppliedTwice_TakesEffectOnceWithTheSameResult()
     {
         var machine = NewMachine();
         var first = machine.ApplyOne(Set("/a", "1", request: Request(1)));
@@ -55,7 +55,7 @@ public sealed class RequestTests
     }
 
     [Fact]
-    public void Request_OfAnotherClientOrSequence_IsAnother()
+    public void Request_OfAnotherClientOrSequence_IsDistinct()
     {
         var machine = NewMachine();
         machine.Apply(Nop(new(Client, 1, 0)), Nop(new(Client, 2, 0)), Nop(new(Guid.Empty, 1, 0)));
@@ -103,7 +103,7 @@ public sealed class RequestTests
         machine.Apply(Nop(Request(1)), Nop(Request(2)));
         machine.Apply(Nop(Request(1)));
 
-        // It pushed nothing out: the last request is still known.
+        // That request evicted nothing: the last request is still remembered.
         Assert.True(machine.ApplyOne(Nop(Request(2))).Duplicate);
     }
 

@@ -32,7 +32,7 @@ public sealed class SnapshotPaceTests
     }
 
     [Fact]
-    public void Begin_ManyTimes_TheNextIsDueAfterAnotherWhileEachTime()
+    public void Begin_ManyTimes_VariesTheIntervalToTheNextSnapshot()
     {
         var machine = Commands.NewMachine(history: 1);
         for (var slot = 0; slot <= 100; slot++)

@@ -116,7 +116,7 @@ public sealed class SnapshotTests
     }
 
     [Fact]
-    public void Value_LargerThanAChunk_GoesOverSeveral()
+    public void Value_LargerThanAChunk_SpansSeveralChunks()
     {
         var machine = NewMachine();
         var value = new string('x', 300_000) + "end";
@@ -135,7 +135,7 @@ public sealed class SnapshotTests
         machine.Apply([.. Enumerable.Range(0, 1000).Select(i => Set($"/f{i}"))]);
         using var chunks = SnapshotCodec.Encode(machine.CaptureAt(new(1)), [], 64).GetEnumerator();
 
-        // The store goes on between the chunks; the snapshot does not see it.
+        // The store keeps changing between chunks, which must not affect the snapshot.
         var collected = new List<byte[]>();
         while (chunks.MoveNext())
         {
@@ -194,7 +194,7 @@ public sealed class SnapshotTests
         Gen.Byte.Array[0, 200].List[0, 4].Sample(chunks => Refuse([.. chunks]));
 
     [Fact]
-    public void Records_ThatMakeNoSense_AreRefusedDespiteGoodChecksums()
+    public void Records_Invalid_AreRejectedDespiteValidChecksums()
     {
         RefuseRecords(new Protocol.SnapshotHeader { Version = 9, RequestLimit = 1 });
         RefuseRecords(new Protocol.SnapshotHeader { Version = 2, RequestLimit = 0 });

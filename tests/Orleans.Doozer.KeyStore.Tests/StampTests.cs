@@ -2,7 +2,7 @@ using static Orleans.Doozer.KeyStore.Tests.Commands;
 
 namespace Orleans.Doozer.KeyStore.Tests;
 
-/// <summary>When a change was made, and by whom.</summary>
+/// <summary>Tests the timestamp and author of a change.</summary>
 public sealed class StampTests
 {
     private const long Noon = 1_798_804_800_000;
@@ -58,7 +58,7 @@ public sealed class StampTests
     }
 
     [Fact]
-    public void Snapshot_OfStampedStore_GoesOnLikeTheOriginal()
+    public void Snapshot_OfStampedStore_ContinuesLikeTheOriginal()
     {
         Apply(Noon, By("ann", Set("/a")), By("bob", Set("/b")), By("cid", Set("/b")));
         var copy = Reload(_machine, _machine.Applied);
@@ -83,7 +83,7 @@ public sealed class StampTests
         Assert.Equal(Show(view), Show(_machine.Current));
         Assert.Equal(AuthorTable.MaxAuthors, view.Authors.Names.List.Count);
 
-        // Whoever has the number of a forgotten name has none of its changes.
+        // An author that reuses the number of an evicted name does not inherit its changes.
         Assert.Equal(["ann", "bob", null], Events().Take(3).Select(change => change.Author));
     }
 
@@ -118,7 +118,7 @@ public sealed class StampTests
     [InlineData(101, 'a')]
     [InlineData(1, '\u001B')]
     [InlineData(1, '\u009B')]
-    public void Command_AuthorThatNoNodeTakes_CannotBeRead(int length, char character)
+    public void Command_InvalidAuthor_CannotBeRead(int length, char character)
     {
         var command = CommandCodec.Encode(By(new(character, length), Set("/a")));
 
@@ -130,7 +130,7 @@ public sealed class StampTests
     [Theory]
     [InlineData(long.MaxValue)]
     [InlineData(253_402_300_800_000)]
-    public void Batch_TimeThatCannotBe_IsRefused(long timeMs)
+    public void Batch_InvalidTime_IsRejected(long timeMs)
     {
         Assert.Null(BatchCodec.TryDecode(Stamped(timeMs, Set("/a"))));
         Assert.NotNull(BatchCodec.TryDecode(Stamped(Noon, Set("/a"))));

@@ -25,7 +25,7 @@ public sealed class StateMachineTests
     }
 
     [Fact]
-    public void Apply_OfEachKind_TellsItAsEvent()
+    public void Apply_OfEachKind_EmitsAnEvent()
     {
         _machine.Apply(Set("/d/a", "1"), Set("/d/a", "2"), Nop(), Delete("/d/a"), Delete("/d/a"), Delete("/d"));
 
@@ -53,7 +53,7 @@ public sealed class StateMachineTests
     }
 
     [Fact]
-    public void Set_OfExistingFile_KeepsOneTextOfItsPath()
+    public void Set_OfExistingFile_SharesOnePathString()
     {
         _machine.Apply(Set("/d/a"));
         _machine.Apply(Set("/d/a"));
@@ -150,7 +150,7 @@ public sealed class StateMachineTests
         }
     });
 
-    /// <summary>Doozer's rules once more, as simply as possible.</summary>
+    /// <summary>A minimal reference model of Doozer's rules.</summary>
     private sealed class NaiveStore
     {
         public SortedDictionary<string, (string Value, long Revision)> Files { get; } = new(StringComparer.Ordinal);

@@ -3,7 +3,9 @@ using static Orleans.Doozer.KeyStore.Tests.Commands;
 
 namespace Orleans.Doozer.KeyStore.Tests;
 
-/// <summary>What a version that does not exist yet may write. The nodes A and B are members, and have not said what they read.</summary>
+/// <summary>
+/// Tests the format that a future version may write. The nodes A and B are members and have not declared a readable format.
+/// </summary>
 public sealed class StoreFormatTests
 {
     private const int Newer = StoreFormat.Newest + 1;

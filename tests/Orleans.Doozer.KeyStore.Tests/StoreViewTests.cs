@@ -25,7 +25,7 @@ public sealed class StoreViewTests
     [InlineData("//b", 0, "", 0)]
     [InlineData("b", 0, "", 0)]
     [InlineData("", 0, "", 0)]
-    public void GetAndStat_OfAnyPath_TellWhatIsThere(string path, long revision, string value, int length)
+    public void GetAndStat_OfAnyPath_ReportWhatIsThere(string path, long revision, string value, int length)
     {
         Assert.Equal(revision, View.Get(path).Revision.Value);
         Assert.Equal(value, View.Get(path).Value.Text());
@@ -64,7 +64,7 @@ public sealed class StoreViewTests
     [InlineData("/b", "a.", 10, "a.c x", false)]
     [InlineData("/b", "x", 10, "", false)]
     [InlineData("/b", "", 1, "B", true)]
-    public void List_Paged_GoesOnAfterName(string directory, string? after, int limit, string names, bool more)
+    public void List_Paged_ResumesAfterName(string directory, string? after, int limit, string names, bool more)
     {
         var page = View.List(directory, after, limit);
 
@@ -76,7 +76,7 @@ public sealed class StoreViewTests
     [Theory]
     [InlineData("/top", 5)]
     [InlineData("/no", 0)]
-    public void List_OfNoDirectory_TellsWhatItIs(string path, long kind)
+    public void List_OfANonDirectory_ReportsWhatItIs(string path, long kind)
     {
         Assert.Equal(kind, View.List(path, null, 10).Kind.Value);
         Assert.Empty(View.List(path, null, 10).Names);

@@ -31,7 +31,7 @@ public sealed class StoredFileTests
     }
 
     [Fact]
-    public void Batch_Applied_IsKeptByNoFile()
+    public void Batch_Applied_IsNotRetainedByAnyFile()
     {
         var batch = ApplyAndRefer(Set("/a", "first"), Set("/b", "second"));
 

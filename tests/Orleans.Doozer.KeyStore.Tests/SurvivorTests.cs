@@ -3,7 +3,10 @@ using static Orleans.Doozer.KeyStore.Tests.Commands;
 
 namespace Orleans.Doozer.KeyStore.Tests;
 
-/// <summary>What the last node keeps of its log. Each slot from 3 on sets the file that is named after it; the base snapshot has the slots before.</summary>
+/// <summary>
+/// Tests how much of its log the last surviving node keeps. Each slot from 3 on sets the file named after it; the base snapshot
+/// covers the earlier slots.
+/// </summary>
 public sealed class SurvivorTests
 {
     [Theory]
@@ -28,7 +31,7 @@ public sealed class SurvivorTests
         Assert.Equal(kept, string.Join(' ', store.Walk(Glob.Parse("/?")).Select(file => file.Path)));
         Assert.Equal(decided, known.Value);
 
-        // Who may do what is the last thing that anybody wants to set up again now.
+        // Access rules are carried over, so that the operator need not recreate them during a recovery.
         var refounded = Backup.CreateSuccessor(store, 1_797_000_000_000_000, [], "/ctl/access").View;
         Assert.Equal("key", refounded.Get("/ctl/access/shop").Value.Text());
         Assert.False(refounded.Get("/ctl/name").Revision.IsFile);

@@ -71,7 +71,7 @@ public sealed class TransactionTests
     }
 
     [Fact]
-    public void Apply_OfChangesThatNeedEachOther_SeesThoseBefore()
+    public void Apply_OfDependentChanges_EachSeesTheEarlierOnes()
     {
         _machine.Apply(Set("/a"));
 

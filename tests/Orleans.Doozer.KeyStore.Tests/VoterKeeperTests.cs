@@ -28,9 +28,9 @@ public sealed class VoterKeeperTests
         Assert.Equal("ABC", Voters());
     }
 
-    /// <summary>Otherwise the disk of the founder has the only copy, and may be lost in the first second.</summary>
+    /// <summary>Otherwise the bootstrap node's disk holds the only copy, and could be lost in the first second.</summary>
     [Fact]
-    public void Write_WhileTheFounderIsTheOnlyVoterOfThree_WaitsForTheOthersButNotForEver()
+    public void Write_BootstrapNodeIsTheOnlyVoterOfThree_WaitsForTheOthersUntilATimeout()
     {
         var keeper = new VoterReconciler(Options with { InitialCount = 3 }, new ConsensusTimes());
         var (alone, three) = (new VotingConfiguration([Node("A")]), new VotingConfiguration([Node("A"), Node("B"), Node("C")]));
@@ -47,9 +47,9 @@ public sealed class VoterKeeperTests
         Assert.False(keeper.AwaitsVoters(_store, alone, ofClient));
     }
 
-    /// <summary>A cluster of one node is started again, with a list of nodes that never came or are gone.</summary>
+    /// <summary>A single-node cluster is restarted with a list of nodes that never joined or are gone.</summary>
     [Fact]
-    public void Write_TheOnlyVoterLeadsAgainInAStoreThatClientsHaveUsed_WaitsForNobody()
+    public void Write_TheOnlyVoterLeadsAgainInAStoreThatClientsHaveUsed_DoesNotWait()
     {
         var keeper = new VoterReconciler(Options with { InitialCount = 3 }, new ConsensusTimes());
         _store.ApplyOne(Set("/x", request: Request(1)));
@@ -85,7 +85,7 @@ public sealed class VoterKeeperTests
     {
         Run(2_000, "B", "C");
 
-        // Seven seconds of lost packets (ha/doozerd issue 59), again and again, beside a node that could take its place.
+        // Simulates repeated seven-second packet loss (ha/doozerd issue 59) while a replacement node is available.
         for (var i = 0; i < 20; i++)
         {
             Run(7_000, "C", "D");
@@ -104,7 +104,7 @@ public sealed class VoterKeeperTests
     }
 
     [Fact]
-    public void Voter_ItsDiskWasReplaced_GivesItsVoteAtOnceToTheNodeThatIsThereNowAndIsForgotten()
+    public void Voter_DiskWasReplaced_ImmediatelyLosesItsVoteToTheNewNodeAndIsRemoved()
     {
         Run(2_000, "B", "C");
         _store.Apply(Set("/ctl/node/D/addr", "B"));
@@ -113,9 +113,9 @@ public sealed class VoterKeeperTests
         Assert.Equal(["A", "C", "D"], ControlFiles.Nodes(_store.Current).Select(node => node.Value));
     }
 
-    /// <summary>It was started from another directory by mistake, and then from its own again.</summary>
+    /// <summary>The node was started from another directory by mistake, and then from its own again.</summary>
     [Fact]
-    public void Voter_IsBackWhereAnotherNodeTookItsPlace_GetsItsVoteAtOnce()
+    public void Voter_ReturnsToTheAddressOfItsReplacement_RegainsItsVoteImmediately()
     {
         Run(2_000, "B", "C");
         _store.Apply(Set("/ctl/node/D/addr", "B"));
@@ -126,7 +126,7 @@ public sealed class VoterKeeperTests
     }
 
     [Fact]
-    public void Voter_SilentWithNobodyToTakeItsPlace_KeepsItsSlot()
+    public void Voter_SilentWithoutAReplacement_KeepsItsSlot()
     {
         Run(2_000, "B", "C");
         Run(60_000, "C");
@@ -134,24 +134,24 @@ public sealed class VoterKeeperTests
     }
 
     [Fact]
-    public void Voter_SilentThatKeptItsSlot_IsNotTakenForOneThatLostIt()
+    public void Voter_SilentThatKeptItsSlot_IsNotTreatedAsDemoted()
     {
         Run(2_000, "B", "C");
         Run(60_000, "C");
         Run(1_500, "B", "C");
 
-        // An operator empties the slot: who is steady gets it, without the patience that a node which lost its vote needs.
+        // An operator empties the slot. A stable node gets it without the delay that applies to a node that lost its vote.
         _store.Apply(Set("/ctl/cal/1", ""));
         Run(500, "B", "C");
         Assert.Equal("ABC", Voters());
     }
 
     [Fact]
-    public void Voter_BouncedAgainAndAgain_NeverCostsAnotherItsVote()
+    public void Voter_RestartedRepeatedly_NeverCostsAnotherItsVote()
     {
         Run(2_000, "B", "C");
 
-        // ha/doozerd issue 64: one node comes and goes, for longer than the timeout each time.
+        // One node flaps, for longer than the timeout each time (ha/doozerd issue 64).
         for (var i = 0; i < 10; i++)
         {
             Run(15_000, "C", "D");
@@ -177,7 +177,7 @@ public sealed class VoterKeeperTests
     }
 
     [Fact]
-    public void Leader_ThatNoMajorityAnswers_ChangesNothing()
+    public void Leader_WithoutAMajority_ChangesNothing()
     {
         Run(2_000, "B", "C");
         Run(30_000, "D");
@@ -185,7 +185,7 @@ public sealed class VoterKeeperTests
     }
 
     [Fact]
-    public void Leader_New_GivesNoVoteThatRestsOnAVoterItHasNotHeard()
+    public void Leader_New_AddsNoVoterThatDependsOnAnUnconfirmedVoter()
     {
         Run(2_000, "B", "C");
         _store.Apply(Set("/ctl/cal/3", ""));
@@ -231,7 +231,7 @@ public sealed class VoterKeeperTests
     }
 
     [Fact]
-    public void Store_WithoutSlotsYet_IsLeftToItsFounder() => Assert.Empty(_keeper.Plan(NewMachine().Current, Node("A"), 5_000));
+    public void Store_WithoutSlotsYet_IsLeftToBootstrap() => Assert.Empty(_keeper.Plan(NewMachine().Current, Node("A"), 5_000));
 
     [Fact]
     public void Votes_GoToOtherZonesAndHostsFirst()
@@ -245,7 +245,7 @@ public sealed class VoterKeeperTests
         Assert.Equal("ADB", Voters());
     }
 
-    /// <summary>It answers like the others, but its vote counts for nothing.</summary>
+    /// <summary>The voter responds like the others, but cannot persist its vote.</summary>
     [Fact]
     public void Voter_ItsDiskIsFull_IsReplacedAfterTheTimeoutByANodeThatCanWrite()
     {
@@ -259,9 +259,9 @@ public sealed class VoterKeeperTests
         Assert.Equal("ADC", Voters());
     }
 
-    /// <summary>Nodes of one zone were there first. Losing that zone would stop all writes for ever.</summary>
+    /// <summary>The nodes of one zone joined first. Losing that zone would block all writes permanently.</summary>
     [Fact]
-    public void Votes_TwoInOneZoneAndNoneInAnother_OneMovesOnceAllIsWell()
+    public void Votes_TwoInOneZoneAndNoneInAnother_OneMovesOnceAllAreHealthy()
     {
         _store.Apply(
             Set("/ctl/node/A/zone", "c"), Set("/ctl/node/B/zone", "b"), Set("/ctl/node/C/zone", "c"), Set("/ctl/node/D/zone", "a"));
@@ -280,9 +280,11 @@ public sealed class VoterKeeperTests
         Assert.Equal("ABD", Voters());
     }
 
-    /// <summary>It has asked nobody meanwhile. The node that it would give the vote to may be dead, and of two voters none can be spared.</summary>
+    /// <summary>
+    /// The leader has contacted no node during the pause. The candidate may be dead, and two voters cannot tolerate a failure.
+    /// </summary>
     [Fact]
-    public void Votes_TheLeaderStoodStillForLongerThanAVoterMayBeSilent_StayWhereTheyAre()
+    public void Votes_LeaderPausedLongerThanTheVoterTimeout_DoNotMove()
     {
         var keeper = new VoterReconciler(Options with { SilenceMs = 1_000, SteadyMs = 0 }, new ConsensusTimes { ElectionMinMs = 2_000, ElectionMaxMs = 3_000, LeaderSilenceMs = 3_000 });
         _store.Apply(Set("/ctl/cal/1", "B"));
@@ -295,7 +297,9 @@ public sealed class VoterKeeperTests
 
     private void Register(params string[] nodes) => _store.Apply([.. nodes.Select(node => Set($"/ctl/node/{node}/addr", node))]);
 
-    /// <summary>Time passes; the named nodes answer every heartbeat, and what the keeper plans is applied at once.</summary>
+    /// <summary>
+    /// Advances time. The named nodes answer every heartbeat, and the reconciler's plans are applied immediately.
+    /// </summary>
     private void Run(long forMs, params string[] answering)
     {
         for (var end = _nowMs + forMs; _nowMs < end;)

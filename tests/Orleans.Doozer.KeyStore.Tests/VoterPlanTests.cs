@@ -92,7 +92,7 @@ public sealed class VoterPlanTests
         Assert.True(
             !silent.Any(voters.Contains) || candidates.Length < silent.Length, $"{name}: a silent voter stays though another could vote");
 
-        // Whoever got a vote answers; those that did not are still there: the next plan changes nothing.
+        // The new voters respond and the unused candidates are still available, so the next plan must change nothing.
         var silentLeft = new string([.. silent.Where(voters.Contains)]);
         var left = new string([.. candidates.Where(candidate => !voters.Contains(candidate))]);
         Assert.True(Plan(after, silentLeft, left, count).Count == 0, $"{name}: {after} is changed again");

@@ -81,7 +81,7 @@ public sealed class WalkTests
         return machine.Current;
     }
 
-    // A file is not written below a file, so the first of two such paths wins; then sorted by names.
+    // A file cannot be written below a file, so the first of two such paths wins. The result is sorted by path segment.
     private static List<string> Model(List<string> paths)
     {
         var files = new List<string>();
