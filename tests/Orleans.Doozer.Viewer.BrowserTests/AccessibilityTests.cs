@@ -9,11 +9,11 @@ public sealed class AccessibilityTests(Browser browser, SharedNode node)
     private static readonly string[] Views = ["/", "/tree/app/x", "/history/app/x", "/events", "/locks", "/jobs", "/cluster", "/paxos", "/charts", "/signin"];
 
     [SkippableFact]
-    public async Task Tree_KeyboardAlone_OpensMovesAndChooses()
+    public async Task Tree_KeyboardOnly_ExpandsMovesAndSelects()
     {
         await using var site = await node.VisitAsync(browser);
 
-        // The first row, whatever other tests wrote.
+        // This name sorts first, whatever other tests wrote.
         await site.Client.SetAsync("/%0/x", "chosen by keys");
         var page = await site.OpenLiveAsync("/tree");
         await page.Row("%0").WaitForAsync();
@@ -79,7 +79,7 @@ public sealed class AccessibilityTests(Browser browser, SharedNode node)
     }
 
     [SkippableFact]
-    public async Task Theme_Toggled_HoldsAfterAReload()
+    public async Task Theme_Toggled_PersistsAfterAReload()
     {
         await using var site = await node.VisitAsync(browser);
         var page = await site.OpenLiveAsync("/cluster", new() { ColorScheme = ColorScheme.Light });

@@ -28,7 +28,7 @@ public sealed class ClusterTests(Browser browser, SharedCluster cluster)
         await Assertions.Expect(page.Locator(".steps li").Nth(3)).ToBeVisibleAsync();
         await page.GetByTestId("paxos-pause").ClickAsync();
 
-        // What was shown when it paused may be too old to come back to; from here on nothing is dropped.
+        // The step shown at the pause may be too old to return to; from here on, no steps are dropped.
         var paused = await page.GetByTestId("step").TextContentAsync();
         await page.GetByTestId("step-forward").ClickAsync();
         await Assertions.Expect(page.GetByTestId("step")).Not.ToHaveTextAsync(paused!);
@@ -47,7 +47,7 @@ public sealed class ClusterTests(Browser browser, SharedCluster cluster)
     }
 
     [SkippableFact]
-    public async Task Cluster_VoterIsKilled_IsToldAsAway()
+    public async Task Cluster_VoterIsKilled_IsShownAsUnreachable()
     {
         await using var site = await cluster.VisitAsync(browser);
         var page = await site.OpenLiveAsync("/cluster");
@@ -59,9 +59,9 @@ public sealed class ClusterTests(Browser browser, SharedCluster cluster)
         await site.Nodes[1].StartAsync();
     }
 
-    /// <summary>Whoever was just woken looks at the address without a path.</summary>
+    /// <summary>An operator who was just paged opens the root URL.</summary>
     [SkippableFact]
-    public async Task FirstLook_VotersDieOrStandStill_NamesThemWithinThreeSeconds()
+    public async Task Overview_VotersDieOrHang_NamesThemWithinThreeSeconds()
     {
         await using var site = await cluster.VisitAsync(browser);
         await site.Client.SetAsync("/config/x", "changed last");
@@ -81,7 +81,7 @@ public sealed class ClusterTests(Browser browser, SharedCluster cluster)
         await page.GotoAsync(site.Address + "/tree");
         await Assertions.Expect(page.GetByTestId("standing")).ToContainTextAsync("Writes are unavailable");
 
-        // The next step is to start them, and it works.
+        // The suggested next step is to start the voters, and that restores the cluster.
         site.Nodes[2].Signal("CONT");
         await site.Nodes[1].StartAsync();
         await Assertions.Expect(page.GetByTestId("standing")).ToContainTextAsync("The cluster can write", new() { Timeout = 60_000 });

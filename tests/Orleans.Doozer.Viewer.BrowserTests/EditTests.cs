@@ -6,7 +6,7 @@ namespace Orleans.Doozer.Viewer.BrowserTests;
 public sealed class EditTests(Browser browser, SharedWritableNode node)
 {
     [SkippableFact]
-    public async Task Edit_NobodyElseWrites_SavesAndShowsTheNewRevision()
+    public async Task Edit_NoConcurrentWrite_SavesAndShowsTheNewRevision()
     {
         await using var site = await node.VisitAsync(browser);
         await site.Client.SetAsync("/saved/x", "first\r\nsecond\r\n");
@@ -20,7 +20,7 @@ public sealed class EditTests(Browser browser, SharedWritableNode node)
     }
 
     [SkippableFact]
-    public async Task Edit_SomebodyElseWroteMeanwhile_ShowsBothAndOverwritesNothing()
+    public async Task Edit_ConcurrentWrite_ShowsBothAndOverwritesNothing()
     {
         await using var site = await node.VisitAsync(browser);
         await site.Client.SetAsync("/contested/x", "base");
@@ -35,7 +35,7 @@ public sealed class EditTests(Browser browser, SharedWritableNode node)
         await Assertions.Expect(page.GetByTestId("theirs")).ToContainTextAsync("theirs");
         Assert.Equal("theirs", await site.Client.GetAsync("/contested/x"));
 
-        // A person decides to replace what they have just seen; if that changed again, they are asked again.
+        // The user confirms overwriting the value just shown; if it has changed again, the page asks again.
         await site.Client.SetAsync("/contested/x", "theirs again");
         await page.GetByTestId("use-mine").ClickAsync();
         await Assertions.Expect(page.GetByTestId("theirs")).ToContainTextAsync("theirs again");
@@ -47,7 +47,7 @@ public sealed class EditTests(Browser browser, SharedWritableNode node)
     }
 
     [SkippableFact]
-    public async Task Edit_LeftWithoutSaving_GoesOnAfterAnotherFileAndAReload()
+    public async Task Edit_LeftWithoutSaving_ResumesAfterAnotherFileAndAReload()
     {
         await using var site = await node.VisitAsync(browser);
         await site.Client.SetAsync("/left/x", "old");
@@ -109,7 +109,7 @@ public sealed class EditTests(Browser browser, SharedWritableNode node)
     }
 
     [SkippableFact]
-    public async Task Create_FileIsNew_IsCreatedAndChosen()
+    public async Task Create_FileIsNew_IsCreatedAndSelected()
     {
         await using var site = await node.VisitAsync(browser);
         var page = await site.OpenSignedInAsync("/tree", Site.ReadWrite);
@@ -123,7 +123,7 @@ public sealed class EditTests(Browser browser, SharedWritableNode node)
     }
 
     [SkippableFact]
-    public async Task Create_FileExistsOrPathIsBad_SaysSoAndChangesNothing()
+    public async Task Create_FileExistsOrPathIsBad_ShowsAnErrorAndChangesNothing()
     {
         await using var site = await node.VisitAsync(browser);
         await site.Client.SetAsync("/taken/x", "theirs");
@@ -140,7 +140,7 @@ public sealed class EditTests(Browser browser, SharedWritableNode node)
     }
 
     [SkippableFact]
-    public async Task Delete_FileChangedMeanwhile_IsShownAndAskedAgain()
+    public async Task Delete_FileChangedMeanwhile_ShowsTheChangeAndAsksAgain()
     {
         await using var site = await node.VisitAsync(browser);
         await site.Client.SetAsync("/doomed/x", "old");

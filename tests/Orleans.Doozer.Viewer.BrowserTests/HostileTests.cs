@@ -3,7 +3,7 @@ using Microsoft.Playwright;
 
 namespace Orleans.Doozer.Viewer.BrowserTests;
 
-/// <summary>Names and values that were made to do harm.</summary>
+/// <summary>Tests malicious names and values.</summary>
 [Collection(OneBrowser.Name)]
 [Trait("Category", "Drill")]
 public sealed class HostileTests(Browser browser, SharedNode node)
@@ -28,7 +28,7 @@ public sealed class HostileTests(Browser browser, SharedNode node)
     }
 
     [SkippableFact]
-    public async Task Value_DirectionAndInvisibleCharacters_AreWrittenOut()
+    public async Task Value_DirectionAndInvisibleCharacters_AreEscaped()
     {
         await using var site = await node.VisitAsync(browser);
         await site.Client.SetAsync("/evil/text", "plain");
@@ -92,7 +92,7 @@ public sealed class HostileTests(Browser browser, SharedNode node)
     }
 
     [SkippableFact]
-    public async Task Name_MeansSomethingElsewhere_IsAFileLikeAnyOther()
+    public async Task Name_WithSpecialMeaningElsewhere_IsAnOrdinaryFile()
     {
         await using var site = await node.VisitAsync(browser);
         var page = await site.OpenLiveAsync("/tree");
@@ -108,7 +108,7 @@ public sealed class HostileTests(Browser browser, SharedNode node)
             await Assertions.Expect(page.GetByTestId("path")).ToHaveTextAsync(path);
         }
 
-        // Its address is the worst of them; ModuleTests has the others.
+        // This name has the most difficult URL; ModuleTests covers the others.
         await page.ReloadAsync();
         await Assertions.Expect(page.Value()).ToContainTextAsync("found /a/../b");
         await Assertions.Expect(page.GetByTestId("path")).ToHaveTextAsync("/a/../b");

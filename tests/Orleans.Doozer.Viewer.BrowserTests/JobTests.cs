@@ -6,7 +6,7 @@ namespace Orleans.Doozer.Viewer.BrowserTests;
 public sealed class JobTests(Browser browser, SharedWritableNode node)
 {
     [SkippableFact]
-    public async Task Jobs_APersonPausesAndRunsOne_WritesWhatItsProcessesRead()
+    public async Task Jobs_UserPausesAndRunsOne_WritesWhatItsProcessesRead()
     {
         await using var site = await node.VisitAsync(browser);
         await site.Client.SetAsync(

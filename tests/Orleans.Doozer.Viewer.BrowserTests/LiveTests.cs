@@ -9,7 +9,7 @@ public sealed class LiveTests(Browser browser, SharedNode node)
     private const int Samples = 21;
 
     [SkippableFact]
-    public async Task Tree_FilesAreSetAndDeletedWithDoozer_RowsComeChangeAndGo()
+    public async Task Tree_FilesAreSetAndDeletedWithDoozer_RowsAppearChangeAndDisappear()
     {
         await using var site = await node.VisitAsync(browser);
         await RunAsync(site, ["set", "/rows/first", "0"], "one");
@@ -19,7 +19,7 @@ public sealed class LiveTests(Browser browser, SharedNode node)
         await RunAsync(site, ["set", "/rows/second", "0"], "two");
         await page.Row("second").WaitForAsync();
 
-        // The flash lasts a second, which a busy machine may take to look: the page notes it.
+        // The highlight lasts one second, which a busy machine could miss, so the page records it.
         await page.EvaluateAsync(
             """
             () => {

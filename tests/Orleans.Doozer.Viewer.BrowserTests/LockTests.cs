@@ -6,7 +6,7 @@ namespace Orleans.Doozer.Viewer.BrowserTests;
 public sealed class LockTests(Browser browser, SharedNode node, SharedWritableNode writable)
 {
     [SkippableFact]
-    public async Task Locks_HolderGoes_TheNextIsShownWhateverItIsCalled()
+    public async Task Locks_HolderLeaves_ShowsTheNextHolderWhateverItsName()
     {
         await using var site = await node.VisitAsync(browser);
         await site.Client.SetAsync("/lock/job/0000000000000001", "2026-12-17T21:00:00Z db1 ./report.sh");
@@ -17,7 +17,7 @@ public sealed class LockTests(Browser browser, SharedNode node, SharedWritableNo
         await Assertions.Expect(job.Locator("[data-state=holds]")).ToContainTextAsync("db1 ./report.sh");
         Assert.True(await page.EvaluateAsync<int>("() => document.documentElement.scrollWidth") <= 390, "the page is wider than a phone");
 
-        // The keyboard's place survives what changes around it.
+        // Keyboard focus survives updates to the surrounding elements.
         var name = job.GetByRole(AriaRole.Link, new() { Name = "job", Exact = true });
         await name.FocusAsync();
         await site.Client.DeleteAsync("/lock/job/0000000000000001");
@@ -30,7 +30,7 @@ public sealed class LockTests(Browser browser, SharedNode node, SharedWritableNo
 
     [SkippableFact]
     [Trait("Category", "Drill")]
-    public async Task Free_HolderHangs_WarnsAndGivesItToTheNext()
+    public async Task ForceRelease_HolderHangs_WarnsAndGrantsTheLockToTheNextWaiter()
     {
         await using var site = await writable.VisitAsync(browser);
         await site.Client.SetAsync("/lock/hung/0000000000000001", "2026-12-17T21:00:00Z db1 hangs");

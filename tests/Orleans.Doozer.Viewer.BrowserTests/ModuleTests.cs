@@ -2,12 +2,12 @@ using Microsoft.Playwright;
 
 namespace Orleans.Doozer.Viewer.BrowserTests;
 
-/// <summary>The page's modules that draw nothing, run in the browser that will run them.</summary>
+/// <summary>Tests the page's non-rendering modules in a real browser.</summary>
 [Collection(OneBrowser.Name)]
 [Trait("Category", "Drill")]
 public sealed class ModuleTests(ModulePage shared) : IClassFixture<ModulePage>
 {
-    /// <summary>Random numbers that a seed repeats.</summary>
+    /// <summary>A seeded random number generator.</summary>
     private const string Random =
         """
         const generator = seed => limit => { seed = (seed * 1103515245 + 12345) % 2147483648; return Math.floor(seed / 2147483648 * limit); };
@@ -51,7 +51,7 @@ public sealed class ModuleTests(ModulePage shared) : IClassFixture<ModulePage>
         """);
 
     [SkippableFact]
-    public Task Diff_RandomTexts_GivesBothBack() => RunAsync(
+    public Task Diff_RandomTexts_ReproducesBothTexts() => RunAsync(
         Random +
         """
         const { diffLines } = await import('/js/lib/diff.js');
@@ -108,7 +108,7 @@ public sealed class ModuleTests(ModulePage shared) : IClassFixture<ModulePage>
         """);
 
     [SkippableFact]
-    public Task Merge_TwoMessagesSentTwice_DoNotHoldEachOtherForEver() => RunAsync(
+    public Task Merge_TwoMessagesSentTwice_DoNotDeadlock() => RunAsync(
         """
         const { Merge } = await import('/js/model/paxos/merge.js');
         const merge = new Merge();
@@ -131,7 +131,7 @@ public sealed class ModuleTests(ModulePage shared) : IClassFixture<ModulePage>
         return ['/a-b', '/a/c', '/a'].sort(compareWalk).join() === '/a,/a/c,/a-b' ? '' : 'files are not in walking order';
         """);
 
-    /// <summary>Runs the body of a function in the page; it answers what is wrong.</summary>
+    /// <summary>Runs a function body in the page. The function returns a description of any failure.</summary>
     private async Task RunAsync(string body)
     {
         var (site, page) = await shared.OpenAsync();
@@ -140,7 +140,7 @@ public sealed class ModuleTests(ModulePage shared) : IClassFixture<ModulePage>
     }
 }
 
-/// <summary>One page for all of them: they keep nothing in it.</summary>
+/// <summary>One page shared by all module tests, which keep no state in it.</summary>
 public sealed class ModulePage(Browser browser, SharedNode node) : IAsyncLifetime
 {
     private Site? _site;

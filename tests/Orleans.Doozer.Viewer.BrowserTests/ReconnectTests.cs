@@ -9,7 +9,7 @@ public sealed class ReconnectTests(Browser browser, SharedCluster cluster)
 
     [SkippableFact]
     [Trait("Category", "Drill")]
-    public async Task Page_ItsNodeIsKilledWhileOthersGoOn_ReconnectsAndMissesNothing()
+    public async Task Page_ItsNodeIsKilledWhileOthersContinue_ReconnectsAndMissesNothing()
     {
         await using var site = await cluster.VisitAsync(browser);
         await site.Client.SetAsync("/away/0", "before");
@@ -38,10 +38,10 @@ public sealed class ReconnectTests(Browser browser, SharedCluster cluster)
         Assert.Empty(site.Faults);
     }
 
-    /// <summary>To the page the same as a node that is killed.</summary>
+    /// <summary>The page cannot distinguish this from a killed node.</summary>
     [SkippableFact]
     [Trait("Category", "ByHand")]
-    public async Task Page_NodeStopsServing_SaysSoAndComesBackByItself()
+    public async Task Page_NodeStopsServing_ReportsItAndReconnectsAutomatically()
     {
         await using var site = await cluster.VisitAsync(browser);
         await site.Client.SetAsync("/kept/x", "kept");

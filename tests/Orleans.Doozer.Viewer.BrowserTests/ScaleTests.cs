@@ -28,7 +28,7 @@ public sealed class ScaleTests(Browser browser, SharedNode node)
         Assert.True(frames[frames.Length / 2] < 250, $"half of the frames while scrolling took longer than {frames[frames.Length / 2]:0} ms");
         Assert.True(await page.Locator("[role=treegrid] [role=row]").CountAsync() < 200, "only the rows in sight may exist");
 
-        // The end is reached, and live changes show there.
+        // The last row is reachable, and shows live changes.
         await page.Locator("[role=treegrid]").FocusAsync();
         await page.Keyboard.PressAsync("End");
         await page.Row("ctl").WaitForAsync();
@@ -41,7 +41,7 @@ public sealed class ScaleTests(Browser browser, SharedNode node)
     }
 
     [SkippableFact]
-    public async Task Tree_ThousandChangesPerSecond_StaysUsableAndEndsRight()
+    public async Task Tree_ThousandChangesPerSecond_StaysUsableAndConverges()
     {
         await using var site = await node.VisitAsync(browser);
         await site.Client.SetManyAsync(300, 50, i => ($"/busy/f{i:000}", "0"));
@@ -61,7 +61,7 @@ public sealed class ScaleTests(Browser browser, SharedNode node)
         });
         await Task.Delay(TimeSpan.FromSeconds(1));
 
-        // While all that happens the page answers: a click on a row shows its value.
+        // The page stays responsive under the load: clicking a row shows its value.
         await page.Row("f151").ClickAsync();
         await Assertions.Expect(page.GetByTestId("path")).ToContainTextAsync("f151");
         await writes;

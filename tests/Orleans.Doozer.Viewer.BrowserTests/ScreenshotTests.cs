@@ -2,7 +2,7 @@ using Microsoft.Playwright;
 
 namespace Orleans.Doozer.Viewer.BrowserTests;
 
-/// <summary>Takes the pictures of the README: three nodes, some files, some load.</summary>
+/// <summary>Takes the README's screenshots, using three nodes with some files and load.</summary>
 [Collection(OneBrowser.Name)]
 [Trait("Category", "Drill")]
 public sealed class ScreenshotTests(Browser browser)

@@ -49,7 +49,7 @@ public sealed class SignInTests(Browser browser, SharedNode open, SharedWritable
     }
 
     [SkippableFact]
-    public async Task SignOut_WhileLive_EndsTheConnectionAndShowsTheForm()
+    public async Task SignOut_WhileLive_ClosesTheConnectionAndShowsTheForm()
     {
         await using var site = await node.VisitAsync(browser);
         await site.Client.SetAsync("/app/x", "shown");
@@ -63,7 +63,7 @@ public sealed class SignInTests(Browser browser, SharedNode open, SharedWritable
     }
 
     [SkippableFact]
-    public async Task SignIn_TooManyTries_TellsWhenToTryAgain()
+    public async Task SignIn_TooManyAttempts_ShowsWhenToRetry()
     {
         await using var site = await node.VisitAsync(browser);
         var page = await site.OpenAsync("/tree");
@@ -81,7 +81,7 @@ public sealed class SignInTests(Browser browser, SharedNode open, SharedWritable
     }
 
     [SkippableFact]
-    public async Task Page_NoSecretSet_ReadsAndSaysThatItOnlyReads()
+    public async Task Page_NoSecretSet_IsReadOnlyAndShowsANotice()
     {
         await using var site = await open.VisitAsync(browser);
         await site.Client.SetAsync("/app/x", "open");

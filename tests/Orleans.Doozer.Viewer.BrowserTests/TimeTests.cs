@@ -50,7 +50,7 @@ public sealed class TimeTests(Browser browser, SharedNode node)
         await page.Row("gone").WaitForAsync();
         Assert.Equal(0, await page.Row("young").CountAsync());
 
-        // Nothing moves in the past.
+        // A past revision does not show live changes.
         await site.Client.SetAsync("/app/kept", "newer");
         await site.Client.SetAsync("/app/later", "x");
         await page.Locator(".status-revision").WaitForAsync();
@@ -66,7 +66,7 @@ public sealed class TimeTests(Browser browser, SharedNode node)
     }
 
     [SkippableFact]
-    public async Task TimeTravel_RevisionNoLongerKept_SaysSo()
+    public async Task TimeTravel_RevisionNoLongerKept_ShowsAnError()
     {
         await using var site = await Site.StartAsync(browser, options: ["--memory", "--history", "20"]);
         await site.Client.SetManyAsync(200, 20, i => ($"/app/{i}", "x"));

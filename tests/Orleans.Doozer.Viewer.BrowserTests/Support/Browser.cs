@@ -2,7 +2,7 @@ using Microsoft.Playwright;
 
 namespace Orleans.Doozer.Viewer.BrowserTests;
 
-/// <summary>One Chromium for all tests, the machine's own: nothing is downloaded.</summary>
+/// <summary>One Chromium instance for all tests. It uses the installed browser and downloads nothing.</summary>
 public sealed class Browser : IAsyncLifetime
 {
     private static readonly string[] Candidates = ["/usr/bin/chromium", "/usr/bin/chromium-browser", "/usr/bin/google-chrome"];
@@ -34,7 +34,7 @@ public sealed class Browser : IAsyncLifetime
         }
     }
 
-    /// <summary>Another person's browser: no cookie is shared.</summary>
+    /// <summary>Creates a browser context for another user, which shares no cookies.</summary>
     public Task<IBrowserContext> NewContextAsync(BrowserNewContextOptions? options = null) => _browser!.NewContextAsync(options);
 
     public async Task DisposeAsync()
@@ -48,7 +48,7 @@ public sealed class Browser : IAsyncLifetime
     }
 }
 
-/// <summary>The tests take turns: they measure time, and the machine is small.</summary>
+/// <summary>Runs the tests serially, because they measure time and the machine is small.</summary>
 [CollectionDefinition(Name, DisableParallelization = true)]
 public sealed class OneBrowser
     : ICollectionFixture<Browser>, ICollectionFixture<SharedNode>, ICollectionFixture<SharedWritableNode>, ICollectionFixture<SharedCluster>

@@ -1,6 +1,6 @@
 namespace Orleans.Doozer.Viewer.BrowserTests;
 
-/// <summary>Real doozerd processes, the first with a web view.</summary>
+/// <summary>Real doozerd processes, the first with a web UI.</summary>
 internal sealed class Servers : IAsyncDisposable
 {
     private readonly int _web = TestPorts.Take();
@@ -26,7 +26,7 @@ internal sealed class Servers : IAsyncDisposable
         }
         catch
         {
-            // A node that started must not outlive a test that found another one wanting.
+            // Nodes that already started must be stopped when another node fails to start.
             await servers.DisposeAsync();
             throw;
         }
@@ -56,7 +56,7 @@ internal sealed class Servers : IAsyncDisposable
 
         Client = await StoreClient.OpenAsync(ports[^1], readWrite);
 
-        // A node serves its own clients before it has joined, and takes no writes until then.
+        // A node serves its own clients before it has joined, but accepts no writes until then.
         await Wait.UntilAsync(async () => await Client.CountVotersAsync() == nodes, "all nodes vote");
     }
 

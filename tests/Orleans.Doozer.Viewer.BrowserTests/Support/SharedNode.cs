@@ -1,22 +1,22 @@
 namespace Orleans.Doozer.Viewer.BrowserTests;
 
-/// <summary>One node for all tests that leave each other's files alone: to start one takes longer than most of them.</summary>
+/// <summary>One node shared by tests that use disjoint files, because starting a node takes longer than most tests.</summary>
 public class SharedNode : IAsyncLifetime
 {
     private Servers? _servers;
 
-    /// <summary>How many nodes there are.</summary>
+    /// <summary>Gets the number of nodes.</summary>
     protected virtual int Nodes => 1;
 
-    /// <summary>Who signs in with it may write; null when there is no such secret, and pages only read.</summary>
+    /// <summary>Gets the secret that grants write access, or null if there is none and pages are read-only.</summary>
     protected virtual string? ReadWrite => null;
 
-    /// <summary>Who signs in with it may read; null when everybody may.</summary>
+    /// <summary>Gets the secret that grants read access, or null if reading needs no sign-in.</summary>
     protected virtual string? ReadOnly => null;
 
     public Task InitializeAsync() => Task.CompletedTask;
 
-    /// <summary>The node, and no page yet; without a browser on the machine the test is skipped, and nothing is started.</summary>
+    /// <summary>Returns a site for the node, with no page open. Without a browser, skips the test and starts nothing.</summary>
     internal async Task<Site> VisitAsync(Browser browser)
     {
         Browser.Require();
@@ -33,7 +33,7 @@ public class SharedNode : IAsyncLifetime
     }
 }
 
-/// <summary>One that shows nothing before somebody has signed in. It takes ten tries a minute.</summary>
+/// <summary>A shared node that requires sign-in and allows ten attempts a minute.</summary>
 public sealed class SharedWritableNode : SharedNode
 {
     protected override string? ReadWrite => Site.ReadWrite;
@@ -41,7 +41,9 @@ public sealed class SharedWritableNode : SharedNode
     protected override string? ReadOnly => Site.ReadOnly;
 }
 
-/// <summary>Three that vote. Who kills one starts it again; the last one stays, because the tests write there.</summary>
+/// <summary>
+/// Three shared voters. A test that kills one must restart it. The last node must stay up, because the tests write to it.
+/// </summary>
 public sealed class SharedCluster : SharedNode
 {
     protected override int Nodes => 3;

@@ -3,7 +3,7 @@ using Microsoft.Playwright;
 
 namespace Orleans.Doozer.Viewer.BrowserTests;
 
-/// <summary>Nodes, a test's own or shared (<see cref="SharedNode"/>), and this test's pages that look at the first.</summary>
+/// <summary>A test's own or shared nodes (<see cref="SharedNode"/>), and its pages, which connect to the first node.</summary>
 internal sealed class Site : IAsyncDisposable
 {
     public const string ReadWrite = "read-write-secret";
@@ -28,7 +28,7 @@ internal sealed class Site : IAsyncDisposable
 
     public string Address => _servers.Address;
 
-    /// <summary>What pages said was wrong: uncaught errors and breaches of the content security policy.</summary>
+    /// <summary>Gets the errors that pages reported: uncaught exceptions and content security policy violations.</summary>
     public IReadOnlyCollection<string> Faults => _faults;
 
     /// <summary>Starts nodes; without a browser on the machine the test is skipped.</summary>
@@ -38,7 +38,7 @@ internal sealed class Site : IAsyncDisposable
         return new(browser, await Servers.StartAsync(nodes, readWrite, readOnly, options), ownsServers: true);
     }
 
-    /// <summary>Opens a page as somebody who was never here.</summary>
+    /// <summary>Opens a page as a first-time visitor.</summary>
     public async Task<IPage> OpenAsync(string path, BrowserNewContextOptions? options = null)
     {
         var context = await _browser.NewContextAsync(options ?? new() { ViewportSize = new() { Width = 1280, Height = 800 } });
@@ -60,7 +60,7 @@ internal sealed class Site : IAsyncDisposable
         return page;
     }
 
-    /// <summary>A page whose person signed in.</summary>
+    /// <summary>Opens a page and signs in.</summary>
     public async Task<IPage> OpenSignedInAsync(string path, string secret)
     {
         var page = await OpenAsync("/signin");
@@ -71,7 +71,7 @@ internal sealed class Site : IAsyncDisposable
         return page;
     }
 
-    /// <summary>Loads another address into a page and waits until it is connected.</summary>
+    /// <summary>Navigates a page to another URL and waits until it is connected.</summary>
     public async Task GoLiveAsync(IPage page, string path)
     {
         await page.GotoAsync(Address + path);
@@ -91,7 +91,9 @@ internal sealed class Site : IAsyncDisposable
         }
     }
 
-    /// <summary>With DOOZER_WWWROOT the page's files come from that folder and not from doozerd: they can be changed without a build.</summary>
+    /// <summary>
+    /// Serves the page's files from DOOZER_WWWROOT, if set, instead of from doozerd, so that they can be edited without a build.
+    /// </summary>
     private static async Task ServeFromDiskAsync(IPage page)
     {
         if (Environment.GetEnvironmentVariable("DOOZER_WWWROOT") is { Length: > 0 } folder)
@@ -104,7 +106,7 @@ internal sealed class Site : IAsyncDisposable
 
     private void Note(IConsoleMessage message)
     {
-        // That a request was refused is told by the browser on its own and is no fault of the page.
+        // The browser itself logs every rejected request; that is not an error in the page.
         if (message.Type == "error" && !message.Text.StartsWith("Failed to load resource", StringComparison.Ordinal)
             && !message.Text.Contains("WebSocket connection to", StringComparison.Ordinal))
         {

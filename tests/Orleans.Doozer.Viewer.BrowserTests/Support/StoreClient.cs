@@ -5,7 +5,7 @@ using Request = Orleans.Doozer.Protocol.Request;
 
 namespace Orleans.Doozer.Viewer.BrowserTests;
 
-/// <summary>Changes files over Doozer's TCP protocol: the other client, of which the page must show what it does.</summary>
+/// <summary>A second client that changes files over Doozer's TCP protocol. The page must show its changes.</summary>
 internal sealed class StoreClient : IDisposable
 {
     private const long Clobber = -1;
@@ -26,7 +26,7 @@ internal sealed class StoreClient : IDisposable
         return client;
     }
 
-    /// <summary>Writes a file whatever is there.</summary>
+    /// <summary>Writes a file unconditionally.</summary>
     /// <returns>The revision of the change.</returns>
     public Task<long> SetAsync(string path, string value, string author = "") => SetAsync(path, ByteString.CopyFromUtf8(value), author);
 
@@ -39,11 +39,11 @@ internal sealed class StoreClient : IDisposable
     public async Task<string> GetAsync(string path) =>
         (await CallAsync(new Request { Verb = DoozerVerb.Get, Path = path })).Value.ToStringUtf8();
 
-    /// <summary>How many nodes vote, as the node knows; none before it has joined.</summary>
+    /// <summary>Counts the voters that the node knows, which is zero before it has joined.</summary>
     public async Task<int> CountVotersAsync() =>
         StatusReport.Parser.ParseFrom((await CallAsync(new Request { Verb = DoozerVerb.Status })).Value).Voters.Count;
 
-    /// <summary>Writes many files, so many at a time.</summary>
+    /// <summary>Writes many files with bounded concurrency.</summary>
     public async Task SetManyAsync(int count, int atOnce, Func<int, (string Path, string Value)> file)
     {
         var next = -1;
