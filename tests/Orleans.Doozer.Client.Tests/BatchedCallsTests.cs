@@ -4,7 +4,9 @@ using Orleans.Doozer.Grains;
 
 namespace Orleans.Doozer.Client.Tests;
 
-/// <summary>When requests leave that find others under way: while up to eight are under way, each leaves alone; of more, an eighth together.</summary>
+/// <summary>
+/// Tests request batching. With up to eight requests in flight, each is sent alone; above that, a batch holds an eighth of them.
+/// </summary>
 public sealed class BatchedCallsTests
 {
     private const int ThatLeaveAlone = 8;
@@ -27,7 +29,7 @@ public sealed class BatchedCallsTests
     }
 
     [Fact]
-    public async Task Send_TooFewForACall_WaitsForAnother()
+    public async Task Send_BatchNotFull_WaitsForAnotherRequest()
     {
         await SendUnansweredAsync();
         var held = _calls.Send("a");
@@ -39,7 +41,7 @@ public sealed class BatchedCallsTests
     }
 
     [Fact]
-    public async Task Send_TooFewForACall_LeavesWhenAnAnswerComes()
+    public async Task Send_BatchNotFull_IsSentWhenAReplyArrives()
     {
         var unanswered = await SendUnansweredAsync();
         _ = _calls.Send("a");
@@ -48,7 +50,7 @@ public sealed class BatchedCallsTests
     }
 
     [Fact]
-    public async Task Send_NothingIsAnswered_LeavesWhenTheHoldIsOver()
+    public async Task Send_NoReplyArrives_IsSentWhenTheHoldExpires()
     {
         await SendUnansweredAsync();
         var held = _calls.Send("a");
@@ -60,7 +62,7 @@ public sealed class BatchedCallsTests
     }
 
     [Fact]
-    public async Task Send_AfterAHold_IsHeldForItsOwnTime()
+    public async Task Send_AfterAHold_IsHeldForAFullHoldTime()
     {
         await SendUnansweredAsync();
         _ = _calls.Send("a");
@@ -68,7 +70,7 @@ public sealed class BatchedCallsTests
         _ = _calls.Send("b");
         Assert.Equal(["a", "b"], (await NextAsync()).Requests);
 
-        // The timer of the first hold is not that of the second.
+        // The timer of the first hold must not release the second.
         var held = _calls.Send("c");
         _time.Advance(RequestBatcher<string>.MaxWait / 2);
         Assert.Equal(ChannelPool.None, held.Channel);
@@ -77,19 +79,19 @@ public sealed class BatchedCallsTests
     }
 
     [Fact]
-    public async Task Send_FillsACall_LeavesWithoutWaitingForMore()
+    public async Task Send_FillsABatch_IsSentImmediately()
     {
         await SendUnansweredAsync();
         var large = new string('a', StoreBatches.FullBytes);
         _ = _calls.Send(large);
         Assert.Equal([large], (await NextAsync()).Requests);
 
-        // What has left makes no other call full.
+        // Requests that were already sent do not count toward the next batch.
         Assert.Equal(ChannelPool.None, _calls.Send("b").Channel);
     }
 
     [Fact]
-    public async Task Send_AsManyRequestsAsACallMayHave_LeavesWithoutWaitingForAnEighth()
+    public async Task Send_MaximumBatchSize_IsSentWithoutWaitingForAnEighth()
     {
         var (sent, gathered) = (0, 0);
         while (sent <= 9 * StoreBatches.MaxRequests || gathered > 0)
@@ -112,7 +114,7 @@ public sealed class BatchedCallsTests
         Assert.All(held, call => Assert.NotEqual(ChannelPool.None, call.Channel));
     }
 
-    /// <summary>So many that the next one is held.</summary>
+    /// <summary>Sends enough unanswered requests that the next one is held.</summary>
     private async Task<List<Departure>> SendUnansweredAsync()
     {
         var sent = new List<Departure>();

@@ -3,7 +3,7 @@ using Orleans.Doozer.Grains;
 
 namespace Orleans.Doozer.Client.Tests;
 
-/// <summary>What the watches of a client do when calls are lost, refused, or say things twice.</summary>
+/// <summary>Tests client watches when calls are lost or rejected, or deliver duplicates.</summary>
 public sealed class ClientWatchTests
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
@@ -19,12 +19,12 @@ public sealed class ClientWatchTests
             WatchWait = TimeSpan.FromMilliseconds(50),
             PageSize = 10,
         });
-        // Its clock stands: no call is given up for being slow.
+        // The clock never advances, so no call times out.
         _patientClient = new DoozerClient(grains, time: new FakeTimeProvider());
     }
 
     [Fact]
-    public async Task Stream_CallsAreLost_GoesOnElsewhereFromWhatWasTold()
+    public async Task Stream_CallsAreLost_ResumesOnAnotherNodeAfterTheLastEvent()
     {
         _store.OnFollow =
         [
@@ -44,21 +44,21 @@ public sealed class ClientWatchTests
     }
 
     [Fact]
-    public async Task Stream_SaysThingsTwice_TellsEachOnce()
+    public async Task Stream_SendsDuplicates_DeliversEachEventOnce()
     {
         _store.OnFollow = [() => Told(13, 1, "/d/f@10", "/d/g@12"), () => Told(16, 1, "/d/f@10", "/d/g@12", "/d/h@15")];
         Assert.Equal(["/d/f@10", "/d/g@12", "/d/h@15"], await CollectAsync("/d/*", 10, 3));
     }
 
     [Fact]
-    public async Task Stream_GlobsOfAChangeThatIsNotMadeYet_AreNotToldOfLaterRevisionsFirst()
+    public async Task Stream_GlobsOfAPendingChange_DoNotReceiveLaterRevisionsFirst()
     {
         _store.OnFollow = [() => Told(20, 0, "/d/f@19"), () => Told(20, 1, "/d/f@12", "/d/f@19")];
         Assert.Equal(["/d/f@12", "/d/f@19"], await CollectAsync("/d/*", 10, 2));
     }
 
     [Fact]
-    public async Task Watches_WithTheSamePattern_AreOneGlobOfOneStream()
+    public async Task Watches_WithTheSamePattern_ShareOneGlobOfOneStream()
     {
         var release = new TaskCompletionSource<WatchStreamReply>();
         _store.OnFollow = [() => release.Task];
@@ -76,13 +76,13 @@ public sealed class ClientWatchTests
     }
 
     [Fact]
-    public async Task Watches_MoreThanAChangeMayHave_GoInSeveral()
+    public async Task Watches_ExceedTheLimitPerChange_AreSplitAcrossChanges()
     {
         var release = new TaskCompletionSource<WatchStreamReply>();
         _store.OnFollow = [() => release.Task];
         var watches = Enumerable.Range(0, 2500).Select(number => CollectAsync($"/d/{number}", 10, 1, _patientClient)).ToList();
 
-        // At most as many changes as watches: a sender that keeps pace sends each by itself.
+        // There are at most as many changes as watches: a sender that keeps up sends each watch separately.
         var told = await Told(11, 2500, [.. Enumerable.Range(0, 2500).Select(number => $"/d/{number}@10")]);
         await UntilAsync(() => _store.Changes.Sum(change => change.Change.Added.Length) == 2500);
         release.SetResult(told);
@@ -96,7 +96,7 @@ public sealed class ClientWatchTests
     [Fact]
     public async Task Watch_TooSlow_ReadsTheHistoryAndMissesNothing()
     {
-        // Ten may wait to be read: the reader finds the history where the stream left it.
+        // The buffer holds ten events, so the reader continues from the history where the stream stopped.
         _store.OnFollow = [() => Told(40, 1, [.. Enumerable.Range(10, 30).Select(revision => $"/d/f@{revision}")])];
         _store.OnWait = poll => poll == 0 ? Events(40, [.. Enumerable.Range(20, 20)]) : new TaskCompletionSource<WatchReply>().Task;
 
@@ -122,7 +122,7 @@ public sealed class ClientWatchTests
     }
 
     [Fact]
-    public async Task Watch_OneNodeHasLessHistory_AsksTheOther()
+    public async Task Watch_OneNodeHasLessHistory_QueriesAnotherNode()
     {
         _store.OnChange = RefuseAll;
         _store.OnWait = _ => Events(11, 10);
@@ -132,7 +132,7 @@ public sealed class ClientWatchTests
     }
 
     [Fact]
-    public async Task Watch_AllNodesSayTooLate_Throws()
+    public async Task Watch_AllNodesReportTooLate_Throws()
     {
         _store.OnChange = RefuseAll;
         _store.OnWait = _ => Task.FromResult(new WatchReply(new ReadStatus(DoozerErrorCode.TooLate, "said so", default, 0), [], default));
@@ -150,7 +150,7 @@ public sealed class ClientWatchTests
     }
 
     [Fact]
-    public async Task Watch_Ended_IsTakenFromTheStream()
+    public async Task Watch_Ended_IsRemovedFromTheStream()
     {
         var release = new TaskCompletionSource<WatchStreamReply>();
         _store.OnFollow = [() => Told(11, 1, "/d/f@10"), () => release.Task];
@@ -159,7 +159,7 @@ public sealed class ClientWatchTests
     }
 
     [Fact]
-    public async Task Watch_AnotherClusterIsThere_SaysSoAndTheNextWatchBeginsThere()
+    public async Task Watch_ClusterWasReplaced_ThrowsAndTheNextWatchUsesTheNewCluster()
     {
         var cluster = "old";
         _store.OnPosition = () => Task.FromResult(new ReadStatus(DoozerErrorCode.None, null, new(40), 50, cluster));
@@ -175,7 +175,7 @@ public sealed class ClientWatchTests
     }
 
     [Fact]
-    public async Task Stream_NodeIsFrozen_IsLeftAfterTwiceTheSilence()
+    public async Task Stream_NodeIsFrozen_FailsOverAfterTwiceTheSilenceTimeout()
     {
         var (time, silence) = (new WaitedTime(), new DoozerClientOptions().SilenceTimeout);
         _store.OnFollow = [() => Told(10, 1), () => new TaskCompletionSource<WatchStreamReply>().Task, () => Told(11, 1, "/d/f@10")];
@@ -191,7 +191,7 @@ public sealed class ClientWatchTests
     }
 
     [Fact]
-    public async Task Stream_NothingChanges_StaysAndAsksOnceForAllWatches()
+    public async Task Stream_NothingChanges_StaysOpenWithOneCallForAllWatches()
     {
         var (time, silence) = (new WaitedTime(), new DoozerClientOptions().SilenceTimeout);
         var release = new TaskCompletionSource<WatchStreamReply>();
@@ -210,7 +210,7 @@ public sealed class ClientWatchTests
     }
 
     [Fact]
-    public async Task History_NodeIsFrozen_IsReadElsewhereAfterTwiceTheSilence()
+    public async Task History_NodeIsFrozen_FailsOverAfterTwiceTheSilenceTimeout()
     {
         var (time, silence) = (new WaitedTime(), new DoozerClientOptions().SilenceTimeout);
         _store.OnChange = RefuseAll;
@@ -220,7 +220,7 @@ public sealed class ClientWatchTests
         await UntilAsync(() => !_store.Polls.IsEmpty);
         _store.FrozenNodes = [_store.Polls.First().Key];
 
-        // The stream at the node that refused is silent as well, and that one answers.
+        // The stream on the node that rejected the watch is also idle, but that node responds.
         await time.PassAsync(silence, 2);
         await time.PassAsync(silence, 4);
         await time.PassPauseAsync();
@@ -253,7 +253,7 @@ public sealed class ClientWatchTests
     }
 
     [Fact]
-    public async Task Stream_AReplyOvertakesTheAnswerToAChange_WaitsForThatAnswer()
+    public async Task Stream_ReplyOvertakesAChangeAcknowledgement_WaitsForTheAcknowledgement()
     {
         var (time, door) = (new FakeTimeProvider(), new HeldChanges());
         var connection = new WatchConnection(new("A", () => door, new(new(), new(), time), TimeSpan.FromSeconds(1)), (_, _, _) => { });
@@ -284,7 +284,7 @@ public sealed class ClientWatchTests
         }
     }
 
-    /// <summary>"/path@revision" of each change.</summary>
+    /// <summary>Collects each change as "/path@revision".</summary>
     private async Task<List<string>> CollectAsync(string glob, long from, int count, DoozerClient? client = null)
     {
         using var patience = new CancellationTokenSource(Patience);
@@ -316,7 +316,7 @@ public sealed class ClientWatchTests
         return new(DoozerEventKind.Set, parts[0], default, new(long.Parse(parts[1], System.Globalization.CultureInfo.InvariantCulture)), null);
     }
 
-    /// <summary>Applies each change at once, but answers only the first by itself.</summary>
+    /// <summary>Applies each change immediately, but acknowledges only the first automatically.</summary>
     private sealed class HeldChanges : IWatchChannel
     {
         private long _changes;

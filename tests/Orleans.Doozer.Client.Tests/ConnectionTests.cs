@@ -4,7 +4,7 @@ using Orleans.Messaging;
 
 namespace Orleans.Doozer.Client.Tests;
 
-/// <summary>What an application meets that starts before its cluster.</summary>
+/// <summary>Tests an application that starts before its cluster.</summary>
 public sealed class ConnectionTests
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(20);
@@ -37,7 +37,7 @@ public sealed class ConnectionTests
     }
 
     [Fact]
-    public async Task Call_NoConnectionInItsTime_SaysWhomItWaitedFor()
+    public async Task Call_NoConnectionBeforeTheTimeout_ReportsTheCause()
     {
         _connection.Problem = "nobody answers at db1:8046";
         var write = _client.NopAsync();
@@ -50,9 +50,9 @@ public sealed class ConnectionTests
         Assert.Contains("nobody answers at db1:8046", error.Message, StringComparison.Ordinal);
     }
 
-    /// <summary>Twelve processes that start at once on two processors take longer than a request may.</summary>
+    /// <summary>Starting twelve processes at once on two processors takes longer than the request timeout.</summary>
     [Fact]
-    public async Task Call_TheFirstConnectionComesNearer_HasItsWholeTimeAgainAfterEachStep()
+    public async Task Call_FirstConnectionMakesProgress_RestartsTheTimeoutAfterEachStep()
     {
         var almost = new DoozerClientOptions().RequestTimeout - TimeSpan.FromSeconds(1);
         var read = _client.GetAsync("/f");
@@ -70,7 +70,7 @@ public sealed class ConnectionTests
     }
 
     [Fact]
-    public async Task Call_ThisProcessHasNoProcessor_IsGivenThatTimeToo()
+    public async Task Call_ProcessIsStarvedOfCpu_ExtendsTheTimeout()
     {
         var limit = new DoozerClientOptions().RequestTimeout;
         var write = _client.NopAsync();
@@ -80,12 +80,12 @@ public sealed class ConnectionTests
 
         await _time.PassUntilAsync(write);
 
-        // It tells how long it has taken, and not the limit.
+        // The message reports the elapsed time, not the timeout.
         Assert.Matches("did not answer within 3[0-9]", (await Assert.ThrowsAsync<DoozerUnavailableException>(() => write)).Message);
     }
 
     [Fact]
-    public async Task Call_TheSameStepAgainAndAgain_IsNoProgress()
+    public async Task Call_SameStepRepeats_DoesNotCountAsProgress()
     {
         var write = _client.NopAsync();
         _connection.Advance(ConnectionStep.Found, _time.GetTimestamp());
@@ -99,7 +99,7 @@ public sealed class ConnectionTests
     }
 
     [Fact]
-    public async Task TryAcquireLock_NoConnection_SaysSoSoon()
+    public async Task TryAcquireLock_NoConnection_FailsPromptly()
     {
         var acquiring = _client.TryAcquireLockAsync("l", TimeSpan.FromSeconds(1));
         _time.Advance(TimeSpan.FromSeconds(3));
@@ -107,7 +107,7 @@ public sealed class ConnectionTests
     }
 
     [Fact]
-    public async Task Connect_ClusterIsAbsent_GoesOnAndSaysNowAndThenWhomItWaitsFor()
+    public async Task Connect_ClusterIsUnreachable_RetriesAndLogsTheAddressesPeriodically()
     {
         var log = new Lines();
         var retry = new ConnectionRetry(_connection, new Gateways(), log, _time);
@@ -138,7 +138,7 @@ public sealed class ConnectionTests
     }
 
     [Fact]
-    public async Task Connect_ThisMachineIsBusy_SaysThatToo()
+    public async Task Connect_MachineIsOverloaded_ReportsTheLoad()
     {
         var log = new Lines();
         _connection.RecordStall(TimeSpan.FromSeconds(7));
@@ -151,7 +151,7 @@ public sealed class ConnectionTests
     }
 
     [Fact]
-    public async Task Connect_StartIsCancelled_Ends()
+    public async Task Connect_StartIsCancelled_Stops()
     {
         using var cancel = new CancellationTokenSource();
         var retry = new ConnectionRetry(_connection, new Gateways(), new Lines(), _time);
@@ -161,7 +161,7 @@ public sealed class ConnectionTests
     }
 
     [Fact]
-    public async Task Connect_WrongConfiguration_IsToldAtOnce()
+    public async Task Connect_InvalidConfiguration_FailsImmediately()
     {
         var retry = new ConnectionRetry(_connection, new Gateways(), new Lines(), _time);
         var mistake = new OrleansConfigurationException("the cluster has another name");

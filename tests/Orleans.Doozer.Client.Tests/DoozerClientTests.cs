@@ -6,7 +6,7 @@ using Orleans.Doozer.Runtime.Grains;
 
 namespace Orleans.Doozer.Client.Tests;
 
-/// <summary>What the client does when calls fail, are lost or say "not now".</summary>
+/// <summary>Tests the client when calls fail, are lost or return a transient error.</summary>
 public sealed class DoozerClientTests
 {
     private const int LastAttempt = 3;
@@ -23,7 +23,7 @@ public sealed class DoozerClientTests
     }
 
     [Fact]
-    public async Task Write_CallsAreLost_SameRequestGoesAgainUntilAnswered()
+    public async Task Write_CallsAreLost_RetriesTheSameRequestUntilAnswered()
     {
         _store.OnWrite = attempt => attempt switch
         {
@@ -34,7 +34,7 @@ public sealed class DoozerClientTests
         };
         Assert.Equal(new Revision(9), await InTimeAsync(_client.SetAsync("/f", default, Revision.Clobber)));
 
-        // On a busy machine the time of the last attempt may be over before its answer is seen.
+        // On a busy machine, the last attempt may time out before its reply is observed.
         Assert.InRange(_store.Writes.Count, 4, int.MaxValue);
         var id = Assert.Single(_store.Writes.Select(request => request.Id).Distinct());
         Assert.Equal(7, id.Since);
@@ -43,7 +43,7 @@ public sealed class DoozerClientTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task Read_SilosLackTheStore_FindsOneThatHasItOrSaysWhatToAddAtOnce(bool lastHasIt)
+    public async Task Read_SilosLackTheStore_FindsOneThatHasItOrFailsFastWithTheRemedy(bool lastHasIt)
     {
         var asked = 0;
         var answer = _store.OnGet;
@@ -63,9 +63,9 @@ public sealed class DoozerClientTests
         Assert.Equal(new DoozerClientOptions().FrontDoors, asked);
     }
 
-    /// <summary>The package is there, and the call of AddDoozer is not.</summary>
+    /// <summary>The silo references the package but does not call AddDoozer.</summary>
     [Fact]
-    public async Task StoreGrain_InASiloWithoutTheStore_SaysSo()
+    public async Task StoreGrain_InASiloWithoutTheStore_ReportsTheMissingStore()
     {
         using var services = new ServiceCollection().BuildServiceProvider();
         var grain = ActivatorUtilities.CreateInstance<StoreGrain>(services);
@@ -74,7 +74,7 @@ public sealed class DoozerClientTests
     }
 
     [Fact]
-    public async Task Write_Two_TheirIdsDiffer()
+    public async Task Write_TwoRequests_HaveDifferentIds()
     {
         await _client.NopAsync();
         await _client.NopAsync();
@@ -101,13 +101,13 @@ public sealed class DoozerClientTests
     [Fact]
     public async Task Write_LostThenUnavailable_OutcomeUnknown()
     {
-        // The lost attempt may have been carried out, whatever the others say.
+        // The lost attempt may have been applied, regardless of the later replies.
         _store.OnWrite = attempt => attempt == 0 ? throw new TimeoutException("lost") : AtTheLimit(attempt, Reply(DoozerErrorCode.Unavailable, 0));
         await Assert.ThrowsAsync<DoozerOutcomeUnknownException>(() => InTimeAsync(_client.NopAsync()));
     }
 
     [Fact]
-    public async Task Write_LostThenFrontDoorFull_AsksOnForTheLogsAnswer()
+    public async Task Write_LostThenOverloaded_RetriesUntilTheOutcomeIsKnown()
     {
         _store.OnWrite = attempt => attempt switch
         {
@@ -119,7 +119,7 @@ public sealed class DoozerClientTests
     }
 
     [Fact]
-    public async Task Write_FrontDoorFull_IsToldAtOnce()
+    public async Task Write_Overloaded_FailsImmediately()
     {
         _store.OnWrite = _ => Reply(DoozerErrorCode.LimitExceeded, 0);
         var error = await Assert.ThrowsAsync<DoozerException>(() => _client.NopAsync());
@@ -138,7 +138,7 @@ public sealed class DoozerClientTests
     }
 
     [Fact]
-    public async Task Write_NobodyAnswersAtAll_UnavailableAndNothingSent()
+    public async Task Write_NoNodeResponds_UnavailableAndNothingSent()
     {
         _store.OnRoute = () =>
         {
@@ -150,7 +150,7 @@ public sealed class DoozerClientTests
     }
 
     [Fact]
-    public async Task Write_CalledWhileAnotherIsAboutToFail_HasItsOwnTime()
+    public async Task Write_CalledWhileAnotherIsAboutToFail_HasItsOwnTimeout()
     {
         var (isAway, answer) = (true, _store.OnRoute);
         _store.OnRoute = () => isAway ? throw new TimeoutException("no gateway") : answer();
@@ -166,7 +166,7 @@ public sealed class DoozerClientTests
     }
 
     [Fact]
-    public async Task Read_ThatMayWaitForARevision_TakesNoLongerThanACallMay()
+    public async Task Read_WaitingForARevision_RespectsTheRequestTimeout()
     {
         var (time, limit) = (new WaitedTime(), TimeSpan.FromSeconds(0.5));
         _store.OnPosition = () => new TaskCompletionSource<ReadStatus>().Task;
@@ -177,7 +177,7 @@ public sealed class DoozerClientTests
     }
 
     [Fact]
-    public async Task Read_ThatMayWaitForARevision_LeavesAFrozenDoor()
+    public async Task Read_WaitingForARevision_LeavesAFrozenChannel()
     {
         var (time, silence, asked) = (new WaitedTime(), new DoozerClientOptions().SilenceTimeout, 0);
         var answer = _store.OnPosition;
@@ -193,7 +193,7 @@ public sealed class DoozerClientTests
     }
 
     [Fact]
-    public async Task Write_DoorAnswersNobody_GoesThroughAnotherBeforeTheAttemptIsOver()
+    public async Task Write_ChannelIsUnresponsive_FailsOverBeforeTheAttemptTimeout()
     {
         var client = new DoozerClient(_grains, new DoozerClientOptions { AttemptTimeout = Limit, RequestTimeout = Limit }, _time);
         _store.OnWrite = attempt => attempt == 0 ? new TaskCompletionSource<WriteReply>().Task : Reply(DoozerErrorCode.None, 9);
@@ -203,13 +203,13 @@ public sealed class DoozerClientTests
         _time.Advance(TimeSpan.FromMilliseconds(599));
         Assert.Single(_store.Writes);
 
-        // The attempt, and the pause after it.
+        // This covers the attempt and the backoff after it.
         Assert.Equal(new Revision(9), await InTimeAsync(write));
         Assert.Single(_store.Writes.Select(request => request.Id).Distinct());
     }
 
     [Fact]
-    public async Task Write_DoorAnswersOthers_WaitsAsLongAsAnAttemptMay()
+    public async Task Write_ChannelAnswersOtherCalls_WaitsForTheFullAttemptTimeout()
     {
         var client = new DoozerClient(_grains, new DoozerClientOptions { FrontDoors = 1 }, _time);
         var slow = new TaskCompletionSource<WriteReply>();
@@ -225,9 +225,9 @@ public sealed class DoozerClientTests
         Assert.Equal(new Revision(3), await write.WaitAsync(TimeSpan.FromSeconds(10)));
     }
 
-    /// <summary>It counts from before it was asked for. So the first one after an outage has little time left.</summary>
+    /// <summary>The TTL counts from before the request, so the first lease after an outage has little time left.</summary>
     [Fact]
-    public async Task Lease_ThatWasLongInComing_IsRenewedAtOnce()
+    public async Task Lease_GrantWasSlow_IsRenewedImmediately()
     {
         var renewed = new TaskCompletionSource();
         _store.OnWrite = _ =>
@@ -248,7 +248,7 @@ public sealed class DoozerClientTests
     }
 
     [Fact]
-    public void Constructor_WrongSetting_SaysWhich()
+    public void Constructor_InvalidOption_NamesIt()
     {
         AssertRefused(new() { WatchWait = TimeSpan.FromSeconds(6) }, "WatchWait");
         AssertRefused(new() { RequestTimeout = TimeSpan.MaxValue }, "RequestTimeout");
@@ -262,7 +262,7 @@ public sealed class DoozerClientTests
     }
 
     [Fact]
-    public async Task Calls_AfterTheClientWasDisposedOf_SaySoAtOnce()
+    public async Task Calls_AfterDispose_FailImmediately()
     {
         _store.OnPosition = () => new TaskCompletionSource<ReadStatus>().Task;
         var (reading, watching) = (_client.RevisionAsync(), _client.WaitAsync("/**", new(1)));
@@ -279,7 +279,7 @@ public sealed class DoozerClientTests
     }
 
     [Fact]
-    public async Task Refusals_WithoutASentenceOfTheStore_NameThePath()
+    public async Task Errors_WithoutAServerMessage_NameThePath()
     {
         _store.OnWrite = _ => Task.FromResult(new WriteReply(DoozerErrorCode.RevisionMismatch, null, new Revision(5), 8));
         Assert.Equal("'/a' exists already; nothing was changed", (await Assert.ThrowsAsync<DoozerRevisionMismatchException>(() => _client.CreateAsync("/a", default))).Message);
@@ -295,7 +295,7 @@ public sealed class DoozerClientTests
         Assert.Equal("timeout", (await Assert.ThrowsAsync<ArgumentOutOfRangeException>(() => _client.TryAcquireLockAsync("a", TimeSpan.FromSeconds(-5)))).ParamName);
 
     [Fact]
-    public void LockNames_OfAnyText_HaveAPathOfTheirOwn()
+    public void LockNames_OfAnyText_MapToDistinctPaths()
     {
         string[] names = [" ", "%", "a", new('x', 1001), new('x', 1002), new('x', 1003), new('锁', 120), new('é', 170)];
         string[] paths = [.. names.Select(LockFile.PathOf), .. names.Select(LockFile.LeaderPathOf), .. names.Select(name => LockTarget.Semaphore(name, 2).Path)];
@@ -306,9 +306,11 @@ public sealed class DoozerClientTests
         Assert.Equal(names[6], LockTarget.Exclusive(names[6]).Name);
     }
 
-    /// <summary>The application's own Orleans client ends with its host. No waiting helps then, and the cluster is well.</summary>
+    /// <summary>
+    /// The application's Orleans client stops with its host. The cluster is healthy then, and retrying cannot help.
+    /// </summary>
     [Fact]
-    public async Task Calls_TheHostHasEnded_SaySoAtOnce()
+    public async Task Calls_HostHasStopped_FailImmediately()
     {
         var services = new ServiceCollection().AddSingleton<IServiceLifecycle, RunningLifecycle>().BuildServiceProvider();
         var connection = new ClusterConnection { GetShutdownReason = ApplicationHostState.ObserveShutdown(services) };
@@ -324,7 +326,7 @@ public sealed class DoozerClientTests
     }
 
     [Fact]
-    public void Loggers_TheApplicationHasEndedThem_KeepNobodyFromTheCluster()
+    public void Loggers_DisposedByTheApplication_DoNotBlockClusterAccess()
     {
         var ended = new LoggerFactory();
         ended.Dispose();
@@ -332,9 +334,9 @@ public sealed class DoozerClientTests
         Assert.False(new QuietLoggers(ended).CreateLogger("any").IsEnabled(LogLevel.Critical));
     }
 
-    /// <summary>Whatever has a name: a setting that is not there must not make all wait for each other.</summary>
+    /// <summary>A missing setting yields an empty name, which must not make unrelated callers wait for each other.</summary>
     [Fact]
-    public async Task Names_Empty_AreRefusedBeforeAnythingIsAsked()
+    public async Task Names_Empty_AreRejectedBeforeAnyRequest()
     {
         Func<Task>[] calls =
         [
@@ -357,7 +359,7 @@ public sealed class DoozerClientTests
         Assert.Empty(_store.Writes);
     }
 
-    /// <summary>An answer, with which the request's time is over once it is the last attempt's.</summary>
+    /// <summary>Returns the reply, and expires the request timeout if this is the last attempt.</summary>
     private Task<WriteReply> AtTheLimit(int attempt, Task<WriteReply> answer)
     {
         _time.Advance(attempt == LastAttempt ? Limit : TimeSpan.Zero);
@@ -373,7 +375,7 @@ public sealed class DoozerClientTests
     private static Task<WriteReply> Reply(DoozerErrorCode error, long revision) =>
         Task.FromResult(new WriteReply(error, error == DoozerErrorCode.None ? null : "said so", new Revision(revision), 8));
 
-    /// <summary>That of a host that nobody has stopped.</summary>
+    /// <summary>The lifecycle of a host that has not been stopped.</summary>
     private sealed class RunningLifecycle : IServiceLifecycle, IServiceLifecycleStage
     {
         public IServiceLifecycleStage Started => this;

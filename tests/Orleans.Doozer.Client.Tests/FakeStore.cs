@@ -4,80 +4,80 @@ using Orleans.Doozer.Grains;
 
 namespace Orleans.Doozer.Client.Tests;
 
-/// <summary>A grain factory whose grains do what a test says: no cluster, no network.</summary>
+/// <summary>A grain factory with scripted grains, which needs no cluster or network.</summary>
 public class FakeStore : DispatchProxy
 {
     private readonly ConcurrentDictionary<string, object> _grains = new();
     private int _follows;
 
-    /// <summary>Whether it knows its grains, as an Orleans client does once it is connected.</summary>
+    /// <summary>Whether the factory can resolve grains, as an Orleans client can once it is connected.</summary>
     public bool IsConnected { get; set; } = true;
 
     public ConcurrentQueue<WriteRequest> Writes { get; } = new();
 
-    /// <summary>The key of the front door of each.</summary>
+    /// <summary>The channel key of each write.</summary>
     public ConcurrentQueue<string> WriteDoors { get; } = new();
 
-    /// <summary>The front doors that stand at the leader.</summary>
+    /// <summary>The channels that lead to the leader's node.</summary>
     public string[] LeaderDoors { get; set; } = [];
 
-    /// <summary>The front doors that answer nobody.</summary>
+    /// <summary>The channels that never respond.</summary>
     public string[] FrozenDoors { get; set; } = [];
 
-    /// <summary>The nodes whose watches answer nobody, by their keys.</summary>
+    /// <summary>The keys of the nodes whose watch calls never complete.</summary>
     public string[] FrozenNodes { get; set; } = [];
 
-    /// <summary>The key of the node of each question for a sign of life.</summary>
+    /// <summary>The node key of each liveness probe.</summary>
     public ConcurrentQueue<string> SignsOfLife { get; } = new();
 
-    /// <summary>The key of the front door of each question where it stands.</summary>
+    /// <summary>The channel key of each route query.</summary>
     public ConcurrentQueue<string> RouteDoors { get; } = new();
 
     public ConcurrentQueue<(string Key, WatchRequest Request)> Polls { get; } = new();
 
     public ConcurrentQueue<(string Key, WatchStreamChange Change)> Changes { get; } = new();
 
-    /// <summary>What becomes of a change of a watch stream.</summary>
+    /// <summary>Handles a change to a watch stream.</summary>
     public Func<WatchStreamChange, WatchStreamChanged> OnChange { get; set; } = _ => new WatchStreamChanged(default, []);
 
-    /// <summary>What becomes of the n-th question to a watch stream, from 0; of the next ones, nothing.</summary>
+    /// <summary>Handlers for successive polls of a watch stream. Later polls get no reply.</summary>
     public List<Func<Task<WatchStreamReply>>> OnFollow { get; set; } = [];
 
-    /// <summary>What becomes of the n-th attempt to write, from 0.</summary>
+    /// <summary>Handles a write attempt, given its zero-based index.</summary>
     public Func<int, Task<WriteReply>> OnWrite { get; set; } =
         _ => Task.FromResult(new WriteReply(DoozerErrorCode.None, null, new Revision(1), 1));
 
-    /// <summary>How many requests each call with several had.</summary>
+    /// <summary>The number of requests in each batched call.</summary>
     public ConcurrentQueue<int> WriteCalls { get; } = new();
 
     public ConcurrentQueue<int> GetCalls { get; } = new();
 
-    /// <summary>Completes when a call with several requests has come.</summary>
+    /// <summary>Completes when a batched call has arrived.</summary>
     public TaskCompletionSource Shared { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     /// <summary>No request is answered before this completes.</summary>
     public Task Answering { get; set; } = Task.CompletedTask;
 
-    /// <summary>How a call with several writes fails, after they were carried out; null when it does not.</summary>
+    /// <summary>Returns the exception that fails a batch of writes after they were applied, or null for success.</summary>
     public Func<WriteRequest[], Exception?> OnWriteAll { get; set; } = _ => null;
 
-    /// <summary>What becomes of a question for leases.</summary>
+    /// <summary>Handles a lease request.</summary>
     public Func<LeaseRequest, Task<LeaseReply>> OnLeases { get; set; } = _ => throw new TimeoutException("no leases");
 
-    /// <summary>What becomes of a read.</summary>
+    /// <summary>Handles a read.</summary>
     public Func<PathRequest, GetReply> OnGet { get; set; } = request =>
         new GetReply(new ReadStatus(DoozerErrorCode.None, null, new Revision(5), 7), new DoozerEntry(request.Path, default, new Revision(5)));
 
-    /// <summary>What becomes of a question for names.</summary>
+    /// <summary>Handles a list request.</summary>
     public Func<PathRequest, ListReply> OnList { get; set; } = _ => throw new TimeoutException("no lists");
 
-    /// <summary>What becomes of several.</summary>
+    /// <summary>Handles a batch of reads.</summary>
     public Func<PathRequest[], GetReply?[]> OnGetAll { get; set; } = _ => throw new TimeoutException("no reads");
 
-    /// <summary>What becomes of the n-th poll of a watch, from 0.</summary>
+    /// <summary>Handles a watch poll, given its zero-based index.</summary>
     public Func<int, Task<WatchReply>> OnWait { get; set; } = _ => throw new TimeoutException("no watch");
 
-    /// <summary>Where the front door says it stands.</summary>
+    /// <summary>Handles a route query.</summary>
     public Func<RouteReply> OnRoute { get; set; } =
         () => new RouteReply("A", ["A", "B"], new ReadStatus(DoozerErrorCode.None, null, new Revision(5), 7));
 

@@ -3,7 +3,7 @@ using Orleans.Doozer.Clustering;
 
 namespace Orleans.Doozer.Client.Tests;
 
-/// <summary>Which cluster a client uses when its addresses lead to two, or to another one than before.</summary>
+/// <summary>Tests which cluster a client uses when its addresses lead to two clusters, or the cluster is replaced.</summary>
 public sealed class GatewayFinderTests : IDisposable
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(20);
@@ -15,7 +15,7 @@ public sealed class GatewayFinderTests : IDisposable
     public void Dispose() => _log.Dispose();
 
     [Fact]
-    public async Task Find_AddressesLeadToTwoClusters_SaysWhichToWhich()
+    public async Task Find_AddressesLeadToTwoClusters_ReportsTheClusterOfEachAddress()
     {
         Answer("one", "a", "c");
         Answer("two", "b");
@@ -39,7 +39,7 @@ public sealed class GatewayFinderTests : IDisposable
     }
 
     [Fact]
-    public async Task FindAgain_AnotherClusterAppears_StaysAndSaysSoOnce()
+    public async Task FindAgain_AnotherClusterAppears_KeepsTheClusterAndLogsOnce()
     {
         Answer("one", "a");
         _answers["b"] = Refuse;
@@ -60,7 +60,7 @@ public sealed class GatewayFinderTests : IDisposable
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task FindAgain_AnotherClusterIsInItsPlace_IsUsedOnlyIfItGoesOn(bool goesOn)
+    public async Task FindAgain_ClusterWasReplaced_UsesTheNewOneOnlyIfAllowed(bool goesOn)
     {
         Answer("one", "a", "b");
         var finder = Finder(goesOn, "a", "b");
@@ -79,7 +79,7 @@ public sealed class GatewayFinderTests : IDisposable
     }
 
     [Fact]
-    public async Task Find_ClusterWasRecovered_UsesTheNewOneBesideWhatIsLeftOfTheOld()
+    public async Task Find_ClusterWasRecovered_PrefersTheNewClusterToTheSupersededOne()
     {
         const string Recovered = "one~7";
         Answer("one", "a", "b");
@@ -92,15 +92,15 @@ public sealed class GatewayFinderTests : IDisposable
         _answers["a"] = Refuse;
         Assert.Equal(Recovered, (await before.FindAsync(default)).ClusterId);
 
-        // Old disks that come back while the new cluster is down get nothing from those that have seen it.
+        // A client that has seen the new cluster must not use old nodes that return while the new cluster is down.
         Answer("one", "a", "b");
         await Assert.ThrowsAsync<IOException>(() => before.FindAsync(default));
         Assert.Empty(_log.Of("finder"));
     }
 
-    /// <summary>Orleans connects again by itself to an address where a gateway was.</summary>
+    /// <summary>Orleans reconnects automatically to a former gateway address.</summary>
     [Fact]
-    public async Task Gateway_AnotherClusterHasItNow_IsRefused()
+    public async Task Gateway_NowBelongsToAnotherCluster_IsRefused()
     {
         Answer("one", "a", "b");
         var finder = Finder("a", "b");
@@ -115,9 +115,11 @@ public sealed class GatewayFinderTests : IDisposable
         await finder.VerifyGatewayAsync(new IPEndPoint(IPAddress.Loopback, 6), default);
     }
 
-    /// <summary>A program that starts on a busy machine is slow itself, and would never hear an answer if it began anew each time.</summary>
+    /// <summary>
+    /// A process that starts on a busy machine is slow, and would never get a reply if each attempt started over.
+    /// </summary>
     [Fact]
-    public async Task Find_TheAnswerComesAfterTheAttempt_IsTakenByTheNextOne()
+    public async Task Find_ReplyArrivesAfterTheAttempt_IsUsedByTheNextAttempt()
     {
         var questions = 0;
         var answer = new TaskCompletionSource<ClusterTable>();
@@ -136,7 +138,7 @@ public sealed class GatewayFinderTests : IDisposable
         Assert.Equal(("one", 1), ((await finder.FindAsync(default)).ClusterId, questions));
     }
 
-    /// <summary>One of three nodes is left: it runs, and cannot say where the others are.</summary>
+    /// <summary>One of three nodes is running, and it cannot supply the addresses of the others.</summary>
     [Fact]
     public async Task Find_OnlyAMinorityRuns_BlamesTheOthersAndNoAddress()
     {

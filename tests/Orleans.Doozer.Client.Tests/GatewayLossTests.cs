@@ -2,7 +2,7 @@ using Orleans.Doozer.Grains;
 
 namespace Orleans.Doozer.Client.Tests;
 
-/// <summary>Calls that are under way when the client loses a gateway; by time alone none of them would be given up here.</summary>
+/// <summary>Tests calls that are in flight when the client loses a gateway. None of them can time out in these tests.</summary>
 public sealed class GatewayLossTests
 {
     private static readonly TimeSpan Long = TimeSpan.FromDays(1);
@@ -19,7 +19,7 @@ public sealed class GatewayLossTests
     }
 
     [Fact]
-    public async Task Write_UnderWayWhenAGatewayIsLost_GoesAgainWithTheSameId()
+    public async Task Write_InFlightWhenAGatewayIsLost_IsRetriedWithTheSameId()
     {
         _store.OnWrite = attempt => attempt == 0 ? new TaskCompletionSource<WriteReply>().Task : Reply(9);
         var write = _client.NopAsync();
@@ -33,7 +33,7 @@ public sealed class GatewayLossTests
     }
 
     [Fact]
-    public async Task Write_AfterAGatewayWasLost_IsMadeOnce()
+    public async Task Write_AfterAGatewayWasLost_IsSentOnce()
     {
         _connection.OnGatewayLost();
         _store.OnWrite = _ => Reply(3);
@@ -42,7 +42,7 @@ public sealed class GatewayLossTests
     }
 
     [Fact]
-    public async Task Read_UnderWayWhenAGatewayIsLost_IsAskedAgain()
+    public async Task Read_InFlightWhenAGatewayIsLost_IsRetried()
     {
         using var asked = new SemaphoreSlim(0);
         using var release = new ManualResetEventSlim();
@@ -68,7 +68,7 @@ public sealed class GatewayLossTests
     }
 
     [Fact]
-    public async Task Watch_WaitingWhenAGatewayIsLost_FollowsAgain()
+    public async Task Watch_WaitingWhenAGatewayIsLost_Resumes()
     {
         using var again = new SemaphoreSlim(0);
         _store.OnFollow =

@@ -4,7 +4,7 @@ using Orleans.Doozer.Grains;
 
 namespace Orleans.Doozer.Client.Tests;
 
-/// <summary>What an application tells of its health. A check that cannot be made would take the whole answer with it.</summary>
+/// <summary>Tests the health checks. A check that cannot be constructed would fail the whole health report.</summary>
 public sealed class HealthCheckTests
 {
     private readonly ServiceCollection _services = [];
@@ -18,7 +18,7 @@ public sealed class HealthCheckTests
     }
 
     [Fact]
-    public async Task AddDoozer_WithoutAClient_IsUnhealthyAndSaysWhichCallIsMissing()
+    public async Task AddDoozer_WithoutAClient_IsUnhealthyAndNamesTheMissingCall()
     {
         _services.AddHealthChecks().AddDoozer();
 
@@ -30,7 +30,7 @@ public sealed class HealthCheckTests
 
     /// <summary>No job is late yet.</summary>
     [Fact]
-    public async Task AddDoozerJobs_TheClusterIsAway_IsDegraded()
+    public async Task AddDoozerJobs_ClusterIsUnreachable_IsDegraded()
     {
         var (grains, store) = FakeStore.Create();
         store.OnPosition = () => Task.FromResult(new ReadStatus(DoozerErrorCode.Unavailable, "away", default, 0));

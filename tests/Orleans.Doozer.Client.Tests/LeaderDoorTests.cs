@@ -3,7 +3,9 @@ using Orleans.Doozer.Grains;
 
 namespace Orleans.Doozer.Client.Tests;
 
-/// <summary>Writes go to the leader's own front doors once they are known; now and then one goes another way.</summary>
+/// <summary>
+/// Tests that writes use the leader's channels once they are known, with an occasional write through another channel.
+/// </summary>
 public sealed class LeaderDoorTests
 {
     private const int Round = 300;
@@ -19,7 +21,7 @@ public sealed class LeaderDoorTests
     }
 
     [Fact]
-    public async Task Writes_TheLeadersDoorsAreKnown_NearlyAllGoThroughThem()
+    public async Task Writes_LeaderChannelsAreKnown_NearlyAllUseThem()
     {
         _store.LeaderDoors = Doors(3, 6);
         await WriteAsync(Round);
@@ -30,7 +32,7 @@ public sealed class LeaderDoorTests
     }
 
     [Fact]
-    public async Task Writes_NobodyLeads_GoRoundAllDoors()
+    public async Task Writes_NoLeader_RotateThroughAllChannels()
     {
         await WriteAsync(16);
         Assert.Equal(8, _store.WriteDoors.Distinct().Count());
@@ -47,7 +49,7 @@ public sealed class LeaderDoorTests
     }
 
     [Fact]
-    public async Task Write_CallToTheLeaderIsLost_GoesAgainPastAllDoorsThere()
+    public async Task Write_CallToTheLeaderIsLost_IsRetriedAvoidingAllOfItsChannels()
     {
         _store.LeaderDoors = Doors(1, 2, 4, 5, 7);
         await WriteAsync(Round);
@@ -69,7 +71,7 @@ public sealed class LeaderDoorTests
     }
 
     [Fact]
-    public async Task Writes_LeaderIsFrozenForLong_OnlyOneOfThemFindsOut()
+    public async Task Writes_LeaderIsFrozenForLong_OnlyOneWriteProbesIt()
     {
         _store.LeaderDoors = Doors(1, 4, 7);
         await WriteAsync(Round);
@@ -82,7 +84,7 @@ public sealed class LeaderDoorTests
     }
 
     [Fact]
-    public async Task Writes_FrozenDoorsAnswerAgain_GoThroughThemToo()
+    public async Task Writes_FrozenChannelsRecover_UseThemAgain()
     {
         _store.LeaderDoors = Doors(1, 4);
         await WriteAsync(Round);
@@ -99,7 +101,10 @@ public sealed class LeaderDoorTests
 
     private int CountFrom(int start, string[] doors) => _store.WriteDoors.Skip(start).Count(doors.Contains);
 
-    /// <summary>How soon a client finds out depends on how fast this machine is while the test's time flies; but it has to.</summary>
+    /// <summary>
+    /// Writes until the client converges on the channels. The time this takes depends on the machine's speed relative to the fake
+    /// clock.
+    /// </summary>
     private async Task WriteUntilNearlyAllGoThroughAsync(string[] doors)
     {
         for (var i = 0; i < 20; i++)
@@ -115,7 +120,7 @@ public sealed class LeaderDoorTests
         Assert.Fail($"writes still do not go through {string.Join(", ", doors)}");
     }
 
-    /// <summary>Writes one after the other; time passes between them, and while one is not answered.</summary>
+    /// <summary>Writes sequentially, advancing the clock between writes and while a write is unanswered.</summary>
     private async Task WriteAsync(int count, TimeSpan pause = default)
     {
         for (var i = 0; i < count; i++)

@@ -3,12 +3,12 @@ using Orleans.Doozer.Grains;
 
 namespace Orleans.Doozer.Client.Tests;
 
-/// <summary>How a client learns that it lost a lock, and what it leaves in the store when somebody stops waiting at the wrong moment.</summary>
+/// <summary>Tests how a client detects a lost lock, and what remains in the store after a badly timed cancellation.</summary>
 public sealed class LockLossTests : IAsyncDisposable
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(20);
 
-    // The clock of a test may run ahead of its threads: what must not be over has to be long.
+    // The fake clock may run ahead of the test's threads, so timeouts that must not expire have to be long.
     private static readonly TimeSpan Day = TimeSpan.FromDays(1);
     private readonly FakeTimeProvider _time = new();
     private readonly LogLines _log = new();
@@ -49,7 +49,7 @@ public sealed class LockLossTests : IAsyncDisposable
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task Lost_AWriteWithAnotherConditionIsRefused_IsCancelledOnlyWithoutTheLock(bool isHeld)
+    public async Task Lost_AWriteWithAnotherConditionIsRefused_IsCancelledOnlyIfTheLockIsGone(bool isHeld)
     {
         var held = await _client.AcquireLockAsync("x");
         _store.OnWrite = _ => Task.FromResult(new WriteReply(DoozerErrorCode.RevisionMismatch, null, new Revision(9), 8));
@@ -60,9 +60,9 @@ public sealed class LockLossTests : IAsyncDisposable
         Assert.Equal(!isHeld, held.Lost.IsCancellationRequested);
     }
 
-    /// <summary>Otherwise a job is skipped each night as if another process ran it.</summary>
+    /// <summary>Otherwise a nightly job would be skipped as if another process were running it.</summary>
     [Fact]
-    public async Task TryAcquire_TheClusterIsAway_IsAnOutageAndNotALockOfSomebodyElse()
+    public async Task TryAcquire_ClusterIsUnreachable_ReportsAnOutageNotContention()
     {
         _store.OnWrite = _ => new TaskCompletionSource<WriteReply>().Task;
 
@@ -72,9 +72,9 @@ public sealed class LockLossTests : IAsyncDisposable
         await Assert.ThrowsAsync<DoozerUnavailableException>(() => taking);
     }
 
-    /// <summary>Behind its own place it would be told that somebody else has the lock.</summary>
+    /// <summary>Queued behind its own stale entry, the call would report that another client holds the lock.</summary>
     [Fact]
-    public async Task TryAcquire_AnEarlierCallLostItsLeaseAndLeftItsPlace_TakesThatAwayFirst()
+    public async Task TryAcquire_EarlierCallLostItsLeaseAndLeftAQueueEntry_RemovesTheEntryFirst()
     {
         var held = await _client.AcquireLockAsync("x");
         var (lost, renewal) = (new TaskCompletionSource(), _store.OnLeases);
@@ -90,9 +90,9 @@ public sealed class LockLossTests : IAsyncDisposable
         Assert.Equal([WriteKind.Delete, WriteKind.Append], writes.Select(write => write.Kind));
     }
 
-    /// <summary>Each request has a time limit of its own, and speaks of a file that the caller does not know.</summary>
+    /// <summary>Each request has its own timeout, and its error names a file that the caller does not know.</summary>
     [Fact]
-    public async Task Call_OfSeveralRequestsAndTheClusterIsAway_TakesAsLongAsOneAndSaysWhatWasNotTold()
+    public async Task Call_OfSeveralRequestsDuringAnOutage_TimesOutOnceAndNamesTheOperation()
     {
         await RequireAnswerAsync(client => client.TryAcquireLockAsync("y", TimeSpan.Zero), "the cluster did not report whether the lock 'y' is free: ");
         await RequireAnswerAsync(client => client.TryAcquireLockAsync(LockTarget.Semaphore("y", 2), TimeSpan.Zero), "the cluster did not report whether the lock 'y' is free: ");
@@ -113,9 +113,9 @@ public sealed class LockLossTests : IAsyncDisposable
         }
     }
 
-    /// <summary>The time for its answer is over at the same moment.</summary>
+    /// <summary>The request timeout expires at the same moment as the wait.</summary>
     [Fact]
-    public async Task TryAcquire_SomebodyElseHasItForAllTheTime_IsNoOutage()
+    public async Task TryAcquire_HeldByAnotherClientThroughout_IsNotAnOutage()
     {
         _isFree = false;
         _store.OnList = _ => new ListReply(Status, ["0000000000000002"], false);
@@ -127,9 +127,9 @@ public sealed class LockLossTests : IAsyncDisposable
         Assert.Null(await taking);
     }
 
-    /// <summary>A service that does nothing but wait for its turn would end its application.</summary>
+    /// <summary>Otherwise a service that only waits for the lock would stop its application.</summary>
     [Fact]
-    public async Task Acquire_TheClusterIsAwayForLong_WaitsForItToo()
+    public async Task Acquire_DuringALongOutage_KeepsWaiting()
     {
         var answer = _store.OnWrite;
         _store.OnWrite = number => number < 5 ? Task.FromResult(new WriteReply(DoozerErrorCode.Unavailable, "away", default, 8)) : answer(number);
@@ -140,11 +140,11 @@ public sealed class LockLossTests : IAsyncDisposable
         await using var held = await taking;
     }
 
-    /// <summary>The node where the watch is stands still.</summary>
+    /// <summary>The node that serves the watch is unresponsive.</summary>
     [Theory]
     [InlineData(DoozerErrorCode.None)]
     [InlineData(DoozerErrorCode.AccessDenied)]
-    public async Task Lost_TheFileIsGoneAndNoWatchTells_IsCancelledByTheNextLook(DoozerErrorCode answer)
+    public async Task Lost_FileIsDeletedWithoutAWatchEvent_IsCancelledByTheNextPoll(DoozerErrorCode answer)
     {
         var held = await _client.AcquireLockAsync("x");
         var lost = new TaskCompletionSource();
@@ -159,7 +159,7 @@ public sealed class LockLossTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task Lost_TheLeaseMayNotBeRenewedAnyMore_IsCancelledAtOnce()
+    public async Task Lost_LeaseRenewalIsDenied_IsCancelledImmediately()
     {
         await using var lease = await _client.TakeLeaseAsync(Day);
         var lost = new TaskCompletionSource();
@@ -172,7 +172,7 @@ public sealed class LockLossTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task Acquire_ItsFileWasTakenAwayWhileItWaited_QueuesAnew()
+    public async Task Acquire_FileIsDeletedWhileWaiting_QueuesAgain()
     {
         var (answer, get) = (_store.OnWrite, _store.OnGet);
         _store.OnWrite = number =>
@@ -188,9 +188,9 @@ public sealed class LockLossTests : IAsyncDisposable
         Assert.False(held.Lost.IsCancellationRequested);
     }
 
-    /// <summary>A new leader would give it its full time again, and with it the locks of a process that has long given them up.</summary>
+    /// <summary>A new leader would reset the lease's TTL, and so extend locks that the process has already abandoned.</summary>
     [Fact]
-    public async Task Lease_LostInAnOutage_IsTakenAwayWhenTheStoreAnswersAgain()
+    public async Task Lease_LostInAnOutage_IsRevokedWhenTheStoreRecovers()
     {
         await using var client = NewClient(_time, TimeSpan.FromSeconds(10));
         var held = await client.AcquireLockAsync("x");
@@ -222,7 +222,7 @@ public sealed class LockLossTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task TakeLease_Cancelled_EndsItWhenItComes()
+    public async Task TakeLease_Cancelled_RevokesTheLeaseWhenItIsGranted()
     {
         var answering = new TaskCompletionSource();
         _store.Answering = answering.Task;
@@ -236,11 +236,11 @@ public sealed class LockLossTests : IAsyncDisposable
         await _leaseIsTakenAway.Task.WaitAsync(Patience);
     }
 
-    /// <summary>The lead is there, and what its leader tells the others cannot be written.</summary>
+    /// <summary>The candidate has won the election but cannot publish its value.</summary>
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task Campaign_FailsAtItsLastStep_LetsTheLockGo(bool isCancelled)
+    public async Task Campaign_FailsAtItsLastStep_ReleasesTheLock(bool isCancelled)
     {
         var (answer, released, published) = (_store.OnWrite, new TaskCompletionSource(), new TaskCompletionSource<WriteReply>());
         using var stop = new CancellationTokenSource();
@@ -273,7 +273,7 @@ public sealed class LockLossTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task Campaign_TheClusterIsAwayAtItsLastStep_WaitsForItToo()
+    public async Task Campaign_OutageAtItsLastStep_KeepsWaiting()
     {
         var client = new DoozerClient(() => _grains, new() { LeaseTime = Day, RequestTimeout = TimeSpan.FromSeconds(1) }, new ClusterConnection(), _time, loggers: _log);
         var (answer, lost) = (_store.OnWrite, default(RequestId?));
@@ -291,7 +291,10 @@ public sealed class LockLossTests : IAsyncDisposable
         Assert.False((await waiting).Lost.IsCancellationRequested);
     }
 
-    /// <summary>A program that shall run once takes a lock, and keeps nothing of it. By the system's clock: one of a test would keep everything.</summary>
+    /// <summary>
+    /// A single-instance program acquires a lock and drops the handle. The test uses the system clock, because a fake clock would
+    /// keep the objects reachable.
+    /// </summary>
     [Fact]
     public async Task Lock_ItsHandleIsCollected_StaysHeld()
     {
@@ -311,7 +314,7 @@ public sealed class LockLossTests : IAsyncDisposable
 
         while (renewed.Wait(0))
         {
-            // Only what comes after the collection counts.
+            // Only activity after the garbage collection counts.
         }
 
         Assert.True(await renewed.WaitAsync(Patience));
@@ -319,7 +322,7 @@ public sealed class LockLossTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task Acquire_OfALockThatThisProcessHolds_IsToldAfterSomeSeconds()
+    public async Task Acquire_OfALockThatThisProcessHolds_WarnsAfterSomeSeconds()
     {
         await using var outer = await _client.AcquireLockAsync("stock");
         using var stop = new CancellationTokenSource();
@@ -335,9 +338,9 @@ public sealed class LockLossTests : IAsyncDisposable
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => inner);
     }
 
-    /// <summary>A host stops its services one after the other, and each wait for a cluster that is away would add to the others.</summary>
+    /// <summary>A host stops its services sequentially, so separate waits for an unreachable cluster would add up.</summary>
     [Fact]
-    public async Task Stop_TheClusterIsAway_WaitsOnceForAllThatIsLetGo()
+    public async Task Stop_ClusterIsUnreachable_SharesOneTimeoutForAllReleases()
     {
         var time = new WaitedTime();
         var client = NewClient(time, Day);
@@ -361,9 +364,9 @@ public sealed class LockLossTests : IAsyncDisposable
         }
     }
 
-    /// <summary>It would fail after a moment, and speak of the time of the other one.</summary>
+    /// <summary>Otherwise the call would fail early and report the timeout of the earlier call.</summary>
     [Fact]
-    public async Task Acquire_AnEarlierLockHasAskedForTheLeaseInVain_AsksAnew()
+    public async Task Acquire_EarlierLeaseRequestFailed_RequestsANewLease()
     {
         var (asked, answers) = (0, new TaskCompletionSource<Lease>[] { new(), new() });
         var leases = new SharedLease(() => answers[asked++].Task, new(_time));

@@ -6,7 +6,7 @@ using Microsoft.Extensions.ServiceDiscovery;
 
 namespace Orleans.Doozer.Client.Tests;
 
-/// <summary>Which client an application gets, and what it is told when it can get none.</summary>
+/// <summary>Tests which client an application resolves, and the error when there is none.</summary>
 public sealed class RegistrationTests
 {
     private const string One = "doozer:?ca=127.0.0.1:1";
@@ -14,7 +14,7 @@ public sealed class RegistrationTests
     private readonly ServiceCollection _services = [];
 
     [Fact]
-    public void AddDoozerClient_Twice_TheLastCallCounts()
+    public void AddDoozerClient_Twice_LastCallWins()
     {
         _services.AddDoozerClient(One).AddDoozerClient(Other).AddDoozerMembership(One);
         _services.AddKeyedDoozerClient("key", One).AddKeyedDoozerClient("key", Other);
@@ -27,7 +27,7 @@ public sealed class RegistrationTests
     }
 
     [Fact]
-    public void AddDoozerClient_AfterOurOwnVerb_Counts()
+    public void AddDoozerClient_AfterAFeatureRegistration_TakesEffect()
     {
         using var provider = _services.AddDoozerMembership(One).AddDoozerClient(Other).BuildServiceProvider();
 
@@ -35,7 +35,7 @@ public sealed class RegistrationTests
     }
 
     [Fact]
-    public void AddDoozerClient_TheApplicationHasOneOfItsOwn_LeavesIt()
+    public void AddDoozerClient_ApplicationRegisteredItsOwn_KeepsIt()
     {
         var own = new DoozerClient(FakeStore.Create().Grains);
         using var provider = _services.AddSingleton<IDoozer>(own).AddDoozerClient(One).BuildServiceProvider();
@@ -44,7 +44,7 @@ public sealed class RegistrationTests
     }
 
     [Fact]
-    public async Task Provider_DisposedOfSynchronously_EndsTheClient()
+    public async Task Provider_DisposedSynchronously_DisposesTheClient()
     {
         IDoozer doozer;
         using (var provider = _services.AddDoozerClient(One).BuildServiceProvider())
@@ -56,7 +56,7 @@ public sealed class RegistrationTests
     }
 
     [Fact]
-    public void AddDoozerClient_WithoutAddressAndOrleansClient_SaysWhatToDoAtOnce()
+    public void AddDoozerClient_WithoutAddressAndOrleansClient_FailsFastWithTheRemedy()
     {
         using var provider = _services.AddDoozerClient().BuildServiceProvider();
 
@@ -65,9 +65,9 @@ public sealed class RegistrationTests
         Assert.Contains("AddDoozerClient(\"doozer:?ca=host:8046\")", error.Message, StringComparison.Ordinal);
     }
 
-    /// <summary>"Unable to resolve service for type IDoozer" does not say what is missing.</summary>
+    /// <summary>"Unable to resolve service for type IDoozer" does not name the missing call.</summary>
     [Fact]
-    public async Task Verb_WithoutAClient_SaysWhichCallIsMissing()
+    public async Task FeatureRegistration_WithoutAClient_NamesTheMissingCall()
     {
         await RequireAdviceAsync("AddScheduledJob", services => services.AddScheduledJob("report", "0 2 * * *", (_, _) => Task.CompletedTask));
         await RequireAdviceAsync("AddLeaderElectedService", services => services.AddLeaderElectedService<BackgroundServiceOfNobody>("report"));
@@ -89,9 +89,9 @@ public sealed class RegistrationTests
         Assert.Contains("AnnounceDoozerEndpoint(\"shop\", ", error.Message, StringComparison.Ordinal);
     }
 
-    /// <summary>It would lead, or run a job, for as long as the build takes.</summary>
+    /// <summary>Otherwise the worker would become leader, or run a job, for the duration of the build.</summary>
     [Fact]
-    public void Worker_ABuildWritesTheOpenApiDocument_IsLeftOut()
+    public void Worker_DuringOpenApiDocumentGeneration_IsSkipped()
     {
         Assert.Empty(_services.AddWorker(_ => new BackgroundServiceOfNobody(), "GetDocument.Insider"));
         Assert.Single(_services.AddWorker(_ => new BackgroundServiceOfNobody()));
@@ -99,7 +99,7 @@ public sealed class RegistrationTests
 
     private static async Task RequireAdviceAsync(string verb, Action<IServiceCollection> add, Action<IServiceProvider>? use = null)
     {
-        // As 'dotnet run' does it: then all services are looked at before the start.
+        // As under 'dotnet run', the Development environment validates all services before startup.
         var builder = Host.CreateApplicationBuilder(new HostApplicationBuilderSettings { EnvironmentName = "Development" });
         add(builder.Services);
         using var host = builder.Build();

@@ -11,14 +11,14 @@ public sealed class ServiceAddressTests
     [InlineData("http://127.0.0.1:0")]
     [InlineData("/relative")]
     [InlineData("file:///shop")]
-    public void Announce_WhatNobodyCanCall_IsRefusedAtOnce(string address)
+    public void Announce_UnusableAddress_IsRejectedImmediately(string address)
     {
         var error = Assert.Throws<ArgumentException>(() => new ServiceCollection().AnnounceDoozerEndpoint("shop", new Uri(address, UriKind.RelativeOrAbsolute)));
         Assert.Equal("address", error.ParamName);
     }
 
     [Fact]
-    public void Addresses_OfAServer_AreThoseThatOthersCall()
+    public void Addresses_OfAServer_AreReachableByOtherHosts()
     {
         string[] listening =
         [

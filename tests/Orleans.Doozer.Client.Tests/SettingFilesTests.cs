@@ -3,7 +3,7 @@ using Microsoft.Extensions.Configuration;
 
 namespace Orleans.Doozer.Client.Tests;
 
-/// <summary>What becomes of files that people and their tools have written.</summary>
+/// <summary>Tests how files written by people and their tools are parsed into settings.</summary>
 public sealed class SettingFilesTests : IDisposable
 {
     private readonly string _copy = Path.GetTempFileName();
@@ -18,30 +18,33 @@ public sealed class SettingFilesTests : IDisposable
     [InlineData("\uFEFFmarked", "marked")]
     [InlineData(" a ", " a ")]
     [InlineData("\n", "")]
-    public void Value_WithWhatToolsAddToIt_IsWithoutIt(string written, string expected) => Assert.Equal(expected, Read(("/c/a", Encoding.UTF8.GetBytes(written)))["a"]);
+    public void Value_WithToolArtifacts_IsTrimmed(string written, string expected) => Assert.Equal(expected, Read(("/c/a", Encoding.UTF8.GetBytes(written)))["a"]);
 
     [Fact]
     public void Value_InTheEncodingOfWindowsPowerShell_IsRead() =>
         Assert.Equal("ö", Read(("/c/a", [.. Encoding.Unicode.Preamble, .. Encoding.Unicode.GetBytes("ö\r\n")]))["a"]);
 
     [Fact]
-    public void Names_WithEscapedCharacters_AreThoseOfTheSettings()
+    public void Names_WithEscapedCharacters_AreUnescaped()
     {
         var settings = Read(("/c/My%20Key", []), ("/c/Routes/api%2Fv1", []), ("/c/100%", []));
         Assert.Equal(["My Key", "Routes:api/v1", "100%"], settings.Keys);
     }
 
     [Fact]
-    public void Names_ThatDifferInCaseOnly_AreTold()
+    public void Names_ThatDifferInCaseOnly_AreReported()
     {
         var settings = Read(("/c/Price", "1"u8.ToArray()), ("/c/price", "2"u8.ToArray()));
         Assert.Equal("2", Assert.Single(settings).Value);
         Assert.StartsWith("The files /c/Price and /c/price are the same setting", Assert.Single(_reports), StringComparison.Ordinal);
     }
 
-    /// <summary>As somebody writes it who knows appsettings.json. Others keep the key of a service account so, and read the text.</summary>
+    /// <summary>
+    /// Users who know appsettings.json expect the JSON to be parsed. Others store a service account key this way and read it as
+    /// text.
+    /// </summary>
     [Fact]
-    public void Value_OfAJsonFile_IsItsTextAndIsTold()
+    public void Value_OfAJsonFile_IsReadAsTextWithAWarning()
     {
         var settings = Read(("/c/Shop.json", "{ \"Prices\": {} }"u8.ToArray()), ("/c/Log/System.Text.Json", "Warning"u8.ToArray()), ("/c/Text", "{}"u8.ToArray()));
 
@@ -52,7 +55,7 @@ public sealed class SettingFilesTests : IDisposable
     [Theory]
     [InlineData("[\"q\", \"r\"]")]
     [InlineData("[ 1, 2.5 ]")]
-    public void Value_ThatIsAListInJson_IsItsTextAndIsTold(string list)
+    public void Value_ThatIsAJsonArray_IsReadAsTextWithAWarning(string list)
     {
         var settings = Read(("/c/Suppliers", Encoding.UTF8.GetBytes(list + "\n")), ("/c/Pattern", "[0-9]"u8.ToArray()));
 
@@ -64,7 +67,7 @@ public sealed class SettingFilesTests : IDisposable
     [InlineData("")]
     [InlineData("{")]
     [InlineData("null")]
-    public void Copy_ThatIsDamaged_IsToldAndCountsAsMissing(string content)
+    public void Cache_Corrupt_IsReportedAndTreatedAsMissing(string content)
     {
         File.WriteAllText(_copy, content);
         Assert.Null(new SettingsCache(_copy, _reports.Add).Read());
@@ -72,7 +75,7 @@ public sealed class SettingFilesTests : IDisposable
     }
 
     [Fact]
-    public async Task Copy_ThatCannotBeWritten_StaysTheOneBefore()
+    public async Task Cache_CannotBeWritten_KeepsThePreviousContent()
     {
         var copy = new SettingsCache(_copy, _reports.Add);
         await copy.SaveAsync(new() { ["a"] = "1" });
@@ -85,9 +88,9 @@ public sealed class SettingFilesTests : IDisposable
         Assert.Contains("is stale", Assert.Single(_reports), StringComparison.Ordinal);
     }
 
-    /// <summary>Then a part of the next copy is beside it.</summary>
+    /// <summary>The power loss leaves a partial temporary file next to the cache.</summary>
     [Fact]
-    public async Task Copy_PowerIsCutBeforeItsRename_IsTheOneBeforeAndIsReplacedLater()
+    public async Task Cache_PowerLossBeforeTheRename_KeepsThePreviousContentAndIsReplacedLater()
     {
         var copy = new SettingsCache(_copy, _reports.Add);
         await copy.SaveAsync(new() { ["a"] = "1" });
@@ -100,11 +103,11 @@ public sealed class SettingFilesTests : IDisposable
         Assert.Empty(_reports);
     }
 
-    /// <summary>As a power cut may leave the copy of an earlier version.</summary>
+    /// <summary>A power loss can leave an empty cache file with an earlier version.</summary>
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public void Start_TheCopyIsEmptyAndTheClusterAway_IsAsWithoutACopy(bool isOptional)
+    public void Start_EmptyCacheAndUnreachableCluster_BehavesAsWithoutACache(bool isOptional)
     {
         File.WriteAllText(_copy, "");
         var builder = new ConfigurationBuilder().AddDoozer("doozer:?ca=127.0.0.1:1", "/c", source =>
@@ -124,7 +127,7 @@ public sealed class SettingFilesTests : IDisposable
     }
 
     [Fact]
-    public void Start_TheClusterIsSilent_SaysWhatItWaitsForAndWhy()
+    public void Start_ClusterIsUnresponsive_ReportsTheWaitAndItsCause()
     {
         var (client, source) = Unanswered(new(new TaskCompletionSource().Task) { Problem = "nobody answers at db1:8046" });
         source.Timeout = TimeSpan.FromSeconds(20);
@@ -139,9 +142,11 @@ public sealed class SettingFilesTests : IDisposable
         Assert.Equal("Startup is waiting for the settings below /c, for at most 20 s. The cluster at db1 has not answered yet: nobody answers at db1:8046.", Assert.Single(_reports));
     }
 
-    /// <summary>On a busy machine the first connection takes longer, and a cluster that is well would be called silent.</summary>
+    /// <summary>
+    /// On a busy machine the first connection takes longer, and a healthy cluster would be reported as unresponsive.
+    /// </summary>
     [Fact]
-    public void Start_TheClientComesNearerToTheCluster_WaitsOnAndSaysNothingYet()
+    public void Start_ConnectionMakesProgress_KeepsWaitingWithoutAWarning()
     {
         var connection = new ClusterConnection(new TaskCompletionSource().Task);
         var nearerAt = TimeProvider.System.GetTimestamp() + (TimeProvider.System.TimestampFrequency / 5);
@@ -162,12 +167,12 @@ public sealed class SettingFilesTests : IDisposable
         client.Dispose();
     }
 
-    /// <summary>With Microsoft's package, Swashbuckle or NSwag.</summary>
+    /// <summary>Covers Microsoft's package, Swashbuckle and NSwag.</summary>
     [Theory]
     [InlineData("GetDocument.Insider")]
     [InlineData("dotnet-swagger")]
     [InlineData("NSwag.AspNetCore.Launcher")]
-    public void Provider_ABuildWritesItsOpenApiDocument_LeavesTheClusterOut(string tool)
+    public void Provider_DuringOpenApiDocumentGeneration_SkipsTheCluster(string tool)
     {
         var source = new DoozerConfigurationSource("c", "/c", () => throw new NotSupportedException("the cluster is asked")) { EntryAssemblyName = tool };
 

@@ -1,10 +1,10 @@
 namespace Orleans.Doozer.Client.Tests;
 
-/// <summary>How long the start of an application waits for its settings.</summary>
+/// <summary>Tests how long application startup waits for its settings.</summary>
 public sealed class SettingsSourceTests
 {
     [Fact]
-    public void Timeout_NotSet_IsShortWhenThereIsACopy()
+    public void Timeout_NotSet_IsShortWhenThereIsACache()
     {
         var source = new DoozerConfigurationSource("c", "/config", () => throw new NotSupportedException());
         Assert.Equal(TimeSpan.FromSeconds(30), source.GetStartupTimeout(hasCopy: false));

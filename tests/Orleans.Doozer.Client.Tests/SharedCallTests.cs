@@ -13,7 +13,7 @@ public sealed class SharedCallTests
     public SharedCallTests()
     {
         (var grains, _store) = FakeStore.Create();
-        // Nothing is given up and asked again for being slow: only what a test loses is.
+        // The long timeouts ensure that only calls that a test drops are retried.
         _client = new DoozerClient(grains, new DoozerClientOptions { SilenceTimeout = Patience, AttemptTimeout = Patience });
     }
 
@@ -27,7 +27,7 @@ public sealed class SharedCallTests
     }
 
     [Fact]
-    public async Task Writes_ThatComeTogether_ShareCallsAndAreEachCarriedOutOnce()
+    public async Task Writes_Concurrent_ShareCallsAndAreEachAppliedOnce()
     {
         await BurstAsync(number => _client.SetAsync($"/f/{number}", default, Revision.Clobber));
         Assert.NotEmpty(_store.WriteCalls);
@@ -48,7 +48,7 @@ public sealed class SharedCallTests
     }
 
     [Fact]
-    public async Task Writes_WhoseCallIsLost_GoAgainWithTheirIds()
+    public async Task Writes_WhoseCallIsLost_AreRetriedWithTheirIds()
     {
         var lost = 0;
         _store.OnWriteAll = requests => Interlocked.Exchange(ref lost, requests.Length) == 0 ? new TimeoutException("lost") : null;
@@ -57,7 +57,7 @@ public sealed class SharedCallTests
     }
 
     [Fact]
-    public async Task Reads_ThatComeTogether_AreEachAnswered()
+    public async Task Reads_Concurrent_AreEachAnswered()
     {
         _store.OnGetAll = requests => [.. requests.Select(_store.OnGet)];
         await BurstAsync(ReadAsync);
@@ -65,7 +65,7 @@ public sealed class SharedCallTests
     }
 
     [Fact]
-    public async Task Reads_ThatAnAnswerHadNoRoomFor_AreAskedForAgain()
+    public async Task Reads_ThatDidNotFitInTheReply_AreRetried()
     {
         _store.OnGetAll = requests => [.. requests.Select((request, index) => index == 0 ? _store.OnGet(request) : null)];
         await BurstAsync(ReadAsync);
@@ -74,7 +74,7 @@ public sealed class SharedCallTests
 
     private async Task ReadAsync(int number) => Assert.Equal($"/f/{number}", (await _client.GetAsync($"/f/{number}"))!.Path);
 
-    /// <summary>Requests that come up together; none is answered before some have shared a call.</summary>
+    /// <summary>Sends concurrent requests. None is answered until some have shared a call.</summary>
     private Task BurstAsync(Func<int, Task> request)
     {
         _store.Answering = _store.Shared.Task;
@@ -83,7 +83,7 @@ public sealed class SharedCallTests
 
     private static async Task<WriteReply> Reply(int revision)
     {
-        // Not at once, or no request would find another one under way.
+        // Reply asynchronously; otherwise no request would find another one in flight.
         await Task.Yield();
         return new WriteReply(DoozerErrorCode.None, null, new Revision(revision), revision);
     }

@@ -12,13 +12,13 @@ using Request = Orleans.Doozer.Protocol.Request;
 
 namespace Orleans.Doozer.Client.Tests;
 
-/// <summary>What a client makes of the nodes that it finds at Doozer's own port.</summary>
+/// <summary>Tests how the TCP transport handles the nodes that it connects to.</summary>
 public sealed class TcpDoorsTests
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(20);
 
     [Fact]
-    public async Task Call_AllNodesAreOfAnOlderVersion_SaysWhatToDoAtOnce()
+    public async Task Call_AllNodesAreOfAnOlderVersion_FailsFastWithTheRemedy()
     {
         await using var old = new ScriptedNode(_ => new() { ErrCode = (int)DoozerErrorCode.UnknownVerb });
         await using var client = Connect(old);
@@ -29,7 +29,7 @@ public sealed class TcpDoorsTests
     }
 
     [Fact]
-    public async Task Calls_OneNodeIsOfAnOlderVersion_AreMadeWithoutIt()
+    public async Task Calls_OneNodeIsOfAnOlderVersion_AvoidThatNode()
     {
         await using var old = new ScriptedNode(_ => new() { ErrCode = (int)DoozerErrorCode.UnknownVerb });
         await using var node = new ScriptedNode(Answer("c1"));
@@ -48,7 +48,7 @@ public sealed class TcpDoorsTests
     {
         await using var one = new ScriptedNode(Answer("c1"));
         await using var other = new ScriptedNode(Answer("c2"));
-        await using var client = Connect(new FakeTimeProvider(), one, other);      // however late one of them answers
+        await using var client = Connect(new FakeTimeProvider(), one, other);      // so that a slow reply cannot time out
 
         var refusal = await Assert.ThrowsAsync<DoozerException>(() => client.RevisionAsync().WaitAsync(Patience));
 
@@ -56,9 +56,12 @@ public sealed class TcpDoorsTests
         Assert.Contains($"{other.Address} to c2", refusal.Message, StringComparison.Ordinal);
     }
 
-    /// <summary>Old disks that come back after a recovery serve as the old cluster until they meet the new one. What they take meanwhile is lost.</summary>
+    /// <summary>
+    /// Old nodes that return after a recovery serve the superseded cluster until they contact the new one. Writes that they
+    /// accept in the meantime are lost.
+    /// </summary>
     [Fact]
-    public async Task Write_OnlyTheClusterBeforeTheRecoveryIsThere_IsNotGivenToIt()
+    public async Task Write_OnlyTheSupersededClusterIsReachable_IsNotSent()
     {
         var time = new FakeTimeProvider();
         await using var old = new ScriptedNode(Answer("c1"));
@@ -75,7 +78,7 @@ public sealed class TcpDoorsTests
     }
 
     [Fact]
-    public async Task Write_ConnectionIsCutBeforeTheAnswer_IsSentAgainWithTheSameId()
+    public async Task Write_ConnectionClosesBeforeTheReply_IsRetriedWithTheSameId()
     {
         var answer = Answer("c1");
         var cuts = 0;
@@ -90,7 +93,7 @@ public sealed class TcpDoorsTests
     }
 
     [Fact]
-    public async Task Write_NodeHasGone_IsKnownNotToHaveHappened()
+    public async Task Write_NodeIsDown_IsReportedAsNotApplied()
     {
         var time = new FakeTimeProvider();
         var node = new ScriptedNode(Answer("c1"));
@@ -142,7 +145,7 @@ public sealed class TcpDoorsTests
         },
     };
 
-    /// <summary>A node that says what a test wants; null ends the connection.</summary>
+    /// <summary>A node with scripted responses. A null response closes the connection.</summary>
     private sealed class ScriptedNode : IAsyncDisposable
     {
         private readonly TcpListener _listener = new(IPAddress.Loopback, 0);

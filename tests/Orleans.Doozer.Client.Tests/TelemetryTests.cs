@@ -7,7 +7,7 @@ namespace Orleans.Doozer.Client.Tests;
 public sealed class TelemetryTests
 {
     [Fact]
-    public async Task Requests_WhileSomebodyListens_AreMeasuredWithTheirOutcome()
+    public async Task Requests_WithAListener_AreMeasuredWithTheirOutcome()
     {
         var measured = new ConcurrentQueue<string>();
         using var meters = new MeterListener { InstrumentPublished = (instrument, listener) => Listen(instrument, listener) };
@@ -36,7 +36,7 @@ public sealed class TelemetryTests
         {
             if (instrument is { Meter.Name: Telemetry.Name, Name: "db.client.operation.duration" })
             {
-                // Those of OpenTelemetry's convention for databases.
+                // These are the buckets of OpenTelemetry's semantic conventions for databases.
                 Assert.Equal([0.001, 0.005, 0.01, 0.05, 0.1, 0.5, 1, 5, 10], ((Histogram<double>)instrument).Advice?.HistogramBucketBoundaries);
                 listener.EnableMeasurementEvents(instrument);
             }
@@ -49,9 +49,9 @@ public sealed class TelemetryTests
         }
     }
 
-    /// <summary>Without advice the buckets are those of requests that are counted in milliseconds.</summary>
+    /// <summary>Without advice, the default buckets suit requests measured in milliseconds.</summary>
     [Fact]
-    public void JobDuration_WhoeverMeasuresIt_IsToldBucketsOfSecondsToHours()
+    public void JobDuration_WithAnyListener_AdvisesBucketsFromSecondsToHours()
     {
         var buckets = new ConcurrentQueue<IReadOnlyList<double>?>();
         using var meters = new MeterListener

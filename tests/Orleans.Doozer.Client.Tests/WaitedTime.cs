@@ -3,7 +3,9 @@ using Microsoft.Extensions.Time.Testing;
 
 namespace Orleans.Doozer.Client.Tests;
 
-/// <summary>A clock that knows who waits for it: a test can let pass exactly the time that somebody has begun to wait for.</summary>
+/// <summary>
+/// A fake clock that records its timers, so that a test can advance by exactly the delay that is being awaited.
+/// </summary>
 internal sealed class WaitedTime : FakeTimeProvider
 {
     private static readonly TimeSpan FirstPause = TimeSpan.FromMilliseconds(10);
@@ -16,14 +18,14 @@ internal sealed class WaitedTime : FakeTimeProvider
         return timer;
     }
 
-    /// <summary>Lets a time pass once somebody has begun to wait for it, for the n-th time.</summary>
+    /// <summary>Advances the clock by the delay once the n-th timer with that delay exists.</summary>
     public async Task PassAsync(TimeSpan wait, int number = 1)
     {
         await ClientWatchTests.UntilAsync(() => _waits.Count(due => due == wait) >= number);
         Advance(wait);
     }
 
-    /// <summary>Lets the pause before a second attempt pass.</summary>
+    /// <summary>Advances the clock past the backoff before a second attempt.</summary>
     public async Task PassPauseAsync()
     {
         await ClientWatchTests.UntilAsync(() => _waits.Any(due => due <= FirstPause));

@@ -2,7 +2,7 @@ using Orleans.Doozer.Grains;
 
 namespace Orleans.Doozer.Client.Tests;
 
-/// <summary>From where a watch tells that was given no revision, and what waits for that.</summary>
+/// <summary>Tests where a watch without a revision starts, and which calls wait until that revision is known.</summary>
 public sealed class WatchStartTests : IDisposable
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(20);
@@ -44,7 +44,7 @@ public sealed class WatchStartTests : IDisposable
     }
 
     [Fact]
-    public async Task Watches_CalledWhileAQuestionIsUnderWay_ShareTheNextOne()
+    public async Task Watches_CalledWhileARevisionQueryIsInFlight_ShareTheNextOne()
     {
         _ = _client.WatchAsync("/x/**");
         Assert.True(await _asked.WaitAsync(Patience));
@@ -64,7 +64,7 @@ public sealed class WatchStartTests : IDisposable
     }
 
     [Fact]
-    public async Task Watch_NeverEnumeratedAndNotAnswered_HoldsUpNobodyAndLeavesNoUnobservedException()
+    public async Task Watch_NeverEnumeratedAndNotAnswered_BlocksNoCallAndLeavesNoUnobservedException()
     {
         const string Mark = "nobody looks at this";
         var surfaced = false;

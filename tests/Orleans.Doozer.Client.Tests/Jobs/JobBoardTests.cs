@@ -1,6 +1,6 @@
 namespace Orleans.Doozer.Client.Tests.Jobs;
 
-/// <summary>What a process does about one job, step by step.</summary>
+/// <summary>Tests each step of scheduling one job in one process.</summary>
 public sealed class JobBoardTests
 {
     private const string Name = "report";
@@ -9,7 +9,7 @@ public sealed class JobBoardTests
     private long _revision;
 
     [Fact]
-    public void Start_AtTenOfANewJobForTwo_WaitsForTheNight()
+    public void Start_NewTwoAmJobAtTenAm_WaitsForTheNextDueTime()
     {
         var (board, state) = Start(AtTwo);
 
@@ -17,9 +17,9 @@ public sealed class JobBoardTests
         Assert.InRange(Assert.IsType<JobStep.Wait>(board.Next(Ten, true)).Until!.Value, Ten.AddHours(16), Ten.AddHours(16) + JobScheduler.MaxJitter);
     }
 
-    /// <summary>What it takes for a new job may be an old one of which it was not told yet.</summary>
+    /// <summary>A job that looks new may be an existing one whose state has not arrived yet.</summary>
     [Fact]
-    public void Start_FilesAreNotToldYet_WritesNothing()
+    public void Start_FilesNotYetReceived_WritesNothing()
     {
         var board = NewBoard("Shop");
         board.AwaitInitialState();
@@ -33,11 +33,11 @@ public sealed class JobBoardTests
     [Theory]
     [InlineData(10, 1)]
     [InlineData(11, null)]
-    public void Run_ThatWouldBeginTooLate_IsLeftOutAndCountedInTheNext(int minutes, int? count)
+    public void Run_ThatWouldStartTooLate_IsSkippedAndCountedInTheNext(int minutes, int? count)
     {
         var (board, state) = Start(AtTwo with { StartWithin = TimeSpan.FromMinutes(10) });
 
-        // Nobody was there at two.
+        // No process was running at 02:00.
         var step = board.Next(state.Next!.Value.AddMinutes(minutes), true);
 
         Assert.Equal(count, (step as JobStep.Run)?.State.Turn?.Count);
@@ -46,7 +46,7 @@ public sealed class JobBoardTests
     }
 
     [Fact]
-    public void Run_WithoutAPlace_IsLeftToOthers()
+    public void Run_WithoutCapacity_IsLeftToOtherProcesses()
     {
         var (board, state) = Start(AtTwo);
 
@@ -55,7 +55,7 @@ public sealed class JobBoardTests
     }
 
     [Fact]
-    public void Pause_ThenResume_LeavesOutWhatWasDueAndRunsAgain()
+    public void Pause_ThenResume_SkipsMissedDueTimesAndRunsAgain()
     {
         var (board, state) = Start(AtTwo);
         See(board, JobRules.Pause(state));
@@ -67,7 +67,7 @@ public sealed class JobBoardTests
     }
 
     [Fact]
-    public void Ask_OfAPausedJob_RunsItOnce()
+    public void Trigger_PausedJob_RunsItOnce()
     {
         var (board, state) = Start(AtTwo);
         See(board, JobRules.RequestRun(JobRules.Pause(state), Ten)!);
@@ -102,7 +102,7 @@ public sealed class JobBoardTests
     }
 
     [Fact]
-    public void State_WithWhatALaterVersionWrote_KeepsIt()
+    public void State_WithFieldsOfALaterVersion_PreservesThem()
     {
         var state = JobState.Parse("""{"plan":{"cron":"0 2 * * *","zone":"UTC"},"colour":"blue"}"""u8)!;
 
@@ -111,11 +111,11 @@ public sealed class JobBoardTests
         Assert.Null(JobState.Parse("{}"u8));
     }
 
-    /// <summary>Two programs with one job of the same name would take each other's runs.</summary>
+    /// <summary>Two applications with a job of the same name would claim each other's runs.</summary>
     [Theory]
     [InlineData("0 2 * * *")]
     [InlineData("0 3 * * *")]
-    public void Start_AnotherApplicationHasTheJob_IsToldToBoth(string cron)
+    public void Start_AnotherApplicationHasTheJob_IsReportedToBoth(string cron)
     {
         var shop = NewBoard("Shop");
         var creation = Assert.IsType<JobStep.Save>(shop.Next(Ten, true));
@@ -136,9 +136,9 @@ public sealed class JobBoardTests
         Assert.IsType<JobStep.Wait>(shop.Next(Ten, true));
     }
 
-    /// <summary>A new version that is taken back leaves its schedule behind.</summary>
+    /// <summary>A version that is rolled back leaves its schedule behind.</summary>
     [Fact]
-    public void Plan_ReplacedByAProcessThatStartedLater_IsToldToTheEarlierOneOnly()
+    public void Plan_ReplacedByAProcessThatStartedLater_IsReportedToTheEarlierOneOnly()
     {
         var old = NewBoard("Shop");
         var creation = Assert.IsType<JobStep.Save>(old.Next(Ten, true));
@@ -177,7 +177,7 @@ public sealed class JobBoardTests
     }
 
     [Fact]
-    public void State_OfAnEarlierVersion_IsTakenForTheOwnApplicationOnce()
+    public void State_OfAnEarlierVersion_IsAdoptedByTheApplicationOnce()
     {
         var (_, old) = Start(AtTwo);
         var board = NewBoard("Shop");
@@ -202,7 +202,7 @@ public sealed class JobBoardTests
         return (board, first.State);
     }
 
-    /// <summary>It leaves a run to others for a moment.</summary>
+    /// <summary>Finds the next run, allowing for the short delay in which other processes may claim it.</summary>
     private static JobStep.Run FindRun(JobScheduler board, DateTimeOffset now)
     {
         board.Next(now, true);

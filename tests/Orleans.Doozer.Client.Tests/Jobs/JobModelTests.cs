@@ -1,15 +1,19 @@
 namespace Orleans.Doozer.Client.Tests.Jobs;
 
-/// <summary>Several processes with the same jobs, in virtual time. <see cref="ModelJournal"/> knows what must come of it.</summary>
+/// <summary>
+/// Simulates several processes with the same jobs in virtual time. <see cref="ModelJournal"/> checks the results.
+/// </summary>
 public sealed class JobModelTests
 {
     private static readonly DateTimeOffset Noon = new(2026, 6, 1, 12, 0, 3, TimeSpan.Zero);
 
-    /// <summary>Processes die, stand still and come back, sometimes with another version of the application, and the cluster is away for a while.</summary>
+    /// <summary>
+    /// Processes crash, pause and restart, sometimes with another application version, and the cluster has outages.
+    /// </summary>
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public void Runs_WhateverHappensToTheProcesses_StandForEachDueTimeOnce(bool isOverNights)
+    public void Runs_UnderProcessFaults_CoverEachDueTimeOnce(bool isOverNights)
     {
         for (var seed = 0; seed < Seeds; seed++)
         {
@@ -25,7 +29,7 @@ public sealed class JobModelTests
     }
 
     [Fact]
-    public void Runs_WithThreeProcessesThatWork_GoToAllOfThem()
+    public void Runs_WithThreeHealthyProcesses_AreSpreadOverAll()
     {
         var (world, store, journal) = NewWorld(1, Noon, isKind: true);
         var processes = Start(3, world, store, journal, new() { ["a"] = Calendar.EachTenSeconds }, _ => TimeSpan.FromMilliseconds(100));
@@ -55,7 +59,7 @@ public sealed class JobModelTests
 
     private static void Run(int seed, bool isOverNights)
     {
-        // Around the day on which summer time begins, or ends.
+        // Start shortly before a daylight saving time transition.
         var start = !isOverNights ? Noon : new DateTimeOffset(2026, seed % 2 == 0 ? 3 : 10, seed % 2 == 0 ? 26 : 22, 12, 0, 0, TimeSpan.Zero);
         var (unit, length) = isOverNights ? (TimeSpan.FromHours(3), TimeSpan.FromDays(6)) : (TimeSpan.FromSeconds(20), TimeSpan.FromMinutes(15));
         var (world, store, journal) = NewWorld(seed, start, isKind: false);
@@ -72,7 +76,7 @@ public sealed class JobModelTests
             world.At(next, Disturb);
         }
 
-        // In the end all is well for a while.
+        // The simulation finishes with a fault-free period.
         world.RunUntil(start + length + (unit * 8) + TimeSpan.FromMinutes(5));
         journal.Check("a", start + length + (unit * 8));
         journal.Check("b", start + length + (unit * 8));

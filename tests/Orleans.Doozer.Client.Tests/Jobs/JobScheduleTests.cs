@@ -2,7 +2,7 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace Orleans.Doozer.Client.Tests.Jobs;
 
-/// <summary>What is said of a schedule that cannot be, when the application starts.</summary>
+/// <summary>Tests the errors for invalid schedules at application startup.</summary>
 public sealed class JobScheduleTests
 {
     [Theory]
@@ -15,7 +15,7 @@ public sealed class JobScheduleTests
     [InlineData("each night", "'each night' is not a cron expression. Write five fields")]
     [InlineData("0 0 30 2 *", "'0 0 30 2 *' is never due")]
     [InlineData("H 2 * * *", "'H 2 * * *' is not a cron expression")]
-    public void Add_WithAWrongExpression_ShowsTheMistake(string cron, string message)
+    public void Add_InvalidExpression_ShowsTheMistake(string cron, string message)
     {
         var error = Assert.Throws<ArgumentException>(() => new ServiceCollection().AddScheduledJob("report", cron, (_, _) => Task.CompletedTask));
 
@@ -25,7 +25,7 @@ public sealed class JobScheduleTests
     [Theory]
     [InlineData("Europe/Berlon", "unknown time zone 'Europe/Berlon': use an IANA name such as 'Europe/Berlin'")]
     [InlineData("", "TimeZone must be the name of a time zone")]
-    public void Add_WithAWrongZone_SaysSo(string zone, string message)
+    public void Add_InvalidTimeZone_ReportsIt(string zone, string message)
     {
         var error = Assert.Throws<ArgumentException>(
             () => new ServiceCollection().AddScheduledJob("report", "0 2 * * *", (_, _) => Task.CompletedTask, options => options.TimeZone = zone));

@@ -1,6 +1,6 @@
 namespace Orleans.Doozer.Client.Tests.Jobs;
 
-/// <summary>Notes what became of each job, and knows when it was due: by a way of its own, which steps through the calendar.</summary>
+/// <summary>Records the runs of each job, and computes due times independently by stepping through the calendar.</summary>
 internal sealed class ModelJournal(ModelWorld world, ModelStore store)
 {
     private readonly Dictionary<string, List<(DateTimeOffset From, JobPlan Plan)>> _plans = [];
@@ -30,7 +30,7 @@ internal sealed class ModelJournal(ModelWorld world, ModelStore store)
             var attempts = _attempts.TryGetValue(step.Name, out var known) ? known : _attempts[step.Name] = [];
             if (attempts.LastOrDefault() is { IsEnded: false } last)
             {
-                // Nobody else takes a run from a process that can work.
+                // A run is never taken over from a healthy process.
                 Assert.Equal(last.Turn with { Attempt = last.Turn.Attempt + 1 }, turn);
                 Assert.True(last.Process.HadTroubleSince(last.Began), $"{step.Name} of {turn.Due} was begun again without a reason");
             }
@@ -56,7 +56,9 @@ internal sealed class ModelJournal(ModelWorld world, ModelStore store)
         return store.End(name, state);
     }
 
-    /// <summary>Each due time until then was in exactly one run, and all runs have ended.</summary>
+    /// <summary>
+    /// Checks that exactly one run covered each due time up to the given time, and that all runs have finished.
+    /// </summary>
     public void Check(string name, DateTimeOffset until)
     {
         var due = FindDue(_plans[name], until);
@@ -96,7 +98,7 @@ internal sealed class ModelJournal(ModelWorld world, ModelStore store)
     }
 }
 
-/// <summary>When the expressions of the model are due, found by looking at each second or each day.</summary>
+/// <summary>Computes the due times of the model's expressions by stepping through seconds or days.</summary>
 internal static class Calendar
 {
     public static readonly JobPlan EachTenSeconds = new("*/10 * * * * *", "UTC");
@@ -104,7 +106,7 @@ internal static class Calendar
     public static readonly JobPlan AtHalfPastTwo = new("30 2 * * *", "Europe/Berlin");
     public static readonly JobPlan AtFour = new("0 4 * * *", "Europe/Berlin");
 
-    /// <summary>The due times after the first moment until the last one.</summary>
+    /// <summary>Finds the due times after the start, up to the end.</summary>
     public static IEnumerable<DateTimeOffset> Find(JobPlan plan, DateTimeOffset after, DateTimeOffset until) =>
         plan == EachTenSeconds ? Every(TimeSpan.FromSeconds(10), after, until)
         : plan == EachMinute ? Every(TimeSpan.FromMinutes(1), after, until)
@@ -118,13 +120,16 @@ internal static class Calendar
         }
     }
 
-    /// <summary>Summer time began on 29 March 2026 at 1:00 UTC, when it became 3:00, and ended on 25 October at 1:00 UTC, when it became 2:00 again.</summary>
+    /// <summary>
+    /// Finds daily due times. In 2026, daylight saving time starts on March 29 at 01:00 UTC (clocks jump to 03:00) and ends on
+    /// October 25 at 01:00 UTC (clocks return to 02:00).
+    /// </summary>
     private static IEnumerable<DateTimeOffset> EachDay(TimeOnly time, DateTimeOffset after, DateTimeOffset until)
     {
         var (begin, end) = (new DateTimeOffset(2026, 3, 29, 1, 0, 0, TimeSpan.Zero), new DateTimeOffset(2026, 10, 25, 1, 0, 0, TimeSpan.Zero));
         for (var day = DateOnly.FromDateTime(after.UtcDateTime); day <= DateOnly.FromDateTime(until.UtcDateTime); day = day.AddDays(1))
         {
-            // The first time that the clock shows it; if it never does, when it leaps over it.
+            // Use the first occurrence of the local time, or the transition if that time is skipped.
             var (summer, winter) = (new DateTimeOffset(day, time, TimeSpan.FromHours(2)), new DateTimeOffset(day, time, TimeSpan.FromHours(1)));
             var due = summer >= begin && summer < end ? summer : winter < begin || winter >= end ? winter : begin;
             if (due > after && due <= until)

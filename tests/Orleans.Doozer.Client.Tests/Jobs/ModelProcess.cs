@@ -1,6 +1,8 @@
 namespace Orleans.Doozer.Client.Tests.Jobs;
 
-/// <summary>A process with jobs: what <c>JobService</c> and <c>JobClaim</c> do, in virtual time, with requests that take time and get lost.</summary>
+/// <summary>
+/// Models <c>JobService</c> and <c>JobClaim</c> in one process, in virtual time, with delayed and lost requests.
+/// </summary>
 internal sealed class ModelProcess
 {
     private static readonly TimeSpan Latency = TimeSpan.FromMilliseconds(8);
@@ -39,10 +41,12 @@ internal sealed class ModelProcess
 
     public void Freeze(TimeSpan time) => (_frozenUntil, _lastTrouble) = (_world.Now + time, _world.Now + time);
 
-    /// <summary>Whether it is dead, or stood still, was cut off or lost an answer since then.</summary>
+    /// <summary>
+    /// Returns whether the process is dead, or was paused, was partitioned or lost a reply since the given time.
+    /// </summary>
     public bool HadTroubleSince(DateTimeOffset time) => !IsAlive || _lastTrouble >= time;
 
-    /// <summary>Some of what changed in the store is told, in order.</summary>
+    /// <summary>Schedules the in-order delivery of some of the store's changes.</summary>
     public void TellLater()
     {
         var until = _store.Log.Count;
@@ -67,7 +71,7 @@ internal sealed class ModelProcess
         Decide();
     }
 
-    /// <summary>What happens to a process that stands still happens when it goes on.</summary>
+    /// <summary>Runs the action, or defers it until a paused process resumes.</summary>
     private void Do(Action action)
     {
         if (IsAlive && _world.Now < _frozenUntil)
@@ -80,7 +84,7 @@ internal sealed class ModelProcess
         }
     }
 
-    /// <summary>Makes a request. Without an answer it may have been carried out.</summary>
+    /// <summary>Sends a request. A request without a reply may still have been applied.</summary>
     private void Ask<T>(Func<T> request, Action<T> answer, Action noAnswer)
     {
         var isLost = _store.LosesAnswers && _world.Random.Next(200) == 0;
@@ -268,7 +272,7 @@ internal sealed class ModelProcess
 
         public long Revision { get; set; } = revision;
 
-        /// <summary>When the store was asked that last said that the lease is there.</summary>
+        /// <summary>The send time of the last request that confirmed the lease.</summary>
         public DateTimeOffset Confirmed { get; set; }
 
         public bool IsOver { get; set; }

@@ -1,6 +1,6 @@
 namespace Orleans.Doozer.Client.Tests.Jobs;
 
-/// <summary>Virtual time: what happens, one thing after another, the same for the same seed.</summary>
+/// <summary>Runs events sequentially in virtual time, deterministically for a given seed.</summary>
 internal sealed class ModelWorld(int seed, DateTimeOffset start)
 {
     private readonly PriorityQueue<Action, (DateTimeOffset, int)> _events = new();
@@ -14,7 +14,7 @@ internal sealed class ModelWorld(int seed, DateTimeOffset start)
 
     public void After(TimeSpan delay, Action action) => At(Now + delay, action);
 
-    /// <summary>A time up to the longest, short ones more often.</summary>
+    /// <summary>Returns a random duration up to the maximum, biased toward short ones.</summary>
     public TimeSpan Draw(TimeSpan longest) => longest * (Random.NextDouble() * Random.NextDouble());
 
     public void RunUntil(DateTimeOffset end)
@@ -30,7 +30,7 @@ internal sealed class ModelWorld(int seed, DateTimeOffset start)
     }
 }
 
-/// <summary>The files of jobs, and the leases of their claims, as the store keeps them.</summary>
+/// <summary>Models the store's job files and the leases of their claims.</summary>
 internal sealed class ModelStore(ModelWorld world)
 {
     public static readonly TimeSpan LeaseTime = TimeSpan.FromSeconds(10);
@@ -44,12 +44,12 @@ internal sealed class ModelStore(ModelWorld world)
 
     public Action Changed { get; set; } = () => { };
 
-    /// <summary>Nobody reaches it before that.</summary>
+    /// <summary>The store is unreachable until this time.</summary>
     public DateTimeOffset AwayUntil { get; private set; }
 
     public bool IsAway => world.Now < AwayUntil;
 
-    /// <summary>Whether some requests are carried out and never answered.</summary>
+    /// <summary>Whether some requests are applied but never answered.</summary>
     public bool LosesAnswers { get; init; }
 
     public int Refused { get; private set; }
@@ -60,7 +60,7 @@ internal sealed class ModelStore(ModelWorld world)
 
     public bool IsHeld(string claim, int lease) => _files.TryGetValue(claim, out var file) && file.Lease == lease;
 
-    /// <summary>The revision of the change; null when it was refused.</summary>
+    /// <summary>Saves the state and returns the revision of the change, or null if it was rejected.</summary>
     public long? Save(JobStep.Save step) =>
         RevisionOf(JobFiles.StateOf(step.Name)) == step.Revision ? Set(JobFiles.StateOf(step.Name), step.State.Format()) : null;
 
@@ -111,7 +111,7 @@ internal sealed class ModelStore(ModelWorld world)
         AwayUntil = world.Now + time;
         world.At(AwayUntil, () =>
         {
-            // A new leader gives each lease its full time again.
+            // A new leader resets each lease to its full TTL.
             _leases.Keys.ToList().ForEach(lease => Prolong(lease));
             Changed();
         });
@@ -142,7 +142,7 @@ internal sealed class ModelStore(ModelWorld world)
     }
 }
 
-/// <summary>The clocks of one machine: its date may be wrong, and both run a little too fast or too slow.</summary>
+/// <summary>The clocks of one machine. The wall clock may be offset, and both clocks drift.</summary>
 internal sealed class ModelClock(ModelWorld world, TimeSpan ahead, double rate) : TimeProvider
 {
     private readonly DateTimeOffset _start = world.Now;
@@ -153,6 +153,6 @@ internal sealed class ModelClock(ModelWorld world, TimeSpan ahead, double rate) 
 
     public override DateTimeOffset GetUtcNow() => world.Now + ahead + ((world.Now - _start) * (rate - 1));
 
-    /// <summary>How long a time of this clock takes.</summary>
+    /// <summary>Converts a duration on this clock to simulation time.</summary>
     public TimeSpan Real(TimeSpan time) => time / rate;
 }
