@@ -14,7 +14,7 @@ using Orleans.Doozer.Testing;
 
 namespace Orleans.Doozer.Integration.Tests;
 
-/// <summary>What an application's host does with the store.</summary>
+/// <summary>Tests the integration with an application's host.</summary>
 [Collection(ClusterTests.Name)]
 public sealed class ApplicationTests(SharedCluster shared)
 {
@@ -40,7 +40,7 @@ public sealed class ApplicationTests(SharedCluster shared)
     }
 
     [Fact]
-    public async Task LeaderElectedService_LosesTheLead_IsCancelledAndStartsAnew()
+    public async Task LeaderElectedService_LosesLeadership_IsCancelledAndRestarts()
     {
         var runs = new Runs();
         using var host = Start(services => services.AddSingleton(runs).AddLeaderElectedService<Job>(_name));
@@ -56,9 +56,9 @@ public sealed class ApplicationTests(SharedCluster shared)
         await host.StopAsync();
     }
 
-    /// <summary>Two processes are stopped together, and the one that leads takes its time.</summary>
+    /// <summary>Two processes are stopped together, and the leader is slow to stop.</summary>
     [Fact]
-    public async Task LeaderElectedService_ItsApplicationIsAboutToStop_TakesNoLead()
+    public async Task LeaderElectedService_ApplicationIsStopping_DoesNotBecomeLeader()
     {
         var runs = new Runs();
         await using var leader = await shared.Client.CampaignAsync(_name, default);
@@ -75,7 +75,7 @@ public sealed class ApplicationTests(SharedCluster shared)
     }
 
     [Fact]
-    public async Task LeaderElectedService_TwoOfOneName_IsToldAtTheStart()
+    public async Task LeaderElectedService_DuplicateName_IsReportedAtStartup()
     {
         using var log = new LogLines();
         using var host = Start(services => services.AddSingleton(new Runs()).AddSingleton<ILoggerFactory>(log)
@@ -88,7 +88,7 @@ public sealed class ApplicationTests(SharedCluster shared)
     }
 
     [Fact]
-    public async Task Application_ItsClusterIsAway_StopsAllTheSame()
+    public async Task Application_ClusterIsUnreachable_StillStops()
     {
         using var host = Start(services => services.AddSingleton(new Runs())
             .AddLeaderElectedService<Job>(_name).AnnounceDoozerEndpoint(_name, new Uri("http://10.0.0.7:5000"))
@@ -111,7 +111,7 @@ public sealed class ApplicationTests(SharedCluster shared)
 
         await host.StopAsync();
 
-        // Others who share the store announce theirs meanwhile.
+        // Other tests that share the store announce their endpoints concurrently.
         while (found.Endpoints.Count > 0)
         {
             var changed = new TaskCompletionSource();
@@ -138,7 +138,7 @@ public sealed class ApplicationTests(SharedCluster shared)
     }
 
     [Fact]
-    public async Task Endpoints_SomebodyDeletesOne_IsThereAgain()
+    public async Task Endpoints_OneIsDeleted_IsRestored()
     {
         using var host = Start(services => services.AnnounceDoozerEndpoint(_name, new Uri("http://10.0.0.7:5000")));
         await host.StartAsync();
@@ -153,7 +153,7 @@ public sealed class ApplicationTests(SharedCluster shared)
         await host.StopAsync();
     }
 
-    /// <summary>As an HTTP client asks, with the names and schemes that the discovery of .NET knows.</summary>
+    /// <summary>Resolves as an HTTP client does, with the names and schemes of .NET service discovery.</summary>
     [Theory]
     [InlineData("http://{0}", "10.0.0.7:80")]
     [InlineData("https+http://{0}", "https://10.0.0.7/")]
@@ -162,7 +162,7 @@ public sealed class ApplicationTests(SharedCluster shared)
     [InlineData("http://path-{0}", "http://10.0.0.9/sub/")]
     [InlineData("http://_admin.{0}", "10.0.0.7:9000")]
     [InlineData("https+http://_http.{0}", "http://10.0.0.7/")]
-    public async Task Endpoints_AskedForAsMicrosoftsProvidersAre_AreFoundTheSameWay(string uri, string expected)
+    public async Task Endpoints_QueriedLikeMicrosoftsProviders_ResolveTheSameWay(string uri, string expected)
     {
         var name = "Big" + _name[1..];
         foreach (var (service, address) in new[]
@@ -183,7 +183,7 @@ public sealed class ApplicationTests(SharedCluster shared)
     }
 
     [Fact]
-    public async Task LeaderElectedService_WithAllThatAHostCalls_IsCalledInOrder()
+    public async Task LeaderElectedService_WithAllLifecycleMethods_IsCalledInOrder()
     {
         var calls = new ConcurrentQueue<string>();
         using var host = Start(services => services.AddSingleton(calls).AddLeaderElectedService<Whole>(_name));
@@ -195,9 +195,9 @@ public sealed class ApplicationTests(SharedCluster shared)
         Assert.Equal(["starting", "start", "started", "stopping", "stop", "stopped", "dispose"], calls);
     }
 
-    /// <summary>An HTTP client asks for each host that it calls, also for those that have nothing to do with this cluster.</summary>
+    /// <summary>An HTTP client resolves every host that it calls, including hosts unrelated to this cluster.</summary>
     [Fact]
-    public async Task Endpoints_ClusterIsAway_HoldUpNoCallToAnybody()
+    public async Task Endpoints_ClusterIsUnreachable_DelayNoCall()
     {
         var time = new FakeTimeProvider();
         await using var nobody = DoozerClient.Connect("doozer:?ca=127.0.0.1:1");
@@ -215,7 +215,7 @@ public sealed class ApplicationTests(SharedCluster shared)
     }
 
     [Fact]
-    public async Task Endpoints_FirstAskedForWhenTheClusterIsAway_AreThoseKnownSinceTheStart()
+    public async Task Endpoints_FirstResolvedDuringAnOutage_AreThoseCachedSinceStartup()
     {
         await shared.Client.SetAsync($"{ServiceFiles.DirectoryOf(_name)}/one", "http://10.0.0.7", Revision.Clobber);
         using var host = Start(services => services.AddDoozerEndpoints());
@@ -229,7 +229,7 @@ public sealed class ApplicationTests(SharedCluster shared)
     }
 
     [Fact]
-    public async Task HealthCheck_WithAndWithoutACluster_TellsWhich()
+    public async Task HealthCheck_WithAndWithoutACluster_ReportsEachState()
     {
         Assert.Equal(HealthStatus.Healthy, (await CheckAsync(shared.Client)).Status);
         await using var nobody = DoozerClient.Connect("doozer:?ca=127.0.0.1:1", new DoozerClientOptions { RequestTimeout = TimeSpan.FromMilliseconds(10) });
@@ -245,7 +245,7 @@ public sealed class ApplicationTests(SharedCluster shared)
     }
 
     [Fact]
-    public async Task HealthCheck_TheProberHangsUp_IsNoFailure()
+    public async Task HealthCheck_ProbeDisconnects_IsNotAFailure()
     {
         await using var nobody = DoozerClient.Connect("doozer:?ca=127.0.0.1:1");
         var check = new DoozerHealthCheck(() => nobody, TimeSpan.FromMilliseconds(1));
@@ -304,7 +304,7 @@ public sealed class ApplicationTests(SharedCluster shared)
         }
     }
 
-    /// <summary>Takes note of when it would open its port, and whether it is announced when it would close it.</summary>
+    /// <summary>Records when it would open its port, and whether it is still announced when it would close the port.</summary>
     private sealed class FakeServer(IDoozer doozer, string name) : IHostedService
     {
         public Revision Started { get; private set; }

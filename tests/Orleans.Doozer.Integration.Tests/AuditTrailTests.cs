@@ -12,7 +12,7 @@ public sealed class AuditTrailTests
     private const string Category = "Orleans.Doozer.Audit";
 
     [Fact]
-    public async Task Write_BelowCtl_IsInItWithoutItsValue()
+    public async Task Write_BelowCtl_IsAuditedWithoutItsValue()
     {
         using var log = new LogLines();
         await using var cluster = await DoozerTestCluster.StartAsync(1, options =>
@@ -30,7 +30,7 @@ public sealed class AuditTrailTests
     }
 
     [Fact]
-    public async Task Refused_AThousandTimes_IsAFewLinesAndTheNumberOfTheOthers()
+    public async Task Refused_AThousandTimes_LogsAFewLinesAndTheSuppressedCount()
     {
         using var log = new LogLines();
         var time = new FakeTimeProvider();

@@ -20,7 +20,7 @@ public sealed class ConfigurationTests(SharedCluster shared) : IDisposable
     public void Dispose() => File.Delete(_copy);
 
     [Fact]
-    public async Task Settings_ThatChange_AreThereAtOnceReloadAndGoAway()
+    public async Task Settings_ThatChange_LoadImmediatelyReloadAndAreRemoved()
     {
         await shared.Client.CreateAsync($"{_directory}/Prices/Discount", "10");
         using var settings = Build(shared.Client, source => source.LastCopy = _copy);
@@ -47,7 +47,7 @@ public sealed class ConfigurationTests(SharedCluster shared) : IDisposable
     }
 
     [Fact]
-    public async Task Settings_OneThatTheApplicationCannotRead_DoesNotKeepTheNextFromIt()
+    public async Task Settings_OneIsUnreadable_DoesNotBlockTheNextChange()
     {
         using var settings = Build(shared.Client, _ => { });
         Assert.Contains("There are no settings", Assert.Single(_reports), StringComparison.Ordinal);
@@ -62,7 +62,10 @@ public sealed class ConfigurationTests(SharedCluster shared) : IDisposable
         Assert.All(_reports, report => Assert.Contains("'two' is no number", report, StringComparison.Ordinal));
     }
 
-    /// <summary>When configuration is read there is no logging yet. Later there is, and nobody looks at the standard error stream.</summary>
+    /// <summary>
+    /// Logging is unavailable while configuration is first read. Later, errors must go to the log, because standard error is not
+    /// monitored.
+    /// </summary>
     [Fact]
     public async Task Settings_OneOfTheWrongTypeWhileTheHostRuns_IsLogged()
     {
@@ -81,7 +84,7 @@ public sealed class ConfigurationTests(SharedCluster shared) : IDisposable
     }
 
     [Fact]
-    public void Settings_NoClusterAndNoCopy_SaysWhatToDoOrStartsWithout()
+    public void Settings_NoClusterAndNoCache_FailWithTheRemedyOrAreSkipped()
     {
         var error = Assert.Throws<DoozerUnavailableException>(() => Build(Nobody(), source => source.Timeout = TimeSpan.FromMilliseconds(1)));
         Assert.Contains("LastCopy", error.Message, StringComparison.Ordinal);
@@ -106,7 +109,7 @@ public sealed class ConfigurationTests(SharedCluster shared) : IDisposable
 
         await reloaded.Task.WaitAsync(TimeSpan.FromSeconds(20));
 
-        // The features are told of the same change, perhaps a moment later.
+        // The feature manager is notified of the same change, possibly a moment later.
         await shared.Cluster.UntilAsync(() => features.IsEnabledAsync("Beta").GetAwaiter().GetResult(), "the feature is still off");
     }
 

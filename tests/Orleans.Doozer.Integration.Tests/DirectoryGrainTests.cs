@@ -7,7 +7,7 @@ using Orleans.Doozer.TestingHost;
 
 namespace Orleans.Doozer.Integration.Tests;
 
-/// <summary>The lifetime of directory grains, their reads, and who may call them.</summary>
+/// <summary>Tests the lifetime of directory grains, their reads and their access control.</summary>
 [Collection(ClusterTests.Name)]
 public sealed class DirectoryGrainTests(SharedCluster shared)
 {

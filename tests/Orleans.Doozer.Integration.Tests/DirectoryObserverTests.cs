@@ -169,7 +169,7 @@ public sealed class DirectoryObserverTests(SharedCluster shared) : IDisposable
         public IEnumerable<Revision> Revisions => Changes.Events.Select(change => change.Revision);
     }
 
-    /// <summary>Acknowledges a batch only when the test says so.</summary>
+    /// <summary>Acknowledges a batch only when the test releases it.</summary>
     private sealed class Observer(IDirectoryGrain directory, CancellationToken stop) : IDirectoryObserver, IAsyncDisposable
     {
         private readonly Channel<Delivery> _deliveries = Channel.CreateUnbounded<Delivery>();

@@ -1,7 +1,7 @@
 
 namespace Orleans.Doozer.Integration.Tests;
 
-/// <summary>What the documentation of the DistributedLock library promises of every lock behind its interfaces.</summary>
+/// <summary>Tests the guarantees that the DistributedLock library documents for every implementation of its interfaces.</summary>
 [Collection(ClusterTests.Name)]
 public sealed class DistributedLockTests(SharedCluster shared) : IAsyncLifetime
 {
@@ -31,7 +31,7 @@ public sealed class DistributedLockTests(SharedCluster shared) : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Acquire_EmptyName_IsOneAsAnyOther()
+    public async Task Acquire_EmptyName_IsAValidName()
     {
         await using (await Provider.CreateLock("").AcquireAsync())
         await using (await Provider.CreateSemaphore("", 1).AcquireAsync())
@@ -106,7 +106,7 @@ public sealed class DistributedLockTests(SharedCluster shared) : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Handle_ThatNobodyKept_LetsItsLockGo()
+    public async Task Handle_Abandoned_ReleasesItsLock()
     {
         var target = Provider.CreateLock(_name);
         await AbandonAsync();
@@ -125,7 +125,7 @@ public sealed class DistributedLockTests(SharedCluster shared) : IAsyncLifetime
     }
 
     [Fact]
-    public async Task ReaderWriterLock_AndSemaphore_KeepOutWhomTheyShould()
+    public async Task ReaderWriterLock_AndSemaphore_ExcludeConflictingHolders()
     {
         var both = Provider.CreateReaderWriterLock(_name);
         await using (await both.AcquireReadLockAsync())

@@ -6,7 +6,7 @@ using Orleans.Doozer.Runtime.Node;
 
 namespace Orleans.Doozer.Integration.Tests;
 
-/// <summary>Who may call which grain, and where it lives.</summary>
+/// <summary>Tests access control and placement of the grains.</summary>
 [Collection(ClusterTests.Name)]
 public sealed class DoorTests(SharedCluster shared)
 {
@@ -40,7 +40,7 @@ public sealed class DoorTests(SharedCluster shared)
     }
 
     [Fact]
-    public async Task Store_SeveralWritesInACall_EachIsJudgedByItself()
+    public async Task Store_SeveralWritesInACall_EachIsValidatedSeparately()
     {
         await shared.Client.SetAsync("/doors/there", default, Revision.Clobber);
         var door = External.GetGrain<IStoreGrain>("default");
@@ -49,7 +49,7 @@ public sealed class DoorTests(SharedCluster shared)
         WriteRequest Set(long number, string path, Revision expected) =>
             new(new RequestId(client, number, since), WriteKind.Set, path, new byte[] { 1 }, expected);
 
-        // Before the others: those of one call have no order.
+        // This write is sent first, because the writes in one call are unordered.
         var first = await door.Write(Set(1, "/doors/a", Revision.Clobber), CancellationToken.None);
         var replies = await door.WriteAll(
             [Set(2, "/doors/b", Revision.Clobber), Set(3, "no path", Revision.Clobber), Set(4, "/doors/a", Revision.Missing), Set(1, "/doors/a", Revision.Clobber)]);
@@ -60,7 +60,7 @@ public sealed class DoorTests(SharedCluster shared)
     }
 
     [Fact]
-    public async Task Store_SeveralReadsInACall_AnswersAsManyAsThereIsRoomFor()
+    public async Task Store_SeveralReadsInACall_AnswersAsManyAsFitInTheReply()
     {
         var large = new byte[700_000];
         for (var i = 0; i < 3; i++)
@@ -78,7 +78,7 @@ public sealed class DoorTests(SharedCluster shared)
     }
 
     [Fact]
-    public async Task Store_MoreInACallThanAllowed_AreRefused()
+    public async Task Store_BatchOverTheLimit_IsRefused()
     {
         var door = External.GetGrain<IStoreGrain>("default");
         var write = new WriteRequest(new RequestId(Guid.NewGuid(), 1, 0), WriteKind.Nop, "/", default, Revision.Clobber);
@@ -89,7 +89,7 @@ public sealed class DoorTests(SharedCluster shared)
     }
 
     [Fact]
-    public async Task Store_UnknownName_SaysWhichThereAre()
+    public async Task Store_UnknownName_ListsTheExistingStores()
     {
         var error = await Assert.ThrowsAsync<DoozerException>(() => External.GetDoozer("other").GetAsync("/a"));
         Assert.Contains("it has: default", error.Message, StringComparison.Ordinal);

@@ -8,7 +8,7 @@ using Orleans.Doozer.TestingHost;
 
 namespace Orleans.Doozer.Integration.Tests;
 
-/// <summary>Doozer's own port of each node of a cluster in this process, as <c>doozerd -l</c> has it.</summary>
+/// <summary>Serves the client port of each node of an in-process cluster, as <c>doozerd -l</c> does.</summary>
 internal sealed class DoorsOfNodes : IAsyncDisposable
 {
     private readonly List<WebApplication> _doors = [];

@@ -28,7 +28,7 @@ public sealed class FollowTests(SharedCluster shared)
     }
 
     [Fact]
-    public void State_ReadAnewAfterALongAbsence_TellsWhatMustHaveHappened()
+    public void State_ReloadedAfterALongDisconnect_InfersTheMissedChanges()
     {
         DoozerEntry[] files = [File("/gone", 1), File("/same", 2), File("/changed", 3)];
         var before = DoozerState.Empty.ReplaceWith(new(3), files);

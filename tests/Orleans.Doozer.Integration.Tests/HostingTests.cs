@@ -12,7 +12,7 @@ namespace Orleans.Doozer.Integration.Tests;
 public sealed class HostingTests
 {
     [Fact]
-    public async Task AddDoozerClient_InASiloAndForTwoStores_EachIsItsOwn()
+    public async Task AddDoozerClient_InASiloAndForTwoStores_RegistersSeparateClients()
     {
         await using var cluster = await DoozerTestCluster.StartAsync(1, options =>
         {
@@ -30,16 +30,19 @@ public sealed class HostingTests
     }
 
     [Fact]
-    public async Task AddDoozer_WrongSetting_SaysWhichAndDoesNotStart()
+    public async Task AddDoozer_InvalidOption_NamesItAndDoesNotStart()
     {
         var error = await Assert.ThrowsAnyAsync<Exception>(
             () => DoozerTestCluster.StartAsync(1, options => options.ConfigureNode = (_, node) => node.History = 0));
         Assert.Contains("History must be at least 1", error.ToString(), StringComparison.Ordinal);
     }
 
-    /// <summary>Two silos with one address would take over each other's votes. And a second silo would not find the store, had the first one lost its disk.</summary>
+    /// <summary>
+    /// Two silos with the same address would take over each other's votes. Also, a second silo would not find the store if the
+    /// first one lost its disk.
+    /// </summary>
     [Fact]
-    public async Task AddDoozer_OnlyADirectoryIsGiven_TheNodeHasTheAddressOfItsSiloAndTheLogWarnsOfItsMembership()
+    public async Task AddDoozer_OnlyADirectoryIsGiven_UsesTheSiloAddressAndWarnsAboutMembership()
     {
         var port = TestPorts.Take();
         using var log = new LogLines();
@@ -59,9 +62,9 @@ public sealed class HostingTests
         directory.Delete(recursive: true);
     }
 
-    /// <summary>The start would wait for the settings, and they for the start.</summary>
+    /// <summary>Startup and the settings would wait for each other.</summary>
     [Fact]
-    public async Task Settings_ReadThroughASiloThatIsNotStarted_AreToldAsSuchOrFollowIfOptional()
+    public async Task Settings_ReadThroughASiloThatIsNotStarted_ReportTheCauseOrLoadLaterIfOptional()
     {
         var said = new List<string>();
         var builder = Host.CreateApplicationBuilder();

@@ -5,14 +5,14 @@ namespace Orleans.Doozer.Integration.Tests;
 public sealed class IdleTests
 {
     [Fact]
-    public async Task Cluster_NobodySpeaksToIt_TakesNoRevisionUnlessAskedTo()
+    public async Task Cluster_Idle_ConsumesNoRevisionUnlessConfiguredTo()
     {
         await using var silent = await StartAsync(TimeSpan.Zero);
         await using var telling = await StartAsync(TimeSpan.FromMilliseconds(50));
         var before = silent.Nodes[0].Store.Current.Revision;
         var start = telling.Nodes[0].Store.Current.Revision;
 
-        // The one that tells how far it is shows that enough time has passed for the other.
+        // The cluster that publishes its progress shows that enough time has passed for the other one.
         await telling.UntilAsync(() => telling.Nodes[0].Store.Current.Revision.Value > start.Value + 5, "it does not tell how far it is");
 
         Assert.Equal(before, silent.Nodes[0].Store.Current.Revision);

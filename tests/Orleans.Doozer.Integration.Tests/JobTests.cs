@@ -10,7 +10,7 @@ using Orleans.Doozer.Testing;
 
 namespace Orleans.Doozer.Integration.Tests;
 
-/// <summary>Jobs over a real store. Whatever the time is, a job runs when somebody asks for it.</summary>
+/// <summary>Tests jobs against a real store. The tests trigger runs manually, so the time of day does not matter.</summary>
 [Collection(ClusterTests.Name)]
 public sealed class JobTests(SharedCluster shared) : IAsyncLifetime
 {
@@ -34,7 +34,7 @@ public sealed class JobTests(SharedCluster shared) : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Job_OfTwoProcesses_RunsOnceInAScopeOfItsOwnAndLeavesItsEnd()
+    public async Task Job_OfTwoProcesses_RunsOnceInItsOwnScopeAndRecordsItsCompletion()
     {
         var runs = new List<ScheduledRun>();
         var ran = new SemaphoreSlim(0);
@@ -59,11 +59,11 @@ public sealed class JobTests(SharedCluster shared) : IAsyncLifetime
         Assert.Equal("done", (await shared.Client.GetAsync($"/{_name}")).Text());
     }
 
-    /// <summary>After an outage the job would begin and be taken away at once, and so begin twice.</summary>
+    /// <summary>After an outage the job would start, lose its claim immediately and start a second time.</summary>
     [Theory]
     [InlineData(1, true)]
     [InlineData(6, false)]
-    public async Task Claim_OfALeaseOfTenSeconds_IsGivenBackIfItWasLongInComing(int seconds, bool isKept)
+    public async Task Claim_WithATenSecondLease_IsReleasedIfTheGrantWasSlow(int seconds, bool isKept)
     {
         var state = new JobState { Plan = new(Never, "UTC") };
         var created = await shared.Client.CreateAsync(JobFiles.StateOf(_name), state.Format());
@@ -92,7 +92,7 @@ public sealed class JobTests(SharedCluster shared) : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Job_Throws_HasEndedIsNotRepeatedAndIsToldAsFailed()
+    public async Task Job_Throws_IsReportedAsFailedAndNotRepeated()
     {
         using var measured = Measure();
         var host = await StartAsync((_, _) => throw new InvalidOperationException("no paper"));
@@ -105,7 +105,7 @@ public sealed class JobTests(SharedCluster shared) : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Job_IsDueAgainBeforeItsRunIsOver_IsToldAsLate()
+    public async Task Job_IsDueAgainWhileRunning_IsReportedAsLate()
     {
         using var measured = Measure();
         var host = await StartAsync((_, stopping) => Task.Delay(Timeout.Infinite, stopping));
@@ -122,7 +122,7 @@ public sealed class JobTests(SharedCluster shared) : IAsyncLifetime
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task Job_ItsProcessStops_GoesOnInAnotherOneAtOnce(bool wrapsCancellation)
+    public async Task Job_ItsProcessStops_ResumesInAnotherProcessImmediately(bool wrapsCancellation)
     {
         var begun = new TaskCompletionSource();
         var first = await StartAsync((_, stopping) =>
@@ -149,7 +149,7 @@ public sealed class JobTests(SharedCluster shared) : IAsyncLifetime
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task Job_TakesTooLong_IsToldAndHasFailed(bool wrapsCancellation)
+    public async Task Job_TimesOut_IsReportedAndFails(bool wrapsCancellation)
     {
         await StartAsync(
             (_, stopping) => WaitForCancellationAsync(wrapsCancellation, stopping),
@@ -207,7 +207,7 @@ public sealed class JobTests(SharedCluster shared) : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Job_OfTwoApplications_IsToldToBoth()
+    public async Task Job_OfTwoApplications_IsReportedToBoth()
     {
         await StartAsync((_, _) => Task.CompletedTask, application: "Shop");
         await FollowAsync(state => state is not null);
@@ -275,7 +275,7 @@ public sealed class JobTests(SharedCluster shared) : IAsyncLifetime
 
     private Measurements Measure() => new(_name);
 
-    /// <summary>What the meter tells of one job.</summary>
+    /// <summary>Collects the metrics of one job.</summary>
     private sealed class Measurements : IDisposable
     {
         private readonly ConcurrentQueue<(string Instrument, double Value, object? Error)> _all = [];
@@ -312,7 +312,7 @@ public sealed class JobTests(SharedCluster shared) : IAsyncLifetime
         public void Dispose() => _listener.Dispose();
     }
 
-    /// <summary>So much time passes after the first look at it.</summary>
+    /// <summary>A clock that jumps ahead by the delay after its first reading.</summary>
     private sealed class LateClock(TimeSpan delay) : TimeProvider
     {
         private int _looks;

@@ -6,7 +6,7 @@ namespace Orleans.Doozer.Integration.Tests;
 public sealed class JoinTests
 {
     [Fact]
-    public async Task Join_TheLogWasCut_CopiesTheSnapshotThenVotes()
+    public async Task Join_LogWasTruncated_CopiesTheSnapshotThenVotes()
     {
         using var patience = new CancellationTokenSource(TimeSpan.FromSeconds(40));
         await using var cluster = await StartWithSnapshotAsync(patience.Token);
@@ -18,7 +18,7 @@ public sealed class JoinTests
         var last = await cluster.ClientOf(node.Index).SetAsync("/last", default, Revision.Clobber, patience.Token);
         Assert.Equal(last, (await cluster.ClientOf(0).StatAsync("/last", cancellationToken: patience.Token)).Revision);
 
-        // What was before the kept history is too late, for readers and for watchers.
+        // Revisions before the retained history are unavailable to both reads and watches.
         await Assert.ThrowsAsync<DoozerTooLateException>(
             () => cluster.Client.GetAsync("/first", DoozerRead.At(new Revision(1)), patience.Token));
         await Assert.ThrowsAsync<DoozerTooLateException>(
@@ -38,7 +38,7 @@ public sealed class JoinTests
         }
     }
 
-    /// <summary>One node whose log no longer reaches back to the start.</summary>
+    /// <summary>Starts one node whose log has been truncated.</summary>
     private static async Task<DoozerTestCluster> StartWithSnapshotAsync(CancellationToken cancellationToken, int bytes = 0)
     {
         var cluster = await DoozerTestCluster.StartAsync(

@@ -6,7 +6,7 @@ namespace Orleans.Doozer.Integration.Tests;
 public sealed class LimitTests
 {
     [Fact]
-    public async Task Write_LargerThanWhatMayWait_IsRefusedAndTheNextIsDone()
+    public async Task Write_LargerThanThePendingLimit_IsRefusedAndTheNextSucceeds()
     {
         await using var cluster = await StartAsync(node => node.MaxPendingBytes = 64 * 1024);
 
@@ -44,7 +44,7 @@ public sealed class LimitTests
     }
 
     [Fact]
-    public async Task Stores_Several_AreApart()
+    public async Task Stores_Several_AreIsolated()
     {
         await using var cluster = await StartAsync(node => node.Stores.Add("other"));
         var ports = TestPorts.Take(1);

@@ -32,7 +32,7 @@ public sealed class LockTests(SharedCluster shared) : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Acquire_ByMany_GivesItToEachInTurn()
+    public async Task Acquire_ByMany_GrantsTheLockToEachInTurn()
     {
         var order = new List<Revision>();
         var inside = 0;
@@ -80,7 +80,7 @@ public sealed class LockTests(SharedCluster shared) : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Lost_WhenSomebodyBreaksTheLock_IsCancelled()
+    public async Task Lost_WhenTheLockIsBroken_IsCancelled()
     {
         await using var held = await _first.AcquireLockAsync(_name);
         var lost = new TaskCompletionSource();
@@ -92,7 +92,7 @@ public sealed class LockTests(SharedCluster shared) : IAsyncLifetime
     }
 
     [Fact]
-    public async Task SharedLock_BesideOthers_KeepsOutOnlyThoseWhoWantItAlone()
+    public async Task SharedLock_WithOtherSharedHolders_BlocksOnlyExclusiveRequests()
     {
         var shared = LockTarget.Shared(_name);
         var reader = await _first.AcquireLockAsync(shared);
@@ -102,7 +102,7 @@ public sealed class LockTests(SharedCluster shared) : IAsyncLifetime
         var writer = _second.AcquireLockAsync(_name);
         await UntilWaitingAsync(1);
 
-        // Who comes after the writer waits for it: readers cannot keep it out for ever.
+        // A reader that arrives after the writer waits for it, so readers cannot starve the writer.
         Assert.Null(await _first.TryAcquireLockAsync(shared, TimeSpan.Zero));
 
         await reader.DisposeAsync();
@@ -114,7 +114,7 @@ public sealed class LockTests(SharedCluster shared) : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Semaphore_OfThree_LetsThreeIn()
+    public async Task Semaphore_OfThree_AdmitsThreeHolders()
     {
         var target = LockTarget.Semaphore(_name, 3);
         var (inside, most) = (0, 0);
@@ -132,7 +132,7 @@ public sealed class LockTests(SharedCluster shared) : IAsyncLifetime
                 }
             }
 
-            // Nobody leaves before three are inside, however slowly they come.
+            // No holder releases until three hold the semaphore, however slowly they arrive.
             await full.Task.WaitAsync(TimeSpan.FromSeconds(20));
             await client.NopAsync();
             lock (gate)
@@ -148,7 +148,7 @@ public sealed class LockTests(SharedCluster shared) : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Dispose_OfAClient_LetsItsLocksGo()
+    public async Task Dispose_OfAClient_ReleasesItsLocks()
     {
         var held = await _first.AcquireLockAsync(_name);
         var next = _second.AcquireLockAsync(_name);
@@ -160,7 +160,7 @@ public sealed class LockTests(SharedCluster shared) : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Lease_ThatNobodyRenews_EndsWithAllThatIsBoundToIt()
+    public async Task Lease_NotRenewed_ExpiresWithItsFiles()
     {
         var lease = LeaseId.Create();
         var file = shared.NewDirectory() + "/bound";
@@ -174,13 +174,13 @@ public sealed class LockTests(SharedCluster shared) : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Lease_ThatIsHeld_StaysLongerThanItsTime()
+    public async Task Lease_ThatIsHeld_OutlivesItsTtl()
     {
         await using var lease = await _first.TakeLeaseAsync(TimeSpan.FromSeconds(1));
         var file = shared.NewDirectory() + "/bound";
         await _first.Transaction().Set(file, default, lease.Id).CommitAsync();
 
-        // Another lease of the same length is over twice meanwhile.
+        // Meanwhile, two leases with the same TTL expire in sequence.
         for (var i = 0; i < 2; i++)
         {
             var other = LeaseId.Create();
@@ -192,7 +192,7 @@ public sealed class LockTests(SharedCluster shared) : IAsyncLifetime
         Assert.False(lease.Lost.IsCancellationRequested);
     }
 
-    /// <summary>Beside one who holds it.</summary>
+    /// <summary>Waits until the given number of waiters is queued, not counting the holder.</summary>
     private Task UntilWaitingAsync(int count) => shared.Cluster.UntilAsync(
         () => shared.Cluster.Nodes[0].Store.Current.Stat(Directory).Length > count, $"{count} do not wait");
 

@@ -18,7 +18,7 @@ public sealed class Greeter : Grain, IGreeter
     public Task<string> Greet() => Task.FromResult("hello " + this.GetPrimaryKeyString());
 }
 
-/// <summary>What Orleans asks of a membership table, and an application that uses this one.</summary>
+/// <summary>Tests the Orleans membership table contract, and an application that uses this table.</summary>
 [Collection(ClusterTests.Name)]
 public sealed class MembershipTests(SharedCluster shared)
 {
@@ -157,7 +157,7 @@ public sealed class MembershipTests(SharedCluster shared)
 
     private void UseStore(IServiceCollection services)
     {
-        // In place of the connection that it would have of its own: these nodes are in this process.
+        // This replaces the provider's own connection, because the nodes run in this process.
         services.AddSingleton<IDoozer>(shared.NewClient());
         services.AddDoozerMembership("doozer:?ca=127.0.0.1");
         services.Configure<ClusterOptions>(cluster => (cluster.ClusterId, cluster.ServiceId) = (_cluster, "shop"));

@@ -5,7 +5,7 @@ using Orleans.Doozer.TestingHost;
 
 namespace Orleans.Doozer.Integration.Tests;
 
-/// <summary>The data directory of the only node is deleted, and the node is started again: to its clients, which go on, it is another store.</summary>
+/// <summary>The only node is restarted after its data directory is deleted. Its running clients see a different store.</summary>
 [Collection(ClusterTests.Name)]
 public sealed class NewStoreTests : IDisposable
 {
@@ -17,7 +17,7 @@ public sealed class NewStoreTests : IDisposable
 
     [Fact]
     [Trait("Category", "Drill")]
-    public async Task Clients_StoreIsFoundedAnew_WatchesSayThatAndAllOthersBeginAnew()
+    public async Task Clients_StoreIsBootstrappedAgain_WatchesReportItAndOtherCallsRecover()
     {
         await using var cluster = await DoozerTestCluster.StartAsync(1, options =>
         {
@@ -37,7 +37,7 @@ public sealed class NewStoreTests : IDisposable
         var before = await doozer.CampaignAsync("boss", Bytes.Of("before"));
         await UntilLeadsAsync("before");
 
-        // Else it would wait for a store that was lost with the disk.
+        // Otherwise the node would wait for the store that was lost with the disk.
         var (table, name) = (cluster.GetService<IMembershipTable>(0), cluster.GetService<IOptions<ClusterOptions>>(0).Value.ClusterId);
         await cluster.StopNodeAsync(0);
         await table.DeleteMembershipTableEntriesAsync(name, default);
@@ -49,7 +49,7 @@ public sealed class NewStoreTests : IDisposable
         Assert.StartsWith("this is another store", problem.Message, StringComparison.Ordinal);
         await cluster.UntilAsync(() => settings["color"] == "blue", "the settings are old");
 
-        // The lease of the lock before it is unknown here, and the client need not have noticed.
+        // The new store does not know the previous lock's lease, and the client may not have noticed yet.
         await using var after = await doozer.CampaignAsync("boss", Bytes.Of("after")).WaitAsync(Patience);
         await before.DisposeAsync();
         await UntilLeadsAsync("after");

@@ -4,11 +4,13 @@ using Orleans.Doozer.TestingHost;
 
 namespace Orleans.Doozer.Integration.Tests;
 
-/// <summary>A node stood still, and the operator may have recovered the cluster from another one meanwhile.</summary>
+/// <summary>
+/// Tests a node that resumes after a pause, during which an operator may have recovered the cluster from another node.
+/// </summary>
 public sealed class PauseTests
 {
     [Fact]
-    public async Task Write_AfterALongPause_IsAcknowledgedOnlyIfTheOthersLetTheNodeGoOn()
+    public async Task Write_AfterALongPause_IsAcknowledgedOnlyIfThePeersAllowTheNodeToResume()
     {
         var (time, mayGoOn, asked) = (new LeapingTime(), true, 0);
         var words = new HostHooks(() => [], () => []) { MayResume = () => Task.FromResult(Interlocked.Increment(ref asked) > 0 && Volatile.Read(ref mayGoOn)) };

@@ -10,7 +10,7 @@ public sealed class ReadTests(SharedCluster shared)
     private string File => _directory + "/file";
 
     [Fact]
-    public async Task Get_NothingThere_IsNull() => Assert.Null(await Client.GetAsync(File));
+    public async Task Get_MissingFile_IsNull() => Assert.Null(await Client.GetAsync(File));
 
     [Fact]
     public async Task Get_Directory_IsRefused()
@@ -21,7 +21,7 @@ public sealed class ReadTests(SharedCluster shared)
     }
 
     [Fact]
-    public async Task Stat_FileDirectoryAndNothing_TellsEach()
+    public async Task Stat_FileDirectoryAndMissingPath_DistinguishesThem()
     {
         var created = await Client.CreateAsync(File, Bytes.Of("abc"));
         Assert.Equal(new DoozerStat(created, 3), await Client.StatAsync(File));
@@ -38,7 +38,7 @@ public sealed class ReadTests(SharedCluster shared)
     }
 
     [Fact]
-    public async Task List_FileOrNothing_IsRefused()
+    public async Task List_FileOrMissingPath_IsRefused()
     {
         await Client.CreateAsync(File, default);
         var file = await Assert.ThrowsAsync<DoozerException>(() => Client.ListAsync(File));
@@ -68,7 +68,7 @@ public sealed class ReadTests(SharedCluster shared)
     }
 
     [Fact]
-    public async Task Get_PastRevision_AsItWasThen()
+    public async Task Get_PastRevision_ReturnsTheValueAtThatRevision()
     {
         var first = await Client.CreateAsync(File, Bytes.Of("old"));
         await Client.SetAsync(File, Bytes.Of("new"), first);

@@ -16,7 +16,7 @@ public sealed class RecipeTests(SharedCluster shared) : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Election_ALeaderResigns_TheNextLeadsAndAllAreTold()
+    public async Task Election_ALeaderResigns_TheNextLeadsAndAllAreNotified()
     {
         await using var told = _second.WatchLeaderAsync(_name).GetAsyncEnumerator();
         Assert.Null(await NextAsync());
@@ -42,7 +42,7 @@ public sealed class RecipeTests(SharedCluster shared) : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Election_ItsLockIsBroken_TakesBackOnlyWhatItPublishedItself()
+    public async Task Election_ItsLockIsBroken_RemovesOnlyItsOwnValue()
     {
         var path = "/leader/" + DoozerPath.Escape(_name);
         var leader = await _first.CampaignAsync(_name, Bytes.Of("first"));
@@ -81,7 +81,7 @@ public sealed class RecipeTests(SharedCluster shared) : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Queue_WithManyWhoTake_GivesEachItemOnce()
+    public async Task Queue_WithManyConsumers_DeliversEachItemOnce()
     {
         var (left, right) = (new Backlog(_first, _name), new Backlog(_second, _name));
         var taken = Enumerable.Range(0, 10).Select(i => (i % 2 == 0 ? left : right).TakeAsync()).ToList();
@@ -96,7 +96,7 @@ public sealed class RecipeTests(SharedCluster shared) : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Barrier_Opened_LetsAllGoOn()
+    public async Task Barrier_Opened_ReleasesAllWaiters()
     {
         var barrier = new Barrier(_first, _name);
         await barrier.CloseAsync();
@@ -109,7 +109,7 @@ public sealed class RecipeTests(SharedCluster shared) : IAsyncLifetime
     }
 
     [Fact]
-    public async Task DoubleBarrier_OfThree_BeginsAndEndsTogether()
+    public async Task DoubleBarrier_OfThree_EntersAndLeavesTogether()
     {
         await using var lease = await _first.TakeLeaseAsync(TimeSpan.FromSeconds(60));
         var barrier = new DoubleBarrier(_second, _name, 3);

@@ -43,7 +43,7 @@ public sealed class RestartTests
     }
 
     [Fact]
-    public async Task AllNodes_StopAndStart_StateHistoryAndIdentitiesAreThere()
+    public async Task AllNodes_StopAndStart_KeepStateHistoryAndIdentities()
     {
         using var patience = new CancellationTokenSource(TimeSpan.FromSeconds(40));
         await using var cluster = await DoozerTestCluster.StartAsync(3, options => options.OnDisk = true, patience.Token);
@@ -113,7 +113,7 @@ public sealed class RestartTests
         }
         catch (OperationCanceledException) when (stop.IsCancellationRequested)
         {
-            // Told to.
+            // The test cancelled the watch.
         }
     }
 

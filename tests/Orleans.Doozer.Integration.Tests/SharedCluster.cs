@@ -4,8 +4,8 @@ using Orleans.Doozer.TestingHost;
 
 namespace Orleans.Doozer.Integration.Tests;
 
-/// <summary>Three nodes in memory for all tests that leave them running. Nothing writes by itself, so revisions can be
-/// predicted.</summary>
+/// <summary>Three in-memory nodes shared by all tests that leave them running. There are no background writes, so revisions are
+/// predictable.</summary>
 public sealed class SharedCluster : IAsyncLifetime
 {
     private readonly int[] _ports = TestPorts.Take(3);
@@ -14,15 +14,17 @@ public sealed class SharedCluster : IAsyncLifetime
 
     public DoozerTestCluster Cluster { get; private set; } = null!;
 
-    /// <summary>Through Orleans; with <c>DOOZER_TEST_DOOR=tcp</c> through Doozer's own port, as all clients of <see cref="NewClient"/>.</summary>
+    /// <summary>
+    /// A client that uses Orleans, or TCP with <c>DOOZER_TEST_DOOR=tcp</c>, like the clients from <see cref="NewClient"/>.
+    /// </summary>
     public IDoozer Client { get; private set; } = null!;
 
-    /// <summary>Doozer's own port of each node.</summary>
+    /// <summary>The URI that lists the client port of each node.</summary>
     public string Uri => $"doozer:?{string.Join('&', _ports.Select(port => $"ca=127.0.0.1:{port}"))}";
 
     private static bool IsTcp => Environment.GetEnvironmentVariable("DOOZER_TEST_DOOR") == "tcp";
 
-    /// <summary>A client of its own, by the door under test.</summary>
+    /// <summary>Creates a separate client that uses the transport under test.</summary>
     public DoozerClient NewClient(DoozerClientOptions? options = null, bool? isTcp = null)
     {
         options ??= new();
@@ -39,7 +41,7 @@ public sealed class SharedCluster : IAsyncLifetime
         _doors = await DoorsOfNodes.StartAsync(Cluster, _ports);
         Client = IsTcp ? NewClient() : Cluster.Client;
 
-        // The nodes write about themselves once, also after they vote.
+        // Each node publishes its own details once, possibly after it has become a voter.
         await Cluster.UntilAsync(
             () => Cluster.Nodes.All(node => node.Store.Current.Get($"/ctl/ns/local/{node.Id}").Revision.IsFile
                 && node.Store.Current.Get($"/ctl/node/{node.Id}/writable").Revision.IsFile
@@ -59,7 +61,7 @@ public sealed class SharedCluster : IAsyncLifetime
     }
 }
 
-/// <summary>These run when all others have ended: some predict revisions, or look at what the whole process counts.</summary>
+/// <summary>These tests run after all others, because some predict revisions or read process-wide counters.</summary>
 [CollectionDefinition(Name, DisableParallelization = true)]
 public sealed class ClusterTests : ICollectionFixture<SharedCluster>
 {

@@ -2,7 +2,10 @@ using System.Text;
 
 namespace Orleans.Doozer.Integration.Tests;
 
-/// <summary>What is peculiar to a client that uses Doozer's own port alone. All else is the same code: with <c>DOOZER_TEST_DOOR=tcp</c> the other tests go through that port too.</summary>
+/// <summary>
+/// Tests behavior specific to the TCP transport. With <c>DOOZER_TEST_DOOR=tcp</c>, the other tests also run the shared code over
+/// TCP.
+/// </summary>
 [Collection(ClusterTests.Name)]
 public sealed class SinglePortTests(SharedCluster shared) : IAsyncLifetime
 {
@@ -37,7 +40,7 @@ public sealed class SinglePortTests(SharedCluster shared) : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Commit_TooLargeForOneRequest_IsRefusedWithoutHarmToOthers()
+    public async Task Commit_TooLargeForOneRequest_IsRefusedWithoutAffectingOtherCalls()
     {
         await _client.SetAsync(_directory + "/large", new byte[Large], Revision.Missing);
         var waiting = _client.WaitAsync(_directory + "/later", new(1));
@@ -51,7 +54,7 @@ public sealed class SinglePortTests(SharedCluster shared) : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Commit_ReadsMoreThanOneAnswerHolds_GetsAllOfIt()
+    public async Task Commit_ReadsExceedOneReply_ReturnsAllOfThem()
     {
         string[] paths = [_directory + "/one", _directory + "/two"];
         foreach (var path in paths)
@@ -65,7 +68,7 @@ public sealed class SinglePortTests(SharedCluster shared) : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Call_OfAStoreThatThePortDoesNotServe_SaysWhichItServes()
+    public async Task Call_OfAStoreThatThePortDoesNotServe_NamesTheServedStore()
     {
         await using var client = shared.NewClient(new() { Store = "other" }, isTcp: true);
 

@@ -3,7 +3,7 @@ using System.Net.Sockets;
 
 namespace Orleans.Doozer.Integration.Tests;
 
-/// <summary>A line to a port of this machine that carries so many bytes a second, for all connections over it together.</summary>
+/// <summary>A proxy to a local port that limits the combined bandwidth of all its connections.</summary>
 internal sealed class SlowLine : IAsyncDisposable
 {
     private const int Piece = 16 * 1024;
@@ -21,7 +21,9 @@ internal sealed class SlowLine : IAsyncDisposable
         _serving = ServeAsync();
     }
 
-    /// <summary>After so many more bytes, whichever way they go, the line breaks once; null for never.</summary>
+    /// <summary>
+    /// The number of further bytes, in either direction, after which the connection breaks once; null for never.
+    /// </summary>
     public int? BreaksAfter { get; set; }
 
     public async ValueTask DisposeAsync()
@@ -41,7 +43,7 @@ internal sealed class SlowLine : IAsyncDisposable
 
     private async Task CarryAsync(TcpClient client)
     {
-        // Else most of what is sent would be through at once.
+        // Otherwise the socket buffer would absorb most of the data immediately.
         client.ReceiveBufferSize = Piece;
         using var near = client;
         using var far = new TcpClient();

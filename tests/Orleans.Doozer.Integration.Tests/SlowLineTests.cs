@@ -8,7 +8,7 @@ public sealed class SlowLineTests
 {
     private const int Large = 1_000_000;
 
-    /// <summary>What is written and read is under way for longer than the lock outlives its client, and than a node may be silent.</summary>
+    /// <summary>The transfer takes longer than both the lock's lease and the silence timeout.</summary>
     [Fact]
     public Task Lock_BesideLargeValues_StaysHeldWhileTheyArrive() => CarryAsync(bytesPerSecond: 800_000, new() { LeaseTime = TimeSpan.FromSeconds(1) });
 
@@ -16,10 +16,10 @@ public sealed class SlowLineTests
     [Trait("Category", "Drill")]
     public Task Lock_BesideLargeValuesThatTakeTenSeconds_StaysHeldWhileTheyArrive() => CarryAsync(bytesPerSecond: 100_000, new());
 
-    /// <summary>One byte further each time: in the first words of the connection, in a request, in an answer, in what a watch is told.</summary>
+    /// <summary>The break moves one byte at a time through the handshake, a request, a reply and a watch event.</summary>
     [Fact]
     [Trait("Category", "ByHand")]
-    public Task Calls_TheirConnectionBreaksAtAnyPlace_AreCarriedOutOnceAndToldOnce() => UseAsync(bytesPerSecond: 100_000_000, new(), async (client, line) =>
+    public Task Calls_ConnectionBreaksAtAnyOffset_AreAppliedOnceAndDeliveredOnce() => UseAsync(bytesPerSecond: 100_000_000, new(), async (client, line) =>
     {
         await using var watch = client.WatchAsync("/number").GetAsyncEnumerator();
         var written = Revision.Missing;

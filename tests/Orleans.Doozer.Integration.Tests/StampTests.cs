@@ -1,6 +1,6 @@
 namespace Orleans.Doozer.Integration.Tests;
 
-/// <summary>When files were changed, and by whom, as applications see it.</summary>
+/// <summary>Tests the timestamps and authors of changes, as applications see them.</summary>
 [Collection(ClusterTests.Name)]
 public sealed class StampTests(SharedCluster shared)
 {
@@ -31,7 +31,7 @@ public sealed class StampTests(SharedCluster shared)
     }
 
     [Fact]
-    public async Task Time_AskedFor_NeverFallsAndTakesNoRevision()
+    public async Task Time_Queried_IsMonotonicAndConsumesNoRevision()
     {
         var revision = await shared.Client.RevisionAsync();
         var first = await shared.Client.GetTimeAsync();
@@ -42,7 +42,7 @@ public sealed class StampTests(SharedCluster shared)
     }
 
     [Fact]
-    public async Task Change_NobodySaysWho_IsOfTheProgramAndTheMachine()
+    public async Task Change_WithoutAnAuthor_UsesTheProgramAndMachineName()
     {
         await shared.Client.CreateAsync(_file, default);
 
@@ -53,7 +53,7 @@ public sealed class StampTests(SharedCluster shared)
     [InlineData("")]
     [InlineData("a\nb")]
     [InlineData("web:10.0.0.1")]
-    public void Author_NoNodeWouldTakeIt_IsRefusedWithTheReason(string author)
+    public void Author_Invalid_IsRefusedWithTheReason(string author)
     {
         var problem = Assert.Throws<ArgumentException>(() => new DoozerClient(shared.Cluster.ClusterClient, new DoozerClientOptions { Author = author }));
         Assert.StartsWith("Author is not valid: ", problem.Message, StringComparison.Ordinal);

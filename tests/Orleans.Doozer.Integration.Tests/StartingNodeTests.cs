@@ -6,7 +6,9 @@ using Orleans.Doozer.TestingHost;
 
 namespace Orleans.Doozer.Integration.Tests;
 
-/// <summary>A node whose silo is not active yet: it has its votes and reaches the others, and they find no way to it.</summary>
+/// <summary>
+/// Tests a node whose silo is not active yet. It has its votes and can reach its peers, but they cannot reach it.
+/// </summary>
 public sealed class StartingNodeTests
 {
     [Fact]
@@ -34,8 +36,8 @@ public sealed class StartingNodeTests
         await gate.Reached.Task.WaitAsync(patience.Token);
         await cluster.StopNodeAsync(leader);
 
-        // Two of three are there, and the one that is not active misses the leader as well; this wait is some elections long. The other one may have
-        // been elected while the old leader was still there, and then cannot decide.
+        // Two of three nodes are running, and the inactive one has also lost the leader. This wait spans several elections. The
+        // other node may have been elected while the old leader was still running, in which case it cannot commit.
         var reply = await WriteAsync(cluster.Node(alone).Store, patience.Token);
         var elected = cluster.Node(alone).Leader;
         gate.Dispose();
@@ -49,7 +51,7 @@ public sealed class StartingNodeTests
     private static Task<WriteReply> WriteAsync(IStoreNode store, CancellationToken stop) =>
         store.WriteAsync(new WriteRequest(store.NewRequestId(), WriteKind.Set, "/written", default, Revision.Clobber), stop);
 
-    /// <summary>Holds a silo back when all is open and it has not joined yet.</summary>
+    /// <summary>Blocks a silo after its stores are open and before it joins the cluster.</summary>
     private sealed class Gate : IDisposable
     {
         private readonly TaskCompletionSource _opened = new(TaskCreationOptions.RunContinuationsAsynchronously);

@@ -1,6 +1,6 @@
 namespace Orleans.Doozer.Integration.Tests;
 
-/// <summary>What a node tells about itself.</summary>
+/// <summary>Tests the status that a node reports.</summary>
 [Collection(ClusterTests.Name)]
 public sealed class StatusTests(SharedCluster shared)
 {

@@ -25,7 +25,7 @@ public sealed class TransactionTests(SharedCluster shared)
     }
 
     [Fact]
-    public async Task Commit_WhenAConditionFails_TellsWhatIsThere()
+    public async Task Commit_WhenAConditionFails_ReturnsTheCurrentState()
     {
         await Client.CreateAsync(_directory + "/leader", Bytes.Of("other"));
 

@@ -21,7 +21,9 @@ public sealed class WatchStreamTests(SharedCluster shared)
 
     private WatchStreams Streams => Host.WatchStreams;
 
-    /// <summary>Small pages, so that watches fall behind and read the history; some begin in the past, while others write.</summary>
+    /// <summary>
+    /// Small pages make watches fall behind and read the history. Some watches start in the past, during concurrent writes.
+    /// </summary>
     [Fact]
     public async Task Watches_OfAllKindsWhileOthersWrite_EachSeesEachOfItsChangesOnceAndInOrder()
     {
@@ -62,7 +64,7 @@ public sealed class WatchStreamTests(SharedCluster shared)
     }
 
     [Fact]
-    public async Task Stream_AfterAChange_IsToldFromTheRevisionThatWasAskedFor()
+    public async Task Stream_AfterAChange_DeliversFromTheRequestedRevision()
     {
         var first = await Client.CreateAsync(_directory + "/a", default);
         var second = await Client.CreateAsync(_directory + "/b", default);
@@ -80,9 +82,11 @@ public sealed class WatchStreamTests(SharedCluster shared)
         Assert.Equal(3, reply.Changes);
     }
 
-    /// <summary>A client leaves out what comes under an earlier change than its own: it must come again.</summary>
+    /// <summary>
+    /// A client discards events that are tagged with an earlier stream change than its own, so they must be sent again.
+    /// </summary>
     [Fact]
-    public async Task Stream_ReadWhileAGlobIsAdded_TellsTheGlobsPastInTheFirstReplyThatNamesTheChange()
+    public async Task Stream_ReadWhileAGlobIsAdded_DeliversTheGlobsHistoryInTheFirstReplyThatNamesTheChange()
     {
         var path = _directory + "/a";
         var revision = await Client.CreateAsync(path, default);
@@ -144,7 +148,7 @@ public sealed class WatchStreamTests(SharedCluster shared)
     }
 
     [Fact]
-    public void Change_OfAnUnknownStreamOrOutOfTurn_IsRefused()
+    public void Change_OfAnUnknownStreamOrOutOfOrder_IsRefused()
     {
         Assert.Equal(DoozerErrorCode.Unavailable, Change(2, []).Status.Error);
         Assert.Equal(DoozerErrorCode.None, Change(1, []).Status.Error);
@@ -180,9 +184,9 @@ public sealed class WatchStreamTests(SharedCluster shared)
         Assert.Single((await host.WatchStreams.FollowAsync(new(_stream, TimeSpan.FromSeconds(10), 100), default)).Events);
     }
 
-    /// <summary>On a node of its own: what other tests watched is forgotten at any time.</summary>
+    /// <summary>Uses a dedicated node, because the watches of other tests may expire at any time.</summary>
     [Fact]
-    public async Task Stream_ThatNobodyAsksFor_IsForgotten()
+    public async Task Stream_NotPolled_Expires()
     {
         await using var cluster = await DoozerTestCluster.StartAsync(1);
         var host = cluster.GetService<StoreHosts>(0).GetHost("default");
@@ -202,11 +206,11 @@ public sealed class WatchStreamTests(SharedCluster shared)
     private WatchStreamChanged Change(long number, WatchedGlob[] added, params string[] removed) =>
         Streams.Change(new(_stream, number, added, removed));
 
-    /// <summary>The watchers of the first node were told up to a revision.</summary>
+    /// <summary>Waits until the first node's watchers have been notified up to the revision.</summary>
     private Task CaughtUpAsync(Revision revision) =>
         shared.Cluster.UntilAsync(() => Host.Watches.Coverage.Covered >= revision, $"the node has not seen {revision}");
 
-    /// <summary>A watch and what it has seen; a slow one asks the store for something after each change.</summary>
+    /// <summary>A watch and its received revisions. A slow watch queries the store after each change.</summary>
     private sealed class RunningWatch
     {
         public RunningWatch(DoozerClient client, string glob, Revision from, bool isSlow, CancellationToken stop)
@@ -238,7 +242,7 @@ public sealed class WatchStreamTests(SharedCluster shared)
             }
             catch (OperationCanceledException) when (stop.IsCancellationRequested)
             {
-                // Asked to end.
+                // The test cancelled the watch.
             }
         }
     }

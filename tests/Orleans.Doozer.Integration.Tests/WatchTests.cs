@@ -27,7 +27,7 @@ public sealed class WatchTests(SharedCluster shared)
     }
 
     [Fact]
-    public async Task Watch_ChangeAndDelete_TellsWhatWasBefore()
+    public async Task Watch_ChangeAndDelete_ReportsThePreviousState()
     {
         using var patience = new CancellationTokenSource(TimeSpan.FromSeconds(20));
         var file = _directory + "/file";
@@ -42,14 +42,14 @@ public sealed class WatchTests(SharedCluster shared)
     }
 
     [Fact]
-    public async Task Watch_FromNow_BeginsAfterWhatIsThere()
+    public async Task Watch_FromNow_StartsAfterTheCurrentRevision()
     {
         using var patience = new CancellationTokenSource(TimeSpan.FromSeconds(20));
         await Client.CreateAsync(_directory + "/before", default);
         await using var events = Client.WatchAsync(_directory + "/*", null, patience.Token).GetAsyncEnumerator(patience.Token);
         var first = events.MoveNextAsync().AsTask();
 
-        // The watch asks where "now" is first: each of these is after it or is not seen.
+        // The watch first resolves the current revision. Each of these writes either follows it or is not delivered.
         var number = 0;
         while (!first.IsCompleted)
         {
@@ -61,7 +61,7 @@ public sealed class WatchTests(SharedCluster shared)
     }
 
     [Fact]
-    public async Task Watch_FromNow_TellsWhatIsWrittenBeforeItIsEnumerated()
+    public async Task Watch_FromNow_DeliversWritesMadeBeforeEnumeration()
     {
         await Client.CreateAsync(_directory + "/before", default);
         var changes = Client.WatchAsync(_directory + "/**", null, new CancellationTokenSource(TimeSpan.FromSeconds(10)).Token);
@@ -73,7 +73,7 @@ public sealed class WatchTests(SharedCluster shared)
     }
 
     [Fact]
-    public async Task Wait_NothingYet_ComesWithTheFirstMatch()
+    public async Task Wait_NoMatchYet_CompletesWithTheFirstMatch()
     {
         var from = (await Client.RevisionAsync()).Next;
         var wait = Client.WaitAsync(_directory + "/**/x", from);
@@ -85,7 +85,7 @@ public sealed class WatchTests(SharedCluster shared)
     }
 
     [Fact]
-    public async Task Watch_QuietLongerThanOneWait_GoesOn()
+    public async Task Watch_IdleLongerThanOnePoll_Continues()
     {
         var client = shared.NewClient(new DoozerClientOptions { WatchWait = TimeSpan.FromMilliseconds(20) });
         var wait = client.WaitAsync(_directory + "/*", (await Client.RevisionAsync()).Next);
@@ -99,7 +99,7 @@ public sealed class WatchTests(SharedCluster shared)
     }
 
     [Fact]
-    public void Watch_BadPattern_IsToldAtOnce() =>
+    public void Watch_BadPattern_FailsImmediately() =>
         Assert.Throws<DoozerBadPathException>(() => Client.WatchAsync("no-slash", null));
 
     [Fact]

@@ -48,7 +48,7 @@ public sealed class WriteTests(SharedCluster shared)
     }
 
     [Fact]
-    public async Task Set_Clobber_WritesWhateverIsThere()
+    public async Task Set_Clobber_OverwritesAnyRevision()
     {
         await Client.CreateAsync(File, Bytes.Of("a"));
         await Client.SetAsync(File, Bytes.Of("b"), Revision.Clobber);
@@ -91,7 +91,7 @@ public sealed class WriteTests(SharedCluster shared)
     }
 
     [Fact]
-    public async Task Delete_NothingThere_TakesARevision()
+    public async Task Delete_MissingFile_TakesARevision()
     {
         var before = await Client.RevisionAsync();
         Assert.Equal(before.Next, await Client.DeleteAsync(File, Revision.Missing));
@@ -110,7 +110,7 @@ public sealed class WriteTests(SharedCluster shared)
     [InlineData("/a//b")]
     [InlineData("/a/")]
     [InlineData("/späß")]
-    public async Task Set_BadPath_SaysWhatIsWrong(string path)
+    public async Task Set_BadPath_ReportsTheProblem(string path)
     {
         var error = await Assert.ThrowsAsync<DoozerBadPathException>(() => Client.SetAsync(path, default, Revision.Clobber));
         Assert.Equal(DoozerPath.Describe(path), error.Message);
@@ -179,7 +179,7 @@ public sealed class WriteTests(SharedCluster shared)
     }
 
     [Fact]
-    public async Task Write_OfAKindOfAnotherVersion_IsRefusedAtTheDoor()
+    public async Task Write_OfAnUnknownKind_IsRejectedOnArrival()
     {
         var before = await Client.RevisionAsync();
         var request = new WriteRequest(new RequestId(Guid.NewGuid(), 1, 0), (WriteKind)7, File, default, Revision.Clobber);
@@ -191,7 +191,7 @@ public sealed class WriteTests(SharedCluster shared)
     }
 
     [Fact]
-    public async Task Write_ThatNotAllNodesCanRead_HasAFinalAnswer()
+    public async Task Write_ThatNotAllNodesCanRead_FailsDefinitively()
     {
         var services = new StoreHostServices(
             Service<NodeIdentity>(), Service<IGrainFactory>(), Service<NodeLocator>(), Service<NodeJournal>().Journal, new(), TimeProvider.System,
@@ -220,7 +220,7 @@ public sealed class WriteTests(SharedCluster shared)
             }
             catch (DoozerRevisionMismatchException)
             {
-                // Another was faster.
+                // Another writer won the race.
             }
         }
     }
