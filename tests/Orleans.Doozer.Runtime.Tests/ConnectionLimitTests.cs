@@ -10,7 +10,7 @@ public sealed class ConnectionLimitTests
     private readonly ConnectionLimit _known = new(1001);
 
     [Fact]
-    public void Serve_OneTooMany_TakesTheOldestOfThoseWithTheMost()
+    public void Serve_OverTheLimit_EvictsTheOldestConnectionOfTheLargestGroup()
     {
         var other = Connect("10.0.0.1");
         var many = new[] { Connect("2001:db8::1"), Connect("2001:db8::2") };
@@ -22,7 +22,7 @@ public sealed class ConnectionLimitTests
     }
 
     [Fact]
-    public void Serve_AfterSomeHaveGone_HasTheirPlaces()
+    public void Serve_AfterConnectionsClose_ReusesTheirCapacity()
     {
         var first = Connect("10.0.0.1");
         for (var i = 0; i < 10; i++)
@@ -37,9 +37,11 @@ public sealed class ConnectionLimitTests
         Assert.True(first.IsAborted);
     }
 
-    /// <summary>A thousand clients behind one address take no place from each other, nor from others there, once it is known whose they are.</summary>
+    /// <summary>
+    /// Once authenticated, a thousand clients behind one address evict neither each other nor other clients at that address.
+    /// </summary>
     [Fact]
-    public void Serve_KnownClients_CountByWhoTheyAre()
+    public void Serve_AuthenticatedClients_AreCountedByIdentity()
     {
         var team = Enumerable.Range(0, 1000).Select(_ => Connect("10.0.0.1", "team")).ToList();
         var other = Connect("10.0.0.1", "other");
@@ -52,9 +54,9 @@ public sealed class ConnectionLimitTests
         Assert.All([.. team[1..], other, .. nameless[1..]], connection => Assert.False(connection.IsAborted));
     }
 
-    /// <summary>They would only push each other out, and come back.</summary>
+    /// <summary>Otherwise the connections would keep evicting each other and reconnecting.</summary>
     [Fact]
-    public void Prove_ItsLikeHaveAllPlaces_IsToldSoAndTakesNone()
+    public void Prove_SameIdentityHoldsAllConnections_IsRejectedWithoutEviction()
     {
         var team = Enumerable.Range(0, 1001).Select(_ => Connect("10.0.0.1", "team")).ToList();
         var late = Connect("10.0.0.1");

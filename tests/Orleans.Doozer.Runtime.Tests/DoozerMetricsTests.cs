@@ -5,9 +5,9 @@ namespace Orleans.Doozer.Runtime.Tests;
 
 public sealed class DoozerMetricsTests
 {
-    /// <summary>An exporter that had heard of both would drop the numbers of the node when the other meter ends.</summary>
+    /// <summary>An exporter that had seen both meters would drop the node's metrics when the other meter is disposed.</summary>
     [Fact]
-    public void Instruments_OfUnheardMetrics_AreNotPublished()
+    public void Instruments_OfUnpublishedMetrics_AreInvisibleToListeners()
     {
         var meters = new List<Meter>();
         using var listener = new MeterListener();
@@ -31,9 +31,9 @@ public sealed class DoozerMetricsTests
         }
     }
 
-    /// <summary>A node may wait for others for hours, and an alert never fires on a number that is missing.</summary>
+    /// <summary>A node may wait for its peers for hours, and an alert never fires on a missing metric.</summary>
     [Fact]
-    public void Gauges_StoresAreNotOpen_SayThatTheNodeDoesNotServe()
+    public void Gauges_StoresAreNotOpen_ReportThatTheNodeIsNotServing()
     {
         using var metrics = new DoozerMetrics { ExpectedStores = ["default"] };
         var told = new Dictionary<string, long>();

@@ -41,12 +41,12 @@ public sealed class DoozerOptionsTests
     public void Describe_Defaults_NothingIsWrong() =>
         Assert.Null(DoozerOptionsValidator.Describe(new DoozerOptions { InMemory = true }));
 
-    /// <summary>With the memory of the first two a node copied such a store, and served it.</summary>
+    /// <summary>With the memory sizes of the first two rows, a real node copied and served a store of this size.</summary>
     [Theory]
     [InlineData(46, 40, 128, true)]
     [InlineData(419_430, 45, 192, true)]
     [InlineData(419_430, 45, 96, false)]
     [InlineData(1, 90, 96, false)]
-    public void DescribeLack_StoreInLittleMemory_IsSaidOnlyIfItCannotFit(long files, long storeMiB, long memoryMiB, bool fits) =>
+    public void DescribeLack_StoreInLittleMemory_ReportsOnlyIfTooLarge(long files, long storeMiB, long memoryMiB, bool fits) =>
         Assert.Equal(fits, ProcessLimits.DescribeShortage(files, storeMiB << 20, memoryMiB << 20) is null);
 }

@@ -3,14 +3,14 @@ using Orleans.Doozer.Runtime.Replication;
 
 namespace Orleans.Doozer.Runtime.Tests;
 
-/// <summary>What an operator reads in the log about who leads.</summary>
+/// <summary>Tests the log messages about leader changes.</summary>
 public sealed class LeaderNewsTests
 {
     private static readonly NodeId A = NodeId.Parse("A");
     private static readonly VotingConfiguration Voters = new([A, NodeId.Parse("B")]);
 
     [Fact]
-    public void Look_NoLeader_IsToldOnceWhenItLasts()
+    public void Update_NoLeader_IsLoggedOnceIfItPersists()
     {
         using var lines = new LogLines();
         var news = new LeaderChangeLogger("default", lines.CreateLogger("log"));
@@ -18,7 +18,7 @@ public sealed class LeaderNewsTests
 
         news.Update(A, ballot, Voters, 0);
         news.Update(NodeId.None, ballot, Voters, 1_000);
-        news.Update(A, ballot, Voters, 2_000);            // it was lost for a moment only
+        news.Update(A, ballot, Voters, 2_000);            // the leader was lost only briefly
         news.Update(NodeId.None, ballot, Voters, 5_000);
         news.Update(NodeId.None, ballot, Voters, 14_999);
         Assert.Equal(["Store default: the leader is A, ballot 1.A"], lines.Of("log"));
@@ -37,7 +37,7 @@ public sealed class LeaderNewsTests
     }
 
     [Fact]
-    public void Look_NoLeaderInAnApplicationsOwnSilos_NamesTheSilos()
+    public void Update_NoLeaderInAnApplicationsOwnSilos_NamesTheSilos()
     {
         using var lines = new LogLines();
         var news = new LeaderChangeLogger("default", lines.CreateLogger("log"), voter => voter == A ? "10.0.0.1:11111" : null);

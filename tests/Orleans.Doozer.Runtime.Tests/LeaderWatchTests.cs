@@ -14,7 +14,7 @@ using Orleans.Doozer.Runtime.Replication;
 
 namespace Orleans.Doozer.Runtime.Tests;
 
-/// <summary>A follower whose connection with some silo has closed.</summary>
+/// <summary>Tests a follower whose connection to a silo has closed.</summary>
 public sealed class LeaderWatchTests : IDisposable
 {
     private static readonly NodeId Leader = NodeId.Parse("LEADER");
@@ -30,7 +30,7 @@ public sealed class LeaderWatchTests : IDisposable
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task Connection_Closed_AnotherLeaderIsLookedForOnlyIfThisOneIsNotReached(bool isReached)
+    public async Task Connection_Closed_SuspectsTheLeaderOnlyIfItIsUnreachable(bool isReached)
     {
         await using var journal = new MemoryJournal();
         var machine = new StateMachine(new StateMachineOptions());
@@ -68,7 +68,7 @@ public sealed class LeaderWatchTests : IDisposable
         }
     }
 
-    /// <summary>A connection that this silo accepted.</summary>
+    /// <summary>Closes a connection that this silo accepted.</summary>
     private static async Task CloseAsync(SiloConnections connections)
     {
         var options = new SiloConnectionOptions();

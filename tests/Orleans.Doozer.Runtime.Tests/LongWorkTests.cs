@@ -8,7 +8,7 @@ namespace Orleans.Doozer.Runtime.Tests;
 public sealed class LongWorkTests
 {
     [Fact]
-    public async Task Rest_WhileHalfTheProcessorsWork_WaitsUntilOneHasDone()
+    public async Task Rest_WhileHalfTheProcessorsAreBusy_WaitsUntilOneIsFree()
     {
         var working = Enumerable.Range(0, Math.Max(1, Environment.ProcessorCount / 2)).Select(_ => new SlowWorkLimiter()).ToList();
         foreach (var work in working)

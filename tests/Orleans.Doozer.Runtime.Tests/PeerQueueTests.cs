@@ -10,7 +10,7 @@ public sealed class PeerQueueTests
     private readonly PeerQueue _queue = new();
 
     [Fact]
-    public void Enter_TooMuchOfOnePeer_IsRefusedUntilSomeIsTaken()
+    public void Enter_OnePeerOverItsLimit_IsRefusedUntilTheQueueDrains()
     {
         var (share, bytes) = _queue.Enter(Greedy, Half);
         _queue.Enter(Greedy, Half);
@@ -22,7 +22,7 @@ public sealed class PeerQueueTests
     }
 
     [Fact]
-    public void Enter_UnderNamesWithoutEnd_TogetherTakeNoMoreThanOnePeer()
+    public void Enter_UnboundedPeerNames_ShareTheLimitOfOnePeer()
     {
         _queue.Enter(Greedy, 0);
         var refused = 0;
@@ -43,7 +43,7 @@ public sealed class PeerQueueTests
     }
 
     [Fact]
-    public async Task RunAsync_TheRequestFails_GivesItsPlaceBack()
+    public async Task RunAsync_TheRequestFails_ReleasesItsCapacity()
     {
         for (var i = 0; i < 3; i++)
         {

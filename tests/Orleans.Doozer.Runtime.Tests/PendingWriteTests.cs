@@ -4,12 +4,12 @@ namespace Orleans.Doozer.Runtime.Tests;
 
 public sealed class PendingWriteTests
 {
-    /// <summary>Whoever reads only that the outcome is unknown looks for the trouble in the network.</summary>
+    /// <summary>An operator who sees only "outcome unknown" would look for a network problem.</summary>
     [Theory]
     [InlineData(false, DoozerErrorCode.Unavailable, "the disk of node A is full; nothing was changed")]
     [InlineData(true, DoozerErrorCode.OutcomeUnknown,
         "the disk of node A is full; free space there; an unanswered attempt may have been applied; read the file to find out")]
-    public async Task GiveUp_DiskIsFull_SaysSoWhateverBecameOfTheAttempts(bool mayHaveHappened, DoozerErrorCode code, string detail)
+    public async Task GiveUp_DiskIsFull_ReportsItRegardlessOfTheAttempts(bool mayHaveHappened, DoozerErrorCode code, string detail)
     {
         var write = new PendingWrite([1], 0, _ => { }) { MayBeApplied = mayHaveHappened };
 

@@ -13,7 +13,7 @@ public sealed class ProtocolTapTests
     public ProtocolTapTests() => _tap = new(_time);
 
     [Fact]
-    public void Tap_ThatNobodyReads_KeepsNothing()
+    public void Tap_WithoutAReader_KeepsNothing()
     {
         _tap.Sent(Peer, Accept(1));
         Assert.False(_tap.IsOn);
@@ -22,7 +22,7 @@ public sealed class ProtocolTapTests
     }
 
     [Fact]
-    public void Tap_ThatIsReadNoMore_GoesOffAndForgets()
+    public void Tap_NoLongerRead_TurnsOffAndClears()
     {
         _tap.Read(0, 100);
         _tap.Sent(Peer, Accept(1));
@@ -37,7 +37,7 @@ public sealed class ProtocolTapTests
     }
 
     [Fact]
-    public void Read_AfterANumber_GivesWhatFollowsInOrder()
+    public void Read_AfterANumber_ReturnsLaterEventsInOrder()
     {
         _tap.Read(0, 100);
         for (var slot = 1; slot <= 5; slot++)
@@ -49,7 +49,7 @@ public sealed class ProtocolTapTests
         Assert.Equal([4L, 5], _tap.Read(0, 2).Events.Select(happened => happened.Number));
         Assert.Empty(_tap.Read(5, 100).Events);
 
-        // A number from before the node's last start.
+        // This sequence number predates the node's last start.
         Assert.Equal(5, _tap.Read(1000, 100).Events.Length);
     }
 
@@ -93,7 +93,7 @@ public sealed class ProtocolTapTests
             }
             catch (NullReferenceException)
             {
-                // It knows the message and looked into it.
+                // The tap recognized the message and inspected it.
             }
         }
     }

@@ -6,7 +6,7 @@ using Orleans.Doozer.Runtime.Requests;
 
 namespace Orleans.Doozer.Runtime.Tests;
 
-/// <summary>What a front door says about a revision that its node does not have.</summary>
+/// <summary>Tests reads of a revision that the receiving node does not have.</summary>
 public sealed class ReadRequestsTests
 {
     private readonly FakeTimeProvider _time = new();
@@ -29,7 +29,7 @@ public sealed class ReadRequestsTests
     }
 }
 
-/// <summary>A node that has the newest state only after it has asked the others for it.</summary>
+/// <summary>A node that has the latest state only after it has queried its peers.</summary>
 public class NodeBehind : DispatchProxy
 {
     private bool _isUpToDate;

@@ -15,7 +15,10 @@ using Orleans.Doozer.Runtime.Requests;
 
 namespace Orleans.Doozer.Runtime.Tests;
 
-/// <summary>Nodes with one membership table decide which one bootstraps the store. A node that says "has state" was part of it before.</summary>
+/// <summary>
+/// Tests how nodes that share a membership table choose the bootstrap node. A node that reports "has state" was already a member
+/// of the store.
+/// </summary>
 public sealed class StoreBootstrapTests
 {
     private readonly Table _table = new();
@@ -27,7 +30,7 @@ public sealed class StoreBootstrapTests
     {
         var (one, other) = (Node(), Node());
 
-        // The other one comes between the look at the table and the entry.
+        // The other node runs between the table read and the insert.
         _table.BeforeInsert = async () => Assert.Equal(other.Self, (await DecideAsync(other))!.BootstrapNode);
 
         Assert.Equal(other.Self, (await DecideAsync(one))!.BootstrapNode);
@@ -36,7 +39,7 @@ public sealed class StoreBootstrapTests
     }
 
     [Fact]
-    public async Task Decide_EachStore_HasAFounderOfItsOwnAndOneCluster()
+    public async Task Decide_EachStore_HasItsOwnBootstrapNodeAndTheSameCluster()
     {
         var first = await BootstrapAsync(Node());
         var late = Node();
@@ -49,7 +52,9 @@ public sealed class StoreBootstrapTests
         Assert.Equal(first, await DecideAsync(Node()));
     }
 
-    /// <summary>So a node that was forgotten in another cluster, or founded beside this one by an earlier version, serves nobody.</summary>
+    /// <summary>
+    /// This stops a node from serving if it was left over from another cluster, or bootstrapped separately by an earlier version.
+    /// </summary>
     [Fact]
     public async Task Decide_TheNodeHasTheStoreOfAnotherCluster_IsRefused()
     {
@@ -63,12 +68,12 @@ public sealed class StoreBootstrapTests
     }
 
     [Fact]
-    public async Task Decide_TheStoreIsOlderThanTheEntries_WhoHasItEntersItAndNobodyBootstrapsAnother()
+    public async Task Decide_StorePredatesBootstrapEntries_ItsNodeRegistersItAndNoneBootstrapsAnother()
     {
         var (old, empty) = (Node(), Node());
         await old.AdoptClusterAsync("old", default);
 
-        // Of the last version: it is active, has the store and enters nothing.
+        // This node runs the previous version: it is active and has the store, but writes no entry.
         _active[old.Self.Value] = true;
         Assert.Null(await DecideAsync(empty));
 
@@ -89,7 +94,7 @@ public sealed class StoreBootstrapTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task Decide_TheFounderKeptNothingAndIsGone_IsFoundedAnewUnlessAnotherNodeHasIt(bool otherHasIt)
+    public async Task Decide_BootstrapNodeKeptNothingAndIsGone_BootstrapsAgainUnlessAnotherNodeHasTheStore(bool otherHasIt)
     {
         var founder = Node();
         await BootstrapAsync(founder, isInMemory: true);
@@ -102,9 +107,12 @@ public sealed class StoreBootstrapTests
         Assert.Equal(otherHasIt ? founder.Self : node.Self, entry!.BootstrapNode);
     }
 
-    /// <summary>A silo that is only out of reach writes to the table. It may have the store, and entered nothing because it is older than such entries.</summary>
+    /// <summary>
+    /// A silo that is merely unreachable still writes to the table. It may have the store without an entry, if it predates
+    /// bootstrap entries.
+    /// </summary>
     [Fact]
-    public async Task Decide_ASilentSiloGivesSignsOfLife_BootstrapsNothingUntilTheyEnd()
+    public async Task Decide_UnreachableSiloSendsHeartbeats_BootstrapsNothingUntilTheyStop()
     {
         var time = new FakeTimeProvider(DateTimeOffset.UnixEpoch);
         _silent.Add("OLD");
@@ -133,7 +141,7 @@ public sealed class StoreBootstrapTests
     }
 
     [Fact]
-    public async Task Decide_ToldToJoin_BootstrapsOnlyWhatItsClusterLacks()
+    public async Task Decide_ConfiguredToJoin_BootstrapsOnlyWhatItsClusterLacks()
     {
         Assert.Null(await DecideAsync(Node(), options: new() { Join = true }));
         var founder = Node();
@@ -183,7 +191,9 @@ public sealed class StoreBootstrapTests
 
     private sealed record SiloList(int Count) : ISiloList;
 
-    /// <summary>The other silos: which are active, and whether each has the store; null for one that knows no such grain.</summary>
+    /// <summary>
+    /// Fakes the other silos: which are active, and whether each has the store (null if the silo lacks the grain type).
+    /// </summary>
     public class Others : DispatchProxy
     {
         public ClusterMembershipSnapshot? Snapshot { get; set; }
@@ -218,7 +228,7 @@ public sealed class StoreBootstrapTests
         }
     }
 
-#pragma warning disable CS0672, CS0618 // The old members are abstract still, and those with a token call them.
+#pragma warning disable CS0672, CS0618 // The old members are still abstract, and the token overloads call them.
     private sealed class Table : IMembershipTable
     {
         private int _version;

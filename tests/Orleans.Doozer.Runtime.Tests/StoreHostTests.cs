@@ -16,7 +16,7 @@ using Orleans.Doozer.Runtime.Requests;
 
 namespace Orleans.Doozer.Runtime.Tests;
 
-/// <summary>One store of a node that reaches nobody.</summary>
+/// <summary>Tests one store on a node that cannot reach its peers.</summary>
 public sealed class StoreHostTests : IDisposable
 {
     private static readonly NodeId Other = NodeId.Parse("OTHER");
@@ -32,7 +32,7 @@ public sealed class StoreHostTests : IDisposable
 
     /// <summary>Otherwise each read would take memory until a majority is back.</summary>
     [Fact]
-    public async Task Reads_GaveUpWithoutAMajority_NobodyIsAskedForThemAnyMore()
+    public async Task Reads_AbandonedWithoutAMajority_StopQueryingPeers()
     {
         await using var journal = new MemoryJournal();
         var voters = new ConfigurationChange(new(1), new VotingConfiguration([_identity.Self, Other]));
@@ -94,9 +94,9 @@ public sealed class StoreHostTests : IDisposable
         }
     }
 
-    /// <summary>The last nodes of a cluster that stops have nobody to whom they could give anything.</summary>
+    /// <summary>The last nodes of a cluster that is shutting down have no peer to transfer to.</summary>
     [Fact]
-    public async Task LeaveAsync_NobodyLeads_WaitsForNothing()
+    public async Task LeaveAsync_NoLeader_DoesNotWait()
     {
         await using var journal = new MemoryJournal();
         var voters = new ConfigurationChange(new(1), new VotingConfiguration([_identity.Self, Other]));
@@ -105,15 +105,15 @@ public sealed class StoreHostTests : IDisposable
         Assert.True(host.LeaveAsync(default).IsCompleted);
     }
 
-    /// <summary>A is about to stop, and D has taken the place of C a moment ago.</summary>
+    /// <summary>A is about to stop, and D has just replaced C.</summary>
     [Theory]
     [InlineData("A B C", "A B D", true)]
-    [InlineData("A B D", "A B D", false)]       // it votes
-    [InlineData("A B C", "A B", false)]         // all stop: there is no heir
+    [InlineData("A B D", "A B D", false)]       // the replacement is a voter
+    [InlineData("A B C", "A B", false)]         // all nodes stop: there is no successor
     [InlineData("A B C", "A B C D", false)]
     [InlineData("B C D", "A B", false)]
     [InlineData("A", "A D", true)]
-    public void NeedsHeir_ItsVoteIsForgottenWithIt_OnlyWhereAnotherNodeCanTakeIt(string voters, string active, bool waits)
+    public void MustTransferVote_VoteIsLostWithTheNode_OnlyIfAnotherNodeCanTakeIt(string voters, string active, bool waits)
     {
         Assert.Equal(waits, NodeAgent.MustTransferVote(NodeId.Parse("A"), Nodes(voters), Nodes(active)));
 
@@ -122,8 +122,8 @@ public sealed class StoreHostTests : IDisposable
 
     [Theory]
     [InlineData("OTHER")]
-    [InlineData(null)]      // in this node's own name
-    public async Task Receive_WhatCannotBeTrue_IsRefusedAndTheNodeGoesOn(string? sender)
+    [InlineData(null)]      // the sender claims to be this node
+    public async Task Receive_InvalidMessage_IsRefusedAndTheNodeContinues(string? sender)
     {
         await using var journal = new MemoryJournal();
         var voters = new ConfigurationChange(new(1), new VotingConfiguration([_identity.Self, Other]));
@@ -134,9 +134,9 @@ public sealed class StoreHostTests : IDisposable
         Assert.IsType<Promise>(await host.ReceiveAsync(Other, new Prepare(new(1, Other), new(1))));
     }
 
-    /// <summary>What it holds may not be true, and whoever waits here would wait in vain.</summary>
+    /// <summary>Its state may be corrupt, and pending calls would never complete.</summary>
     [Fact]
-    public async Task Store_FoundItselfBroken_AnswersNobodyAndSaysWhy()
+    public async Task Store_DetectsABrokenInvariant_RejectsAllCallsWithTheReason()
     {
         await using var journal = new MemoryJournal();
         var told = new TaskCompletionSource<Exception>();
@@ -179,9 +179,9 @@ public sealed class StoreHostTests : IDisposable
         }
     }
 
-    /// <summary>Otherwise the journal would be closed below them.</summary>
+    /// <summary>Otherwise the journal would be closed while they use it.</summary>
     [Fact]
-    public async Task DisposeAsync_SnapshotsAreOnTheirWay_GivesThemUpAndWaitsForThem()
+    public async Task DisposeAsync_SnapshotsInProgress_CancelsAndAwaitsThem()
     {
         var journal = DispatchProxy.Create<IJournal, Slow>();
         var host = Start(journal, null);
@@ -195,11 +195,11 @@ public sealed class StoreHostTests : IDisposable
         Assert.True(saving.IsCanceled);
     }
 
-    /// <summary>Without a leader writes wait. What is refused meanwhile must not count.</summary>
+    /// <summary>Without a leader, writes stay pending. Rejected writes must not count toward the limit.</summary>
     [Theory]
     [InlineData(3, 1_000_000)]
     [InlineData(1_000, 3_000)]
-    public async Task Write_AsManyWaitAsMay_TheNextIsRefused(int requests, long bytes)
+    public async Task Write_AtThePendingLimit_TheNextIsRefused(int requests, long bytes)
     {
         await using var journal = new MemoryJournal();
         await using var host = Start(journal, null);
@@ -250,7 +250,9 @@ public sealed class StoreHostTests : IDisposable
         _identity, DispatchProxy.Create<IGrainFactory, Slow>(), new NodeLocator(DispatchProxy.Create<IClusterMembershipService, Slow>()), journal, options,
         time ?? TimeProvider.System, NullLogger.Instance, _metrics, 1, onFault ?? (error => Assert.Fail(error.ToString())));
 
-    /// <summary>An empty membership, a grain factory, a grain, a journal: their calls end only when they are cancelled.</summary>
+    /// <summary>
+    /// Fakes an empty membership, a grain factory, a grain or a journal whose calls complete only when cancelled.
+    /// </summary>
     public class Slow : DispatchProxy
     {
         public Task? Call { get; private set; }

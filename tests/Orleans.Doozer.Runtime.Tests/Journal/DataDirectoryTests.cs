@@ -12,7 +12,7 @@ public sealed class DataDirectoryTests : IDisposable
     public void Dispose() => _scratch.Dispose();
 
     [Fact]
-    public void Open_FirstTime_DrawsAnIdentityThatStays()
+    public void Open_FirstTime_GeneratesAPersistentIdentity()
     {
         var path = _scratch.Below("deep/node");
         string first;
@@ -29,10 +29,10 @@ public sealed class DataDirectoryTests : IDisposable
         Assert.NotEqual(first, other.Node.Value);
     }
 
-    /// <summary>The directory was made by the operator, and an earlier version wrote files for everybody.</summary>
+    /// <summary>The operator created the directory, and an earlier version wrote world-readable files.</summary>
     [SkippableFact]
     [UnsupportedOSPlatform("windows")]
-    public async Task Files_InADirectoryThatAllMayRead_AreTheNodesAlone()
+    public async Task Files_InAWorldReadableDirectory_AreOwnerOnly()
     {
         Skip.If(OperatingSystem.IsWindows(), "it has no such modes");
         for (var start = 0; start < 2; start++)
@@ -46,7 +46,7 @@ public sealed class DataDirectoryTests : IDisposable
         }
     }
 
-    /// <summary>Somebody else may write there, and wants root to overwrite a file of the system, or to make one.</summary>
+    /// <summary>Another user with write access could use a link to make root overwrite or create a system file.</summary>
     [SkippableTheory]
     [InlineData("lock", true)]
     [InlineData("lock", false)]
@@ -56,7 +56,7 @@ public sealed class DataDirectoryTests : IDisposable
     [InlineData("journal.db-wal", false)]
     [InlineData("journal.db-shm", false)]
     [InlineData("journal.db-journal", false)]
-    public void Open_WithALinkForAFile_RefusesAndLeavesAloneWhatIsBehindIt(string name, bool exists)
+    public void Open_WithALinkForAFile_RefusesAndLeavesTheTargetUntouched(string name, bool exists)
     {
         Skip.If(OperatingSystem.IsWindows(), "links need rights there");
         var directory = _scratch.Below("node");
@@ -93,7 +93,7 @@ public sealed class DataDirectoryTests : IDisposable
     }
 
     [Fact]
-    public async Task AdoptCluster_WhileTheJournalIsBusy_BlocksNobodyAndTheFirstCounts()
+    public async Task AdoptCluster_WhileTheJournalIsBusy_DoesNotBlockAndTheFirstWins()
     {
         await using (var open = new OpenJournal(_scratch.Path))
         {
@@ -183,7 +183,7 @@ public sealed class DataDirectoryTests : IDisposable
     }
 
     [Fact]
-    public void Open_AFile_SaysSo()
+    public void Open_PathIsAFile_ReportsIt()
     {
         File.WriteAllText(_scratch.Below("file"), "");
         var error = Assert.Throws<JournalException>(() => DataDirectory.Open(_scratch.Below("file")));
@@ -193,7 +193,7 @@ public sealed class DataDirectoryTests : IDisposable
     [SkippableTheory]
     [InlineData("/proc/doozer-data")]
     [InlineData("file/below")]
-    public void Open_WhereNothingCanBeMade_SaysSo(string path)
+    public void Open_DirectoryCannotBeCreated_ReportsIt(string path)
     {
         Skip.If(path.StartsWith("/proc", StringComparison.Ordinal) && !OperatingSystem.IsLinux(), "only Linux has /proc");
         File.WriteAllText(_scratch.Below("file"), "");
@@ -211,7 +211,7 @@ public sealed class DataDirectoryTests : IDisposable
     [InlineData("UPDATE record SET value = CAST('AAAAAAAAAAAAAAAA' AS BLOB) WHERE name = 'identity/node'", "record(name 'identity/node')")]
     [InlineData("UPDATE record SET checksum = checksum + 1 WHERE name = 'identity/cluster'", "record(name 'identity/cluster')")]
     [InlineData("DELETE FROM record WHERE name = 'identity/node'", "the node's identity, of the journal in")]
-    public async Task Open_DatabaseItMayNotTrust_IsRefusedWithTheReason(string change, string reason)
+    public async Task Open_UntrustedDatabase_IsRefusedWithTheReason(string change, string reason)
     {
         await using (var open = new OpenJournal(_scratch.Path))
         {

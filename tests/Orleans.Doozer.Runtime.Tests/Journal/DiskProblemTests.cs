@@ -6,7 +6,7 @@ using static Orleans.Doozer.Runtime.Tests.Journal.JournalTesting;
 
 namespace Orleans.Doozer.Runtime.Tests.Journal;
 
-/// <summary>A disk that is not well, while votes can still be written.</summary>
+/// <summary>Tests a degraded disk on which votes can still be written.</summary>
 public sealed class DiskProblemTests : IDisposable
 {
     private static readonly JournalOptions Options = new() { CheckpointPages = 20 };
@@ -15,9 +15,11 @@ public sealed class DiskProblemTests : IDisposable
 
     public void Dispose() => _scratch.Dispose();
 
-    /// <summary>SQLite keeps what it cannot copy in its log, and says nothing: the log would grow until the disk is full.</summary>
+    /// <summary>
+    /// SQLite silently keeps pages that it cannot checkpoint in its WAL, which would grow until the disk is full.
+    /// </summary>
     [SkippableFact]
-    public async Task Append_DatabaseFileCannotBeWritten_IsToldAndEndsWhileTheLogIsSmall()
+    public async Task Append_DatabaseFileCannotBeWritten_IsReportedAndStopsWhileTheWalIsSmall()
     {
         Skip.IfNot(OperatingSystem.IsLinux(), "only Linux has /proc");
         var fault = new TaskCompletionSource<JournalException>();
@@ -40,7 +42,7 @@ public sealed class DiskProblemTests : IDisposable
     }
 
     [Fact]
-    public async Task Append_AnotherProgramReadsForLong_IsToldUntilItEnds()
+    public async Task Append_AnotherProcessHoldsALongRead_IsReportedUntilTheReadEnds()
     {
         await using var open = new OpenJournal(_scratch.Path, Options);
         await AppendAsync(open, 1);
@@ -60,7 +62,7 @@ public sealed class DiskProblemTests : IDisposable
     }
 
     [Fact]
-    public void Commit_DiskTakesSeconds_IsToldMeanwhileAndForAWhile()
+    public void Commit_DiskTakesSeconds_IsReportedDuringTheSyncAndForAWhileAfter()
     {
         var time = new FakeTimeProvider();
         var clock = new SyncLatency("data", time);
@@ -103,7 +105,7 @@ public sealed class DiskProblemTests : IDisposable
         }
     }
 
-    /// <summary>The journal's own file is open in another way from now on: the disk refuses its writes, or takes them again.</summary>
+    /// <summary>Reopens the journal's file descriptor with the given access, so that its writes fail or succeed again.</summary>
     private void Redirect(FileAccess access)
     {
         var file = _scratch.Below("journal.db");

@@ -6,7 +6,7 @@ using static Orleans.Doozer.Runtime.Tests.Journal.JournalTesting;
 
 namespace Orleans.Doozer.Runtime.Tests.Journal;
 
-/// <summary>What every journal does, with a disk or without.</summary>
+/// <summary>Tests the contract of every journal, on disk or in memory.</summary>
 public abstract class JournalContractTests : IAsyncLifetime
 {
     protected IJournal Journal { get; private set; } = null!;
@@ -59,7 +59,7 @@ public abstract class JournalContractTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Append_Truncate_HidesTheSlotsAtOnceAndForGood()
+    public async Task Append_Truncate_HidesTheSlotsImmediatelyAndPermanently()
     {
         await Journal.AppendAsync("a", [.. Enumerable.Range(1, 2_500).Select(slot => Accept(slot))]);
         await Journal.AppendAsync("a", Truncate(2_400));
@@ -80,7 +80,7 @@ public abstract class JournalContractTests : IAsyncLifetime
     [InlineData(2, 100, 1_000, new long[0])]
     [InlineData(6, 100, 1_000, new long[0])]
     [InlineData(5, 4, 1_000, new long[0])]
-    public async Task ReadDecided_AroundTheMarks_IsThePageOfWhatIsDecided(long from, long to, int maxBytes, long[] expected)
+    public async Task ReadDecided_AroundTheMarks_ReturnsAPageOfDecidedEntries(long from, long to, int maxBytes, long[] expected)
     {
         await Journal.AppendAsync("a", [.. Enumerable.Range(1, 8).Select(slot => Accept(slot)), Truncate(2), Decided(5)]);
         await Journal.AppendAsync("b", Accept(3), Decided(3));
@@ -204,7 +204,7 @@ public abstract class JournalContractTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Snapshot_OfAnEarlierSlot_IsRefusedAndTheJournalGoesOn()
+    public async Task Snapshot_OfAnEarlierSlot_IsRefusedAndTheJournalContinues()
     {
         await Journal.SaveSnapshotAsync("a", new Slot(5), [[1]], default);
 
@@ -216,7 +216,7 @@ public abstract class JournalContractTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Snapshot_ChunksThrow_KeepsTheOldOneAndTheJournalGoesOn()
+    public async Task Snapshot_ChunksThrow_KeepsTheOldOneAndTheJournalContinues()
     {
         static IEnumerable<byte[]> Broken()
         {
@@ -253,7 +253,7 @@ public abstract class JournalContractTests : IAsyncLifetime
     [Fact]
     public async Task Snapshot_ManyChunks_AreMadeOffTheJournalsThreadAndOnlyOneAhead()
     {
-        // While the journal's thread stands still nothing is written, and so at most two chunks may be made.
+        // While the journal's thread is blocked, nothing is written, so at most two chunks may be produced.
         using var blocked = new ManualResetEventSlim();
         using var release = new ManualResetEventSlim();
         using var progress = new SemaphoreSlim(0);
@@ -303,7 +303,7 @@ public abstract class JournalContractTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Dispose_ThenUsed_SaysSoAndDoesNotHang()
+    public async Task Dispose_ThenUsed_FailsAndDoesNotHang()
     {
         var completed = new TaskCompletionSource<JournalException?>();
         Journal.Append("a", [Accept(1)], completed.SetResult);

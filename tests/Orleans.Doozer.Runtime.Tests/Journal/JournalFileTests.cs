@@ -3,7 +3,7 @@ using Orleans.Doozer.Runtime.Journal;
 
 namespace Orleans.Doozer.Runtime.Tests.Journal;
 
-/// <summary>A journal takes the place of another.</summary>
+/// <summary>Tests replacing one journal with another.</summary>
 public sealed class JournalFileTests : IDisposable
 {
     private readonly ScratchDirectory _scratch = new();
@@ -11,7 +11,7 @@ public sealed class JournalFileTests : IDisposable
     public void Dispose() => _scratch.Dispose();
 
     [Fact]
-    public async Task Move_OverAnotherJournal_KeepsThatOneAsAFileThatCanTakeItsPlaceAgain()
+    public async Task Move_OverAnotherJournal_KeepsARestorableBackup()
     {
         var (old, next) = (await MakeAsync(_scratch.Path), await MakeAsync(_scratch.Below("next")));
 
@@ -38,7 +38,7 @@ public sealed class JournalFileTests : IDisposable
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task DeleteIfEmpty_Journal_GoesUnlessItHasAStore(bool hasStore)
+    public async Task DeleteIfEmpty_Journal_IsDeletedUnlessItHasAStore(bool hasStore)
     {
         await using (var open = new OpenJournal(_scratch.Path))
         {

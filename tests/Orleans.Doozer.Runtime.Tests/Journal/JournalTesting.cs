@@ -6,7 +6,7 @@ using Orleans.Doozer.Runtime.Journal;
 
 namespace Orleans.Doozer.Runtime.Tests.Journal;
 
-/// <summary>A directory that goes away with its test.</summary>
+/// <summary>A temporary directory that is deleted on disposal.</summary>
 internal sealed class ScratchDirectory : IDisposable
 {
     public string Path { get; } = Directory.CreateTempSubdirectory("doozer-journal-").FullName;
@@ -85,7 +85,7 @@ internal static class JournalTesting
     public static byte[]? Snapshot(this IJournal journal, string store) =>
         journal.LoadSnapshot(store) is { } snapshot ? [.. snapshot.Chunks.SelectMany(chunk => chunk)] : null;
 
-    /// <summary>What a crash would leave: the database and its log as they are, without the shared memory.</summary>
+    /// <summary>Copies what a crash would leave: the database and its WAL, without the shared-memory file.</summary>
     public static void CopyDatabase(string from, string to)
     {
         Directory.CreateDirectory(to);
@@ -98,7 +98,7 @@ internal static class JournalTesting
         }
     }
 
-    /// <summary>Changes a closed or an open database as no journal would.</summary>
+    /// <summary>Runs SQL directly against an open or closed database, bypassing the journal.</summary>
     public static long Sql(string directory, string sql)
     {
         using var connection = new SqliteConnection($"Data Source={Path.Combine(directory, "journal.db")};Pooling=False");

@@ -17,7 +17,7 @@ public sealed class NodeJournalTests : IDisposable
     }
 
     [Fact]
-    public async Task BootstrapAsync_NodeWasBarred_IsToldWhyAtEachStart()
+    public async Task BootstrapAsync_NodeWasFenced_ReportsTheReasonAtEachStart()
     {
         await OpenAsync(async journal =>
         {

@@ -6,8 +6,8 @@ using static Orleans.Doozer.Runtime.Tests.Journal.JournalTesting;
 namespace Orleans.Doozer.Runtime.Tests.Journal;
 
 /// <summary>
-/// A crash is a copy of the database files at that moment. At the steps of the writer's thread the copy is exact, since nobody else
-/// writes; beside it, only the growing write-ahead log is copied, which is why checkpoints are off there.
+/// A crash is simulated by copying the database files. A copy made on the writer thread is exact, because there is no other
+/// writer. Other threads copy only the growing write-ahead log, so those tests disable checkpoints.
 /// </summary>
 public sealed class SqliteJournalCrashTests : IDisposable
 {
@@ -95,9 +95,9 @@ public sealed class SqliteJournalCrashTests : IDisposable
     }
 
     [Fact]
-    public async Task Crash_LogCutAnywhereBehindTheLastSync_KeepsWhatWasSynced()
+    public async Task Crash_WalTruncatedAnywhereAfterTheLastSync_KeepsWhatWasSynced()
     {
-        // What follows the last completion may be lost in any part with the power; what lies before it may not.
+        // A power loss may drop any data after the last completion, but none before it.
         var synced = new List<long>();
         var wal = Path.Combine(Node, "journal.db-wal");
         await using var open = new OpenJournal(Node, new JournalOptions { CheckpointPages = 0 });

@@ -83,7 +83,7 @@ public sealed class SqliteJournalDamageTests : IDisposable
     }
 
     [Fact]
-    public async Task Write_DiskFull_WaitsForRoomAndGoesOnByItself()
+    public async Task Write_DiskFull_WaitsForSpaceAndResumesAutomatically()
     {
         var room = SpaceLevel.Enough;
         var options = new JournalOptions { GetSpaceLevel = () => room, SpacePollInterval = TimeSpan.FromMilliseconds(1), LazyFlush = TimeSpan.FromMilliseconds(1) };
@@ -91,7 +91,7 @@ public sealed class SqliteJournalDamageTests : IDisposable
         await open.Journal.AppendAsync("a", Accept(1));
         Assert.False(open.Journal.IsFull);
 
-        // What is under way is finished.
+        // Writes in progress still complete.
         room = SpaceLevel.Little;
         Assert.True(SpinWait.SpinUntil(() => open.Journal.IsFull, TimeSpan.FromSeconds(20)));
         await open.Journal.AppendAsync("a", Accept(2));
@@ -108,7 +108,7 @@ public sealed class SqliteJournalDamageTests : IDisposable
     }
 
     [Fact]
-    public async Task Log_DiskIsFullAtOnceWhileNobodyWrites_SaysSo()
+    public async Task Log_DiskFillsSuddenlyWhileIdle_ReportsIt()
     {
         using var log = new LogLines();
         var options = new JournalOptions { GetSpaceLevel = () => SpaceLevel.None, LazyFlush = TimeSpan.FromMilliseconds(1) };
@@ -119,7 +119,7 @@ public sealed class SqliteJournalDamageTests : IDisposable
 
     /// <summary>Otherwise a node whose disk is full could not stop.</summary>
     [Fact]
-    public async Task Snapshot_DiskFullAndGivenUp_WaitsForNoRoom()
+    public async Task Snapshot_DiskFullAndCancelled_DoesNotWaitForSpace()
     {
         var asked = new TaskCompletionSource();
         var options = new JournalOptions
@@ -143,7 +143,7 @@ public sealed class SqliteJournalDamageTests : IDisposable
     }
 
     [Fact]
-    public async Task Write_DiskFullAndTooMuchWaits_IsBackloggedUntilThereIsRoom()
+    public async Task Write_DiskFullAndTooManyPending_IsBackloggedUntilThereIsSpace()
     {
         var room = SpaceLevel.None;
         var options = new JournalOptions
@@ -165,7 +165,7 @@ public sealed class SqliteJournalDamageTests : IDisposable
     }
 
     [Fact]
-    public async Task Write_ManyThatNobodyAwaits_AreWrittenWithoutWaitingForTheTimer()
+    public async Task Write_ManyUnawaited_AreWrittenWithoutWaitingForTheTimer()
     {
         var options = new JournalOptions { LazyFlush = TimeSpan.FromHours(1), MaxBacklogBytes = 1 << 20 };
         await using var open = new OpenJournal(_scratch.Path, options);
@@ -180,7 +180,7 @@ public sealed class SqliteJournalDamageTests : IDisposable
     {
         for (var slot = 1; slot < 100_000; slot++)
         {
-            // Three at a time: the one that fails and those behind it must all hear of it.
+            // Append three at a time: the write that fails and those queued behind it must all observe the failure.
             var first = journal.AppendAsync("a", Accept(slot, batch: new byte[2_000]));
             var second = journal.AppendAsync("b", Promise(slot));
             var record = journal.PutRecordAsync($"{slot}", new byte[2_000], default);

@@ -4,8 +4,8 @@ using static Orleans.Doozer.Runtime.Tests.Journal.JournalTesting;
 
 namespace Orleans.Doozer.Runtime.Tests.Journal;
 
-/// <summary>Random writes of three stores, beside the journal in memory: the rows say in several places what is decided, and all of them must be
-/// read together, also after a restart.</summary>
+/// <summary>Compares random writes to three stores against the in-memory journal. Several rows record what is decided, and they
+/// must be read together, including after a restart.</summary>
 public sealed class SqliteJournalModelTests : IDisposable
 {
     private const int Steps = 60;
@@ -15,8 +15,8 @@ public sealed class SqliteJournalModelTests : IDisposable
 
     public void Dispose() => _scratch.Dispose();
 
-    /// <summary>The seeds run side by side: each write waits for the disk. After a write its own store is looked at, after a restart and at the end
-    /// all of them.</summary>
+    /// <summary>The seeds run in parallel, because each write waits for the disk. The test checks the affected store after a
+    /// write, and all stores after a restart and at the end.</summary>
     [Fact]
     public Task Journal_RandomWritesAndRestarts_HoldsWhatTheModelHolds() =>
         Parallel.ForEachAsync(Enumerable.Range(1, 24), new ParallelOptions { MaxDegreeOfParallelism = 8 }, async (seed, _) => await RunAsync(seed));

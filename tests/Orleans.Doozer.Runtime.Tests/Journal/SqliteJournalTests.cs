@@ -4,7 +4,7 @@ using static Orleans.Doozer.Runtime.Tests.Journal.JournalTesting;
 
 namespace Orleans.Doozer.Runtime.Tests.Journal;
 
-/// <summary>What a disk adds: reopening, sharing syncs, lazy writes, removal.</summary>
+/// <summary>Tests disk-specific behavior: reopening, group commit, lazy writes and removal.</summary>
 public sealed class SqliteJournalTests : IDisposable
 {
     private readonly ScratchDirectory _scratch = new();
@@ -61,9 +61,9 @@ public sealed class SqliteJournalTests : IDisposable
     }
 
     [Fact]
-    public async Task Append_NobodyWaits_RidesWithTheNextCommit()
+    public async Task Append_Unawaited_JoinsTheNextCommit()
     {
-        // Long enough that only the vote can have committed it.
+        // The delay is long enough that only the vote can have triggered the commit.
         var syncs = 0;
         await using var open = new OpenJournal(
             _scratch.Path, new JournalOptions { LazyFlush = TimeSpan.FromHours(1), Synced = _ => syncs++ });
@@ -77,7 +77,7 @@ public sealed class SqliteJournalTests : IDisposable
     }
 
     [Fact]
-    public async Task Append_NobodyWaitsAndNothingFollows_IsCommittedAfterAWhile()
+    public async Task Append_UnawaitedAndNothingFollows_IsCommittedAfterAWhile()
     {
         var committed = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         var options = new JournalOptions { LazyFlush = TimeSpan.FromMilliseconds(20), Probe = _ => committed.TrySetResult() };
@@ -89,7 +89,7 @@ public sealed class SqliteJournalTests : IDisposable
     }
 
     [Fact]
-    public async Task Dispose_WithWritesForWhichNobodyWaits_WritesThem()
+    public async Task Dispose_WithUnawaitedWrites_WritesThem()
     {
         await using (var open = new OpenJournal(_scratch.Path, new JournalOptions { LazyFlush = TimeSpan.FromHours(1) }))
         {
@@ -101,7 +101,7 @@ public sealed class SqliteJournalTests : IDisposable
     }
 
     [Fact]
-    public async Task Append_VoteAndWhatIsDecided_WritesOnePage()
+    public async Task Append_VoteAndDecidedMark_WritesOnePage()
     {
         const int PageInLog = 4096 + 24;
         await using var open = new OpenJournal(_scratch.Path, new JournalOptions { CheckpointPages = 0 });
@@ -115,9 +115,11 @@ public sealed class SqliteJournalTests : IDisposable
         Assert.Equal(PageInLog, wal.Length - before);
     }
 
-    /// <summary>Growing costs a sync a quarter more, and a node that seldom writes would pay it for days.</summary>
+    /// <summary>
+    /// Growing the file makes a sync 25% more expensive, and a node that rarely writes would pay that cost for days.
+    /// </summary>
     [Fact]
-    public async Task Append_UntilTheLogBeginsAnew_MakesItsFileNoLonger()
+    public async Task Append_UntilTheWalRestarts_DoesNotGrowItsFile()
     {
         await using var open = new OpenJournal(_scratch.Path, new JournalOptions { CheckpointPages = 20 });
         var log = new FileInfo(_scratch.Below("journal.db-wal"));
@@ -132,7 +134,7 @@ public sealed class SqliteJournalTests : IDisposable
         Assert.Equal(before, log.Length);
     }
 
-    /// <summary>The one that the README tells to look at.</summary>
+    /// <summary>This is the view that the README recommends for inspection.</summary>
     [Fact]
     public async Task Entries_OfTwoStores_AreSeenByNameAndSlotInTheirView()
     {
@@ -257,7 +259,7 @@ public sealed class SqliteJournalTests : IDisposable
             Assert.True(busy.Wait(Patience));
             yield return [1];
 
-            // The thread stands still and the first chunk is queued; now comes a vote.
+            // The thread is blocked and the first chunk is queued when the vote arrives.
             vote = open.Journal.AppendAsync("a", Accept(2));
             go.Set();
             yield return [2];
