@@ -8,17 +8,15 @@ using Orleans.Doozer.Testing;
 
 namespace Orleans.Doozer.Providers.Tests;
 
-/// <summary>Silos of an application beside the cluster.</summary>
+/// <summary>Starts the silos of an application that uses the cluster.</summary>
 internal static class Application
 {
-    /// <summary>What an application passes as its cluster. The client of the tests answers in its place, because the node is in this process.</summary>
+    /// <summary>
+    /// The cluster URI that an application passes. The test client is substituted for it, because the node runs in this process.
+    /// </summary>
     public const string Cluster = "doozer:?ca=127.0.0.1";
 
-    /// <summary>Starts one of its silos.</summary>
-    /// <param name="doozer">The store.</param>
-    /// <param name="name">The application's name.</param>
-    /// <param name="configure">What it takes from the cluster.</param>
-    /// <param name="configuration">What it is told beside.</param>
+    /// <summary>Starts one silo of the application.</summary>
     public static async Task<IHost> StartSiloAsync(
         IDoozer doozer, string name, Action<ISiloBuilder> configure, params (string Key, string Value)[] configuration)
     {

@@ -7,14 +7,14 @@ using Orleans.Storage;
 
 namespace Orleans.Doozer.Providers.Tests;
 
-/// <summary>Orleans applications that have nothing but the cluster beside them: the sample's grains.</summary>
+/// <summary>Tests Orleans applications that depend only on the cluster, using the sample's grains.</summary>
 [Collection(ClusterTests.Name)]
 public sealed class ApplicationTests(SharedCluster shared)
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
     private readonly string _name = shared.NewName();
 
-    /// <summary>The first silo is told by code where the cluster is, the next one by configuration.</summary>
+    /// <summary>The first silo gets the cluster address from code, and the next one from configuration.</summary>
     [Fact]
     public async Task Application_WhoseSilosAreAllNew_KeepsRemindersSubscriptionsAndState()
     {
@@ -57,7 +57,7 @@ public sealed class ApplicationTests(SharedCluster shared)
     }
 
     [Fact]
-    public async Task Cluster_ThatIsAway_IsWaitedForAtTheStartAndToldLater()
+    public async Task Cluster_Unreachable_IsAwaitedAtStartupAndReportedLater()
     {
         var doozer = DispatchProxy.Create<IDoozer, Outage>();
         var outage = (Outage)doozer;
@@ -103,7 +103,7 @@ public sealed class ApplicationTests(SharedCluster shared)
         ("Orleans:GrainStorage:readers:ProviderType", "Doozer"), ("Orleans:GrainStorage:readers:ConnectionString", Application.Cluster),
     ];
 
-    /// <summary>Waits until ann has read so many issues, and tells how many she has.</summary>
+    /// <summary>Waits until ann has read the given number of issues, and returns her count.</summary>
     private async Task<int> UntilReadAsync(int issues)
     {
         using var patience = new CancellationTokenSource(Patience);

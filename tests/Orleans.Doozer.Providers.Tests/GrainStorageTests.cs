@@ -6,7 +6,7 @@ using Orleans.Storage;
 
 namespace Orleans.Doozer.Providers.Tests;
 
-/// <summary>What Orleans asks of a storage for grains.</summary>
+/// <summary>Tests the Orleans grain storage contract.</summary>
 [Collection(ClusterTests.Name)]
 public sealed class GrainStorageTests(SharedCluster shared)
 {
@@ -24,7 +24,7 @@ public sealed class GrainStorageTests(SharedCluster shared)
         var etags = new List<string?> { state.ETag };
         for (var i = 0; i < 3; i++)
         {
-            // Twice the same: it has another etag all the same.
+            // Writing the same state twice still produces a new ETag.
             state.State!.Items = 1 + (i / 2);
             await storage.WriteStateAsync(Name, Grain, state);
             etags.Add(state.ETag);
@@ -43,7 +43,7 @@ public sealed class GrainStorageTests(SharedCluster shared)
     [InlineData("-1")]
     [InlineData("\"0x8DD21F5B0C2A1E0\"")]
     [InlineData("99999999999999999999999")]
-    public async Task State_WrittenWithAnEtagThatIsNotItsOwn_StaysAsItIs(string? etag)
+    public async Task State_WrittenWithTheWrongEtag_IsUnchanged(string? etag)
     {
         var storage = Storage();
         var state = New(5);
@@ -59,7 +59,7 @@ public sealed class GrainStorageTests(SharedCluster shared)
     }
 
     [Fact]
-    public async Task State_ThatWasCleared_ComesBackByNoOldEtag()
+    public async Task State_Cleared_CannotBeRestoredWithAnOldEtag()
     {
         var storage = Storage();
         var early = await ReadAsync(storage);
@@ -70,7 +70,7 @@ public sealed class GrainStorageTests(SharedCluster shared)
         Assert.Equal((false, 0), (state.RecordExists, state.State!.Items));
         Assert.NotEqual(old.ETag, state.ETag);
 
-        // One activation had found nothing, the other one the state that is gone.
+        // One activation read no state, and the other read the state that has since been cleared.
         await Assert.ThrowsAsync<InconsistentStateException>(() => storage.WriteStateAsync(Name, Grain, early));
         await Assert.ThrowsAsync<InconsistentStateException>(() => storage.WriteStateAsync(Name, Grain, old));
 
@@ -82,7 +82,7 @@ public sealed class GrainStorageTests(SharedCluster shared)
     }
 
     [Fact]
-    public async Task State_WhoseClearedFileHasVanished_CanBeWrittenByItsActivation()
+    public async Task State_WhoseClearedFileHasExpired_CanBeWrittenByItsActivation()
     {
         var storage = Storage();
         var states = Enumerable.Range(0, 3).Select(_ => New(1)).ToList();
@@ -92,7 +92,7 @@ public sealed class GrainStorageTests(SharedCluster shared)
             _time.Advance(TimeSpan.FromMinutes(40));
         }
 
-        // The first two share a lease, the third came too late for it.
+        // The first two share a lease; the third was cleared too late to use it.
         var files = new StateFiles(_service, "carts");
         var leases = new List<DoozerEntry>();
         await foreach (var lease in shared.Client.WalkAsync(LeaseId.Directory + "/*"))
@@ -116,7 +116,7 @@ public sealed class GrainStorageTests(SharedCluster shared)
     }
 
     [Fact]
-    public async Task State_OfTwoMegabytes_IsRefusedWithWhatToUseInstead()
+    public async Task State_OfTwoMegabytes_IsRefusedWithAnAlternative()
     {
         var storage = Storage();
         var state = New(1);
@@ -147,7 +147,7 @@ public sealed class GrainStorageTests(SharedCluster shared)
     }
 
     [Fact]
-    public async Task State_OfWritersAtOnce_LosesNoUpdate()
+    public async Task State_WithConcurrentWriters_LosesNoUpdate()
     {
         var storage = Storage();
         await Task.WhenAll(Enumerable.Range(0, 20).Select(async _ =>
@@ -163,7 +163,7 @@ public sealed class GrainStorageTests(SharedCluster shared)
                 }
                 catch (InconsistentStateException)
                 {
-                    // Another one was faster.
+                    // Another writer won the race.
                 }
             }
         }));
@@ -191,7 +191,7 @@ public sealed class Cart
     public string Note { get; set; } = "";
 }
 
-/// <summary>Writes an empty cart as nothing at all, as some serializers do.</summary>
+/// <summary>Serializes an empty cart as zero bytes, as some serializers do.</summary>
 internal sealed class CartSerializer : IGrainStorageSerializer
 {
     public BinaryData Serialize<T>(T? input) =>

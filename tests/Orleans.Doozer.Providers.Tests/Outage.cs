@@ -2,7 +2,7 @@ using System.Reflection;
 
 namespace Orleans.Doozer.Providers.Tests;
 
-/// <summary>A cluster that does not answer for some calls.</summary>
+/// <summary>Simulates an outage that lasts for a number of calls.</summary>
 public class Outage : DispatchProxy
 {
     private IDoozer _doozer = null!;

@@ -4,7 +4,7 @@ using Orleans.Storage;
 
 namespace Orleans.Doozer.Providers.Tests;
 
-/// <summary>Which cluster an application uses itself, whatever another one keeps for its Orleans.</summary>
+/// <summary>Tests which cluster the application's own client uses when its Orleans providers use another one.</summary>
 public sealed class RegistrationTests
 {
     private const string Own = "doozer:?ca=127.0.0.1:1";
@@ -26,7 +26,7 @@ public sealed class RegistrationTests
     [InlineData(new string[0], new[] { Own })]
     [InlineData(new[] { Other }, new[] { Own })]
     [InlineData(new[] { Other, Own }, new string[0])]
-    public void Verbs_BesideTheClientOfTheApplication_LeaveItsLastCallInForce(string[] before, string[] after)
+    public void ProviderRegistrations_WithAnApplicationClient_KeepItsLastRegistration(string[] before, string[] after)
     {
         var builder = Host.CreateApplicationBuilder();
         Array.ForEach(before, cluster => builder.Services.AddDoozerClient(cluster));

@@ -8,10 +8,10 @@ public sealed class ReminderRowsTests
     private static readonly Gen<uint> Hash = Gen.OneOf(Gen.UInt, Gen.OneOf(Gen.UInt[0, 2], Gen.UInt[0x7FFFFFFE, 0x80000001], Gen.UInt[uint.MaxValue - 2, uint.MaxValue]));
 
     [Fact]
-    public void Between_AnyEnds_GivesTheHashesThatOrleansMeans() =>
+    public void Between_AnyBounds_MatchesOrleansRangeSemantics() =>
         Gen.Select(Hash.Array[0, 12], Hash, Hash).Sample((hashes, begin, end) =>
         {
-            // Ends that a reminder has are the difficult ones.
+            // Bounds that equal a reminder's hash are the edge cases.
             var ends = hashes.Concat([begin, end]).ToArray();
             var files = new ReminderFiles("shop");
             var rows = new ReminderRows(files, new DoozerState(new(1), hashes.Distinct()

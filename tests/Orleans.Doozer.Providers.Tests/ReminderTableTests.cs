@@ -3,7 +3,7 @@ using Orleans.Doozer.Testing;
 
 namespace Orleans.Doozer.Providers.Tests;
 
-/// <summary>What Orleans asks of a table of reminders.</summary>
+/// <summary>Tests the Orleans reminder table contract.</summary>
 [Collection(ClusterTests.Name)]
 public sealed class ReminderTableTests(SharedCluster shared)
 {
@@ -96,7 +96,7 @@ public sealed class ReminderTableTests(SharedCluster shared)
     }
 
     [Fact]
-    public async Task Files_ThatHoldNoReminder_AreToldAndStopNoOther()
+    public async Task Files_ThatHoldNoReminder_AreReportedAndDoNotAffectOthers()
     {
         using var log = new LogLines();
         var files = new ReminderFiles(_service);

@@ -3,7 +3,7 @@ using Orleans.Doozer.TestingHost;
 
 namespace Orleans.Doozer.Providers.Tests;
 
-/// <summary>One node in memory for all tests. Each application has names of its own.</summary>
+/// <summary>One in-memory node shared by all tests. Each application uses unique names.</summary>
 public sealed class SharedCluster : IAsyncLifetime
 {
     private int _names;
