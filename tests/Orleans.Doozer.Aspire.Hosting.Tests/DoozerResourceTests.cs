@@ -6,7 +6,7 @@ using Orleans.Doozer.Aspire.Hosting;
 
 namespace Orleans.Doozer.AspireTests;
 
-/// <summary>What an application host would start. Nothing is started here.</summary>
+/// <summary>Tests the resources that an Aspire AppHost would start, without starting them.</summary>
 public sealed class DoozerResourceTests
 {
     private const string Secret = "0123456789abcdefghijklmnopqrstuv";
@@ -33,7 +33,7 @@ public sealed class DoozerResourceTests
             await ((IResourceWithConnectionString)cluster.Resource).GetConnectionStringAsync());
     }
 
-    /// <summary>Those that unpack it at the same moment disturb each other.</summary>
+    /// <summary>Processes that unpack the tool concurrently interfere with each other.</summary>
     [Fact]
     public async Task Nodes_StartAtOnce_WaitUntilTheToolIsUnpackedOnce()
     {
@@ -54,7 +54,7 @@ public sealed class DoozerResourceTests
         Assert.Equal(1, times);
     }
 
-    /// <summary>Its assembly does not know it.</summary>
+    /// <summary>The assembly does not carry the package version.</summary>
     [Fact]
     public void Version_OfTheToolThatIsStarted_IsThatOfThePackage() => Assert.Equal(
         "0.1.1797914810",
@@ -82,7 +82,7 @@ public sealed class DoozerResourceTests
     {
         var host = DistributedApplication.CreateBuilder(options);
 
-        // What would start the resources is not there, and need not be.
+        // The orchestrator that would start the resources is not installed, and is not needed.
         host.Configuration["DcpPublisher:CliPath"] = host.Configuration["DcpPublisher:DashboardPath"] = "none";
         var cluster = host.AddDoozer("coordination");
         var shop = host.AddExecutable("shop", "shop", ".").WithReference(host.AddOrleans("orleans").WithClustering(cluster).WithReminders(cluster));
@@ -97,7 +97,7 @@ public sealed class DoozerResourceTests
         Assert.Equal("coordination", variables["Orleans__Reminders__ServiceKey"]);
         Assert.DoesNotContain("DOOZER_SECRET", await CollectAsync(other.Resource));
 
-        // Their values are not asked for: ports would be waited for until the application runs.
+        // The values are not resolved, because resolving a port blocks until the application runs.
         async Task<Dictionary<string, object>> CollectAsync(IResource resource)
         {
             var context = new EnvironmentCallbackContext(host.ExecutionContext, resource);
@@ -122,7 +122,7 @@ public sealed class DoozerResourceTests
         Assert.Equal(4, ports.Distinct().Count());
     }
 
-    /// <summary>Two application hosts are started at once, and no node of either listens yet.</summary>
+    /// <summary>Two AppHosts start concurrently, before any of their nodes is listening.</summary>
     [Fact]
     public async Task Clusters_OfTwoHosts_ShareNoPort()
     {
@@ -133,7 +133,7 @@ public sealed class DoozerResourceTests
     }
 
     [Fact]
-    public void Cluster_WhenPublished_IsOneThatExists()
+    public void Cluster_WhenPublished_RefersToAnExistingCluster()
     {
         var publishing = DistributedApplication.CreateBuilder(["--operation", "publish", "--publisher", "manifest"]);
 
