@@ -2,7 +2,7 @@ using Orleans.Doozer.SystemTests.Scripts;
 
 namespace Orleans.Doozer.SystemTests;
 
-/// <summary>Nodes that are started again with another -l.</summary>
+/// <summary>Tests nodes that restart with a different -l address.</summary>
 public sealed class AddressChangeTests : IAsyncLifetime
 {
     private readonly string _root = Directory.CreateTempSubdirectory("doozer-moves-").FullName;
@@ -23,14 +23,14 @@ public sealed class AddressChangeTests : IAsyncLifetime
 
     [Fact]
     [Trait("Category", "ByHand")]
-    public async Task Nodes_StartedAgainWithOtherAddresses_AreTheSameClusterThere()
+    public async Task Nodes_RestartedWithNewAddresses_RemainTheSameCluster()
     {
         await Start(0, attach: null, "n0").WaitAsync();
         await Task.WhenAll(Start(1, attach: 0, "n1").WaitAsync(), Start(2, attach: 0, "n2").WaitAsync());
         await DoozerdCluster.WaitForVotersAsync(_started);
         await WriteAsync(_started[0], "/before");
 
-        // All at once; not waited for one by one: one alone is no majority.
+        // The nodes restart together, because a single node has no majority and would never become ready.
         await Task.WhenAll(_started.Select(node => node.KillAsync()));
         var nodes = new List<DoozerdProcess> { Start(3, attach: null, "n0"), Start(4, attach: 3, "n1"), Start(5, attach: 3, "n2") };
         await DoozerdCluster.WaitForVotersAsync(nodes);
@@ -41,7 +41,7 @@ public sealed class AddressChangeTests : IAsyncLifetime
             await RequireFileAsync(node, "/after", "x");
         }
 
-        // One alone: the others find it where it is now.
+        // When only one node moves, the others find it at its new address.
         await nodes[2].KillAsync();
         nodes[2] = Start(6, attach: 3, "n2");
         await DoozerdCluster.WaitForVotersAsync(nodes);
@@ -56,7 +56,7 @@ public sealed class AddressChangeTests : IAsyncLifetime
                 .SequenceEqual(registers) == true,
             $"the membership register is kept at {string.Join(", ", registers)}");
 
-        // Its vote is needed now, in the store and in the register.
+        // The moved node's vote is now required, in both the store and the membership register.
         await nodes[1].KillAsync();
         await WriteAsync(nodes[0], "/with-the-moved-one");
         await RequireFileAsync(nodes[2], "/with-the-moved-one", "x");

@@ -1,6 +1,6 @@
 namespace Orleans.Doozer.SystemTests;
 
-/// <summary>From one cluster into another: doozer backup, doozerd --restore.</summary>
+/// <summary>Copies one cluster into another with doozer backup and doozerd --restore.</summary>
 [Collection(NodeTests.Name)]
 public sealed class BackupTests(SharedNode shared) : IDisposable
 {
@@ -9,7 +9,7 @@ public sealed class BackupTests(SharedNode shared) : IDisposable
     public void Dispose() => Directory.Delete(_root, recursive: true);
 
     [UnixFact("SIGTERM")]
-    public async Task Backup_WhileWritesGoOn_IsRestoredAsItWasAboveEveryRevisionAndOthersJoin()
+    public async Task Backup_DuringWrites_IsRestoredAboveEveryRevisionAndPeersJoin()
     {
         var old = (await shared.StartAsync()).Nodes[0];
         var (file, written) = (Path.Combine(_root, "backup"), 0);
@@ -47,7 +47,7 @@ public sealed class BackupTests(SharedNode shared) : IDisposable
         await joining.StartAsync();
         await Wait.UntilAsync(async () => (await DoozerAsync(joining, "get", "/busy/0")).ExitCode == 0, "the second node has the files");
 
-        // Started as before, by a service for example, it goes on with what was written since.
+        // A restart with the same command line, as by a service, keeps the writes made since the restore.
         Assert.Equal(0, (await DoozerAsync(restored, "add", "/since", "x")).ExitCode);
         Assert.Equal(0, await restored.StopAsync());
         await restored.StartAsync();

@@ -4,7 +4,7 @@ using System.Text.Json;
 
 namespace Orleans.Doozer.SystemTests;
 
-/// <summary>Mistakes of operators: one clear line each, and the running cluster unharmed.</summary>
+/// <summary>Checks that an operator's mistake produces one clear error line and leaves the running cluster intact.</summary>
 [Collection(NodeTests.Name)]
 public sealed class BadInputTests(SharedNode shared) : IDisposable
 {
@@ -14,7 +14,7 @@ public sealed class BadInputTests(SharedNode shared) : IDisposable
 
     [Fact]
     [Trait("Category", "Drill")]
-    public async Task Doozerd_AttachWhereNoClusterAnswers_SaysWhyForEachAndJoinsWhenItComesUp()
+    public async Task Doozerd_AttachWhereNoClusterAnswers_LogsEachReasonAndJoinsWhenItComesUp()
     {
         var (ports, web) = (TestPorts.TakeForDoozerd(4), TestPorts.Take());
         using var mute = Listen(ports[2]);
@@ -51,7 +51,7 @@ public sealed class BadInputTests(SharedNode shared) : IDisposable
     }
 
     [Fact]
-    public async Task Doozerd_AttachToAClusterOfAnotherName_SaysOneLineAndHarmsNobody()
+    public async Task Doozerd_AttachToAClusterOfAnotherName_FailsWithOneLineAndNoSideEffects()
     {
         var cluster = await shared.StartAsync();
         var port = TestPorts.TakeForDoozerd(1)[0];
@@ -67,10 +67,10 @@ public sealed class BadInputTests(SharedNode shared) : IDisposable
 
     [Fact]
     [Trait("Category", "ByHand")]
-    public async Task Doozerd_CopiedDataDirectoryWhileTheOriginalLives_SaysOneLineAndHarmsNobody() =>
+    public async Task Doozerd_CopiedDataDirectoryWhileTheOriginalRuns_FailsWithOneLineAndNoSideEffects() =>
         await RequireCopyIsRefusedAsync(await shared.StartAsync(), Path.Combine(_root, "copy"));
 
-    /// <summary>Starts a node on a copy of the last one's data.</summary>
+    /// <summary>Starts a node on a copy of the last node's data and checks that it is refused.</summary>
     internal static async Task RequireCopyIsRefusedAsync(DoozerdCluster cluster, string copy)
     {
         var original = cluster.Nodes[^1];
@@ -102,7 +102,7 @@ public sealed class BadInputTests(SharedNode shared) : IDisposable
 
     private static async Task RequireWriteAsync(DoozerdProcess node, string path)
     {
-        // A node that has just joined has to copy the state before it passes writes on.
+        // A node that has just joined must copy the state before it forwards writes.
         using var client = new NodeClient(node.Address);
         await Wait.UntilAsync(
             async () => (await client.SetAsync(path, "x")).Outcome == Outcome.Ok, $"the node on port {node.Port} takes a write; it says:\n{node.Log}");
@@ -132,7 +132,7 @@ public sealed class BadInputTests(SharedNode shared) : IDisposable
 
     private static async Task ShoutAsync(TcpListener noisy)
     {
-        // Ends with the listener.
+        // The loop exits when the listener closes.
         while (true)
         {
             using var client = await noisy.AcceptTcpClientAsync();
@@ -141,13 +141,13 @@ public sealed class BadInputTests(SharedNode shared) : IDisposable
     }
 }
 
-/// <summary>The same copy where others of its cluster live.</summary>
+/// <summary>Tests a copied data directory while other nodes of its cluster are running.</summary>
 [Collection(ClusterTests.Name)]
 public sealed class CopiedVoterTests(SharedCluster shared)
 {
     [Fact]
     [Trait("Category", "Drill")]
-    public async Task Doozerd_CopiedDirectoryOfAVoter_SaysOneLineAndHarmsNobody()
+    public async Task Doozerd_CopiedDirectoryOfAVoter_FailsWithOneLineAndNoSideEffects()
     {
         var copy = Directory.CreateTempSubdirectory("doozer-copy-").FullName;
         await BadInputTests.RequireCopyIsRefusedAsync(await shared.StartAsync(), copy);

@@ -10,7 +10,7 @@ using doozerd::Doozer.Silo;
 
 namespace Orleans.Doozer.SystemTests;
 
-/// <summary>What answers at the port of a node that waits for others.</summary>
+/// <summary>Tests the listener that serves startup status while a node waits for its peers.</summary>
 public sealed class ClientListenerTests
 {
     [Fact]
@@ -23,7 +23,7 @@ public sealed class ClientListenerTests
         var time = new FakeTimeProvider();
         var log = new ConcurrentQueue<string>();
 
-        // Whatever goes wrong at this door, the node starts.
+        // The node must start even if this listener fails.
         var thief = new TcpListener(IPAddress.Loopback, port);
         thief.Start();
         await using var clients = new ClientListener(settings);
@@ -49,7 +49,7 @@ public sealed class ClientListenerTests
         Assert.Contains("cannot serve startup status on 127.0.0.1:", Assert.Single(log), StringComparison.Ordinal);
     }
 
-    /// <summary>Comes with the bytes of another protocol, and is sent away.</summary>
+    /// <summary>Sends bytes of another protocol and expects to be disconnected.</summary>
     private static async Task<bool> ComeAsync(int port, FakeTimeProvider time)
     {
         time.Advance(TimeSpan.FromSeconds(2));
@@ -71,7 +71,7 @@ public sealed class ClientListenerTests
         }
         catch (IOException)
         {
-            // Cut off before the door had read all of it.
+            // The listener closed the connection before it had read everything.
         }
 
         return true;

@@ -3,7 +3,7 @@ using System.Diagnostics;
 
 namespace Orleans.Doozer.SystemTests;
 
-/// <summary>Nodes whose wall clocks are wrong: real processes with a preloaded clock.</summary>
+/// <summary>Tests real processes whose wall clocks are skewed by a preloaded library.</summary>
 public sealed class ClockTests : IAsyncLifetime
 {
     private static readonly int[] Skews = [0, 3600, -3600];
@@ -42,7 +42,7 @@ public sealed class ClockTests : IAsyncLifetime
         RequireSkew();
         await RequireReadEverywhereAsync("/all", 0, 1, 2);
 
-        // All die, and the one ahead stays away: its last signs of life are of the future.
+        // All nodes are killed, and the one whose clock is ahead stays down, so its last heartbeats are in the future.
         await Task.WhenAll(_nodes.Select(node => node.KillAsync()));
         await Task.WhenAll(_nodes[0].StartAsync(), _nodes[2].StartAsync());
         await RequireReadEverywhereAsync("/two-of-three", 0, 2);
@@ -61,7 +61,7 @@ public sealed class ClockTests : IAsyncLifetime
         await RequireReadEverywhereAsync("/first", 0);
         Assert.Equal(0, await node.StopAsync());
 
-        // By the clock alone, this silo would have the generation of the one that has just left, and count as dead.
+        // A generation based only on the clock would equal the previous silo's, and the new silo would be considered dead.
         node.Environment["CLOCK_STANDS_FOR"] = "8";
         node.Start();
         await node.WaitAsync();
@@ -70,7 +70,7 @@ public sealed class ClockTests : IAsyncLifetime
         await RequireReadEverywhereAsync("/second", 0);
     }
 
-    /// <summary>That the clocks are off at all, as the nodes' own logs tell.</summary>
+    /// <summary>Checks in the nodes' logs that the clocks are really skewed.</summary>
     private void RequireSkew()
     {
         var hours = _nodes.Select(node => DateTime.Parse(node.Log[..19], System.Globalization.CultureInfo.InvariantCulture)).ToList();

@@ -3,7 +3,7 @@ using System.Text;
 
 namespace Orleans.Doozer.SystemTests;
 
-/// <summary>A node sends its metrics where the standard variables of OpenTelemetry say.</summary>
+/// <summary>Checks that a node exports metrics as the standard OpenTelemetry variables specify.</summary>
 public sealed class CollectorTests
 {
     [Fact]

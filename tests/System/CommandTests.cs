@@ -1,6 +1,6 @@
 namespace Orleans.Doozer.SystemTests;
 
-/// <summary>doozer's verbs against a real doozerd, and doozerd's own complaints.</summary>
+/// <summary>Tests the CLI's commands against a real doozerd, and doozerd's own errors.</summary>
 [Collection(NodeTests.Name)]
 public sealed class CommandTests(SharedNode shared)
 {
@@ -37,17 +37,17 @@ public sealed class CommandTests(SharedNode shared)
         var gone = await DoozerAsync(uri, "", "stat", "/a/b");
         Assert.Equal((2, "No such file or directory: /a/b\n"), (gone.ExitCode, gone.Error));
 
-        // In a loop over the lines of standard input, the rest of them is not the file's.
+        // In a shell loop over standard input, the remaining lines must not become the file's value.
         Assert.Equal(0, (await DoozerAsync(uri, "the other lines", "add", "/a/c", "one")).ExitCode);
         Assert.Equal("one", (await DoozerAsync(uri, "", "get", "/a/c")).Output);
         Assert.Equal(0, (await DoozerAsync(uri, "the other lines", "set", "/a/c", "-1", "-5 °C")).ExitCode);
         Assert.Equal("-5 °C", (await DoozerAsync(uri, "", "get", "/a/c")).Output);
     }
 
-    /// <summary>An operator's scripts: one copies the tree of another cluster, the other deletes all there is.</summary>
+    /// <summary>Runs two typical scripts: one copies another cluster's tree, and the other deletes everything.</summary>
     [Fact]
     [Trait("Category", "Drill")]
-    public async Task Scripts_ThatCopyAndDeleteWholeTrees_LeaveTheClusterWhole()
+    public async Task Scripts_ThatCopyAndDeleteWholeTrees_LeaveTheClusterIntact()
     {
         var uri = (await shared.StartAsync()).Uri;
         var self = (await DoozerAsync(uri, "", "self")).Output;
@@ -85,14 +85,14 @@ public sealed class CommandTests(SharedNode shared)
 
         var run = await DoozerAsync(cluster.Uri, "", ["bench", .. load, "--warm-up", "100ms", "--conns", "2"]);
 
-        // What takes longer than a second tells there how far it is.
+        // A run that takes longer than a second reports its progress on standard error.
         Assert.True(run.ExitCode == 0, run.Error);
         Assert.StartsWith($"{load[0]}", run.Output, StringComparison.Ordinal);
         Assert.Contains("errors: none", run.Output, StringComparison.Ordinal);
     }
 
     [UnixFact("SIGTERM")]
-    public async Task Doozerd_Terminated_EndsCleanlyAndContinuesWhereItWas()
+    public async Task Doozerd_Terminated_ExitsCleanlyAndResumesAfterRestart()
     {
         var cluster = await shared.StartAsync();
         var node = cluster.Nodes[0];
@@ -107,7 +107,7 @@ public sealed class CommandTests(SharedNode shared)
     [InlineData("--nonsense", "x", "'--nonsense'")]
     [MemberData(nameof(FileAsDataDirectory))]
     [InlineData("-c", "no/name", "the cluster name")]
-    public async Task Doozerd_WrongUse_SaysOneLineAndFails(string option, string value, string expected)
+    public async Task Doozerd_InvalidUsage_FailsWithOneLine(string option, string value, string expected)
     {
         string[] listen = ["-l", $"127.0.0.1:{TestPorts.TakeForDoozerd(1)[0]}", "-w", "false"];
         var result = await Programs.RunAsync(Programs.Doozerd, [.. listen, .. option == "-d" ? [] : new[] { "--memory" }, option, value]);
@@ -117,7 +117,7 @@ public sealed class CommandTests(SharedNode shared)
     }
 
     [Fact]
-    public async Task Doozerd_DataDirectoryInUse_SaysOneLineAndHarmsNobody()
+    public async Task Doozerd_DataDirectoryInUse_FailsWithOneLineAndNoSideEffects()
     {
         var cluster = await shared.StartAsync();
         var node = cluster.Nodes[0];
@@ -134,7 +134,7 @@ public sealed class CommandTests(SharedNode shared)
 
     [UnixFact("SIGTERM")]
     [Trait("Category", "Drill")]
-    public async Task Doozerd_DirectoryOfAnotherCluster_SaysOneLineAndHarmsNobody()
+    public async Task Doozerd_DirectoryOfAnotherCluster_FailsWithOneLineAndNoSideEffects()
     {
         var cluster = await shared.StartAsync();
         await using var other = await DoozerdCluster.StartAsync(nodes: 1);
@@ -151,7 +151,7 @@ public sealed class CommandTests(SharedNode shared)
     }
 
     [UnixFact("SIGTERM")]
-    public async Task Doozerd_TerminatedWhileItWaitsToJoin_EndsCleanly()
+    public async Task Doozerd_TerminatedWhileItWaitsToJoin_ExitsCleanly()
     {
         var ports = TestPorts.TakeForDoozerd(2);
         await using var waiting = new DoozerdProcess(ports[0], attach: ports[1], Directory.CreateTempSubdirectory("doozer-system-").FullName);

@@ -4,12 +4,12 @@ using Orleans.Doozer.Protocol.Wire;
 namespace Orleans.Doozer.SystemTests;
 
 /// <summary>
-/// Load to be run while nodes crash: writers that create files with distinct values at all nodes, and readers that compare every
-/// linearizable read with what was acknowledged before it began.
+/// Generates load while nodes crash. Writers create files with distinct values on all nodes, and readers compare every
+/// linearizable read with the writes acknowledged before it began.
 /// </summary>
-/// <param name="nodes">Where they ask.</param>
-/// <param name="pause">How long a client rests after each answer; so long a script may run without filling the store.</param>
-/// <param name="patience">How long a client waits for an answer.</param>
+/// <param name="nodes">The nodes to send requests to.</param>
+/// <param name="pause">The delay after each response, which keeps a long script from filling the store.</param>
+/// <param name="patience">The request timeout.</param>
 internal sealed class CrashLoad(IReadOnlyList<ServerAddress> nodes, TimeSpan pause = default, TimeSpan? patience = null) : IAsyncDisposable
 {
     private static int _loads;
@@ -24,10 +24,10 @@ internal sealed class CrashLoad(IReadOnlyList<ServerAddress> nodes, TimeSpan pau
     /// <summary>Every acknowledged write: path, value and revision.</summary>
     public ConcurrentDictionary<string, (string Value, long Revision)> Acknowledged { get; } = new();
 
-    /// <summary>Reads that missed a write which was acknowledged before they began.</summary>
+    /// <summary>Gets the reads that missed a write acknowledged before they began.</summary>
     public ConcurrentQueue<string> Stale { get; } = new();
 
-    /// <summary>Reads that were answered.</summary>
+    /// <summary>Gets the number of completed reads.</summary>
     public int Reads { get; private set; }
 
     public void Start(int writersPerNode)
@@ -46,7 +46,7 @@ internal sealed class CrashLoad(IReadOnlyList<ServerAddress> nodes, TimeSpan pau
         _tasks.Add(Task.Run(AdvanceAsync));
     }
 
-    /// <summary>Waits until so many more writes were acknowledged.</summary>
+    /// <summary>Waits until the given number of additional writes is acknowledged.</summary>
     public async Task WaitForWritesAsync(int more, CancellationToken stop = default)
     {
         var target = Interlocked.Read(ref _acknowledgedCount) + more;
@@ -54,7 +54,7 @@ internal sealed class CrashLoad(IReadOnlyList<ServerAddress> nodes, TimeSpan pau
             () => Task.FromResult(Interlocked.Read(ref _acknowledgedCount) >= target), $"{more} more writes are acknowledged", stop: stop);
     }
 
-    /// <summary>Forgets the gaps so far.</summary>
+    /// <summary>Resets the longest gap.</summary>
     public void ResetGap()
     {
         Interlocked.Exchange(ref _lastAcknowledged, TimeProvider.System.GetTimestamp());
@@ -92,7 +92,7 @@ internal sealed class CrashLoad(IReadOnlyList<ServerAddress> nodes, TimeSpan pau
             }
             else
             {
-                // Not answered: the node may be down. The next attempt is another file, so nothing is written twice.
+                // The node may be down. The next attempt uses another file, so nothing is written twice.
                 await PauseAsync();
             }
         }
@@ -109,7 +109,7 @@ internal sealed class CrashLoad(IReadOnlyList<ServerAddress> nodes, TimeSpan pau
         }
     }
 
-    /// <summary>One counter that only grows, written through whichever node answers.</summary>
+    /// <summary>Increments a monotonic counter through any node that responds.</summary>
     private async Task AdvanceAsync()
     {
         var clients = nodes.Select(node => new NodeClient(node, patience)).ToList();

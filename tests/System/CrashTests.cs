@@ -4,13 +4,13 @@ using Xunit.Abstractions;
 
 namespace Orleans.Doozer.SystemTests;
 
-/// <summary>kill -9 under load: nothing acknowledged is lost, no read is stale.</summary>
+/// <summary>Checks that SIGKILL under load loses no acknowledged write and causes no stale read.</summary>
 [Collection(ClusterTests.Name)]
 public sealed class CrashTests(SharedCluster shared, ITestOutputHelper output)
 {
     private const int OperationsToJudge = 500;
 
-    // Without it the clients have both processors to themselves while nodes start, and every file they wrote is read at every node.
+    // Without this pause, the clients starve starting nodes of CPU and write too many files to verify on every node.
     private static readonly TimeSpan Rest = TimeSpan.FromMilliseconds(5);
 
     [Fact]
@@ -65,10 +65,10 @@ public sealed class CrashTests(SharedCluster shared, ITestOutputHelper output)
         await RequireAllAsync(cluster, load);
     }
 
-    /// <summary>24 MiB, of which 16 stay in memory; a base snapshot would come after 64 and the history.</summary>
+    /// <summary>Writes 24 MiB, of which 16 MiB stay in memory. A base snapshot would require 64 MiB plus the history.</summary>
     [Fact]
     [Trait("Category", "Drill")]
-    public async Task Node_AwayWhileMoreIsWrittenThanStaysInMemory_CatchesUpFromTheJournals()
+    public async Task Node_DownWhileMoreIsWrittenThanStaysInMemory_CatchesUpFromTheJournals()
     {
         var cluster = await shared.StartAsync();
         using var board = new StatusBoard([.. cluster.Nodes.Select(node => node.Address)]);
@@ -117,7 +117,7 @@ public sealed class CrashTests(SharedCluster shared, ITestOutputHelper output)
         Assert.True(result.Verdict == Verdict.Linearizable, result.Explanation);
     }
 
-    /// <summary>Every acknowledged write is at every node, with its value and revision.</summary>
+    /// <summary>Checks that every node has every acknowledged write, with its value and revision.</summary>
     private static Task RequireAllAsync(DoozerdCluster cluster, CrashLoad load) =>
         Judge.RequireKeptAsync([.. cluster.Nodes.Select(node => node.Address)], [.. load.Acknowledged]);
 }

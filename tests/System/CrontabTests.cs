@@ -2,11 +2,11 @@ using System.Runtime.InteropServices;
 
 namespace Orleans.Doozer.SystemTests;
 
-/// <summary>The nightly backup, as cron runs it on a machine of a cluster with a secret.</summary>
+/// <summary>Runs the nightly backup as cron would on a host of a cluster with a secret.</summary>
 [Collection(PrivateTests.Name)]
 public sealed class CrontabTests(PrivateNode shared)
 {
-    /// <summary>cron ends a command at a % without a backslash, and knows no variables but those of its table.</summary>
+    /// <summary>cron truncates a command at an unescaped % and passes only the variables in its table.</summary>
     [UnixFact("sh")]
     public async Task Backup_ByTheCrontabOfTheManual_SavesTheStoreAndDeletesOldFiles()
     {

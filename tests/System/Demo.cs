@@ -1,6 +1,6 @@
 namespace Orleans.Doozer.SystemTests;
 
-/// <summary>What the project is for, shown in half a minute: three nodes, and three processes of an application that uses them.</summary>
+/// <summary>A 30-second demonstration with three nodes and three processes of an application that uses them.</summary>
 internal sealed class Demo(TextWriter output, CancellationToken stop)
 {
     private readonly List<ShopProcess> _shops = [];

@@ -3,17 +3,17 @@ using Orleans.Doozer.SystemTests.Scripts;
 
 namespace Orleans.Doozer.SystemTests;
 
-/// <summary>Which nodes a cluster is made of.</summary>
-/// <param name="Addresses">Where each serves clients.</param>
+/// <summary>Specifies the nodes of a cluster.</summary>
+/// <param name="Addresses">The client address of each node.</param>
 internal sealed record ClusterPlan(IReadOnlyList<ServerAddress> Addresses)
 {
-    /// <summary>Further options of every node.</summary>
+    /// <summary>Gets additional options for every node.</summary>
     public IReadOnlyList<string> Options { get; init; } = [];
 
-    /// <summary>The port of the first node's web view; null for none.</summary>
+    /// <summary>Gets the port of the first node's web UI, or null for none.</summary>
     public int? Web { get; init; }
 
-    /// <summary>The file to run.</summary>
+    /// <summary>Gets the executable to run.</summary>
     public string Program { get; init; } = Programs.Doozerd;
 
     /// <summary>The command that runs each node's program.</summary>
@@ -23,7 +23,7 @@ internal sealed record ClusterPlan(IReadOnlyList<ServerAddress> Addresses)
         new([.. TestPorts.TakeForDoozerd(nodes).Select(port => new ServerAddress("127.0.0.1", port))]);
 }
 
-/// <summary>doozerd processes that all vote. Their command lines differ in their own address only.</summary>
+/// <summary>A cluster of doozerd processes that are all voters. Their command lines differ only in their own address.</summary>
 internal sealed class DoozerdCluster : IAsyncDisposable
 {
     private readonly ClusterPlan _plan;
@@ -31,7 +31,7 @@ internal sealed class DoozerdCluster : IAsyncDisposable
     // Includes the processes that were replaced, whose logs must be checked too.
     private readonly List<DoozerdProcess> _created = [];
 
-    /// <summary>A cluster whose nodes are not started yet.</summary>
+    /// <summary>Creates the cluster without starting its nodes.</summary>
     public DoozerdCluster(ClusterPlan plan)
     {
         _plan = plan;
@@ -44,7 +44,7 @@ internal sealed class DoozerdCluster : IAsyncDisposable
     /// <summary>The directory of the nodes' data and logs.</summary>
     public string Root { get; } = Directory.CreateTempSubdirectory("doozer-system-").FullName;
 
-    /// <summary>Whether that directory stays when all is over.</summary>
+    /// <summary>Gets or sets whether that directory is kept after disposal.</summary>
     public bool IsKept { get; set; }
 
     public List<DoozerdProcess> Nodes { get; } = [];
@@ -68,38 +68,38 @@ internal sealed class DoozerdCluster : IAsyncDisposable
         }
     }
 
-    /// <summary>Starts those that do not run, and waits until all vote.</summary>
+    /// <summary>Starts the stopped nodes and waits until all are voters.</summary>
     public async Task StartNodesAsync()
     {
         await Task.WhenAll(Nodes.Where(node => !node.IsRunning).Select(node => node.StartAsync()));
         await WaitForVotersAsync(Nodes);
     }
 
-    /// <summary>Deletes the data of a node that does not run. It comes back with the same command line, as another node with a log of its own.</summary>
+    /// <summary>Deletes a stopped node's data. It restarts with the same command line as a new node with its own log.</summary>
     public void Wipe(int index)
     {
         if (Directory.Exists(DataOf(index)))
         {
-            // It may have been killed before it had any.
+            // The node may have been killed before it created its data directory.
             Directory.Delete(DataOf(index), recursive: true);
         }
 
         Replace(index);
     }
 
-    /// <summary>Gives a node that does not run a new process, perhaps with more options than the others.</summary>
+    /// <summary>Creates a new process for a stopped node, optionally with additional options.</summary>
     public void Replace(int index, params string[] options) => Nodes[index] = Create(index, _plan.Program, options);
 
-    /// <summary>Gives it a process of another program, with the same command line.</summary>
+    /// <summary>Creates a process of another executable for a node, with the same command line.</summary>
     public void Upgrade(int index, string program) => Nodes[index] = Create(index, program);
 
-    /// <summary>The directory of a node's data.</summary>
+    /// <summary>Returns a node's data directory.</summary>
     public string DataOf(int index) => Path.Combine(Root, $"n{index}");
 
-    /// <summary>Which node leads, as the nodes' own logs tell.</summary>
+    /// <summary>Finds the leader from the nodes' logs.</summary>
     public int FindLeader()
     {
-        // Two candidates may draw the same round; then the name decides.
+        // Two candidates may choose the same round, in which case the name breaks the tie.
         var newest = (Ballot: (Round: -1L, Name: ""), Node: -1);
         foreach (var log in Nodes.Select(node => node.Log))
         {
@@ -129,8 +129,10 @@ internal sealed class DoozerdCluster : IAsyncDisposable
         }
     }
 
-    /// <summary>Waits until some nodes are the voters, and the keepers of the membership register: before it has followed them, a founder
-    /// that is killed takes it along.</summary>
+    /// <summary>
+    /// Waits until the given nodes are the voters and the acceptors of the membership register. Until the register has moved to
+    /// them, killing the bootstrap node makes it unavailable.
+    /// </summary>
     public static async Task WaitForVotersAsync(IEnumerable<DoozerdProcess> nodes)
     {
         using var board = new StatusBoard([.. nodes.Select(node => node.Address)]);

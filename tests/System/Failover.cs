@@ -1,9 +1,9 @@
 namespace Orleans.Doozer.SystemTests;
 
-/// <summary>Measures how long no write is acknowledged when the leader is killed, or stopped in order.</summary>
+/// <summary>Measures the write outage when the leader is killed or stopped gracefully.</summary>
 internal static class Failover
 {
-    // Nodes that are to be compared with others' have run for some seconds.
+    // These writes warm up the nodes for a few seconds, so that results are comparable with other systems.
     private const int FirstWrites = 20_000;
 
     public static async Task RunAsync(int rounds, bool inOrder)

@@ -6,10 +6,10 @@ public sealed class FounderTests : IDisposable
 
     public void Dispose() => Directory.Delete(_root, recursive: true);
 
-    /// <summary>With the command line that it always had.</summary>
+    /// <summary>The bootstrap node restarts with its original command line.</summary>
     [Fact]
     [Trait("Category", "ByHand")]
-    public async Task Founder_StartedAgainWithAnEmptyDisk_JoinsTheOthers()
+    public async Task BootstrapNode_RestartedWithAnEmptyDisk_JoinsTheOthers()
     {
         await using var cluster = await DoozerdCluster.StartAsync();
         var founder = cluster.Nodes[0];
@@ -26,10 +26,10 @@ public sealed class FounderTests : IDisposable
         Assert.NotEqual(before, (await Programs.RunAsync(Programs.Doozer, ["self"], uri: founder.Uri)).Output);
     }
 
-    /// <summary>Killed somewhere between the first entries of its store.</summary>
+    /// <summary>The node is killed between the first entries of its store.</summary>
     [Fact]
     [Trait("Category", "Drill")]
-    public async Task Founder_KilledWhileItFounds_GoesOnWhereItWas()
+    public async Task BootstrapNode_KilledDuringBootstrap_Resumes()
     {
         await using var founder = new DoozerdProcess(TestPorts.TakeForDoozerd(1)[0], attach: null, Path.Combine(_root, "n0"));
         founder.Start();

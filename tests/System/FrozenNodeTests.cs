@@ -2,7 +2,7 @@ using Orleans.Doozer.SystemTests.Scripts;
 
 namespace Orleans.Doozer.SystemTests;
 
-/// <summary>A process that stands still for so long that the others go on without it, while its clients wait.</summary>
+/// <summary>Pauses a process, while its clients wait, until the other nodes continue without it.</summary>
 [Collection(ClusterTests.Name)]
 public sealed class FrozenNodeTests(SharedCluster shared)
 {
@@ -26,14 +26,14 @@ public sealed class FrozenNodeTests(SharedCluster shared)
         await load.WaitForWritesAsync(200);
         frozen.Signal("CONT");
 
-        // Its clients' writes are under way and cannot be decided; the new life must not wait for them.
+        // Its clients' in-flight writes cannot be decided, and the restarted silo must not wait for them.
         await Wait.UntilAsync(
             () => Task.FromResult(frozen.Log.Contains("The other nodes declared this node dead", StringComparison.Ordinal)), "it learns that it is dead");
         var took = await Wait.UntilAsync(() => Task.FromResult(CountLives() > lives), "it serves again");
         var (_, after) = await board.WaitUntilAgreedAsync(Patience, default);
         await load.StopAsync();
 
-        // Calls that are under way take up to 30 s.
+        // In-flight calls take up to 30 s.
         Assert.InRange(took, TimeSpan.Zero, TimeSpan.FromSeconds(20));
         Assert.False(frozen.Process.HasExited);
         Assert.Equal(before.Select(report => report.Node), after.Select(report => report.Node));

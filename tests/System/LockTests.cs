@@ -2,12 +2,12 @@ using System.Diagnostics;
 
 namespace Orleans.Doozer.SystemTests;
 
-/// <summary>doozer lock and elect, by processes that are really killed, and beside a .NET client.</summary>
+/// <summary>Tests doozer lock and doozer elect with killed processes and together with a .NET client.</summary>
 [Collection(NodeTests.Name)]
 public sealed class LockTests(SharedNode shared)
 {
     [UnixFact("sh")]
-    public async Task Lock_HolderIsKilled_GoesToTheNextWithAHigherToken()
+    public async Task Lock_HolderIsKilled_GoesToTheNextWaiterWithAHigherToken()
     {
         var cluster = await shared.StartAsync();
         using var holder = Start(cluster, "killed");
@@ -25,7 +25,7 @@ public sealed class LockTests(SharedNode shared)
     }
 
     [UnixFact("sh")]
-    public async Task Lock_OfTheProgramAndOfDotNet_ExcludeEachOther()
+    public async Task Lock_CliAndDotNet_ExcludeEachOther()
     {
         var cluster = await shared.StartAsync();
         await using var doozer = DoozerClient.Connect(cluster.Uri);
@@ -53,7 +53,7 @@ public sealed class LockTests(SharedNode shared)
     }
 
     [UnixFact("sh")]
-    public async Task Election_OfTheProgramAndOfDotNet_HasOneLeaderWhomBothKnow()
+    public async Task Election_CliAndDotNet_AgreeOnOneLeader()
     {
         var cluster = await shared.StartAsync();
         await using var doozer = DoozerClient.Connect(cluster.Uri);
@@ -84,7 +84,7 @@ public sealed class LockTests(SharedNode shared)
         Assert.Equal(0, program.ExitCode);
     }
 
-    /// <summary>Says its token when it has the lock, and keeps that until its input ends.</summary>
+    /// <summary>Starts a process that prints its fencing token and holds the lock until its input closes.</summary>
     private static Process Start(DoozerdCluster cluster, string name) => Programs.Start(
         Programs.Doozer, ["lock", "--lease", "2s", name, "--", "sh", "-c", "echo $DOOZER_LOCK_TOKEN; exec cat"], Path.GetTempPath(), cluster.Uri);
 

@@ -1,6 +1,6 @@
 namespace Orleans.Doozer.SystemTests;
 
-/// <summary>Clusters that are found, or made, by their name in another Doozer (-b).</summary>
+/// <summary>Tests clusters that are discovered or bootstrapped by name through a boot cluster (-b).</summary>
 public sealed class NameServiceTests(SharedNode boot) : IClassFixture<SharedNode>, IAsyncLifetime
 {
     private static int _names;
@@ -26,7 +26,7 @@ public sealed class NameServiceTests(SharedNode boot) : IClassFixture<SharedNode
 
     [Fact]
     [Trait("Category", "Drill")]
-    public async Task ThreeNodes_StartedAtOnceWithAName_OneFoundsAndItsNameLeadsToAllThree()
+    public async Task ThreeNodes_StartedAtOnceWithAName_OneBootstrapsAndTheNameResolvesToAllThree()
     {
         var nodes = Enumerable.Range(1, 3).Select(index => Node(index, $"n{index}")).ToList();
         nodes.ForEach(node => node.Start());
@@ -39,7 +39,7 @@ public sealed class NameServiceTests(SharedNode boot) : IClassFixture<SharedNode
         var added = await Programs.RunAsync(Programs.Doozer, ["-b", BootUri, "-a", $"doozer:?cn={_name}", "add", "/by/name"], "x");
         Assert.True(added.ExitCode == 0, added.Error);
 
-        // The first one's directory is lost: it comes back as a new node of the same cluster.
+        // The first node loses its directory and rejoins the same cluster as a new node.
         var first = nodes.Single(HasFounded);
         await first.KillAsync();
         var reborn = Node(nodes.IndexOf(first) + 1, "reborn");
@@ -49,7 +49,7 @@ public sealed class NameServiceTests(SharedNode boot) : IClassFixture<SharedNode
         Assert.Equal(ClusterOf(first), ClusterOf(reborn));
         await RequireReadAsync(reborn, "/by/name");
 
-        // Nobody needs the boot cluster to start again.
+        // A restart does not require the boot cluster.
         await _boot.KillAsync();
         await reborn.KillAsync();
         await reborn.StartAsync();
@@ -58,9 +58,9 @@ public sealed class NameServiceTests(SharedNode boot) : IClassFixture<SharedNode
 
     [Fact]
     [Trait("Category", "ByHand")]
-    public async Task FirstNode_CrashedBetweenTakingTheNameAndFounding_GoesOnWhenItStartsAgainAndOthersWaitForIt()
+    public async Task FirstNode_CrashedBetweenClaimingTheNameAndBootstrap_ResumesOnRestartWhileOthersWait()
     {
-        // A node with an identity and no cluster is what such a crash leaves.
+        // Such a crash leaves a node with an identity but no cluster.
         await using (var crashed = new DoozerdProcess(_ports[1], attach: _ports[4], Path.Combine(_root, "n1")))
         {
             crashed.Start();
@@ -84,7 +84,7 @@ public sealed class NameServiceTests(SharedNode boot) : IClassFixture<SharedNode
 
     [Fact]
     [Trait("Category", "Drill")]
-    public async Task Node_BootClusterDownOrSilent_WaitsSayingSoAndGoesOnWhenItIsUp()
+    public async Task Node_BootClusterDownOrSilent_LogsWaitsAndContinuesWhenItIsUp()
     {
         await _boot.KillAsync();
         var node = Node(1, "n1");
@@ -103,11 +103,11 @@ public sealed class NameServiceTests(SharedNode boot) : IClassFixture<SharedNode
 
     [Fact]
     [Trait("Category", "ByHand")]
-    public async Task Node_NameThatAnotherClusterHas_SaysSoAndLeavesItsEntriesAlone()
+    public async Task Node_NameOwnedByAnotherCluster_ReportsItAndKeepsItsEntries()
     {
         Assert.Equal(0, (await BootAsync("127.0.0.1:1", "add", $"/ctl/ns/{_name}/AAAAAAAAAAAAAAAA")).ExitCode);
 
-        // It founded its cluster without the boot cluster, under a name that is taken there.
+        // This node bootstrapped without the boot cluster, under a name that is already registered there.
         var founder = new DoozerdProcess("127.0.0.1", _ports[1], ["-l", $"127.0.0.1:{_ports[1]}", "-c", _name, "-d", Path.Combine(_root, "n1")]);
         _started.Add(founder);
         founder.Start();
@@ -154,7 +154,7 @@ public sealed class NameServiceTests(SharedNode boot) : IClassFixture<SharedNode
 
     private static bool HasFounded(DoozerdProcess node) => node.Log.Contains("Bootstrapped cluster", StringComparison.Ordinal);
 
-    /// <summary>From the line "node ID of cluster 'NAME' (CLUSTER) serves on".</summary>
+    /// <summary>Parses the cluster ID from the log line "node ID of cluster 'NAME' (CLUSTER) serves on".</summary>
     private string ClusterOf(DoozerdProcess node) => Between(node.Log, $"of cluster '{_name}' (", ")");
 
     private static string IdOf(DoozerdProcess node) => Between(node.Log, "doozerd: node ", " ");

@@ -3,8 +3,8 @@ using Orleans.Doozer.Consensus.Identity;
 namespace Orleans.Doozer.SystemTests;
 
 /// <summary>
-/// Three nodes want to found the cluster of one name, in every order of their steps. Each may die and come back at any step, and somebody deletes the first one's file
-/// again and again, as an operator does who takes it for lost.
+/// Explores every interleaving of three nodes that try to bootstrap a cluster of the same name. Each may crash and restart at any
+/// step, and an operator who considers the first node lost repeatedly deletes its file.
 /// </summary>
 public sealed class NamingRuleTests
 {
@@ -21,7 +21,7 @@ public sealed class NamingRuleTests
     }
 
     [Fact]
-    public void Names_InEveryOrderOfStepsAndDeaths_HaveOneClusterAndGetIt()
+    public void Names_InEveryInterleavingWithCrashes_BootstrapExactlyOneCluster()
     {
         var begin = new World(0, -1, default, default, default);
         var before = new Dictionary<World, List<World>> { [begin] = [] };
@@ -46,7 +46,7 @@ public sealed class NamingRuleTests
             }
         }
 
-        // From wherever they are left alone, one of them founds.
+        // From every state, one node bootstraps if no further faults occur.
         var ends = new Stack<World>(before.Keys.Where(world => Enumerable.Range(0, Nodes).Any(node => world[node].At == At.HasFounded)));
         var well = ends.ToHashSet();
         while (ends.TryPop(out var world))
@@ -61,7 +61,7 @@ public sealed class NamingRuleTests
         Assert.Empty(before.Keys.Except(well));
     }
 
-    /// <summary>What <c>NameService</c> does, one request to the boot cluster at a time.</summary>
+    /// <summary>Models <c>NameService</c>, one request to the boot cluster at a time.</summary>
     private static World Step(World world, int self)
     {
         var node = world[self];
@@ -92,7 +92,7 @@ public sealed class NamingRuleTests
 
     private readonly record struct Node(At At, int Seen, NamingStep Step);
 
-    /// <summary>The boot cluster's two entries, and where the nodes are.</summary>
+    /// <summary>The boot cluster's two entries and the state of each node.</summary>
     private sealed record World(int Published, int First, Node One, Node Two, Node Three)
     {
         public Node this[int node] => node switch { 0 => One, 1 => Two, _ => Three };

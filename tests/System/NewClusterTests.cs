@@ -8,7 +8,7 @@ using Orleans.Doozer.KeyStore;
 
 namespace Orleans.Doozer.SystemTests;
 
-/// <summary>A disk was replaced, and its node started without the list of all nodes while the others were down.</summary>
+/// <summary>Tests a node with a replaced disk that starts without the node list while its peers are down.</summary>
 public sealed class NewClusterTests
 {
     [Theory]
@@ -34,7 +34,7 @@ public sealed class NewClusterTests
 
     [Fact]
     [Trait("Category", "Drill")]
-    public async Task Doozerd_FoundsAClusterWhileTheOthersAreDown_GivesWayToThemAndKeepsWhatItGot()
+    public async Task Doozerd_BootstrapsWhileItsPeersAreDown_YieldsToThemAndKeepsItsData()
     {
         await using var cluster = await DoozerdCluster.StartAsync();
         Assert.Equal(0, (await Programs.RunAsync(Programs.Doozer, ["add", "/old"], "x", cluster.Uri)).ExitCode);
@@ -55,7 +55,7 @@ public sealed class NewClusterTests
         Assert.Contains("a new, empty data directory, with -a", forgetful.Log, StringComparison.Ordinal);
         Assert.Contains("/new", (await Programs.RunAsync(Programs.Doozerd, ["-d", cluster.DataOf(2), "--dump"])).Output, StringComparison.Ordinal);
 
-        // Now that the others run, the same mistake serves nobody.
+        // Now that the peers are running, the node serves no client after the same mistake.
         cluster.Wipe(2);
         var again = await Programs.RunAsync(Programs.Doozerd, ["-l", $"127.0.0.1:{cluster.Nodes[2].Port}", "-w", "false", "-d", cluster.DataOf(2)]);
         Assert.Equal(1, again.ExitCode);

@@ -7,21 +7,21 @@ using Request = Orleans.Doozer.Protocol.Request;
 
 namespace Orleans.Doozer.SystemTests;
 
-/// <summary>How a request ended: the third is the honest one.</summary>
+/// <summary>The outcome of a request, which may be unknown.</summary>
 internal enum Outcome
 {
     Ok,
     Refused,
     Unknown,
 
-    /// <summary>No connection came about, so it never left.</summary>
+    /// <summary>The request was never sent, because the connection failed.</summary>
     Unsent,
 }
 
-/// <summary>A client of one node that dials again when its connection breaks.</summary>
+/// <summary>A client of one node that reconnects when its connection fails.</summary>
 internal sealed class NodeClient(ServerAddress address, TimeSpan? patience = null) : IDisposable
 {
-    // With DOOZER_SECRET set, every script and test here runs encrypted: the nodes that it starts have the variable too.
+    // With DOOZER_SECRET set, every script and test runs encrypted, because the started nodes inherit the variable.
     private static readonly ClusterIdentity? Identity = IdentitySettings.FromEnvironment().Open();
 
     private readonly TimeSpan _patience = patience ?? TimeSpan.FromSeconds(15);
@@ -36,7 +36,7 @@ internal sealed class NodeClient(ServerAddress address, TimeSpan? patience = nul
         return await WriteAsync(request);
     }
 
-    /// <summary>Writes a file unless it changed after a revision; 0 expects that there is none.</summary>
+    /// <summary>Writes a file unless it changed after a revision. Revision 0 requires that the file does not exist.</summary>
     public async Task<Outcome> CompareAndSetAsync(string path, string value, long revision)
     {
         var request = new Request { Verb = DoozerVerb.Set, Path = path, Value = ByteString.CopyFromUtf8(value), Rev = revision };
@@ -52,7 +52,9 @@ internal sealed class NodeClient(ServerAddress address, TimeSpan? patience = nul
         return await WriteAsync(request) is { Outcome: not Outcome.Refused } result ? result : (Outcome.Unknown, 0);
     }
 
-    /// <summary>A linearizable read, or the node's own state as of a revision; null when the node did not answer.</summary>
+    /// <summary>
+    /// Reads linearizably, or from the node's own state at a revision. Returns null if the node did not respond.
+    /// </summary>
     public async Task<(string Value, long Revision)?> GetAsync(string path, long? revision = null)
     {
         var request = new Request { Verb = DoozerVerb.Get, Path = path };
@@ -64,7 +66,7 @@ internal sealed class NodeClient(ServerAddress address, TimeSpan? patience = nul
         return await CallAsync(request) is { HasErrCode: false } response ? (response.Value.ToStringUtf8(), response.Rev) : null;
     }
 
-    /// <summary>How the node stands, by its own word; null when it did not answer.</summary>
+    /// <summary>Returns the node's status report, or null if it did not respond.</summary>
     public async Task<StatusReport?> StatusAsync() =>
         await CallAsync(new Request { Verb = DoozerVerb.Status }) is { HasErrCode: false } response ? StatusReport.Parser.ParseFrom(response.Value) : null;
 

@@ -3,13 +3,13 @@ using Microsoft.Extensions.Logging;
 
 namespace Orleans.Doozer.SystemTests;
 
-/// <summary>A .NET application outside of the cluster, over Orleans' gateways.</summary>
+/// <summary>Tests a .NET application outside the cluster that connects through the Orleans gateways.</summary>
 [Collection(ClusterTests.Name)]
 public sealed class OrleansClientTests(SharedCluster shared)
 {
     [Fact]
     [Trait("Category", "Drill")]
-    public async Task Client_ItsGatewaysDieOneAfterTheOther_WritesAndWatchGoOnWithoutLossOrDouble()
+    public async Task Client_ItsGatewaysDieOneAfterTheOther_WritesAndWatchContinueWithoutLossOrDuplicates()
     {
         var cluster = await shared.StartAsync();
         await using var doozer = DoozerClient.Connect(cluster.Uri);
@@ -45,10 +45,13 @@ public sealed class OrleansClientTests(SharedCluster shared)
         Assert.Null(await doozer.GetAsync("/app/never"));
     }
 
-    /// <summary>The list of gateways still names it. By hand, because a busy machine takes as long as the rest that is to be left out.</summary>
+    /// <summary>
+    /// The gateway list still contains the killed node. This test is run manually, because a busy machine adds as much delay as
+    /// the test is meant to rule out.
+    /// </summary>
     [Fact]
     [Trait("Category", "ByHand")]
-    public async Task Clients_StartedJustAfterANodeWasKilled_HaveTheirAnswerSoon()
+    public async Task Clients_StartedJustAfterANodeWasKilled_GetAResponseQuickly()
     {
         var cluster = await shared.StartAsync();
         await using (var first = DoozerClient.Connect(cluster.Uri))
@@ -67,7 +70,7 @@ public sealed class OrleansClientTests(SharedCluster shared)
 
     [Fact]
     [Trait("Category", "Drill")]
-    public async Task Writes_UnderWayWhenTheLeadersGatewayDies_GoOnLongBeforeTheirTimeLimits()
+    public async Task Writes_InFlightWhenTheLeadersGatewayDies_CompleteLongBeforeTheirTimeouts()
     {
         var limit = TimeSpan.FromMinutes(2);
         var cluster = await shared.StartAsync();
@@ -90,13 +93,13 @@ public sealed class OrleansClientTests(SharedCluster shared)
         var before = Volatile.Read(ref written);
         await Wait.UntilAsync(() => Task.FromResult(Volatile.Read(ref written) > before + 100), "writes go on without the leader");
 
-        // Each writer's last one, which may be the one that was under way when the node died.
+        // This includes each writer's last write, which may have been in flight when the node was killed.
         await stop.CancelAsync();
         await writers.WaitAsync(limit / 4);
     }
 
     [Fact]
-    public async Task Client_GivenAnotherClustersName_EndsAtOnceAndSaysSo()
+    public async Task Client_GivenAnotherClustersName_FailsImmediatelyWithTheReason()
     {
         await using var cluster = await DoozerdCluster.StartAsync(nodes: 1);
         var builder = Host.CreateApplicationBuilder();
@@ -109,7 +112,7 @@ public sealed class OrleansClientTests(SharedCluster shared)
 
         Assert.Equal($"The cluster at {cluster.Nodes[0].Address} is called 'local', not 'other'. Give it that name, or the address of the other cluster.", error.Message);
 
-        // It goes on while the cluster is away, and would wait for this one for ever.
+        // The stream retries while the cluster is unreachable, so it could wait for this cluster forever.
         var following = own.FollowAsync("/**").GetAsyncEnumerator();
         var refused = await Assert.ThrowsAsync<DoozerException>(() => following.MoveNextAsync().AsTask().WaitAsync(TimeSpan.FromSeconds(30)));
         Assert.Equal(error.Message, refused.Message);

@@ -2,7 +2,7 @@ using System.Xml.Linq;
 
 namespace Orleans.Doozer.SystemTests;
 
-/// <summary>A folder with all that is to be published, and beside it new projects that use it.</summary>
+/// <summary>A local feed with all publishable packages, and new projects that consume it.</summary>
 public sealed class PackageFolder : IAsyncLifetime
 {
     private const string Client = "Orleans.Doozer.Client";
@@ -34,12 +34,12 @@ public sealed class PackageFolder : IAsyncLifetime
         return Task.CompletedTask;
     }
 
-    /// <summary>Makes a project from one of the SDK's templates, with the client's package, and builds it.</summary>
+    /// <summary>Creates a project from an SDK template, adds the client package, and builds it.</summary>
     /// <param name="template">The template's name.</param>
     /// <param name="name">The project's name.</param>
-    /// <param name="files">Its code, in place of the template's.</param>
-    /// <param name="others">Packages that it needs besides, in the versions that this repository uses.</param>
-    /// <returns>The program.</returns>
+    /// <param name="files">The source files that replace the template's.</param>
+    /// <param name="others">Additional packages, in the versions that this repository uses.</param>
+    /// <returns>The path of the executable.</returns>
     internal async Task<string> BuildAsync(string template, string name, Dictionary<string, string> files, IEnumerable<string> others)
     {
         await DotnetAsync("new", template, "-o", name, "--no-restore");
@@ -63,16 +63,16 @@ public sealed class PackageFolder : IAsyncLifetime
         return Path.Combine(_root, name, "out", name);
     }
 
-    /// <summary>Runs a file of C# as it is: <c>dotnet run file.cs</c>.</summary>
-    /// <returns>What it said.</returns>
+    /// <summary>Runs a single C# file with <c>dotnet run file.cs</c>.</summary>
+    /// <returns>The program's output.</returns>
     internal async Task<string> RunAsync(string name, string code)
     {
         await File.WriteAllTextAsync(Path.Combine(_root, name), $"#:package {Client}@{_version}\n{code}");
         return await DotnetAsync("run", name);
     }
 
-    /// <summary>Compiles such a file natively.</summary>
-    /// <returns>The program, and the warnings of the compiler.</returns>
+    /// <summary>Compiles a single C# file with Native AOT.</summary>
+    /// <returns>The path of the executable and the compiler's warnings.</returns>
     internal async Task<(string Program, string Warnings)> CompileAsync(string name)
     {
         var said = await DotnetAsync("publish", name, "-o", "native");

@@ -2,11 +2,11 @@ using System.Diagnostics;
 
 namespace Orleans.Doozer.SystemTests;
 
-/// <summary>The packages, as somebody finds them who has no copy of this repository.</summary>
+/// <summary>Tests the packages as a user without a copy of this repository consumes them.</summary>
 [Collection(NodeTests.Name)]
 public sealed class PackageTests(SharedNode shared, PackageFolder folder) : IClassFixture<PackageFolder>
 {
-    // An application that is a silo of its own Orleans cluster: no second Orleans client may be among its services.
+    // This application is a silo of its own Orleans cluster, so its services must not contain a second Orleans client.
     private const string Silo = """
         using Orleans.Doozer;
 
@@ -61,7 +61,7 @@ public sealed class PackageTests(SharedNode shared, PackageFolder folder) : ICla
         await Wait.UntilAsync(() => Task.FromResult(shop.Writes), "the shop writes its report");
     }
 
-    /// <summary>Two lines more than the template has.</summary>
+    /// <summary>The application adds only two lines to the template.</summary>
     [Fact]
     [Trait("Category", "Drill")]
     public async Task Package_InANewWebApplicationWithAJob_RunsItOnceInTwoProcesses()
@@ -124,7 +124,7 @@ public sealed class PackageTests(SharedNode shared, PackageFolder folder) : ICla
 
     [Fact]
     [Trait("Category", "Drill")]
-    public async Task Packages_InANewOrleansApplicationThatIsStartedAgain_KeepItsReminderItsReaderAndItsCount()
+    public async Task Packages_InANewOrleansApplicationThatIsRestarted_KeepItsReminderItsReaderAndItsCount()
     {
         var cluster = await shared.StartAsync();
         var sources = Directory.GetFiles(Path.Combine(Programs.Root, "client/Samples/OrleansProviders"), "*.cs");
@@ -148,7 +148,7 @@ public sealed class PackageTests(SharedNode shared, PackageFolder folder) : ICla
             }
             finally
             {
-                // In order: Orleans takes half a minute to find out that silos were killed.
+                // The stop is graceful, because Orleans takes 30 s to detect killed silos.
                 using var stop = Process.Start("kill", $"{silos.Id}");
                 await silos.WaitForExitAsync().WaitAsync(2 * Patience);
             }

@@ -6,7 +6,7 @@ using Orleans.Doozer.Security;
 
 namespace Orleans.Doozer.SystemTests;
 
-/// <summary>The code that exists for Windows and macOS, as far as any system can run it.</summary>
+/// <summary>Tests the parts of the Windows and macOS code that can run on any system.</summary>
 public sealed class PlatformTests
 {
     [SkippableFact]

@@ -2,7 +2,7 @@ using System.CommandLine;
 using System.Runtime.InteropServices;
 using Orleans.Doozer.SystemTests.Scripts;
 
-// A script that is interrupted, perhaps twice, still has its processes and namespaces to take away.
+// An interrupted script must still clean up its processes and namespaces, even after a second interrupt.
 using var stop = new CancellationTokenSource();
 using var interrupt = PosixSignalRegistration.Create(PosixSignal.SIGINT, End);
 using var terminate = PosixSignalRegistration.Create(PosixSignal.SIGTERM, End);

@@ -1,6 +1,6 @@
 namespace Orleans.Doozer.SystemTests;
 
-/// <summary>Three nodes, of which two lose their disks.</summary>
+/// <summary>Tests recovery after two of three nodes lose their disks.</summary>
 public sealed class RecoveryDrillTests
 {
     [Fact]
@@ -15,7 +15,7 @@ public sealed class RecoveryDrillTests
             Directory.Move(cluster.DataOf(lost), cluster.DataOf(lost) + "-old");
         }
 
-        // Who replaces a disk starts the node at once. It finds the old cluster, and can get nothing of it.
+        // An operator starts the node right after replacing its disk. It discovers the old cluster but cannot copy its state.
         cluster.Nodes[0].Start();
         var status = await Programs.RunAsync(Programs.Doozer, ["status"], uri: cluster.Nodes[2].Uri);
         Assert.Contains($"doozerd -l {cluster.Nodes[2].Address} -a ", status.Output, StringComparison.Ordinal);
@@ -29,7 +29,7 @@ public sealed class RecoveryDrillTests
         await RequireKeptAsync(cluster.Nodes[2]);
         await RequireKeptAsync(cluster.Nodes[0]);
 
-        // The lost disks were not lost. While nobody of the new cluster is there, nothing tells them that theirs is over.
+        // The old disks reappear. While the new cluster is down, their nodes cannot learn that their cluster is superseded.
         await cluster.Nodes[0].KillAsync();
         await cluster.Nodes[2].KillAsync();
         foreach (var lost in (int[])[0, 1])
@@ -49,7 +49,7 @@ public sealed class RecoveryDrillTests
                 StringComparison.Ordinal);
         }
 
-        // Once told, it needs nobody to tell it again.
+        // A node that has learned this remembers it without contacting a peer.
         await cluster.Nodes[2].KillAsync();
         cluster.Nodes[0].Start();
         Assert.Equal(1, await cluster.Nodes[0].EndAsync());

@@ -5,11 +5,11 @@ using Orleans.Doozer.Protocol.Wire;
 namespace Orleans.Doozer.SystemTests;
 
 /// <summary>
-/// Clients of all nodes that set, compare-and-set, delete and read a few files, and note when they called and what they were told: the
-/// history that <see cref="LinearizabilityChecker"/> judges.
+/// Runs clients on all nodes that set, compare-and-set, delete and read a few files. They record the history of calls and results
+/// that <see cref="LinearizabilityChecker"/> checks.
 /// </summary>
-/// <param name="nodes">Where they ask.</param>
-/// <param name="patience">How long a client waits for an answer.</param>
+/// <param name="nodes">The nodes to send requests to.</param>
+/// <param name="patience">The request timeout.</param>
 internal sealed class RegisterLoad(IReadOnlyList<ServerAddress> nodes, TimeSpan? patience = null) : IAsyncDisposable
 {
     private const int Files = 3;
@@ -23,7 +23,9 @@ internal sealed class RegisterLoad(IReadOnlyList<ServerAddress> nodes, TimeSpan?
 
     public IReadOnlyCollection<Operation> History => _history;
 
-    /// <summary>Which files are used: a long run takes new ones now and then, so that each has a history that can be judged.</summary>
+    /// <summary>
+    /// Selects the set of files. A long run changes it periodically to keep each history small enough to check.
+    /// </summary>
     public int Epoch { get; set; }
 
     public void Start()
@@ -61,7 +63,7 @@ internal sealed class RegisterLoad(IReadOnlyList<ServerAddress> nodes, TimeSpan?
         using var client = new NodeClient(node, patience);
         for (var number = 0; !_stop.IsCancellationRequested; number++)
         {
-            // An unanswered call may mean that the node is down; and the files need not be busier than a checker can follow.
+            // The longer delay backs off from a node that may be down. The shorter one keeps the history small enough to check.
             await Task.Delay(await act(client, name, number) ? 2 : 20);
         }
     }

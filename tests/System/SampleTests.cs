@@ -2,7 +2,7 @@ using System.Text.RegularExpressions;
 
 namespace Orleans.Doozer.SystemTests;
 
-/// <summary>README's first command.</summary>
+/// <summary>Runs the first command of the README.</summary>
 public sealed class SampleTests
 {
     [Fact]

@@ -5,14 +5,14 @@ using doozerd::Doozer.Silo;
 
 namespace Orleans.Doozer.SystemTests;
 
-/// <summary>doozerd as a service: its unit file, and the user that it runs as.</summary>
+/// <summary>Tests doozerd as a service: its unit file and the user that it runs as.</summary>
 [Collection("system")]
 public sealed partial class ServiceTests
 {
     private static readonly string[] Unit = File.ReadAllLines(Path.Combine(Programs.Root, "silo/doozerd.service"));
 
     [Fact]
-    public void UnitFile_CommandLine_KeepsTheDataWhereSystemdMakesRoomForIt()
+    public void UnitFile_CommandLine_KeepsTheDataInTheSystemdStateDirectory()
     {
         var words = Value("ExecStart").Split(' ');
         Assert.Equal("/usr/local/bin/doozerd", words[0]);
@@ -35,7 +35,7 @@ public sealed partial class ServiceTests
         Assert.All(named, name => Assert.Matches($@"\b{name}\b", known));
     }
 
-    /// <summary>systemd takes quotes away, and 'docker run --env-file' does not.</summary>
+    /// <summary>systemd strips quotes, but 'docker run --env-file' does not.</summary>
     [Theory]
     [InlineData("")]
     [InlineData("\"")]
@@ -50,11 +50,11 @@ public sealed partial class ServiceTests
     }
 
     [Fact]
-    public async Task Doozerd_UserWithoutAHomeAndLittleMemory_ServesAndSaysWhatIsLacking()
+    public async Task Doozerd_UserWithoutAHomeAndLittleMemory_ServesAndReportsWhatIsMissing()
     {
         await using var cluster = new DoozerdCluster(ClusterPlan.OnLoopback(1));
 
-        // Not even root can make a directory there.
+        // Even root cannot create a directory there.
         cluster.Nodes[0].Environment["HOME"] = "/proc/nobody";
         cluster.Nodes[0].Environment["DOTNET_GCHeapHardLimit"] = "0x4000000";
         await cluster.StartNodesAsync();

@@ -1,16 +1,18 @@
 namespace Orleans.Doozer.SystemTests;
 
-/// <summary>One node for many tests: to start it takes longer than most of them. Who stops it need not start it again.</summary>
+/// <summary>
+/// A node that many tests share, because starting it takes longer than most of them. A test may leave it stopped.
+/// </summary>
 public class SharedNode : IAsyncLifetime
 {
     private DoozerdCluster? _cluster;
 
-    /// <summary>How many nodes there are.</summary>
+    /// <summary>Gets the number of nodes.</summary>
     protected virtual int Nodes => 1;
 
     public Task InitializeAsync() => Task.CompletedTask;
 
-    /// <summary>All nodes, running and voting, whatever the test before did to them.</summary>
+    /// <summary>Returns the cluster with all nodes running and voting, regardless of what the previous test did.</summary>
     internal async Task<DoozerdCluster> StartAsync()
     {
         _cluster ??= new DoozerdCluster(ClusterPlan.OnLoopback(Nodes));
@@ -27,13 +29,13 @@ public class SharedNode : IAsyncLifetime
     }
 }
 
-/// <summary>Three nodes to kill, freeze and load.</summary>
+/// <summary>Three shared nodes that tests may kill, freeze and load.</summary>
 public sealed class SharedCluster : SharedNode
 {
     protected override int Nodes => 3;
 }
 
-/// <summary>Tests of different collections run side by side, as many as there are processors: they wait more than they compute.</summary>
+/// <summary>Collections run in parallel, up to one per processor, because their tests mostly wait.</summary>
 [CollectionDefinition(Name)]
 public sealed class ClusterTests : ICollectionFixture<SharedCluster>
 {

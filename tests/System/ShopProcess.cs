@@ -21,7 +21,7 @@ internal sealed class ShopProcess : IDisposable
         _process.BeginErrorReadLine();
     }
 
-    /// <summary>Whether it has begun to write the nightly report.</summary>
+    /// <summary>Gets whether the process has started writing the nightly report.</summary>
     public bool Writes => _writes;
 
     public bool IsRunning => !_process.HasExited;

@@ -5,14 +5,14 @@ using Orleans.Doozer.Security;
 
 namespace Orleans.Doozer.SystemTests;
 
-/// <summary>Nodes that have little of what a machine has.</summary>
+/// <summary>Tests nodes with scarce resources.</summary>
 public sealed class SmallMachineTests
 {
     private const string FullLine = "Free disk space; the node resumes automatically\n";
 
     [Fact]
     [Trait("Category", "Drill")]
-    public async Task Doozerd_MuchMoreIsWrittenThanItHasMemory_GoesOnAndStartsAgain()
+    public async Task Doozerd_MuchMoreIsWrittenThanItHasMemory_KeepsServingAndRestarts()
     {
         await using var cluster = new DoozerdCluster(ClusterPlan.OnLoopback(1));
         var node = cluster.Nodes[0];
@@ -37,7 +37,7 @@ public sealed class SmallMachineTests
     [InlineData("prlimit --as=4000000000", "may use 3814 MiB of virtual memory, and .NET reserves 4500 at least: lift that limit, with 'ulimit -v unlimited'")]
     [InlineData("env DOTNET_GCHeapHardLimit=0x1800000", "may use 24 MiB of memory")]
     [InlineData("env DOTNET_GCTotalPhysicalMemory=4800000", "less than 80 MiB of memory")]
-    public async Task Doozerd_ThereIsTooLittleToStartWith_SaysOfWhat(string limited, string problem)
+    public async Task Doozerd_InsufficientResourcesToStart_NamesTheResource(string limited, string problem)
     {
         Skip.IfNot(OperatingSystem.IsLinux());
         await using var cluster = new DoozerdCluster(ClusterPlan.OnLoopback(1));
@@ -49,10 +49,10 @@ public sealed class SmallMachineTests
         Assert.Contains(problem, Assert.Single(node.Log.Split('\n'), line => line.StartsWith("doozerd: ", StringComparison.Ordinal)), StringComparison.Ordinal);
     }
 
-    /// <summary>Strangers that say nothing take the connections that there are, one after the other.</summary>
+    /// <summary>Idle unauthenticated clients gradually take all available connections.</summary>
     [SkippableFact]
     [Trait("Category", "Drill")]
-    public async Task Doozerd_MoreConnectionsComeThanItMayHaveFiles_ServesOn()
+    public async Task Doozerd_ConnectionsExceedTheFileDescriptorLimit_KeepsServing()
     {
         Skip.IfNot(OperatingSystem.IsLinux());
         await using var cluster = new DoozerdCluster(ClusterPlan.OnLoopback(1));
@@ -80,10 +80,10 @@ public sealed class SmallMachineTests
         }
     }
 
-    /// <summary>They are all behind one address, and the process may have just as many connections.</summary>
+    /// <summary>All clients share one address, and the process's connection limit equals their number.</summary>
     [SkippableFact]
     [Trait("Category", "ByHand")]
-    public async Task Doozerd_FiveThousandClientsHaveTheSecret_ServesThemAndTellsTheNextOneWhyNot()
+    public async Task Doozerd_FiveThousandClientsHaveTheSecret_ServesThemAndRejectsTheNextWithAReason()
     {
         Skip.IfNot(OperatingSystem.IsLinux());
         const int Clients = 5000;
@@ -113,7 +113,7 @@ public sealed class SmallMachineTests
 
     [SkippableFact]
     [Trait("Category", "Drill")]
-    public async Task ThreeNodes_TheirDiskIsFullAndHasRoomAgain_ReadMeanwhileAndGoOnByThemselves()
+    public async Task ThreeNodes_DiskFillsUpAndIsFreed_ServeReadsAndRecoverAutomatically()
     {
         Skip.IfNot(OperatingSystem.IsLinux() && Environment.IsPrivilegedProcess, "mounting a small disk needs root on Linux");
         await using var cluster = new DoozerdCluster(ClusterPlan.OnLoopback(3));

@@ -2,20 +2,20 @@ using System.Text.Json;
 
 namespace Orleans.Doozer.SystemTests;
 
-/// <summary>doozer status and doozer members against real nodes, some of them killed.</summary>
+/// <summary>Tests doozer status and doozer members against real nodes, some of which are killed.</summary>
 [Collection(ClusterTests.Name)]
 public sealed class StatusTests(SharedCluster shared)
 {
     [Fact]
     [Trait("Category", "Drill")]
-    public async Task Status_NodesDieOneAfterTheOther_TellsAndMembersRefuse()
+    public async Task Status_NodesDieOneAfterTheOther_ReportsItAndMembersRefusesChanges()
     {
         var cluster = await shared.StartAsync();
         await WaitForStatusAsync(
             cluster,
             summary => summary.StartsWith("3 of 3 voters reachable, leader ", StringComparison.Ordinal) && summary.EndsWith(", quorum ok", StringComparison.Ordinal));
 
-        // From one node alone the others are found.
+        // The CLI discovers the other nodes from a single address.
         var table = await DoozerAsync(cluster.Nodes[1].Uri, "status");
         Assert.Equal(0, table.ExitCode);
         Assert.All(cluster.Nodes, node => Assert.Contains($"{node.Address}", table.Output, StringComparison.Ordinal));

@@ -3,14 +3,14 @@ using Xunit.Abstractions;
 
 namespace Orleans.Doozer.SystemTests;
 
-/// <summary>A whole cluster is stopped, as 'docker compose down' does it, while an application uses it.</summary>
+/// <summary>Stops a whole cluster, as 'docker compose down' does, while an application uses it.</summary>
 public sealed class StopTests(ITestOutputHelper output)
 {
     private static readonly TimeSpan Limit = TimeSpan.FromSeconds(4);
 
     [UnixFact("SIGTERM")]
     [Trait("Category", "Drill")]
-    public async Task AllNodes_StoppedTogetherUnderWritesAndAWatch_WaitForNobody()
+    public async Task AllNodes_StoppedTogetherUnderWritesAndAWatch_ExitWithoutWaiting()
     {
         await using var cluster = await DoozerdCluster.StartAsync();
         await using var doozer = DoozerClient.Connect(cluster.Uri);
@@ -29,9 +29,9 @@ public sealed class StopTests(ITestOutputHelper output)
         Assert.All(ends, end => Assert.True(end.Code == 0 && end.At < Limit, $"{end}"));
     }
 
-    /// <summary>Orleans calls that an error of its start.</summary>
+    /// <summary>Orleans treats this as a startup failure.</summary>
     [UnixFact("SIGTERM")]
-    public async Task Node_IsToldToStopWhileItStarts_EndsWithZeroAndNoError()
+    public async Task Node_StoppedDuringStartup_ExitsWithZeroAndNoError()
     {
         await using var cluster = new DoozerdCluster(ClusterPlan.OnLoopback(1));
         var node = cluster.Nodes[0];
@@ -55,7 +55,7 @@ public sealed class StopTests(ITestOutputHelper output)
         }
         catch (Exception exception) when (exception is OperationCanceledException or DoozerException)
         {
-            // The cluster has gone.
+            // The cluster has stopped.
         }
     }
 
@@ -70,7 +70,7 @@ public sealed class StopTests(ITestOutputHelper output)
         }
         catch (OperationCanceledException)
         {
-            // The cluster has gone.
+            // The cluster has stopped.
         }
     }
 }

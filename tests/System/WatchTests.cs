@@ -1,6 +1,6 @@
 namespace Orleans.Doozer.SystemTests;
 
-/// <summary>A watcher at one node sees what is written at the others.</summary>
+/// <summary>Checks that a watch on one node receives the writes made on the others.</summary>
 [Collection(ClusterTests.Name)]
 public sealed class WatchTests(SharedCluster shared)
 {

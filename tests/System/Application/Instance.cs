@@ -7,8 +7,10 @@ using Microsoft.Extensions.ServiceDiscovery;
 
 namespace Orleans.Doozer.SystemTests.Application;
 
-/// <summary>One process of an application that uses all of the client. Its lines say what it has and sees, and when, by the clock that all processes of a
-/// machine share.</summary>
+/// <summary>
+/// An application process that uses every client feature. It prints what it holds and observes, with timestamps from the
+/// machine-wide clock.
+/// </summary>
 internal static class Instance
 {
     public const string Name = "drill";
@@ -47,7 +49,7 @@ internal static class Instance
         }
     }
 
-    /// <summary>Takes a lock for a moment, again and again.</summary>
+    /// <summary>Acquires and releases a lock in a loop.</summary>
     private sealed class Locking(IDoozer doozer) : BackgroundService
     {
         private static readonly TimeSpan Moment = TimeSpan.FromMilliseconds(50);
@@ -62,18 +64,18 @@ internal static class Instance
                     Say("lock", held.Token);
                     await Task.Delay(Moment, held.Lost).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
 
-                    // Said before it is let go: nobody can have it earlier.
+                    // This is printed before the release, so no other process can acquire the lock earlier.
                     Say("-lock", held.Token);
                 }
                 catch (Exception exception) when (exception is DoozerException or OperationCanceledException)
                 {
-                    // The cluster is being tormented: again.
+                    // Failures are expected during fault injection, so the loop retries.
                 }
             }
         }
     }
 
-    /// <summary>Asks where the application's processes are, as every call to <c>http://drill</c> does.</summary>
+    /// <summary>Resolves the application's endpoints, as every call to <c>http://drill</c> does.</summary>
     private sealed class Finding(ServiceEndpointResolver resolver) : BackgroundService
     {
         private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(100);

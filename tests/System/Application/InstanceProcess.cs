@@ -3,7 +3,7 @@ using System.Globalization;
 
 namespace Orleans.Doozer.SystemTests.Application;
 
-/// <summary>An <see cref="Instance"/>, seen from outside.</summary>
+/// <summary>Runs an <see cref="Instance"/> as a child process and collects its output.</summary>
 internal sealed class InstanceProcess : IDisposable
 {
     private readonly Process _process;
@@ -14,7 +14,7 @@ internal sealed class InstanceProcess : IDisposable
     {
         Address = $"http://127.0.0.1:{TestPorts.Take()}";
 
-        // The program that runs now, whatever it was started by.
+        // This starts the current assembly's executable, regardless of the test host.
         _process = Programs.Start(
             Path.ChangeExtension(typeof(Instance).Assembly.Location, null),
             ["instance", "--uri", cluster, "--address", Address, "--lease", lease.TotalSeconds.ToString(CultureInfo.InvariantCulture)], Path.GetTempPath());
@@ -26,10 +26,10 @@ internal sealed class InstanceProcess : IDisposable
 
     public string Address { get; }
 
-    /// <summary>When it was killed; null while it lives.</summary>
+    /// <summary>Gets the time when the process was killed, or null while it runs.</summary>
     public long? Killed { get; private set; }
 
-    /// <summary>All that it said so far.</summary>
+    /// <summary>Gets the output so far.</summary>
     public IReadOnlyList<Line> Lines
     {
         get
@@ -41,10 +41,10 @@ internal sealed class InstanceProcess : IDisposable
         }
     }
 
-    /// <summary>What it said last of something; null before it has.</summary>
+    /// <summary>Returns the last value printed for an event, or null if there is none.</summary>
     public string? Last(string what) => Lines.LastOrDefault(line => line.What == what)?.Value;
 
-    /// <summary>kill -9.</summary>
+    /// <summary>Kills the process with SIGKILL.</summary>
     public async Task KillAsync()
     {
         Killed = Stopwatch.GetTimestamp();
@@ -73,6 +73,6 @@ internal sealed class InstanceProcess : IDisposable
         }
     }
 
-    /// <summary>Something that an instance said.</summary>
+    /// <summary>An event that an instance printed.</summary>
     internal sealed record Line(string What, long Time, string Value);
 }

@@ -2,13 +2,13 @@ using Xunit.Abstractions;
 
 namespace Orleans.Doozer.SystemTests.Application;
 
-/// <summary>What the client promises to an application, judged from outside while its cluster suffers.</summary>
+/// <summary>Checks the client's guarantees from outside the application while nodes fail.</summary>
 [Collection(ClusterTests.Name)]
 public sealed class PromiseTests(SharedCluster shared, ITestOutputHelper output) : IDisposable
 {
     private static readonly TimeSpan Lease = TimeSpan.FromSeconds(2);
 
-    // What an application waits for at most, on a machine that does much else: a new leader and a changed connection; the end of a lease besides.
+    // These limits allow for a loaded machine. They cover an election and a reconnect, and additionally a lease expiry.
     private static readonly TimeSpan SoonAfterAFailure = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan SoonAfterADeath = Lease + TimeSpan.FromSeconds(5);
     private readonly List<InstanceProcess> _instances = [];
@@ -20,7 +20,7 @@ public sealed class PromiseTests(SharedCluster shared, ITestOutputHelper output)
 
     [Fact]
     [Trait("Category", "Drill")]
-    public async Task Application_EachNodeKilledInTurnThenAllAtOnce_KeepsEveryPromise()
+    public async Task Application_EachNodeKilledInTurnThenAllAtOnce_KeepsEveryGuarantee()
     {
         var cluster = await shared.StartAsync();
         await using var doozer = DoozerClient.Connect(cluster.Uri);
@@ -56,7 +56,10 @@ public sealed class PromiseTests(SharedCluster shared, ITestOutputHelper output)
 
     private Task KillLeaderAsync() => Living.Single(Leads).KillAsync();
 
-    /// <summary>One process leads, each knows the newest price and finds exactly those that live, and the lock goes on from hand to hand.</summary>
+    /// <summary>
+    /// Checks that one process leads, all see the latest price and exactly the live processes, and the lock keeps changing
+    /// holders.
+    /// </summary>
     private async Task RequireAllWellAsync(string when, TimeSpan patience)
     {
         var living = string.Join(' ', Living.Select(instance => instance.Address).Order(StringComparer.Ordinal));
@@ -82,7 +85,7 @@ public sealed class PromiseTests(SharedCluster shared, ITestOutputHelper output)
         Assert.All(turns.Zip(turns.Skip(1)), pair => Assert.True(pair.First.Until <= pair.Second.Since, $"two have the {what}: {pair}"));
     }
 
-    /// <summary>Who had something and when, in the order of the tokens.</summary>
+    /// <summary>Returns the holding intervals, ordered by fencing token.</summary>
     private List<(long Token, long Since, long Until)> Turns(string what) => [.. _instances.SelectMany(instance =>
     {
         var lines = instance.Lines;

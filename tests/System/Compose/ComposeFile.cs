@@ -5,10 +5,12 @@ using YamlDotNet.Serialization.NamingConventions;
 
 namespace Orleans.Doozer.SystemTests.Compose;
 
-/// <summary>What docker-compose.yml says, as far as it says it; a key that is not known here fails the test that reads it.</summary>
+/// <summary>
+/// The parts of the Compose schema that docker-compose.yml uses. An unknown key fails the test that reads the file.
+/// </summary>
 internal sealed class ComposeFile
 {
-    /// <summary>What all services have in common, merged into each.</summary>
+    /// <summary>The shared settings that are merged into each service.</summary>
     [YamlMember(Alias = "x-doozerd", ApplyNamingConventions = false)]
     public ComposeService Shared { get; set; } = new();
 

@@ -4,15 +4,16 @@ using doozerd::Doozer.Silo;
 
 namespace Orleans.Doozer.SystemTests.Compose;
 
-/// <summary>What docker-compose.yml and silo/Dockerfile say. <see cref="ContainerTests"/> runs them.</summary>
+/// <summary>Checks the contents of docker-compose.yml and silo/Dockerfile. <see cref="ContainerTests"/> runs them.</summary>
 public sealed class ComposeTests
 {
-    // Their ports are fixed: away from 127.0.0.1, where a doozerd of the developer may have them, and from those of another run.
+    // The ports are fixed, so the address must differ from 127.0.0.1, where a developer's doozerd may listen, and from the
+    // addresses of other test runs.
     private static string Loopback(string service) =>
         $"127.{1 + (Environment.ProcessId / 250 % 250)}.{Environment.ProcessId % 250}.{service[^1]}";
 
     [Fact]
-    public void Compose_EveryService_IsWhole()
+    public void Compose_EveryService_IsComplete()
     {
         var compose = ComposeFile.Read();
         Assert.Equal(["doozer1", "doozer2", "doozer3"], compose.Services.Keys.Order());
@@ -35,7 +36,7 @@ public sealed class ComposeTests
     }
 
     [Fact]
-    public void Compose_VolumesAndPorts_AreOnesOwn()
+    public void Compose_VolumesAndPorts_AreNotShared()
     {
         var compose = ComposeFile.Read();
         var mounts = compose.Services.Values.Select(service => Assert.Single(service.Volumes).Split(':')).ToList();
@@ -53,7 +54,7 @@ public sealed class ComposeTests
     }
 
     [Fact]
-    public void Compose_CommandLines_FoundOneClusterThatTheOthersJoin()
+    public void Compose_CommandLines_BootstrapOneClusterThatTheOthersJoin()
     {
         var compose = ComposeFile.Read();
 
@@ -85,7 +86,7 @@ public sealed class ComposeTests
         Assert.Equal(["/out/doozerd", "/out/doozer"], programs[1..^1]);
         Assert.Equal(["/usr/local/bin/doozerd"], image.Exec("ENTRYPOINT"));
 
-        // One owner: of the process, and of the directory that a new volume is made from.
+        // The same user must own the process and the directory that initializes a new volume.
         Assert.Equal(service.User, image.One("USER"));
         var data = Assert.Single(copied, words => words[^1] == image.One("VOLUME"));
         Assert.Contains($"--chown={service.User}", data);
@@ -102,7 +103,7 @@ public sealed class ComposeTests
     private static List<string> Map(List<string> command, string? data) =>
         [.. command.Select(argument => argument == "/data" && data is not null ? data : MapNames(argument))];
 
-    /// <summary>What doozerd's own parser makes of a command line; a mistake in it fails the test with doozerd's sentence.</summary>
+    /// <summary>Parses a command line with doozerd's parser. A mistake fails the test with doozerd's error message.</summary>
     private static SiloSettings Parse(List<string> command, string name, string? data)
     {
         var result = SiloCommandLine.Create().Parse(Map(command, data));

@@ -1,6 +1,6 @@
 namespace Orleans.Doozer.SystemTests.Compose;
 
-/// <summary>docker-compose.yml as it is, on a real engine.</summary>
+/// <summary>Runs the unmodified docker-compose.yml on a real Docker engine.</summary>
 public sealed class ContainerTests
 {
     private static readonly string[] Containers = ["doozer_doozer1_1", "doozer_doozer2_1", "doozer_doozer3_1"];

@@ -3,11 +3,13 @@ using System.Text.RegularExpressions;
 
 namespace Orleans.Doozer.SystemTests.Compose;
 
-/// <summary>A Docker engine of the test's own, with its data in a directory that goes away with it, and in a network of its own: the ports in docker-compose.yml are
-/// fixed, and other tests may have them.</summary>
+/// <summary>
+/// A private Docker engine with a temporary data directory. It has its own network, because the ports in docker-compose.yml are
+/// fixed and other tests may use them.
+/// </summary>
 internal sealed partial class DockerEngine : IAsyncDisposable
 {
-    // From here on the exit codes are Docker's own, not those of the program in the container.
+    // Exit codes from this value up come from Docker, not from the program in the container.
     private const int EngineFailed = 125;
     private static readonly string[] LoadedLater = ["libssl.so.3", "libcrypto.so.3", "libresolv.so.2", "libnss_dns.so.2", "libnss_files.so.2"];
     private readonly DirectoryInfo _root = Directory.CreateTempSubdirectory("dz-");
@@ -23,8 +25,8 @@ internal sealed partial class DockerEngine : IAsyncDisposable
             "/");
     }
 
-    /// <summary>Starts it.</summary>
-    /// <returns>Null where there is no Docker, or none may be started.</returns>
+    /// <summary>Starts the engine.</summary>
+    /// <returns>Null if Docker is not installed or cannot be started.</returns>
     public static async Task<DockerEngine?> TryStartAsync()
     {
         if (!Environment.IsPrivilegedProcess || (await Programs.RunAsync("sh", ["-c", "command -v dockerd docker docker-compose ip unshare nsenter"])).ExitCode != 0)
@@ -39,7 +41,7 @@ internal sealed partial class DockerEngine : IAsyncDisposable
         }
         catch (TimeoutException)
         {
-            // As good as none.
+            // This is treated as if Docker were not installed.
         }
 
         if ((await engine.TryAsync("docker", "info")).ExitCode == 0)
@@ -51,12 +53,17 @@ internal sealed partial class DockerEngine : IAsyncDisposable
         return null;
     }
 
-    /// <summary>Whether it can run containers with ports at all; in a machine that is a container itself it often cannot. What the program in it does is another matter.</summary>
+    /// <summary>
+    /// Checks whether the engine can run containers with published ports, which often fails inside another container. The
+    /// program's own result is ignored.
+    /// </summary>
     public async Task<bool> CanRunAsync(string image) =>
         (await TryAsync("docker", "run", "--rm", "-p", "127.0.0.1:8000:8000", image, "-v")).ExitCode < EngineFailed;
 
-    /// <summary>Makes an image like that of silo/Dockerfile, but of nothing else than the published programs and the libraries that they load. It has one layer, of
-    /// which this engine makes a copy for each container.</summary>
+    /// <summary>
+    /// Creates an image like that of silo/Dockerfile from only the published programs and their libraries. It has one layer,
+    /// which this engine copies for each container.
+    /// </summary>
     public async Task ImportAsync(string image, string user)
     {
         var root = _root.CreateSubdirectory("image").FullName;
@@ -77,16 +84,16 @@ internal sealed partial class DockerEngine : IAsyncDisposable
         await RunAsync("sh", ["-c", $"tar -C {root} -c . | docker import \"$@\" - {image}", "sh", .. changes.SelectMany(change => new[] { "-c", change })]);
     }
 
-    /// <summary>docker-compose on the repository's file.</summary>
+    /// <summary>Runs docker-compose on the repository's file.</summary>
     public Task<string> ComposeAsync(params string[] arguments) =>
         RunAsync("docker-compose", ["-f", Path.Combine(Programs.Root, "docker-compose.yml"), "-p", "doozer", .. arguments]);
 
-    /// <summary>Runs doozer where the containers' ports are published.</summary>
-    /// <returns>What it printed.</returns>
+    /// <summary>Runs doozer in the network namespace where the containers' ports are published.</summary>
+    /// <returns>The program's output.</returns>
     public Task<string> DoozerAsync(params string[] arguments) => RunAsync("nsenter", ["-t", $"{_daemon.Id}", "-n", Programs.Doozer, .. arguments]);
 
-    /// <summary>Runs a program that knows this engine, and the secret of the cluster on it.</summary>
-    /// <returns>What it printed.</returns>
+    /// <summary>Runs a program that is configured for this engine and its cluster's secret.</summary>
+    /// <returns>The program's output.</returns>
     public async Task<string> RunAsync(string program, params string[] arguments)
     {
         var result = await TryAsync(program, arguments);

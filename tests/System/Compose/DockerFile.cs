@@ -2,12 +2,12 @@ using System.Text.Json;
 
 namespace Orleans.Doozer.SystemTests.Compose;
 
-/// <summary>The instructions of silo/Dockerfile, lines joined, stage by stage.</summary>
+/// <summary>The instructions of silo/Dockerfile by stage, with continuation lines joined.</summary>
 internal sealed class DockerFile
 {
     public List<List<(string Instruction, string Text)>> Stages { get; } = [];
 
-    /// <summary>What the image is made of.</summary>
+    /// <summary>Gets the instructions of the final stage.</summary>
     public List<(string Instruction, string Text)> Final => Stages[^1];
 
     public static DockerFile Read(string path)
@@ -31,9 +31,9 @@ internal sealed class DockerFile
         return file;
     }
 
-    /// <summary>The one instruction of its kind in the image.</summary>
+    /// <summary>Returns the only instruction of a kind in the final stage.</summary>
     public string One(string instruction) => Assert.Single(Final, line => line.Instruction == instruction).Text;
 
-    /// <summary>An instruction in its form without a shell.</summary>
+    /// <summary>Returns the arguments of an instruction in exec form.</summary>
     public string[] Exec(string instruction) => JsonSerializer.Deserialize<string[]>(One(instruction))!;
 }

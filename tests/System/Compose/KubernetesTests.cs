@@ -5,7 +5,7 @@ using YamlDotNet.RepresentationModel;
 
 namespace Orleans.Doozer.SystemTests.Compose;
 
-/// <summary>The manifest for Kubernetes, as far as it can be wrong without a cluster: what it tells doozerd, and how its nodes find each other.</summary>
+/// <summary>Checks the Kubernetes manifest without a cluster: doozerd's settings and how the nodes discover each other.</summary>
 public sealed class KubernetesTests
 {
     private static readonly YamlStream Manifest = Read();
@@ -34,7 +34,7 @@ public sealed class KubernetesTests
         Assert.Equal("0.0.0.0:8000", given.Text(doozerd::Doozer.Silo.Web.WebCommandLine.Web, Setting.Web));
     }
 
-    /// <summary>Somebody who writes a manifest of their own looks there.</summary>
+    /// <summary>Users who write their own manifest rely on the manual.</summary>
     [Fact]
     public void Manual_AboutKubernetes_NamesWhatTheManifestNeeds()
     {

@@ -1,22 +1,22 @@
 namespace Orleans.Doozer.SystemTests.Network;
 
-/// <summary>Which directions between nodes are lost, and what follows for the nodes.</summary>
-/// <param name="Name">For lines.</param>
-/// <param name="Directions">What is lost.</param>
-/// <param name="Majority">The nodes that can decide together; none when no side is big enough.</param>
-/// <param name="Minority">The nodes that cannot: nothing that they are asked now may be answered.</param>
+/// <summary>A network partition: the blocked directions between nodes and the resulting sides.</summary>
+/// <param name="Name">The name used in the output.</param>
+/// <param name="Directions">The blocked directions.</param>
+/// <param name="Majority">The nodes that form a majority. Empty if no side is large enough.</param>
+/// <param name="Minority">The remaining nodes, which must not answer any request during the partition.</param>
 internal sealed record Cut(string Name, IReadOnlyList<(int From, int To)> Directions, IReadOnlyList<int> Majority, IReadOnlyList<int> Minority)
 {
-    /// <summary>One node off.</summary>
+    /// <summary>Isolates one node in both directions.</summary>
     public static Cut Off(string name, int node, int nodes) => new(name, [.. To(node, nodes), .. From(node, nodes)], Others(node, nodes), [node]);
 
-    /// <summary>One node that hears nobody and is heard.</summary>
+    /// <summary>Blocks all traffic to one node.</summary>
     public static Cut Deaf(string name, int node, int nodes) => new(name, [.. To(node, nodes)], Others(node, nodes), [node]);
 
-    /// <summary>One node that hears all and is not heard.</summary>
+    /// <summary>Blocks all traffic from one node.</summary>
     public static Cut Mute(string name, int node, int nodes) => new(name, [.. From(node, nodes)], Others(node, nodes), [node]);
 
-    /// <summary>Groups that do not hear each other, none of them a majority.</summary>
+    /// <summary>Splits the nodes into isolated groups, none of which is a majority.</summary>
     public static Cut Split(string name, params IReadOnlyList<int>[] groups)
     {
         var lost = from one in groups from other in groups where one != other from sender in one from receiver in other select (sender, receiver);

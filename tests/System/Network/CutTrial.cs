@@ -3,35 +3,39 @@ using Orleans.Doozer.SystemTests.Scripts;
 
 namespace Orleans.Doozer.SystemTests.Network;
 
-/// <summary>What a cut came to.</summary>
-/// <param name="FirstWrite">From the cut to the first write that began after it and was acknowledged; null when no side can.</param>
-/// <param name="Dead">From the cut to the death of the cut node in Orleans' membership; null where nobody can be declared dead.</param>
-/// <param name="Asked">How many calls began at the minority's nodes during the cut; none of them was answered.</param>
-/// <param name="Serving">From the heal until every node had acknowledged a new write.</param>
-/// <param name="Agreed">From the heal until all silos were active, and all nodes voted under one leader and lacked nothing.</param>
+/// <summary>The measurements of one partition.</summary>
+/// <param name="FirstWrite">
+/// The time until a write begun during the partition was acknowledged, or null without a majority.
+/// </param>
+/// <param name="Dead">The time until Orleans declared the isolated node dead, or null if no node can be declared dead.</param>
+/// <param name="Asked">The number of calls begun on minority nodes during the partition. None was answered.</param>
+/// <param name="Serving">The time from healing until every node had acknowledged a new write.</param>
+/// <param name="Agreed">
+/// The time from healing until all silos were active and all nodes were caught-up voters of one leader.
+/// </param>
 internal sealed record CutResult(TimeSpan? FirstWrite, TimeSpan? Dead, int Asked, TimeSpan Serving, TimeSpan Agreed);
 
-/// <summary>Cuts a loaded cluster, looks at who goes on, and heals it; nobody is restarted by hand.</summary>
+/// <summary>Partitions a cluster under load, checks which side makes progress, and heals it without manual restarts.</summary>
 internal sealed class CutTrial(NetworkLab lab, DoozerdCluster cluster, ScriptLoad load)
 {
-    /// <summary>A silent partition must be a death within this.</summary>
+    /// <summary>The time within which a partitioned node must be declared dead.</summary>
     public static readonly TimeSpan DeadLimit = TimeSpan.FromSeconds(10);
 
-    /// <summary>Within this the majority acknowledges a write that began after the cut.</summary>
+    /// <summary>The time within which the majority must acknowledge a write begun during the partition.</summary>
     public static readonly TimeSpan WriteLimit = TimeSpan.FromSeconds(5);
 
-    /// <summary>Within this all nodes serve and agree after the links are back.</summary>
+    /// <summary>The time within which all nodes must serve and agree after healing.</summary>
     public static readonly TimeSpan HealLimit = TimeSpan.FromSeconds(30);
 
-    // A packet that was on its way and a thread that was not scheduled; longer than both on a busy machine.
+    // This margin exceeds the delay of an in-flight packet plus a descheduled thread on a busy machine.
     private static readonly TimeSpan Bound = TimeSpan.FromMilliseconds(200);
     private static readonly TimeSpan Attempt = TimeSpan.FromSeconds(1);
 
-    /// <summary>Does all of it once.</summary>
-    /// <param name="cut">What is cut.</param>
-    /// <param name="hold">How long at least.</param>
-    /// <param name="stop">Ends it early.</param>
-    /// <exception cref="ScriptFailure">Something happened that must not.</exception>
+    /// <summary>Runs one trial.</summary>
+    /// <param name="cut">The partition.</param>
+    /// <param name="hold">The partition's minimum duration.</param>
+    /// <param name="stop">Cancels the trial.</param>
+    /// <exception cref="ScriptFailure">A guarantee was violated.</exception>
     public async Task<CutResult> RunAsync(Cut cut, TimeSpan hold, CancellationToken stop)
     {
         using var board = new StatusBoard(load.Nodes);
@@ -57,7 +61,7 @@ internal sealed class CutTrial(NetworkLab lab, DoozerdCluster cluster, ScriptLoa
         lab.Heal();
         var serve = ServeAsync(stop);
 
-        // A silo that was declared dead still answers until it has read so; only then does it start again.
+        // A silo that was declared dead still responds until it reads its own status, and only then restarts.
         var healed = TimeProvider.System.GetTimestamp();
         var ids = before.Select(report => report?.Node ?? throw new ScriptFailure("a node told no status before the cut")).ToList();
         await Wait.UntilAsync(
@@ -82,7 +86,7 @@ internal sealed class CutTrial(NetworkLab lab, DoozerdCluster cluster, ScriptLoa
         }
     }
 
-    /// <summary>Every node acknowledges a write that begins now.</summary>
+    /// <summary>Waits until every node acknowledges a new write.</summary>
     private async Task<TimeSpan> ServeAsync(CancellationToken stop)
     {
         var times = await Task.WhenAll(load.Nodes.Select(async node =>
@@ -107,8 +111,10 @@ internal sealed class CutTrial(NetworkLab lab, DoozerdCluster cluster, ScriptLoa
             : throw new ScriptFailure($"{cut.Name}: the majority acknowledged its first write {ScriptRun.Seconds(first)} after the cut");
     }
 
-    /// <summary>Whatever tells of a decision (a write done, a compare-and-set refused, a linearizable read answered) proves that a side which
-    /// may not decide did.</summary>
+    /// <summary>
+    /// Checks that the minority answered nothing. A completed write, a rejected compare-and-set or a linearizable read would
+    /// prove that it decided without a majority.
+    /// </summary>
     private int RequireSilence(Cut cut, long begun, long ended)
     {
         var from = begun + (long)(Bound.TotalSeconds * TimeProvider.System.TimestampFrequency);

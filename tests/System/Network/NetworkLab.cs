@@ -4,15 +4,15 @@ using Orleans.Doozer.Protocol.Wire;
 
 namespace Orleans.Doozer.SystemTests.Network;
 
-/// <summary>There can be no network namespaces here; the message says why.</summary>
+/// <summary>Indicates that network namespaces are unavailable on this machine.</summary>
 internal sealed class NoNetworkException(string reason) : Exception(reason);
 
 /// <summary>
-/// A machine for each node: network namespaces joined by a bridge, on which this process is too and stays connected to all of them.
+/// Gives each node a network namespace. A bridge connects the namespaces and this process, which can always reach them.
 /// </summary>
 /// <remarks>
-/// A direction is cut by telling the one namespace a hardware address for the other that nobody has: what it sends there is lost
-/// without a word, as on a broken link. So nothing is needed but iproute2 and root.
+/// A direction is blocked by giving the sender a nonexistent MAC address for the receiver. Packets are then dropped silently, as
+/// on a broken link. This requires only iproute2 and root.
 /// </remarks>
 internal sealed class NetworkLab : IDisposable
 {
@@ -49,14 +49,14 @@ internal sealed class NetworkLab : IDisposable
         }
     }
 
-    /// <summary>Where each node serves clients.</summary>
+    /// <summary>Gets the client address of each node.</summary>
     public IReadOnlyList<ServerAddress> Addresses =>
         [.. Enumerable.Range(0, _nodes).Select(i => new ServerAddress($"{_net}.{i + 1}", Port))];
 
-    /// <summary>The command that runs a program on a node's machine and becomes it.</summary>
+    /// <summary>Returns the command prefix that executes a program in a node's namespace.</summary>
     public IReadOnlyList<string> Wrapper(int node) => ["ip", "netns", "exec", Namespace(node)];
 
-    /// <summary>Loses everything that goes from one node to another, until <see cref="Heal"/>.</summary>
+    /// <summary>Drops all traffic in the given directions until <see cref="Heal"/> is called.</summary>
     public void Cut(IEnumerable<(int From, int To)> directions)
     {
         foreach (var group in directions.GroupBy(direction => direction.From))
@@ -73,7 +73,7 @@ internal sealed class NetworkLab : IDisposable
         }
     }
 
-    /// <summary>Whether a connection from one node to another's Doozer port comes about.</summary>
+    /// <summary>Checks whether one node can connect to another's Doozer port.</summary>
     public bool CanConnect(int from, int to)
     {
         var dial = $"exec 3<>/dev/tcp/{Addresses[to].Host}/{Port}";
@@ -82,7 +82,7 @@ internal sealed class NetworkLab : IDisposable
         return process.ExitCode == 0;
     }
 
-    /// <summary>Takes everything away again, with whatever still runs in it.</summary>
+    /// <summary>Deletes the network and kills the processes that still run in it.</summary>
     public void Dispose()
     {
         if (Interlocked.Exchange(ref _disposed, 1) != 0)
@@ -93,7 +93,7 @@ internal sealed class NetworkLab : IDisposable
         AppDomain.CurrentDomain.ProcessExit -= OnExit;
         for (var i = 0; i < _nodes; i++)
         {
-            // Without the namespace its end of the pair goes, and the other end with it; what was never made is no error here.
+            // Deleting a namespace also deletes its veth pair. Errors for resources that were never created are ignored.
             Run("sh", ["-c", $"ip netns pids {Namespace(i)} 2>/dev/null | xargs -r kill -9; ip netns del {Namespace(i)}"]);
         }
 
@@ -117,8 +117,8 @@ internal sealed class NetworkLab : IDisposable
         }
     }
 
-    /// <summary>Runs a command to its end.</summary>
-    /// <returns>What it complained about; nothing when it went well.</returns>
+    /// <summary>Runs a command and waits for it to exit.</summary>
+    /// <returns>The error output, which is empty on success.</returns>
     private static string Run(string program, string[] arguments, string input = "")
     {
         try

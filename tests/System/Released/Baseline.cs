@@ -21,8 +21,8 @@ internal static class Baseline
     /// <summary>Gets the path of a file that was recorded for a release.</summary>
     public static string PathOf(string commit, string name) => Path.Combine(PublicTypes.Folder, commit, name);
 
-    /// <summary>What the compiler of a program reads of the packages.</summary>
-    /// <param name="root">A copy of the repository that was built.</param>
+    /// <summary>Returns the assemblies of the packages that applications compile against.</summary>
+    /// <param name="root">A built copy of the repository.</param>
     public static IEnumerable<string> Assemblies(string root) =>
         Projects.Select(project => Path.Combine(root, project, "obj", Programs.Configuration, "net10.0/ref", $"{Path.GetFileName(project)}.dll"));
 

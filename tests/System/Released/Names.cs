@@ -26,10 +26,10 @@ using Options = Doozer.Cli.CommandLine.Options;
 
 namespace Orleans.Doozer.SystemTests.Released;
 
-/// <summary>What scripts, settings and programs on other machines refer to by name, a line for each, as this version has it.</summary>
+/// <summary>Lists this version's names that scripts, settings and remote programs depend on, one per line.</summary>
 internal static partial class Names
 {
-    /// <summary>By the file that has the lines of the released version.</summary>
+    /// <summary>Gets the lists, keyed by the file that contains the released version's lines.</summary>
     public static IReadOnlyDictionary<string, Func<IEnumerable<string>>> ByFile { get; } = new Dictionary<string, Func<IEnumerable<string>>>
     {
         ["doozer.txt"] = OfDoozer,
@@ -66,7 +66,7 @@ internal static partial class Names
             .Concat(OfJson(typeof(ViewerHost).Assembly));
     }
 
-    /// <summary>The messages of Doozer's protocol: the numbers are what counts.</summary>
+    /// <summary>Lists the messages of Doozer's protocol, whose numbers must not change.</summary>
     private static IEnumerable<string> OfProtocol()
     {
         var files = typeof(DoozerGatewayOptions).Assembly.GetTypes().Concat(typeof(WireConnection).Assembly.GetTypes())
@@ -77,7 +77,7 @@ internal static partial class Names
             .Concat(files.SelectMany(file => file.EnumTypes).Concat(messages.SelectMany(message => message.EnumTypes)).SelectMany(type => type.Values).Select(value => $"{value.FullName} = {value.Number}"));
     }
 
-    /// <summary>What .NET clients call, and what they send and get.</summary>
+    /// <summary>Lists the grain methods that .NET clients call and the types that they exchange.</summary>
     private static IEnumerable<string> OfGrains()
     {
         foreach (var type in typeof(IDoozer).Assembly.GetTypes().Where(type => type.Namespace?.StartsWith("Orleans.Doozer", StringComparison.Ordinal) == true))
@@ -132,7 +132,7 @@ internal static partial class Names
         return texts.Select(text => $"message \"{text}\"");
     }
 
-    /// <summary>What holds where a program says nothing: arguments and settings.</summary>
+    /// <summary>Lists the default values of arguments and settings.</summary>
     private static IEnumerable<string> OfDefaults()
     {
         object[] settings =
@@ -151,7 +151,7 @@ internal static partial class Names
 
     private static IEnumerable<string> NamesOf(Option option) => option.Aliases.Prepend(option.Name);
 
-    /// <summary>The names in the JSON documents that an assembly writes or reads, as paths from each document's top.</summary>
+    /// <summary>Lists the property paths of the JSON documents that an assembly reads or writes.</summary>
     private static IEnumerable<string> OfJson(Assembly assembly) =>
         from type in assembly.GetTypes().Where(type => type.IsSubclassOf(typeof(JsonSerializerContext)))
         let context = (JsonSerializerContext)type.GetProperty("Default")!.GetValue(null)!
@@ -168,7 +168,7 @@ internal static partial class Names
             : [];
     }
 
-    /// <summary>The environment's variables that a program speaks of: in its code, its help or its errors.</summary>
+    /// <summary>Lists the environment variables that a program mentions in its code, help or errors.</summary>
     private static IEnumerable<string> VariablesIn(Assembly assembly)
     {
         using var file = new PEReader(File.OpenRead(assembly.Location));

@@ -5,15 +5,15 @@ using System.Reflection.PortableExecutable;
 
 namespace Orleans.Doozer.SystemTests.Released;
 
-/// <summary>The public types of an assembly that users write against: all but those of <c>engine.txt</c>.</summary>
+/// <summary>The public API of an assembly: all public types except those in <c>engine.txt</c>.</summary>
 internal static class PublicTypes
 {
     private static readonly string[] Rules = [.. File.ReadLines(Path.Combine(Folder, "engine.txt")).Where(line => !line.StartsWith('#'))];
 
-    /// <summary>Where all is that is kept of the released version.</summary>
+    /// <summary>Gets the folder with the recorded releases.</summary>
     public static string Folder => Path.Combine(Programs.Root, "tests/System/Released");
 
-    /// <summary>Copies an assembly; in the copy the engine's types are not public, so nobody compares them.</summary>
+    /// <summary>Copies an assembly and makes the engine's types non-public, which excludes them from the comparison.</summary>
     public static byte[] Strip(string assembly)
     {
         var bytes = File.ReadAllBytes(assembly);
@@ -22,14 +22,14 @@ internal static class PublicTypes
         var table = file.PEHeaders.MetadataStartOffset + reader.GetTableMetadataOffset(TableIndex.TypeDef);
         foreach (var handle in reader.TypeDefinitions.Where(handle => IsPublic(reader, handle) && IsEngine(NameOf(reader, handle))))
         {
-            // A row begins with the type's attributes, and these with its visibility.
+            // A row begins with the type's attributes, whose lowest bits are its visibility.
             bytes[table + ((MetadataTokens.GetRowNumber(handle) - 1) * reader.GetTableRowSize(TableIndex.TypeDef))] &= unchecked((byte)~TypeAttributes.VisibilityMask);
         }
 
         return bytes;
     }
 
-    /// <summary>The values that a caller's compiler puts in where an argument is left out, and those of constants.</summary>
+    /// <summary>Lists the default argument values and constants, which are compiled into callers.</summary>
     public static IEnumerable<string> ReadDefaults(string assembly)
     {
         using var file = new PEReader(File.OpenRead(assembly));
@@ -39,7 +39,7 @@ internal static class PublicTypes
             var (name, type) = (NameOf(reader, handle), reader.GetTypeDefinition(handle));
             foreach (var field in type.GetFields().Select(reader.GetFieldDefinition).Where(field => IsSeen((MethodAttributes)field.Attributes) && !field.GetDefaultValue().IsNil))
             {
-                // A sentence may be said in other words.
+                // Message texts may be reworded.
                 if (ReadValue(reader, field.GetDefaultValue()) is var value && !value.Contains(' ', StringComparison.Ordinal))
                 {
                     yield return $"{name}.{reader.GetString(field.Name)} = {value}";

@@ -52,7 +52,7 @@ public sealed class ReleasedTests : IAsyncLifetime
     [Theory]
     [MemberData(nameof(Commits))]
     [Trait("Category", "Drill")]
-    public async Task Node_WithTheDataOfTheReleasedVersion_AnswersAsThatOneDid(string commit)
+    public async Task Node_WithTheDataOfTheReleasedVersion_ReturnsTheSameResults(string commit)
     {
         var transcript = await File.ReadAllTextAsync(Baseline.PathOf(commit, "node.txt"));
         var node = await StartAsync(commit);

@@ -1,6 +1,8 @@
 namespace Orleans.Doozer.SystemTests.Scripts;
 
-/// <summary>A process that blocks the threads of its pool, and then asks for a lock that nobody else wants. Each line is what it was told.</summary>
+/// <summary>
+/// A process that starves its thread pool and then requests an uncontended lock. It prints one line for each result.
+/// </summary>
 internal static class BlockedProgram
 {
     private const int Blocked = 60;
@@ -12,7 +14,7 @@ internal static class BlockedProgram
         Ask(doozer);
         var never = new ManualResetEvent(false);
 
-        // From a thread of the pool, as a request would: then they wait in its own queue, behind all that comes from outside.
+        // Queuing from a pool thread, as a request would, puts the tasks in that thread's local queue, behind all global work.
         ThreadPool.QueueUserWorkItem(_ => Enumerable.Range(0, Blocked).ToList().ForEach(_ => Task.Run(() => never.WaitOne())));
         for (var began = TimeProvider.System.GetTimestamp(); TimeProvider.System.GetElapsedTime(began) < Duration;)
         {

@@ -2,15 +2,18 @@ using Orleans.Doozer.SystemTests.Network;
 
 namespace Orleans.Doozer.SystemTests.Scripts;
 
-/// <summary>Five nodes in network namespaces, cut off from each other in every way: at most one side writes, and all heal by themselves.</summary>
+/// <summary>
+/// Partitions five nodes in network namespaces in various ways. At most one side may write, and all nodes must recover
+/// automatically.
+/// </summary>
 internal sealed class Cuts(ScriptRun run, DoozerdCluster cluster, NetworkLab lab)
 {
     private const int Nodes = 5;
 
-    /// <summary>So that those who get no answer are asked again and again.</summary>
+    /// <summary>A short timeout, so that unresponsive nodes keep receiving new requests.</summary>
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(2);
 
-    /// <summary>What can be cut, by the name that <c>--only</c> takes.</summary>
+    /// <summary>Gets the partition names that <c>--only</c> accepts.</summary>
     public static IReadOnlyList<string> Names { get; } =
         ["follower-off", "leader-off", "leader-deaf", "leader-mute", "follower-deaf", "follower-mute", "split"];
 
@@ -31,11 +34,11 @@ internal sealed class Cuts(ScriptRun run, DoozerdCluster cluster, NetworkLab lab
         }
     }
 
-    /// <summary>A node on each machine of a network.</summary>
+    /// <summary>Plans one node in each namespace.</summary>
     public static ClusterPlan Plan(NetworkLab lab) =>
         new(lab.Addresses) { Wrapper = lab.Wrapper, Options = ["--voters", $"{lab.Addresses.Count}"] };
 
-    /// <summary>A load whose calls give up soon.</summary>
+    /// <summary>Creates a load with a short request timeout.</summary>
     public static ScriptLoad CreateLoad(NetworkLab lab) => new(lab.Addresses, Patience);
 
     private async Task<string> RunAsync(TimeSpan hold, IReadOnlyList<string> names)

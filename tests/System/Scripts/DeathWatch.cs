@@ -3,8 +3,8 @@ using Orleans.Doozer.Protocol;
 namespace Orleans.Doozer.SystemTests.Scripts;
 
 /// <summary>
-/// Looks, second by second, for a node that was taken for dead although it lives: in Orleans' membership, in the nodes' own words and logs, and
-/// in the uptime that starts anew when a silo does.
+/// Checks every second whether a live node was declared dead. It inspects Orleans membership, the nodes' status and logs, and the
+/// uptime, which resets when a silo restarts.
 /// </summary>
 internal sealed class DeathWatch(DoozerdCluster cluster) : IDisposable
 {
@@ -17,19 +17,19 @@ internal sealed class DeathWatch(DoozerdCluster cluster) : IDisposable
     private HashSet<string> _deadBefore = [];
     private string _voters = "";
 
-    /// <summary>What should not be, each once.</summary>
+    /// <summary>Gets the distinct false death declarations.</summary>
     public IReadOnlyCollection<string> Deaths => _deaths;
 
-    /// <summary>Votes of a silo against another; by themselves they are no death.</summary>
+    /// <summary>Gets the number of suspicion votes, which alone do not declare a silo dead.</summary>
     public int Suspicions => _suspicions.Count;
 
     /// <summary>The highest ballot of a leader so far.</summary>
     public long Ballot { get; private set; }
 
-    /// <summary>How often nobody could tell the membership, or a node its status, within a second or two.</summary>
+    /// <summary>Gets how often a membership or status query received no timely response.</summary>
     public int Unanswered { get; private set; }
 
-    /// <summary>Notes how all stands now.</summary>
+    /// <summary>Records the initial state.</summary>
     public async Task BeginAsync(CancellationToken stop)
     {
         var (_, reports) = await _board.WaitUntilAgreedAsync(TimeSpan.FromSeconds(30), stop);
@@ -39,7 +39,7 @@ internal sealed class DeathWatch(DoozerdCluster cluster) : IDisposable
             await _membership.ReadAsync(cluster.Nodes[0].Address) ?? throw new ScriptFailure("the membership register does not answer"))];
     }
 
-    /// <summary>Watches until told to stop.</summary>
+    /// <summary>Monitors the cluster until canceled.</summary>
     public async Task RunAsync(CancellationToken stop)
     {
         using var timer = new PeriodicTimer(Interval);
@@ -54,7 +54,7 @@ internal sealed class DeathWatch(DoozerdCluster cluster) : IDisposable
         }
         catch (OperationCanceledException) when (stop.IsCancellationRequested)
         {
-            // Told to.
+            // Cancellation is the normal exit.
         }
     }
 

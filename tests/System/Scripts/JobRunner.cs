@@ -4,19 +4,21 @@ using Microsoft.Extensions.Logging;
 
 namespace Orleans.Doozer.SystemTests.Scripts;
 
-/// <summary>A process with jobs. It says of each run which it is, and when it began and ended, by the clock that all processes of a machine share.</summary>
+/// <summary>
+/// A process that runs jobs. It prints each run's identity, start and end, with timestamps from the machine-wide clock.
+/// </summary>
 internal static class JobRunner
 {
-    /// <summary>What the client logs when another process has taken a run first.</summary>
+    /// <summary>The message that the client logs when another process has claimed a run first.</summary>
     public const string Refused = "Another process was faster";
 
     private static readonly TimeSpan LongestWork = TimeSpan.FromSeconds(0.5);
 
     /// <summary>Runs until it is stopped.</summary>
-    /// <param name="uri">The cluster.</param>
-    /// <param name="jobs">How many jobs.</param>
-    /// <param name="cron">When they are due.</param>
-    /// <param name="stop">Stops it.</param>
+    /// <param name="uri">The cluster's URI.</param>
+    /// <param name="jobs">The number of jobs.</param>
+    /// <param name="cron">The jobs' schedule.</param>
+    /// <param name="stop">Stops the process.</param>
     public static async Task<int> RunAsync(string uri, int jobs, string cron, CancellationToken stop)
     {
         var builder = Host.CreateApplicationBuilder();

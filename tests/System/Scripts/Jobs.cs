@@ -5,8 +5,8 @@ using System.Globalization;
 namespace Orleans.Doozer.SystemTests.Scripts;
 
 /// <summary>
-/// A job for each second, while its processes and the nodes are killed and frozen. Each second is in one run, and a run is done again only if its process was
-/// disturbed, or the cluster was.
+/// Runs a job every second while its processes and the nodes are killed and frozen. Each second must belong to one run, and a run
+/// may be repeated only after a fault in its process or in the cluster.
 /// </summary>
 internal sealed class Jobs(ScriptRun run, DoozerdCluster cluster)
 {
@@ -66,7 +66,7 @@ internal sealed class Jobs(ScriptRun run, DoozerdCluster cluster)
         }
     }
 
-    /// <summary>Goes through all runs but the last ones, which may not have been told yet.</summary>
+    /// <summary>Checks all runs except the latest, which may not have been reported yet.</summary>
     private string Check(Victims victims)
     {
         var runs = _runs.OrderBy(each => each.Key).Select(each => each.Value).SkipLast(Processes).ToList();

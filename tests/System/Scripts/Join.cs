@@ -3,8 +3,8 @@ using Orleans.Doozer.Protocol.Wire;
 namespace Orleans.Doozer.SystemTests.Scripts;
 
 /// <summary>
-/// The published file alone in an empty folder: one node, two that attach to it, the first killed, and a fourth that takes its place. Every
-/// command line is printed; there are no others.
+/// Runs the published executable alone in an empty folder. It starts one node, attaches two, kills the first, and replaces it
+/// with a fourth. Every command line is printed.
 /// </summary>
 internal sealed class Join(ScriptRun run, string program, string folder)
 {
@@ -67,7 +67,7 @@ internal sealed class Join(ScriptRun run, string program, string folder)
 
     private DoozerdProcess Start(IReadOnlyList<ServerAddress> attach)
     {
-        // The data directory is the default one: beside the file, named after the port.
+        // The node uses the default data directory, which is next to the executable and named after the port.
         var address = _addresses[_nodes.Count];
         string[] arguments = ["-l", $"{address}", "-w", "false", .. attach.SelectMany(other => new[] { "-a", $"{other}" }), "--timeout", "5"];
         run.Say($"$ ./doozerd {string.Join(' ', arguments)}");

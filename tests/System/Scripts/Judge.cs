@@ -4,15 +4,15 @@ using Orleans.Doozer.Protocol.Wire;
 
 namespace Orleans.Doozer.SystemTests.Scripts;
 
-/// <summary>Says whether what clients were told held: nothing acknowledged is lost, no read was stale, the history is linearizable.</summary>
+/// <summary>Checks that no acknowledged write was lost, no read was stale, and the history is linearizable.</summary>
 internal static class Judge
 {
     private const int ReadersPerNode = 8;
     private const int Named = 5;
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
 
-    /// <summary>Reads acknowledged writes back from each of the nodes, out of its own state.</summary>
-    /// <exception cref="ScriptFailure">One is not there with its value and revision; the message names some.</exception>
+    /// <summary>Reads the acknowledged writes back from each node's local state.</summary>
+    /// <exception cref="ScriptFailure">A write is missing or has the wrong value or revision.</exception>
     public static async Task RequireKeptAsync(
         IReadOnlyList<ServerAddress> nodes, IReadOnlyCollection<KeyValuePair<string, (string Value, long Revision)>> writes)
     {
@@ -34,7 +34,7 @@ internal static class Judge
         }
     }
 
-    /// <summary>No read answered less than what had been acknowledged before it began.</summary>
+    /// <summary>Checks that no read missed a write acknowledged before it began.</summary>
     public static void RequireFresh(CrashLoad load)
     {
         if (!load.Stale.IsEmpty)
@@ -43,8 +43,8 @@ internal static class Judge
         }
     }
 
-    /// <summary>The whole history has an order that explains all answers.</summary>
-    /// <returns>What was judged.</returns>
+    /// <summary>Checks that the whole history is linearizable.</summary>
+    /// <returns>A summary of the check.</returns>
     public static string RequireLinearizable(RegisterLoad registers)
     {
         var history = registers.History;
@@ -54,8 +54,8 @@ internal static class Judge
             : throw new ScriptFailure($"the history of {history.Count} operations is {result.Verdict}: {result.Explanation}");
     }
 
-    /// <summary>A linearizable read makes a node apply whatever was acknowledged before.</summary>
-    /// <returns>A revision that contains all of that, at this node.</returns>
+    /// <summary>Performs a linearizable read, which makes the node apply all previously acknowledged writes.</summary>
+    /// <returns>A revision of this node that includes those writes.</returns>
     private static async Task<long> CatchUpAsync(ServerAddress node)
     {
         using var client = new NodeClient(node);

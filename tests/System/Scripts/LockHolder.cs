@@ -1,7 +1,9 @@
 namespace Orleans.Doozer.SystemTests.Scripts;
 
-/// <summary>A process that takes a lock, writes through it and lets it go, again and again. Its lines say when, by the clock that all processes of a
-/// machine share.</summary>
+/// <summary>
+/// A process that repeatedly acquires a lock, writes through it and releases it. It prints timestamps from the machine-wide
+/// clock.
+/// </summary>
 internal static class LockHolder
 {
     public const string Lock = "script/locks";
@@ -21,7 +23,7 @@ internal static class LockHolder
             }
             catch (Exception exception) when (exception is DoozerException or OperationCanceledException)
             {
-                // The cluster is being tormented: again.
+                // Failures are expected during fault injection, so the loop retries.
             }
         }
 
@@ -36,7 +38,7 @@ internal static class LockHolder
         await Task.Delay(LongestHold * Random.Shared.NextDouble(), stop);
         await held.Transaction().Set(Written, BitConverter.GetBytes(held.Token.Value)).CommitAsync(stop);
 
-        // Said before it is done: nobody can have the lock earlier.
+        // This is printed before the release, so no other process can acquire the lock earlier.
         Say("released", held.Token);
     }
 

@@ -4,7 +4,7 @@ using System.Globalization;
 
 namespace Orleans.Doozer.SystemTests.Scripts;
 
-/// <summary>What the processes that take a lock said, and what was done to them.</summary>
+/// <summary>Records the output of the lock-holder processes and the faults injected into them.</summary>
 internal sealed class LockHolders : IDisposable
 {
     private readonly ConcurrentDictionary<long, Held> _held = [];
@@ -12,15 +12,14 @@ internal sealed class LockHolders : IDisposable
     public LockHolders(string uri, TimeSpan lease) =>
         Victims = new(["holder", "--uri", uri, "--lease", lease.TotalSeconds.ToString(CultureInfo.InvariantCulture)], Read);
 
-    /// <summary>The processes.</summary>
     public Victims Victims { get; }
 
-    /// <summary>How often the lock was taken.</summary>
+    /// <summary>Gets the number of acquisitions.</summary>
     public int Count => _held.Count;
 
-    /// <summary>Two holders overlap only if the first was stopped and could not know.</summary>
-    /// <returns>How many hand-overs were looked at.</returns>
-    /// <exception cref="ScriptFailure">Two processes that ran all the time held it together.</exception>
+    /// <summary>Checks that two holders overlap only if the first was stopped and could not notice its loss.</summary>
+    /// <returns>The number of handovers checked.</returns>
+    /// <exception cref="ScriptFailure">Two undisturbed processes held the lock at the same time.</exception>
     public int RequireOneAtATime()
     {
         var held = _held.OrderBy(each => each.Key).ToList();
@@ -61,7 +60,7 @@ internal sealed class LockHolders : IDisposable
         }
         else
         {
-            // Released or lost, whichever came first.
+            // The interval ends at the release or the loss, whichever came first.
             held.Until ??= at;
         }
     }

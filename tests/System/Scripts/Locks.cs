@@ -1,8 +1,8 @@
 namespace Orleans.Doozer.SystemTests.Scripts;
 
 /// <summary>
-/// Processes that want the same lock, while they and the nodes are killed and frozen. Nobody who could know better holds it together with another, and
-/// the store never takes a write of an earlier holder after one of a later.
+/// Runs processes that contend for one lock while they and the nodes are killed and frozen. Undisturbed holders must not overlap,
+/// and the store must never accept a write from an earlier holder after one from a later holder.
 /// </summary>
 internal sealed class Locks(ScriptRun run, DoozerdCluster cluster, TimeSpan lease)
 {
@@ -85,7 +85,7 @@ internal sealed class Locks(ScriptRun run, DoozerdCluster cluster, TimeSpan leas
         }
         catch (OperationCanceledException) when (stop.IsCancellationRequested)
         {
-            // Enough.
+            // Cancellation is the normal exit.
         }
     }
 }

@@ -3,13 +3,13 @@ using Orleans.Doozer.Protocol.Wire;
 
 namespace Orleans.Doozer.SystemTests.Scripts;
 
-/// <summary>Orleans' membership table, as a node's register tells it.</summary>
+/// <summary>Reads the Orleans membership table from a node's membership register.</summary>
 internal sealed class MembershipView : IDisposable
 {
     private const int RegisterOffset = 15_000;
     private readonly RegisterClient _client = new(TimeSpan.FromMilliseconds(500), TimeSpan.FromSeconds(2), TimeProvider.System);
 
-    /// <summary>The table; null when that node cannot tell.</summary>
+    /// <summary>Returns the table, or null if the node cannot provide it.</summary>
     public async Task<RegisterState?> ReadAsync(ServerAddress at)
     {
         try
@@ -22,16 +22,16 @@ internal sealed class MembershipView : IDisposable
         }
     }
 
-    /// <summary>Waits until the newest silo of a node is dead to the others.</summary>
-    /// <returns>How long it took.</returns>
+    /// <summary>Waits until a node's latest silo is declared dead.</summary>
+    /// <returns>The elapsed time.</returns>
     public Task<TimeSpan> WaitUntilDeadAsync(string node, ServerAddress at, TimeSpan patience, CancellationToken stop) => Wait.UntilAsync(
         async () => await ReadAsync(at) is { } state && StatusOf(state, node) == SiloStatus.Dead, $"{node} is dead in Orleans' membership", patience, stop);
 
-    /// <summary>Whether the newest silo of each of some nodes is active.</summary>
+    /// <summary>Checks whether the latest silo of each given node is active.</summary>
     public async Task<bool> AreActiveAsync(IEnumerable<string> nodes, ServerAddress at) =>
         await ReadAsync(at) is { } state && nodes.All(node => StatusOf(state, node) == SiloStatus.Active);
 
-    /// <summary>The silos that are dead.</summary>
+    /// <summary>Returns the dead silos.</summary>
     public static IReadOnlyList<string> DeadSilos(RegisterState state) =>
         [.. state.Rows.Values.Where(row => row.Status == (int)SiloStatus.Dead).Select(row => row.Silo)];
 

@@ -3,12 +3,15 @@ using System.Diagnostics;
 
 namespace Orleans.Doozer.SystemTests.Scripts;
 
-/// <summary>Many jobs that are due at the same moment, in three processes: each runs once, and the processes seldom try to begin the same one.</summary>
+/// <summary>
+/// Schedules many jobs for the same moment in three processes. Each must run once, and the processes should rarely contend for
+/// the same job.
+/// </summary>
 internal sealed class Midnight(ScriptRun run, DoozerdCluster cluster, int jobs)
 {
     private const int Processes = 3;
 
-    // So long the processes have to start, and to write down their jobs.
+    // The processes have this long to start and register their jobs.
     private static readonly TimeSpan Start = TimeSpan.FromSeconds(20);
     private readonly ConcurrentQueue<(Process By, DateTimeOffset Time)> _runs = [];
     private int _refused;
@@ -29,7 +32,7 @@ internal sealed class Midnight(ScriptRun run, DoozerdCluster cluster, int jobs)
         run.Say(ScriptRun.Text($"{jobs} jobs are due at {midnight:T}"));
         await Wait.UntilAsync(() => Task.FromResult(_runs.Count >= jobs), "all jobs have run", TimeSpan.FromMinutes(4), run.Stop);
 
-        // A run too many would come at once.
+        // A duplicate run would start within this delay.
         await Task.Delay(TimeSpan.FromSeconds(5), run.Stop);
         if (_runs.Count > jobs || _refused * 10 > jobs)
         {

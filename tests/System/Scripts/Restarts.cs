@@ -1,10 +1,12 @@
 namespace Orleans.Doozer.SystemTests.Scripts;
 
-/// <summary>All nodes killed and started again in random order, many times, under load: nothing acknowledged is lost, and the cluster
-/// serves again within seconds.</summary>
+/// <summary>
+/// Repeatedly kills all nodes under load and restarts them in random order. No acknowledged write may be lost, and the cluster
+/// must serve again within seconds.
+/// </summary>
 internal sealed class Restarts(ScriptRun run, DoozerdCluster cluster, ScriptLoad load)
 {
-    /// <summary>Orleans by itself would take 90 s.</summary>
+    /// <summary>The recovery time limit. Orleans alone would take 90 s.</summary>
     private static readonly TimeSpan ServingLimit = TimeSpan.FromSeconds(30);
     private static readonly TimeSpan AgreedLimit = TimeSpan.FromSeconds(60);
     private static readonly TimeSpan LoadMax = TimeSpan.FromSeconds(3);
@@ -45,7 +47,7 @@ internal sealed class Restarts(ScriptRun run, DoozerdCluster cluster, ScriptLoad
         var what = "";
         if (run.Random.Next(4) == 0)
         {
-            // Killed once more while they start.
+            // The nodes are killed again during startup.
             await StartAsync(run.Shuffle(cluster.Nodes));
             var moment = run.Draw(InterruptMax);
             await Task.Delay(moment, run.Stop);
@@ -65,7 +67,9 @@ internal sealed class Restarts(ScriptRun run, DoozerdCluster cluster, ScriptLoad
         return $"{what}{first} of {order.Count} started first, a write acknowledged {ScriptRun.Seconds(serving)} after the last of them";
     }
 
-    /// <summary>At once, or one shortly after the other, so that some still lead and elect meanwhile.</summary>
+    /// <summary>
+    /// Kills the nodes at once, or in quick succession so that the remaining ones still lead and hold elections.
+    /// </summary>
     private async Task KillAllAsync()
     {
         var gaps = run.Random.Next(2) == 0;

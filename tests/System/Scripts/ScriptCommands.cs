@@ -3,7 +3,7 @@ using Orleans.Doozer.SystemTests.Application;
 
 namespace Orleans.Doozer.SystemTests.Scripts;
 
-/// <summary>The command line of this project.</summary>
+/// <summary>Defines this project's command line.</summary>
 internal static class ScriptCommands
 {
     public static RootCommand Create() => new("Scripts that start real doozerd processes, kill them, cut them off, and check what clients were told.")
@@ -115,7 +115,7 @@ internal static class ScriptCommands
         return command;
     }
 
-    /// <summary>One of those processes.</summary>
+    /// <summary>Creates the command that runs one lock-holder process.</summary>
     private static Command CreateHolder()
     {
         var (uri, lease) = (new Option<string>("--uri") { Required = true }, Number("--lease", "Seconds.", 2));
@@ -160,7 +160,7 @@ internal static class ScriptCommands
         return command;
     }
 
-    /// <summary>A process with jobs.</summary>
+    /// <summary>Creates the command that runs one job process.</summary>
     private static Command CreateRunner()
     {
         var (uri, jobs) = (new Option<string>("--uri") { Required = true }, Number("--jobs", "How many.", 1));
@@ -171,7 +171,7 @@ internal static class ScriptCommands
         return command;
     }
 
-    /// <summary>One process of the application that a drill starts.</summary>
+    /// <summary>Creates the command that runs one application process of a drill.</summary>
     private static Command CreateInstance()
     {
         var (uri, address) = (new Option<string>("--uri") { Required = true }, new Option<string>("--address") { Required = true });

@@ -3,8 +3,8 @@ using Orleans.Doozer.Protocol.Wire;
 namespace Orleans.Doozer.SystemTests.Scripts;
 
 /// <summary>
-/// The load of the scripts, at every node all the time: writers of distinct values and readers that look for stale answers, paced so that
-/// a long script does not fill the store, and clients of a few files whose history is judged.
+/// The scripts' continuous load on every node. It has writers of distinct values, readers that detect stale reads, and clients
+/// whose history is checked for linearizability. It is paced so that a long script does not fill the store.
 /// </summary>
 internal sealed class ScriptLoad(IReadOnlyList<ServerAddress> nodes, TimeSpan? patience = null) : IAsyncDisposable
 {
@@ -17,7 +17,7 @@ internal sealed class ScriptLoad(IReadOnlyList<ServerAddress> nodes, TimeSpan? p
 
     public RegisterLoad Registers => _registers;
 
-    /// <summary>How many writes of distinct values were acknowledged.</summary>
+    /// <summary>Gets the number of acknowledged writes of distinct values.</summary>
     public int AcknowledgedCount => _files.Acknowledged.Count;
 
     public void Start()
@@ -26,13 +26,13 @@ internal sealed class ScriptLoad(IReadOnlyList<ServerAddress> nodes, TimeSpan? p
         _registers.Start();
     }
 
-    /// <summary>A new round: other files for the history.</summary>
+    /// <summary>Switches the history to a new set of files.</summary>
     public void BeginEpoch() => _registers.Epoch++;
 
     public Task WaitForWritesAsync(int more, CancellationToken stop) => _files.WaitForWritesAsync(more, stop);
 
-    /// <summary>Everything acknowledged so far is at every node; while the load goes on.</summary>
-    /// <returns>What was checked.</returns>
+    /// <summary>Checks that every node has all writes acknowledged so far, while the load continues.</summary>
+    /// <returns>A summary of the check.</returns>
     public async Task<string> RequireKeptAsync()
     {
         var start = TimeProvider.System.GetTimestamp();
@@ -42,8 +42,8 @@ internal sealed class ScriptLoad(IReadOnlyList<ServerAddress> nodes, TimeSpan? p
         return $"all {writes.Length} acknowledged writes are at every node (read in {ScriptRun.Since(start)})";
     }
 
-    /// <summary>Ends the load and judges all of it.</summary>
-    /// <returns>What was judged.</returns>
+    /// <summary>Stops the load and runs all checks.</summary>
+    /// <returns>A summary of the checks.</returns>
     public async Task<string> JudgeAsync()
     {
         await _files.StopAsync();

@@ -2,10 +2,12 @@ using System.Globalization;
 
 namespace Orleans.Doozer.SystemTests.Scripts;
 
-/// <summary>A script found what must not be; the message says what.</summary>
+/// <summary>Indicates that a script found a violation.</summary>
 internal sealed class ScriptFailure(string message) : Exception(message);
 
-/// <summary>What all scripts have: a seed, lines that tell how far they are, an end by signal, and logs that stay when they fail.</summary>
+/// <summary>
+/// Provides every script with a seed, progress output, cancellation by signal, and logs that are kept after a failure.
+/// </summary>
 internal sealed class ScriptRun
 {
     private const int Failed = 1;
@@ -18,16 +20,16 @@ internal sealed class ScriptRun
         Stop = stop;
     }
 
-    /// <summary>Draws everything that is random, so that a seed repeats it; the timing of processes it cannot repeat.</summary>
+    /// <summary>Gets the source of all randomness. A seed reproduces the choices, but not the timing of processes.</summary>
     public Random Random { get; }
 
-    /// <summary>The operator's wish to end.</summary>
+    /// <summary>Gets the token that is canceled when the operator interrupts the script.</summary>
     public CancellationToken Stop { get; }
 
-    /// <summary>Runs a script in which something is random.</summary>
-    /// <param name="seed">Its seed; null draws one.</param>
-    /// <param name="act">What it does; gives the summary.</param>
-    /// <param name="stop">Ends it early.</param>
+    /// <summary>Runs a randomized script.</summary>
+    /// <param name="seed">The seed, or null for a random one.</param>
+    /// <param name="act">The script, which returns its summary.</param>
+    /// <param name="stop">Cancels the script.</param>
     /// <returns>The exit code.</returns>
     public static Task<int> RunAsync(int? seed, Func<ScriptRun, Task<string>> act, CancellationToken stop)
     {
@@ -37,13 +39,13 @@ internal sealed class ScriptRun
         return run.GuardAsync(act);
     }
 
-    /// <summary>Runs a script in which nothing is.</summary>
-    /// <param name="act">What it does; gives the summary.</param>
-    /// <param name="stop">Ends it early.</param>
+    /// <summary>Runs a script that uses no randomness.</summary>
+    /// <param name="act">The script, which returns its summary.</param>
+    /// <param name="stop">Cancels the script.</param>
     /// <returns>The exit code.</returns>
     public static Task<int> RunAsync(Func<ScriptRun, Task<string>> act, CancellationToken stop) => new ScriptRun(0, stop).GuardAsync(act);
 
-    /// <summary>Starts a cluster and ends it afterwards; its logs and data stay when something was wrong.</summary>
+    /// <summary>Starts a cluster and stops it afterward. Its logs and data are kept after a failure.</summary>
     public async Task<string> WithClusterAsync(ClusterPlan plan, Func<DoozerdCluster, Task<string>> act)
     {
         await using var cluster = new DoozerdCluster(plan);
@@ -65,10 +67,10 @@ internal sealed class ScriptRun
     public void Say(string line) =>
         Console.WriteLine(Text($"{TimeProvider.System.GetElapsedTime(_start).TotalSeconds,7:0.0} s  {line}"));
 
-    /// <summary>A random time up to a limit.</summary>
+    /// <summary>Returns a random duration up to a limit.</summary>
     public TimeSpan Draw(TimeSpan limit) => limit * Random.NextDouble();
 
-    /// <summary>Some things in random order.</summary>
+    /// <summary>Returns the items in random order.</summary>
     public List<T> Shuffle<T>(IEnumerable<T> things)
     {
         var shuffled = things.ToArray();
@@ -76,14 +78,14 @@ internal sealed class ScriptRun
         return [.. shuffled];
     }
 
-    /// <summary>The time since a timestamp, for a line.</summary>
+    /// <summary>Formats the time since a timestamp.</summary>
     public static string Since(long start) => Seconds(TimeProvider.System.GetElapsedTime(start));
 
     public static string Seconds(TimeSpan time) => Text($"{time.TotalSeconds:0.00} s");
 
     public static string Text(FormattableString text) => text.ToString(CultureInfo.InvariantCulture);
 
-    /// <summary>Of some times: the middle one and the longest.</summary>
+    /// <summary>Formats the median and maximum of the durations.</summary>
     public static string Summary(IReadOnlyCollection<TimeSpan> times) =>
         times.Count == 0 ? "none" : $"median {Seconds(times.Order().ElementAt(times.Count / 2))}, longest {Seconds(times.Max())}";
 

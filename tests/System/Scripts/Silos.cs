@@ -5,16 +5,16 @@ using System.Globalization;
 namespace Orleans.Doozer.SystemTests.Scripts;
 
 /// <summary>
-/// Three silos of an application with the store inside (client/Samples/EmbeddedSilo). Each disk is lost in turn, all are stopped and started in any order, and new
-/// versions are rolled out, while somebody orders. Each order has the next number, so a second store, or a lost order, gives a number twice.
-/// In memory every stop is a lost disk, so the silos are never all down.
+/// Runs three silos with an embedded store (client/Samples/EmbeddedSilo) while a client places orders. Each disk is lost in turn,
+/// all silos restart in any order, and new versions are rolled out. Order numbers are sequential, so a second store or a lost
+/// order produces a duplicate. In memory, every stop loses the data, so the silos are never all down.
 /// </summary>
 internal sealed class Silos : IDisposable
 {
     private const int Count = 3;
     private static readonly TimeSpan AnswerLimit = TimeSpan.FromSeconds(45);
 
-    // As in a deployment that goes on when the last silo answers.
+    // This mimics a rolling deployment that continues once the previous silo responds.
     private static readonly TimeSpan Pause = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan VotesSpread = TimeSpan.FromSeconds(10);
     private readonly ScriptRun _run;
@@ -31,7 +31,7 @@ internal sealed class Silos : IDisposable
 
     private Silos(ScriptRun run) => _run = run;
 
-    /// <summary>Whether they keep nothing on disk.</summary>
+    /// <summary>Gets whether the silos keep their data only in memory.</summary>
     private bool IsInMemory { get; init; }
 
     public static Task<int> RunAsync(int deployments, bool isInMemory, int? seed, CancellationToken stop) => ScriptRun.RunAsync(
@@ -43,7 +43,7 @@ internal sealed class Silos : IDisposable
         },
         stop);
 
-    /// <summary>Replaces the program of the last version by one of this version, silo after silo.</summary>
+    /// <summary>Performs a rolling upgrade from the previous version to this one.</summary>
     public static Task<int> UpgradeAsync(string last, string next, CancellationToken stop) => ScriptRun.RunAsync(
         async run =>
         {
@@ -70,7 +70,7 @@ internal sealed class Silos : IDisposable
 
     private Task<string> RunAsync(int deployments) => WhileSomebodyOrdersAsync(async () =>
     {
-        // The founder's first, once all of them vote.
+        // The bootstrap silo loses its disk first, once all silos are voters.
         foreach (var silo in Enumerable.Range(0, Count))
         {
             await StopAsync([silo], isKilled: true);
@@ -80,7 +80,7 @@ internal sealed class Silos : IDisposable
             }
 
             await StartAsync([silo]);
-            // Whoever replaces disks goes on when the silo answers.
+            // An operator who replaces disks continues as soon as the silo responds.
             await GoOnAsync($"silo {silo + 1} lost its disk", IsInMemory ? VotesSpread : TimeSpan.Zero);
         }
 
@@ -195,7 +195,7 @@ internal sealed class Silos : IDisposable
         }
     }
 
-    /// <summary>The number of an order; null when it had no answer.</summary>
+    /// <summary>Places an order and returns its number, or null if there was no response.</summary>
     private async Task<long?> TryOrderAsync(int silo, CancellationToken stop)
     {
         var before = Interlocked.Read(ref _highest);

@@ -2,7 +2,7 @@ using System.Globalization;
 
 namespace Orleans.Doozer.SystemTests.Scripts;
 
-/// <summary>Three nodes under as much load as the machine takes, for long: no living silo is declared dead.</summary>
+/// <summary>Saturates three nodes for a long time and checks that no live silo is declared dead.</summary>
 internal sealed class Soak(ScriptRun run, DoozerdCluster cluster)
 {
     private static readonly TimeSpan Line = TimeSpan.FromMinutes(1);
@@ -47,7 +47,7 @@ internal sealed class Soak(ScriptRun run, DoozerdCluster cluster)
             : throw new ScriptFailure($"{watch.Deaths.Count} living nodes were taken for dead in {minutes} minutes at {rate}: {string.Join("; ", watch.Deaths)}");
     }
 
-    /// <summary>Memory that is the process's own, without files mapped into it: the page cache of the journal is not a node's.</summary>
+    /// <summary>Returns a process's memory without mapped files, which excludes the journal's page cache.</summary>
     private static int OwnMemoryMb(int processId)
     {
         const string Field = "RssAnon:";

@@ -2,13 +2,13 @@ using System.Text;
 
 namespace Orleans.Doozer.SystemTests.Scripts;
 
-/// <summary>What a soak measured each minute, as charts that GitHub draws (Mermaid).</summary>
+/// <summary>Formats a soak test's per-minute measurements as Mermaid charts.</summary>
 internal sealed class SoakChart(int nodes)
 {
     private readonly List<int>[] _memory = [.. Enumerable.Range(0, nodes).Select(_ => new List<int>())];
     private readonly List<int> _writes = [];
 
-    /// <summary>A minute has passed.</summary>
+    /// <summary>Adds the measurements of one minute.</summary>
     public void Add(IReadOnlyList<int> memoryMb, double writesPerSecond)
     {
         for (var node = 0; node < _memory.Length; node++)

@@ -1,15 +1,15 @@
 namespace Orleans.Doozer.SystemTests.Scripts;
 
-/// <summary>What callers saw in a while.</summary>
-/// <param name="Writes">Latencies of the writes in milliseconds, in order.</param>
+/// <summary>The callers' measurements for one interval.</summary>
+/// <param name="Writes">The sorted write latencies in milliseconds.</param>
 /// <param name="Reads">Latencies of the linearizable reads.</param>
-/// <param name="Errors">Calls that were refused or whose outcome is unknown.</param>
+/// <param name="Errors">The number of calls that were refused or whose outcome is unknown.</param>
 internal sealed record SoakFigures(double[] Writes, double[] Reads, int Errors)
 {
     public static double Percentile(double[] sorted, double share) => sorted.Length == 0 ? 0 : sorted[(int)((sorted.Length - 1) * share)];
 }
 
-/// <summary>An Orleans application outside of the cluster with many callers, each of whom calls again as soon as it is answered.</summary>
+/// <summary>An Orleans application outside the cluster with many closed-loop callers.</summary>
 internal sealed class SoakLoad : IAsyncDisposable
 {
     private const int FilesPerCaller = 50;
@@ -24,10 +24,10 @@ internal sealed class SoakLoad : IAsyncDisposable
 
     public SoakLoad(string uri) => _doozer = DoozerClient.Connect(uri);
 
-    /// <summary>What the last call that failed was told.</summary>
+    /// <summary>Gets the error of the last failed call.</summary>
     public string? LastError { get; private set; }
 
-    /// <summary>Starts the callers: one in two writes, the others read what it writes.</summary>
+    /// <summary>Starts the callers. Half of them write, and the others read those files.</summary>
     public void Start(int callers)
     {
         for (var caller = 0; caller < callers; caller++)
@@ -37,7 +37,7 @@ internal sealed class SoakLoad : IAsyncDisposable
         }
     }
 
-    /// <summary>The figures since the last call.</summary>
+    /// <summary>Returns the measurements since the previous call.</summary>
     public SoakFigures Take()
     {
         List<double> writes, reads;

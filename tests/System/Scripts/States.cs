@@ -6,8 +6,10 @@ using Orleans.Storage;
 
 namespace Orleans.Doozer.SystemTests.Scripts;
 
-/// <summary>State of grains that is written all the time, while a node is killed each minute. What a grain was told is written stays, and it is told of another
-/// writer only if the outcome of its own last write was unknown.</summary>
+/// <summary>
+/// Writes grain state continuously while a node is killed every minute. Acknowledged state must persist, and a grain may see a
+/// write conflict only if the outcome of its own last write was unknown.
+/// </summary>
 internal sealed class States(ScriptRun run, DoozerdCluster cluster, int rate)
 {
     private const string Storage = "counters";
@@ -53,7 +55,9 @@ internal sealed class States(ScriptRun run, DoozerdCluster cluster, int rate)
     private string Describe(long start) => ScriptRun.Text(
         $"{_written} states written, {_written / Stopwatch.GetElapsedTime(start).TotalSeconds:0} a second; {_failed} writes without an answer, {_inconsistent} states read anew after them");
 
-    /// <summary>One grain that counts. What the storage has is at least what was acknowledged, and at most what was tried.</summary>
+    /// <summary>
+    /// Increments one grain's counter. The stored value must lie between the last acknowledged and the last attempted one.
+    /// </summary>
     private async Task WriteAsync(IGrainStorage storage, GrainId grain, CancellationToken end)
     {
         using var pace = new PeriodicTimer(TimeSpan.FromSeconds((double)Grains / rate));

@@ -3,19 +3,21 @@ using Orleans.Doozer.Protocol.Wire;
 
 namespace Orleans.Doozer.SystemTests.Scripts;
 
-/// <summary>What the nodes of a cluster say of themselves, each asked alone.</summary>
+/// <summary>Queries the status of each node separately.</summary>
 internal sealed class StatusBoard(IReadOnlyList<ServerAddress> nodes) : IDisposable
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(1);
     private readonly List<NodeClient> _clients = [.. nodes.Select(node => new NodeClient(node, Patience))];
 
-    /// <summary>The answers, in the order of the nodes; null for a node that gave none.</summary>
+    /// <summary>Returns the reports in node order, with null for a node that did not respond.</summary>
     public async Task<IReadOnlyList<StatusReport?>> AskAsync() => await Task.WhenAll(_clients.Select(client => client.StatusAsync()));
 
-    /// <summary>Waits until all nodes answer, are of one cluster, follow the same leader, lack nothing, and are the voters and the
-    /// keepers of the membership register.</summary>
-    /// <returns>How long it took, and what they said.</returns>
-    /// <exception cref="TimeoutException">They do not in time; the message tells what each said last.</exception>
+    /// <summary>
+    /// Waits until all nodes respond, belong to one cluster, follow one leader, are caught up, and are the voters and the
+    /// acceptors of the membership register.
+    /// </summary>
+    /// <returns>The elapsed time and the reports.</returns>
+    /// <exception cref="TimeoutException">The nodes did not agree in time. The message includes their last reports.</exception>
     public async Task<(TimeSpan Took, IReadOnlyList<StatusReport> Reports)> WaitUntilAgreedAsync(TimeSpan patience, CancellationToken stop)
     {
         IReadOnlyList<StatusReport?> reports = [];
@@ -33,7 +35,7 @@ internal sealed class StatusBoard(IReadOnlyList<ServerAddress> nodes) : IDisposa
 
     public void Dispose() => _clients.ForEach(client => client.Dispose());
 
-    /// <summary>Which node leads, by the word of the highest ballot; -1 when none knows.</summary>
+    /// <summary>Returns the leader according to the report with the highest ballot, or -1 if no node knows one.</summary>
     public static int FindLeader(IReadOnlyList<StatusReport?> reports)
     {
         var leader = reports.Where(report => report is { Leader.Length: > 0 }).MaxBy(report => report!.BallotRound)?.Leader;

@@ -9,10 +9,10 @@ internal sealed class Upgrade(ScriptRun run, DoozerdCluster cluster, ScriptLoad 
     private const int Callers = 16;
     private static readonly TimeSpan AgreedLimit = TimeSpan.FromSeconds(60);
 
-    /// <summary>Runs it.</summary>
-    /// <param name="last">The doozerd that the nodes run at first.</param>
-    /// <param name="next">The one that they run in the end.</param>
-    /// <param name="stop">Ends it early.</param>
+    /// <summary>Runs the script.</summary>
+    /// <param name="last">The doozerd that the nodes run first.</param>
+    /// <param name="next">The doozerd that they are upgraded to.</param>
+    /// <param name="stop">Cancels the script.</param>
     public static Task<int> RunAsync(string last, string next, CancellationToken stop) => ScriptRun.RunAsync(
         run => run.WithClusterAsync(ClusterPlan.OnLoopback(3) with { Program = last }, async cluster =>
         {
@@ -54,7 +54,7 @@ internal sealed class Upgrade(ScriptRun run, DoozerdCluster cluster, ScriptLoad 
         return $"no write was refused; {await load.JudgeAsync()}";
     }
 
-    /// <summary>The store's time; null while a node cannot read it.</summary>
+    /// <summary>Returns the store's time, or null while some node cannot read timestamps.</summary>
     private async Task<DateTimeOffset?> GetTimeAsync(DoozerClient client)
     {
         try

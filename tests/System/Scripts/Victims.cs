@@ -2,9 +2,9 @@ using System.Diagnostics;
 
 namespace Orleans.Doozer.SystemTests.Scripts;
 
-/// <summary>Processes of this program that are killed and frozen, and what they say.</summary>
-/// <param name="arguments">What each is started with.</param>
-/// <param name="read">Gets each line.</param>
+/// <summary>Runs child processes of this program, kills and freezes them, and reads their output.</summary>
+/// <param name="arguments">The arguments of each process.</param>
+/// <param name="read">Receives each output line.</param>
 internal sealed class Victims(string[] arguments, Action<Process, string> read) : IDisposable
 {
     private readonly List<Process> _processes = [];
@@ -14,7 +14,7 @@ internal sealed class Victims(string[] arguments, Action<Process, string> read) 
 
     public void Start()
     {
-        // The program that runs now, whatever it was started by.
+        // This starts the current assembly's executable, regardless of the test host.
         var process = Programs.Start(Path.ChangeExtension(typeof(Victims).Assembly.Location, null), arguments, Path.GetTempPath());
         process.OutputDataReceived += (_, line) =>
         {
@@ -28,7 +28,7 @@ internal sealed class Victims(string[] arguments, Action<Process, string> read) 
         _processes.Add(process);
     }
 
-    /// <summary>kill -9, and another one in its place.</summary>
+    /// <summary>Kills a process with SIGKILL and starts a replacement.</summary>
     public async Task KillAsync(int index)
     {
         var process = _processes[index];
@@ -39,7 +39,7 @@ internal sealed class Victims(string[] arguments, Action<Process, string> read) 
         Start();
     }
 
-    /// <summary>Stops a process, and lets it go on later: it knows nothing of the time between.</summary>
+    /// <summary>Pauses a process and resumes it later, without notifying it.</summary>
     public async Task FreezeAsync(int index, TimeSpan time, CancellationToken stop)
     {
         var process = _processes[index];
@@ -50,7 +50,7 @@ internal sealed class Victims(string[] arguments, Action<Process, string> read) 
         _troubles.Add((process, since, Stopwatch.GetTimestamp()));
     }
 
-    /// <summary>Whether a process was dead or frozen at some time of these.</summary>
+    /// <summary>Checks whether a process was dead or frozen at any time in the interval.</summary>
     public bool HadTrouble(Process process, long? since, long? until) =>
         _troubles.Exists(trouble => trouble.Process == process && trouble.Since <= until && trouble.Until >= since);
 

@@ -3,12 +3,12 @@ using Orleans.Doozer.Protocol;
 namespace Orleans.Doozer.SystemTests.Scripts;
 
 /// <summary>
-/// Nodes killed under load, their directories deleted, and started again as an operator would: with -a of the others. Each comes back as a
-/// new node of the same cluster and is given the lost one's vote; nothing acknowledged is lost, and nobody founds a second cluster.
+/// Kills nodes under load, deletes their directories, and restarts them with -a as an operator would. Each must rejoin as a new
+/// node and replace the lost voter, without losing an acknowledged write or bootstrapping a second cluster.
 /// </summary>
 internal sealed class Wipes(ScriptRun run, DoozerdCluster cluster)
 {
-    /// <summary>What a silo killed outright may take to be dead for Orleans.</summary>
+    /// <summary>The time within which Orleans must declare a killed silo dead.</summary>
     private static readonly TimeSpan DeadLimit = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan AgreedLimit = TimeSpan.FromSeconds(60);
     private static readonly TimeSpan LoadMax = TimeSpan.FromSeconds(3);
@@ -33,7 +33,7 @@ internal sealed class Wipes(ScriptRun run, DoozerdCluster cluster)
             await load.WaitForWritesAsync(100, run.Stop);
             await Task.Delay(run.Draw(LoadMax), run.Stop);
 
-            // The founder is the one that might found again.
+            // The bootstrap node goes first, because it is the one that might bootstrap again.
             var index = round == 1 ? 0 : run.Random.Next(cluster.Nodes.Count);
             var what = index == StatusBoard.FindLeader(before) ? "the leader" : "a follower";
             var line = await WipeAsync(index, before[index].Node, membership);
@@ -57,7 +57,7 @@ internal sealed class Wipes(ScriptRun run, DoozerdCluster cluster)
         cluster.Nodes[index].Start();
         if (run.Random.Next(4) == 0)
         {
-            // Wiped once more while it joins.
+            // The node is wiped again while it joins.
             var moment = run.Draw(AgainMax);
             await Task.Delay(moment, run.Stop);
             await cluster.Nodes[index].KillAsync();
@@ -71,7 +71,7 @@ internal sealed class Wipes(ScriptRun run, DoozerdCluster cluster)
         return $"{line}, serves {ScriptRun.Since(start)} after the start";
     }
 
-    /// <summary>Now and then until Orleans has noticed, otherwise for a moment.</summary>
+    /// <summary>Keeps the node down briefly, or occasionally until Orleans has declared it dead.</summary>
     private async Task<string> StayAwayAsync(int index, string node, MembershipView membership)
     {
         if (run.Random.Next(2) == 0)

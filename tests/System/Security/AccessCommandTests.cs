@@ -2,12 +2,12 @@ using Orleans.Doozer.Security;
 
 namespace Orleans.Doozer.SystemTests;
 
-/// <summary>'doozer access' for operators and for members, who may ask what concerns themselves.</summary>
+/// <summary>Tests 'doozer access' for operators and for members, who may query their own access.</summary>
 [Collection(PrivateTests.Name)]
 public sealed class AccessCommandTests(PrivateNode shared)
 {
     [Fact]
-    public async Task Member_AsksForRightsLocksAndLeases_SeesTheOwnOnes()
+    public async Task Member_QueriesRightsLocksAndLeases_SeesItsOwn()
     {
         var token = (await AsOperatorAsync("access", "add", "team", "--for", "team")).Output.Trim();
         await using var client = DoozerClient.Connect(shared.Node.Uri, new() { Identity = new() { Secret = shared.Secret } });
@@ -26,7 +26,7 @@ public sealed class AccessCommandTests(PrivateNode shared)
     }
 
     [Fact]
-    public async Task Secret_IsChanged_TokensThatEndAreToldAndARenewedOneWorksOn()
+    public async Task Secret_IsChanged_ReportsExpiringTokensAndARenewedOneStillWorks()
     {
         const string Ending = "these access tokens expire with the old secret: ";
         var next = ClusterSecret.Create();

@@ -9,7 +9,7 @@ using Request = Orleans.Doozer.Protocol.Request;
 
 namespace Orleans.Doozer.SystemTests;
 
-/// <summary>What the holders of access tokens can do at a node with a secret.</summary>
+/// <summary>Tests the permissions of access tokens on a node with a secret.</summary>
 [Collection(PrivateTests.Name)]
 public sealed class AccessTokenTests(PrivateNode shared)
 {
@@ -39,7 +39,7 @@ public sealed class AccessTokenTests(PrivateNode shared)
     }
 
     [Fact]
-    public async Task Port_HolderOfToken_DoesNoMoreByTransaction()
+    public async Task Port_HolderOfToken_GainsNoPermissionsThroughTransactions()
     {
         using var connection = await OpenAsync(await AddAsync(new("", ["/config/**"], ["/lock/shop/**"], false)));
 
@@ -55,7 +55,7 @@ public sealed class AccessTokenTests(PrivateNode shared)
     }
 
     [Fact]
-    public async Task Port_TokenTakenBack_EndsOpenWatchesAndLetsNobodyIn()
+    public async Task Port_TokenRevoked_ClosesOpenWatchesAndRejectsNewConnections()
     {
         var token = await AddAsync(new("", ["/config/**"], [], false));
         using var connection = await OpenAsync(token);
@@ -73,7 +73,7 @@ public sealed class AccessTokenTests(PrivateNode shared)
     }
 
     [Fact]
-    public async Task Client_WithTheTokenOfAService_UsesWhatIsItsOwnAndNothingElse()
+    public async Task Client_WithTheTokenOfAService_AccessesOnlyItsOwnResources()
     {
         var token = await AddAsync(ServicePermissions.Add(new("", [], [], false), ["shop"], "access"));
         await using var client = DoozerClient.Connect(shared.Node.Uri, new() { Identity = new() { Token = token.ToString() } });
@@ -116,7 +116,7 @@ public sealed class AccessTokenTests(PrivateNode shared)
         await host.StopAsync();
     }
 
-    /// <summary>All of them at once would be more than a client may send that may not write.</summary>
+    /// <summary>Sending all patterns at once would exceed the request size limit of a read-only client.</summary>
     [Fact]
     public async Task Client_ThatMayOnlyRead_WatchesAThousandPatterns()
     {
@@ -133,7 +133,7 @@ public sealed class AccessTokenTests(PrivateNode shared)
     }
 
     [Fact]
-    public async Task Client_TokenIsTakenBack_LosesItsLockAndIsToldWhy()
+    public async Task Client_TokenIsRevoked_LosesItsLockAndReceivesTheReason()
     {
         var token = await AddAsync(ServicePermissions.Add(new("", [], [], false), ["shop"], "access"));
         await using var client = DoozerClient.Connect(shared.Node.Uri, new() { Identity = new() { Token = token.ToString() }, LeaseTime = TimeSpan.FromSeconds(1) });

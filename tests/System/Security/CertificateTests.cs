@@ -1,6 +1,6 @@
 namespace Orleans.Doozer.SystemTests;
 
-/// <summary>One node that lets in whoever has a certificate of its authority.</summary>
+/// <summary>A node that accepts any client with a certificate from its CA.</summary>
 public sealed class CertifiedNode : IAsyncLifetime
 {
     internal Authority Authority { get; } = new();
@@ -24,7 +24,7 @@ public sealed class CertifiedNode : IAsyncLifetime
     }
 }
 
-/// <summary>Who gets in where certificates decide.</summary>
+/// <summary>Tests authentication with client certificates.</summary>
 public sealed class CertificateTests(CertifiedNode shared) : IClassFixture<CertifiedNode>
 {
     [Theory]
@@ -40,7 +40,7 @@ public sealed class CertificateTests(CertifiedNode shared) : IClassFixture<Certi
     [InlineData(Stranger.Silo)]
     [InlineData(Stranger.Register)]
     [InlineData(Stranger.Gateway)]
-    public async Task Port_CertificateOfAnotherAuthority_GetsNothing(int offset)
+    public async Task Port_CertificateFromAnotherCa_GetsNothing(int offset)
     {
         using var other = new Authority();
 
@@ -50,11 +50,11 @@ public sealed class CertificateTests(CertifiedNode shared) : IClassFixture<Certi
     [Theory]
     [InlineData(Stranger.Doozer)]
     [InlineData(Stranger.Register)]
-    public async Task Port_GoodCertificate_GetsAnAnswer(int offset) =>
+    public async Task Port_ValidCertificate_GetsAResponse(int offset) =>
         Assert.NotEmpty(await Stranger.AskAsync(shared.Node, offset, shared.Authority.Certify(host: $"good-{offset}")));
 
     [Fact]
-    public async Task Client_GoodCertificate_ReadsAndWrites()
+    public async Task Client_ValidCertificate_ReadsAndWrites()
     {
         shared.Authority.Write("client", days: 1);
         await using var client = DoozerClient.Connect(shared.Node.Uri, new() { Identity = shared.Authority.FilesOf("client") });

@@ -3,12 +3,14 @@ using Orleans.Doozer.Security;
 
 namespace Orleans.Doozer.SystemTests;
 
-/// <summary>One node with a secret, for those who have it and those who have not. It listens at every address, and is known by a name.</summary>
+/// <summary>
+/// A node with a secret, for authenticated and unauthenticated clients. It listens on all addresses and advertises a name.
+/// </summary>
 public sealed class PrivateNode : IAsyncLifetime
 {
     public string Secret { get; } = ClusterSecret.Create();
 
-    /// <summary>The file that it has the secret from.</summary>
+    /// <summary>Gets the file that contains the node's secret.</summary>
     public string SecretFile { get; } = Path.GetTempFileName();
 
     internal DoozerdProcess Node { get; } = Create(TestPorts.TakeForDoozerd(1)[0]);
@@ -26,19 +28,19 @@ public sealed class PrivateNode : IAsyncLifetime
         File.Delete(SecretFile);
     }
 
-    /// <summary>Lets the node accept these secrets and no others, and waits until they count.</summary>
+    /// <summary>Makes the node accept exactly these secrets, and waits until they take effect.</summary>
     internal async Task AcceptAsync(params string[] secrets)
     {
-        // As a whole: nobody reads half of it.
+        // The file is replaced atomically, so the node never reads a partial one.
         await File.WriteAllLinesAsync(SecretFile + ".new", secrets);
         File.Move(SecretFile + ".new", SecretFile, overwrite: true);
 
-        // Who shows the last one first is let in only when the node knows that too.
+        // A caller that presents the last secret first is accepted only after the node has loaded that secret too.
         var caller = string.Join('\n', Enumerable.Reverse(secrets));
         await Wait.UntilAsync(async () => await IsLetInAsync(Node, caller) && (secrets.Contains(Secret) || !await IsLetInAsync(Node, Secret)), "the changed file counts");
     }
 
-    /// <summary>Whether a node lets a program in that has these secrets.</summary>
+    /// <summary>Checks whether a node accepts a client with these secrets.</summary>
     internal static async Task<bool> IsLetInAsync(DoozerdProcess node, string secrets)
     {
         try
@@ -55,7 +57,7 @@ public sealed class PrivateNode : IAsyncLifetime
     private static DoozerdProcess Create(int port) => new("localhost", port, ["-l", $"0.0.0.0:{port}", "--advertise", "localhost", "-w", "false", "--memory"]);
 }
 
-/// <summary>They share one node: to start it takes longer than most of them.</summary>
+/// <summary>These tests share one node, because starting it takes longer than most of them.</summary>
 [CollectionDefinition(Name)]
 public sealed class PrivateTests : ICollectionFixture<PrivateNode>
 {

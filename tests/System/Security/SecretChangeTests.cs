@@ -4,7 +4,7 @@ using Xunit.Abstractions;
 
 namespace Orleans.Doozer.SystemTests;
 
-/// <summary>A cluster whose secret changes while it works.</summary>
+/// <summary>Rotates the secret of a running cluster.</summary>
 public sealed class SecretChangeTests(ITestOutputHelper output) : IAsyncLifetime
 {
     private const int Writers = 128;
@@ -25,7 +25,7 @@ public sealed class SecretChangeTests(ITestOutputHelper output) : IAsyncLifetime
 
     [Fact]
     [Trait("Category", "ByHand")]
-    public async Task Secret_ChangedInThreeStepsUnderLoad_DisturbsNobody()
+    public async Task Secret_RotatedInThreeStepsUnderLoad_CausesNoDisruption()
     {
         var (old, next) = (ClusterSecret.Create(), ClusterSecret.Create());
         await StartAsync(old);
@@ -34,12 +34,12 @@ public sealed class SecretChangeTests(ITestOutputHelper output) : IAsyncLifetime
         var watch = Stopwatch.StartNew();
         var load = Task.WhenAll(Enumerable.Range(0, Writers).Select(writer => LoadAsync(client, writer, stop.Token)));
 
-        // With each step a caller whom nobody would have let in before is let in, or the other way round.
+        // Each step accepts a caller that was rejected before, or the reverse.
         (string Secrets, string Caller, bool IsLetIn)[] steps =
             [($"{old}\n{next}\n", $"{next}\n{old}\n", true), ($"{next}\n{old}\n", next, true), ($"{next}\n", $"{old}\n{next}\n", false)];
         foreach (var (secrets, caller, isLetIn) in steps)
         {
-            // One after the other, as an operator does it; between two steps everybody has the last one.
+            // The nodes are updated in turn, as by an operator. All of them finish a step before the next begins.
             foreach (var node in _nodes)
             {
                 Write(NameOf(node), secrets);
@@ -52,7 +52,7 @@ public sealed class SecretChangeTests(ITestOutputHelper output) : IAsyncLifetime
             }
         }
 
-        // It opens all its connections anew.
+        // The restart forces the node to reopen all its connections.
         await _nodes[2].KillAsync();
         await _nodes[2].StartAsync();
         await stop.CancelAsync();
@@ -86,7 +86,7 @@ public sealed class SecretChangeTests(ITestOutputHelper output) : IAsyncLifetime
         }
     }
 
-    /// <summary>Replaces a file as a whole: nobody reads half of it.</summary>
+    /// <summary>Replaces a file atomically, so that no reader sees partial content.</summary>
     private string Write(string name, string text)
     {
         var path = Path.Combine(_files.FullName, name);

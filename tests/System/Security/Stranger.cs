@@ -8,10 +8,10 @@ using Request = Orleans.Doozer.Protocol.Request;
 
 namespace Orleans.Doozer.SystemTests;
 
-/// <summary>Somebody who calls a node's ports, and would speak the language of each.</summary>
+/// <summary>A client that probes each port of a node with that port's protocol.</summary>
 internal static class Stranger
 {
-    // From a node's -l to its other ports.
+    // These are the offsets from a node's -l port to its other ports.
     public const int Doozer = 0;
     public const int Silo = 10_000;
     public const int Register = 15_000;
@@ -19,7 +19,7 @@ internal static class Stranger
 
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(10);
 
-    /// <summary>Asks what each port would answer, and takes whatever comes until the node hangs up or says no more.</summary>
+    /// <summary>Sends a valid request for the port and reads until the node closes the connection or stops sending.</summary>
     public static async Task<string> AskAsync(DoozerdProcess node, int offset, ClusterIdentity? identity)
     {
         using var client = new TcpClient();
@@ -35,13 +35,13 @@ internal static class Stranger
         }
         catch (IOException)
         {
-            // Cut off.
+            // The node closed the connection.
         }
 
         return Encoding.UTF8.GetString(got.ToArray());
     }
 
-    /// <summary>A stranger does not mind who answers.</summary>
+    /// <summary>Starts TLS without validating the server's certificate.</summary>
     private static async Task<Stream> EncryptAsync(Stream stream, ClusterIdentity identity, CancellationToken stop)
     {
         var options = identity.ForClient("doozer");

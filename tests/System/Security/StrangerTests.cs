@@ -2,7 +2,7 @@ using Orleans.Doozer.Security;
 
 namespace Orleans.Doozer.SystemTests;
 
-/// <summary>What strangers get at each port of a node with a secret: at most a sentence that says what they lack.</summary>
+/// <summary>Checks that each port of a node with a secret gives unauthenticated clients at most an error message.</summary>
 [Collection(PrivateTests.Name)]
 public sealed class StrangerTests(PrivateNode shared)
 {
@@ -31,20 +31,20 @@ public sealed class StrangerTests(PrivateNode shared)
     [InlineData(Stranger.Silo)]
     [InlineData(Stranger.Register)]
     [InlineData(Stranger.Gateway)]
-    public async Task Port_HolderOfToken_GetsNothingWhereMembersSpeak(int offset) =>
+    public async Task Port_HolderOfToken_GetsNothingOnMemberPorts(int offset) =>
         Assert.Empty(await Stranger.AskAsync(shared.Node, offset, ClusterIdentity.FromToken(AccessToken.Create("shop", ClusterIdentity.FromSecret(shared.Secret)))));
 
-    /// <summary>The same questions, so that the tests above cannot pass because they ask for nothing.</summary>
+    /// <summary>Sends the same requests with the secret, which proves that the tests above use valid requests.</summary>
     [Theory]
     [InlineData(Stranger.Doozer)]
     [InlineData(Stranger.Register)]
-    public async Task Port_CallerWithTheSecret_GetsAnAnswer(int offset) =>
+    public async Task Port_CallerWithTheSecret_GetsAResponse(int offset) =>
         Assert.NotEmpty(await Stranger.AskAsync(shared.Node, offset, ClusterIdentity.FromSecret(shared.Secret)));
 
     [Theory]
     [InlineData(null, "set DOOZER_SECRET")]
     [InlineData("another", "another secret")]
-    public async Task Client_WithoutTheSecret_IsToldSoWithinASecondOfItsFirstCall(string? secret, string expected)
+    public async Task Client_WithoutTheSecret_GetsAnErrorWithinASecondOfItsFirstCall(string? secret, string expected)
     {
         var options = new DoozerClientOptions { Identity = new() { Secret = secret is null ? null : ClusterSecret.Create() } };
         await using var client = DoozerClient.Connect(shared.Node.Uri, options);
@@ -54,7 +54,7 @@ public sealed class StrangerTests(PrivateNode shared)
         Assert.Contains(expected, refusal.Message, StringComparison.Ordinal);
     }
 
-    /// <summary>By the name of a node that listens at every address.</summary>
+    /// <summary>The client connects by host name to a node that listens on all addresses.</summary>
     [Fact]
     public async Task Client_WithTheSecret_ReadsAndWrites()
     {

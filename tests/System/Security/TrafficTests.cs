@@ -5,17 +5,17 @@ using Orleans.Doozer.Security;
 
 namespace Orleans.Doozer.SystemTests;
 
-/// <summary>What somebody learns who can listen to a cluster and its clients.</summary>
+/// <summary>Checks what an eavesdropper can read in the traffic of a cluster and its clients.</summary>
 public sealed class TrafficTests
 {
-    // Part of a path and of a value; no other program says it.
+    // This marker is part of a path and a value, and no other program sends it.
     private const string Marker = "a-word-that-nobody-else-says-7f3a91c2";
 
     [Theory]
     [Trait("Category", "Drill")]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task Listener_OnTheNetwork_ReadsPathsAndValuesOnlyWithoutSecret(bool hasSecret)
+    public async Task Eavesdropper_OnTheNetwork_ReadsPathsAndValuesOnlyWithoutSecret(bool hasSecret)
     {
         if (!System.Environment.IsPrivilegedProcess)
         {
@@ -44,7 +44,8 @@ public sealed class TrafficTests
         }
         else
         {
-            // It does hear it: at the door that was used, where the nodes speak, and at the gateway of whichever node the Orleans clients chose.
+            // The capture finds the marker on the client port that was used, on the silo ports, and on the gateway that the
+            // Orleans clients chose.
             Assert.Contains(first.Port, heard);
             Assert.Contains(heard, port => port is > 20_000 and < 30_000);
             Assert.Contains(heard, port => port > 30_000);
@@ -53,7 +54,7 @@ public sealed class TrafficTests
         data.Delete(recursive: true);
     }
 
-    /// <summary>Writes and reads by both kinds of clients, with a watch, until both nodes have it.</summary>
+    /// <summary>Writes, reads and watches through both transports until both nodes have the data.</summary>
     private static async Task UseAsync(DoozerdProcess first, DoozerdProcess second, string? secret)
     {
         const string Path = $"/{Marker}/file";

@@ -4,7 +4,7 @@ using System.Net.Sockets;
 
 namespace Orleans.Doozer.SystemTests;
 
-/// <summary>Hears everything that programs on this machine say to each other over loopback. Only root may.</summary>
+/// <summary>Captures all loopback traffic on this machine. Requires root.</summary>
 internal sealed class Wiretap : IAsyncDisposable
 {
     private const ushort EveryProtocol = 3;
@@ -17,8 +17,8 @@ internal sealed class Wiretap : IAsyncDisposable
     private readonly HashSet<int> _ports = [];
     private readonly Task _listening;
 
-    /// <summary>Begins to listen.</summary>
-    /// <param name="wanted">What to listen for.</param>
+    /// <summary>Starts the capture.</summary>
+    /// <param name="wanted">The bytes to search for.</param>
     public Wiretap(ReadOnlySpan<byte> wanted)
     {
         _wanted = wanted.ToArray();
@@ -26,10 +26,10 @@ internal sealed class Wiretap : IAsyncDisposable
         _listening = Task.Factory.StartNew(Listen, TaskCreationOptions.LongRunning);
     }
 
-    /// <summary>How many packets were heard.</summary>
+    /// <summary>Gets the number of captured packets.</summary>
     public int Packets { get; private set; }
 
-    /// <summary>Ends, and tells between which ports the wanted bytes were seen.</summary>
+    /// <summary>Stops the capture and returns the ports between which the bytes were seen.</summary>
     public async Task<IReadOnlySet<int>> EndAsync()
     {
         await DisposeAsync();
@@ -63,7 +63,7 @@ internal sealed class Wiretap : IAsyncDisposable
         }
         catch (Exception exception) when (exception is SocketException or ObjectDisposedException)
         {
-            // Closed.
+            // The socket was closed.
         }
     }
 }
