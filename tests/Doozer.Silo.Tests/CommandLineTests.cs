@@ -8,7 +8,7 @@ using Orleans.Doozer.Viewer;
 
 namespace Doozer.Silo.Tests;
 
-/// <summary>What doozerd makes of its command line, without a process for each.</summary>
+/// <summary>Tests doozerd's command-line handling in process.</summary>
 public sealed class CommandLineTests
 {
     [Theory]
@@ -32,7 +32,7 @@ public sealed class CommandLineTests
     [InlineData("is not an address", "-w", "no host at all")]
     [InlineData("cannot be resolved", "-w", "no-such-host.invalid:8000")]
     [InlineData("works only with --recover", "--yes", "NODE")]
-    public void Read_Mistake_OneLineSaysWhich(string expected, params string[] arguments)
+    public void Read_Mistake_ReportsItInOneLine(string expected, params string[] arguments)
     {
         var message = Assert.Throws<SettingsException>(() => Read(arguments)).Message;
 
@@ -44,7 +44,7 @@ public sealed class CommandLineTests
     [InlineData("--insecure: write true or false, not 'treu'.", "--insecure", "treu")]
     [InlineData("--web-remote: write true or false, not 'on'.", "--web-remote=on")]
     [InlineData(null, "--insecure", "true", "treu")]
-    public void Switch_WordThatIsNeitherTrueNorFalse_IsToldWhatToWrite(string? expected, params string[] arguments)
+    public void Switch_WordThatIsNeitherTrueNorFalse_ListsValidValues(string? expected, params string[] arguments)
     {
         var command = SiloCommandLine.Create();
 
@@ -71,9 +71,11 @@ public sealed class CommandLineTests
         Assert.DoesNotContain("DOOZER_SECRET_FILE", message, StringComparison.Ordinal);
     }
 
-    /// <summary>Kubernetes tells every container where the services are, in variables that begin with their names.</summary>
+    /// <summary>
+    /// Kubernetes gives every container the addresses of services, in variables prefixed with the service names.
+    /// </summary>
     [Fact]
-    public void Read_PortOfAKubernetesService_IsIgnoredWithALine()
+    public void Read_PortOfAKubernetesService_IsIgnoredAndLogged()
     {
         var settings = Read(Outside.Of(("DOOZER_GATEWAY_PORT", "tcp://10.96.0.12:28046"), ("DOOZER_SILO_PORT", "18000")));
 
@@ -82,16 +84,18 @@ public sealed class CommandLineTests
     }
 
     [Fact]
-    public void Advertise_BesideEveryAddress_IsWhatOthersAreTold()
+    public void Advertise_WithWildcardListenAddress_IsPublishedToPeers()
     {
         var settings = Read("-l", "0.0.0.0:9000", "--advertise", "127.0.0.1", "-a", "127.0.0.1:9000,db2:9000", "--insecure");
 
         Assert.Equal(("0.0.0.0:9000", "127.0.0.1:9000", "127.0.0.1", "127.0.0.1:24000"), ($"{settings.Listen}", $"{settings.Name}", $"{settings.Address}", settings.RegisterAddress));
     }
 
-    /// <summary>It looks at its certificate as the others will. An ended one is replaced while it runs, so that is told.</summary>
+    /// <summary>
+    /// The node validates its certificate as its peers will. An expired one can be replaced at run time, so it is only reported.
+    /// </summary>
     [Fact]
-    public void Certificate_ThatOthersWouldRefuse_EndsTheStartWithWhatItLacks()
+    public void Certificate_ThatPeersWouldReject_FailsStartupWithTheReason()
     {
         using var authority = new Authority();
         using var issuing = new Authority(authority, "issuing");
@@ -112,13 +116,13 @@ public sealed class CommandLineTests
         static string[] Options(IdentitySettings files) => ["-l", "127.0.0.1", "--tlsca", files.Authority!, "--tlscert", files.Certificate!, "--tlskey", files.Key!];
     }
 
-    /// <summary>Debian gives the machine's own name the address 127.0.1.1.</summary>
+    /// <summary>Debian maps the machine's host name to 127.0.1.1.</summary>
     [Theory]
     [InlineData("db1", "127.0.1.1", true)]
     [InlineData("db1", "10.0.0.1", false)]
     [InlineData("localhost", "127.0.0.1", false)]
     [InlineData("127.0.0.1", "127.0.0.1", false)]
-    public void Listen_NameThatNobodyElseReaches_IsTold(string host, string address, bool isTold) =>
+    public void Listen_NameUnreachableForPeers_IsReported(string host, string address, bool isTold) =>
         Assert.Equal(isTold, AddressCommandLine.DescribeLoopback(new(host, 8046), IPAddress.Parse(address)) is not null);
 
     [Fact]
@@ -137,9 +141,9 @@ public sealed class CommandLineTests
         Assert.Contains("is in use; stop the process", (await Assert.ThrowsAsync<SettingsException>(() => FreePorts.RequireAsync(endpoint, new Hurry(), default))).Message, StringComparison.Ordinal);
     }
 
-    /// <summary>Somebody asks each second how the node is.</summary>
+    /// <summary>A monitor polls the node's health every second.</summary>
     [Fact]
-    public void Log_OfANode_HasNoLineForEachQuestion()
+    public void Log_OfANode_OmitsIndividualRequests()
     {
         using var loggers = LoggerFactory.Create(logging => SiloProcess.AddLogging(logging, new ConfigurationManager()));
 
@@ -149,7 +153,7 @@ public sealed class CommandLineTests
     }
 
     [Fact]
-    public async Task Read_NameThatDnsLearnsLater_IsWaitedForAndSaidOnce()
+    public async Task Read_NameResolvesLater_WaitsAndLogsOnce()
     {
         var said = new List<string>();
         var tries = 0;
@@ -184,7 +188,7 @@ public sealed class CommandLineTests
     }
 
     [Fact]
-    public async Task WebView_AddressThatWasGivenCannotBeHad_IsRefused()
+    public async Task WebUi_ExplicitAddressIsUnavailable_IsRefused()
     {
         using var taken = new TcpListener(IPAddress.Loopback, 0);
         taken.Start();
@@ -197,7 +201,7 @@ public sealed class CommandLineTests
     }
 
     [Fact]
-    public async Task WebView_DefaultAddressIsTaken_IsSaidAndTheNodeGoesOn()
+    public async Task WebUi_DefaultAddressIsInUse_LogsAndContinues()
     {
         using var taken = new TcpListener(IPAddress.Loopback, 0);
         taken.Start();
@@ -223,7 +227,7 @@ public sealed class CommandLineTests
         return await WebUi.StartAsync(settings, node, _ => { });
     }
 
-    /// <summary>Every pause is over at once.</summary>
+    /// <summary>Completes every delay immediately.</summary>
     private sealed class Hurry : TimeProvider
     {
         public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period) =>

@@ -10,12 +10,12 @@ public sealed class DiskNoticesTests
     [InlineData(200, 1024, false)]
     [InlineData(100, 1024, true)]
     [InlineData(20, 1024, false)]
-    public void Notice_LittleSpaceIsLeft_ComesBeforeTheDiskIsFull(long free, long total, bool isTold) =>
+    public void Warning_LowDiskSpace_ComesBeforeTheDiskIsFull(long free, long total, bool isTold) =>
         Assert.Equal(isTold, DiskWarnings.Describe("db1", free * MiB, total * MiB)?.Contains($"the disk of db1 has only {free} MiB left", StringComparison.Ordinal) == true);
 
     private const string Root = "27 1 8:1 / / rw - ext4 /dev/sda1 rw\n";
 
-    // As systemd shows it to a service with a user of its own.
+    // These are the mounts that systemd shows to a service with its own user.
     private const string Service = Root + "60 27 0:50 / /var/lib/private ro - tmpfs tmpfs ro\n61 60 8:1 /var/lib/private/doozerd /var/lib/private/doozerd rw - ext4 /dev/sda1 rw\n";
 
     [Theory]

@@ -2,13 +2,13 @@ using System.Collections;
 
 namespace Doozer.Silo.Tests;
 
-/// <summary>What is set outside of doozerd's command line.</summary>
+/// <summary>Builds the settings that doozerd reads from sources other than its command line.</summary>
 internal static class Outside
 {
-    /// <summary>Variables alone.</summary>
+    /// <summary>Creates settings from environment variables only.</summary>
     public static ExternalSettings Of(params (string Name, string Value)[] variables) => In("/nowhere", variables);
 
-    /// <summary>A file as well.</summary>
+    /// <summary>Creates settings from environment variables and a directory's settings file.</summary>
     public static ExternalSettings In(string directory, params (string Name, string Value)[] variables) =>
         ExternalSettings.Read(directory, new Hashtable(variables.ToDictionary(variable => variable.Name, variable => variable.Value)));
 }

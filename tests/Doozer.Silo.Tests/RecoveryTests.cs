@@ -9,7 +9,7 @@ using Orleans.Doozer.Security;
 
 namespace Doozer.Silo.Tests;
 
-/// <summary>doozerd --recover: one of three nodes is left.</summary>
+/// <summary>Tests doozerd --recover on the only survivor of three nodes.</summary>
 public sealed class RecoveryTests : IDisposable
 {
     private const string Secret = "4fb1c9d27e6a53088b0e7a95f3d1c642";
@@ -20,7 +20,7 @@ public sealed class RecoveryTests : IDisposable
     public void Dispose() => Directory.Delete(_root, recursive: true);
 
     [Fact]
-    public async Task Recover_NobodySaysYes_ChangesNothingAndIsDoneOnce()
+    public async Task Recover_WithoutConfirmation_ChangesNothingAndRunsOnlyOnce()
     {
         var before = await MakeSurvivorAsync();
 
@@ -32,7 +32,7 @@ public sealed class RecoveryTests : IDisposable
         Assert.Contains($"this is node {before.Node}", (await Assert.ThrowsAsync<SettingsException>(() => RecoverAsync(null, "--yes", "X"))).Message, StringComparison.Ordinal);
         Assert.Equal(before, Identity());
 
-        // A process that was killed at its work left a part of it.
+        // A killed recovery left partial output behind.
         Directory.CreateDirectory(Path.Combine(_root, "new-cluster"));
         var done = await RecoverAsync(new StringReader("yes\n"));
         Assert.Contains("has the 1 files", done, StringComparison.Ordinal);
@@ -42,7 +42,8 @@ public sealed class RecoveryTests : IDisposable
         Assert.True(ClusterIncarnation.Succeeds(after.ClusterId!, before.ClusterId!));
         Assert.Single(Directory.GetFiles(_root, "before-recovery-*.db"));
 
-        // A service has the options at every start: then it starts as always. Only who names this node, or is asked, recovers once more.
+        // A service passes the options at every start, and then starts normally. Recovering again requires this node's ID or an
+        // interactive confirmation.
         foreach (var left in (string[][])[[], ["--yes", before.Node.Value]])
         {
             Assert.Contains("take --recover and --yes out of its start command", await RecoverAsync(null, left), StringComparison.Ordinal);
@@ -54,7 +55,7 @@ public sealed class RecoveryTests : IDisposable
     }
 
     [Fact]
-    public async Task Recover_DisksAreLostOnceMore_AsksAgainAndNamesTheWayWithoutATerminal()
+    public async Task Recover_DisksAreLostAgain_PromptsAgainAndNamesTheNonInteractiveOption()
     {
         var before = await MakeSurvivorAsync("old~7");
 
@@ -64,12 +65,12 @@ public sealed class RecoveryTests : IDisposable
         Assert.True(ClusterIncarnation.Succeeds(Identity().ClusterId!, before.ClusterId!));
     }
 
-    /// <summary>A node that cannot talk to the others because of its secret would found a second cluster beside them.</summary>
+    /// <summary>A node that cannot reach its peers because of a wrong secret would bootstrap a second cluster.</summary>
     [Theory]
     [InlineData(null, null, "nothing is lost, a majority is here")]
     [InlineData(Secret, null, "a node is running at")]
     [InlineData(Secret, "8d3c07f5b2e94a16a0cb51f79e2d6384", "a node is running at")]
-    public async Task Recover_AnotherNodeAnswers_IsNotTheWay(string? secret, string? own, string problem)
+    public async Task Recover_AnotherNodeResponds_IsRefused(string? secret, string? own, string problem)
     {
         _secret = own ?? "";
         var before = await MakeSurvivorAsync();
@@ -95,7 +96,7 @@ public sealed class RecoveryTests : IDisposable
         return await Recovery.RunAsync(SiloCommandLine.Read(parsed, _secret.Length == 0 ? Outside.Of() : Outside.Of(("DOOZER_SECRET", _secret))), answers, NullLoggerFactory.Instance, default);
     }
 
-    /// <summary>The data of a node that voted together with two others.</summary>
+    /// <summary>Creates the data of one of three voters.</summary>
     private async Task<(NodeId Node, string? ClusterId)> MakeSurvivorAsync(string clusterId = "old")
     {
         using (var metrics = new DoozerMetrics())

@@ -8,7 +8,7 @@ using Orleans.Doozer.Runtime.Node;
 
 namespace Doozer.Silo.Tests;
 
-/// <summary>What --restore refuses, without a process for each.</summary>
+/// <summary>Tests the checks of --restore in process.</summary>
 public sealed class RestorationTests : IDisposable
 {
     private readonly string _root = Directory.CreateTempSubdirectory("doozer-restore-").FullName;
@@ -21,7 +21,7 @@ public sealed class RestorationTests : IDisposable
     [InlineData("longer", "is not a complete backup")]
     [InlineData("empty", "is not a complete backup")]
     [InlineData("missing", "the backup cannot be read")]
-    public async Task Restore_FileIsNoWholeBackup_SaysSoAndLeavesNoDirectory(string damage, string expected)
+    public async Task Restore_IncompleteBackup_FailsAndLeavesNoDirectory(string damage, string expected)
     {
         var (file, data) = (Path.Combine(_root, "backup"), Path.Combine(_root, "data"));
         byte[] bytes = [.. Backup.Encode(new StateMachine(new StateMachineOptions()).Current, Glob.Everything).SelectMany(chunk => chunk)];
@@ -40,7 +40,7 @@ public sealed class RestorationTests : IDisposable
     }
 
     [Fact]
-    public async Task Restore_OptionIsLeftInTheStartCommand_GoesOnWithTheData()
+    public async Task Restore_OptionIsLeftInTheStartCommand_KeepsTheExistingData()
     {
         var (file, data) = (Path.Combine(_root, "backup"), Path.Combine(_root, "data"));
         await File.WriteAllBytesAsync(file, [.. Backup.Encode(new StateMachine(new StateMachineOptions()).Current, Glob.Everything).SelectMany(chunk => chunk)]);
@@ -54,7 +54,7 @@ public sealed class RestorationTests : IDisposable
     }
 
     [Fact]
-    public async Task Restore_WhereItCannotBe_SaysWhatToDo()
+    public async Task Restore_NotPossible_ReportsTheRemedy()
     {
         await File.WriteAllTextAsync(Path.Combine(_root, "something"), "");
 
@@ -62,9 +62,9 @@ public sealed class RestorationTests : IDisposable
         Assert.Contains("leave out --memory", await RefusalAsync("backup", "--memory"), StringComparison.Ordinal);
     }
 
-    /// <summary>A backup that is tried out, without the other nodes' addresses, must not shut out anybody.</summary>
+    /// <summary>A trial restore without the other nodes' addresses must not fence any node.</summary>
     [Fact]
-    public async Task Restore_NodesThatTheBackupDoesNotKnow_AreShutOutAtTheAddressesOfTheListAndNoOthers()
+    public async Task Restore_NodesUnknownToTheBackup_AreFencedOnlyAtListedAddresses()
     {
         var (file, data) = (Path.Combine(_root, "backup"), Path.Combine(_root, "data"));
         var old = new StateMachine(new StateMachineOptions());
@@ -82,9 +82,11 @@ public sealed class RestorationTests : IDisposable
             ClusterIncarnation.Parse(identity.ClusterId!).IsRestoredOver(ClusterIncarnation.Parse("old"), ["127.0.0.1:23048"]));
     }
 
-    /// <summary>Started while the new cluster is down, it would serve the old one, and what it is given would be lost.</summary>
+    /// <summary>
+    /// If started while the new cluster is down, the node would serve the superseded one, and its writes would be lost.
+    /// </summary>
     [Fact]
-    public async Task Refusal_NodeWasToldThatItsClusterIsOver_IsTheSameAtEachStartUntilItsFileIsDeleted()
+    public async Task Refusal_ClusterIsSuperseded_RepeatsAtEachStartUntilTheMarkerIsDeleted()
     {
         await File.WriteAllTextAsync(Path.Combine(_root, "journal.db"), "");
         var message = await FenceMarkers.WriteAsync(_root, "it is over.");
@@ -98,11 +100,13 @@ public sealed class RestorationTests : IDisposable
         FenceMarkers.RequireNone(_root, restores: false);
     }
 
-    /// <summary>A service starts it again and again: as soon as the first one is away, it would found a second cluster.</summary>
+    /// <summary>
+    /// A service restarts the node repeatedly. It would bootstrap a second cluster as soon as the first is unreachable.
+    /// </summary>
     [Theory]
     [InlineData("first-restored-7-", true)]
     [InlineData("old", false)]
-    public async Task Restore_ItsClusterRuns_IsRefusedForGoodIfThatWasRestoredToo(string clusterId, bool expected)
+    public async Task Restore_ItsClusterRuns_IsRefusedPermanentlyIfThatWasRestoredToo(string clusterId, bool expected)
     {
         var (file, data, port) = (Path.Combine(_root, "backup"), Path.Combine(_root, "data"), TestPorts.TakeForDoozerd(1)[0]);
         await File.WriteAllBytesAsync(file, [.. Backup.Encode(new StateMachine(new StateMachineOptions()).Current, Glob.Everything).SelectMany(chunk => chunk)]);
@@ -116,13 +120,13 @@ public sealed class RestorationTests : IDisposable
 
         Assert.Equal(expected, Record.Exception(() => FenceMarkers.RequireNone(data, restores: true)) is JournalException);
 
-        // Without the option it joins, and has data of its own from then on.
+        // Without the option the node joins, and then has its own data.
         FenceMarkers.RequireNone(data, restores: false);
         FenceMarkers.RequireNone(data, restores: true);
     }
 
     [Fact]
-    public async Task Dump_ClusterIsOver_PrintsTheFilesForLoad()
+    public async Task Dump_ClusterIsSuperseded_PrintsTheFilesForLoad()
     {
         var (file, data) = (Path.Combine(_root, "backup"), Path.Combine(_root, "data"));
         var state = StateMachine.CreateGenesis([new(null, WriteKind.Set, "/kept", "a\nb"u8.ToArray(), Revision.Missing)], new());
@@ -141,7 +145,7 @@ public sealed class RestorationTests : IDisposable
     }
 
     [Fact]
-    public void Dump_HostsHaveNoAddressAnyMore_FindsTheData() =>
+    public void Dump_HostsNoLongerResolve_FindsTheData() =>
         Assert.Equal("doozerd-9000", SiloCommandLine.ReadData(SiloCommandLine.Create().Parse(["-l", "gone.invalid:9000", "-a", "gone.invalid", "--dump"]), Outside.Of()));
 
     private static async Task<string> RefusalAsync(string file, params string[] arguments) =>

@@ -3,7 +3,10 @@ using Orleans.Doozer.Runtime.Node;
 
 namespace Doozer.Silo.Tests;
 
-/// <summary>What doozerd makes of variables and of appsettings.json: a name or value that it does not understand must not make a second cluster.</summary>
+/// <summary>
+/// Tests how doozerd reads environment variables and appsettings.json. An unrecognized name or value must not lead to a second
+/// cluster.
+/// </summary>
 public sealed partial class SettingsTests : IDisposable
 {
     private readonly string _root = Directory.CreateTempSubdirectory("doozer-settings-").FullName;
@@ -34,20 +37,20 @@ public sealed partial class SettingsTests : IDisposable
     [InlineData("DOOZER_INSECURE", "treu", "DOOZER_INSECURE: write true or false, not 'treu'")]
     [InlineData("DOOZER_WEB_REMOTE", "1", "DOOZER_WEB_REMOTE: write true or false, not '1'")]
     [InlineData("DOOZER_LISTEN__0", "127.0.0.1:9000", "a single value is expected")]
-    public void Variable_NotUnderstood_IsDoubted(string name, string value, string expected) =>
+    public void Variable_NotUnderstood_Warns(string name, string value, string expected) =>
         Assert.Contains(expected, Assert.Single(Read(Outside.Of((name, value))).Warnings), StringComparison.Ordinal);
 
     [Fact]
-    public void Option_EmptyListOrNameOfAnotherCluster_IsDoubted()
+    public void Option_EmptyListOrNameOfAnotherCluster_Warns()
     {
         Assert.Contains("is set but empty", Assert.Single(Read(Outside.Of(), "-a", "").Warnings), StringComparison.Ordinal);
         Assert.Contains("cn=east does not name", Assert.Single(Read(Outside.Of(), "-b", "doozer:?ca=db1&cn=east").Warnings), StringComparison.Ordinal);
         Assert.Empty(Read(Outside.Of(("DOOZER_ATTACH", "")), "-b", "doozer:?ca=db1&cn=east", "-c", "east").Warnings);
     }
 
-    /// <summary>What is missing may be what was misspelt. A word for no is no name to wait for.</summary>
+    /// <summary>The missing setting may be the misspelled one, and a misspelled "false" is not a host name.</summary>
     [Fact]
-    public void Refusal_BesideADoubt_SaysBoth()
+    public void Refusal_WithAWarning_ReportsBoth()
     {
         Assert.EndsWith("DOOZER_INSECURE: write true or false, not 'treu'", Refuse("-l", "10.0.0.1"), StringComparison.Ordinal);
         Assert.StartsWith("-w: write host:port for the web UI or false for none, not 'flase'", Refuse("-w", "flase"), StringComparison.Ordinal);
@@ -56,7 +59,9 @@ public sealed partial class SettingsTests : IDisposable
             Assert.Throws<SettingsException>(() => Read(Outside.Of(("DOOZER_INSECURE", "treu")), arguments)).Message;
     }
 
-    /// <summary>Kubernetes tells every container of a service called "doozer", and of one called "doozer-web"; 'doozer' has variables of its own.</summary>
+    /// <summary>
+    /// Kubernetes sets variables for services named "doozer" and "doozer-web", and the CLI has its own variables.
+    /// </summary>
     [Theory]
     [InlineData("DOOZER_PORT", "tcp://10.96.0.12:8046")]
     [InlineData("DOOZER_PORT_8046_TCP", "tcp://10.96.0.12:8046")]
@@ -76,7 +81,7 @@ public sealed partial class SettingsTests : IDisposable
     [InlineData("DOOZER_URI", "doozer:?ca=db1")]
     [InlineData("DOOZER_TEST_LAST", "/old/doozerd")]
     [InlineData("DOOZER_Logging__LogLevel__Orleans", "Debug")]
-    public void Variable_ForSomebodyElse_IsNoDoubt(string name, string value)
+    public void Variable_OfAnotherProgram_DoesNotWarn(string name, string value)
     {
         var settings = Read(Outside.Of((name, value)));
 
@@ -89,7 +94,7 @@ public sealed partial class SettingsTests : IDisposable
     [InlineData("DOOZER_ATTACH", " db1; db2:9000 ;")]
     [InlineData("DOOZER_ATTACH", "db1\ndb2:9000\n")]
     [InlineData("doozer_attach", "db1 db2:9000,")]
-    public void List_HoweverItIsWritten_IsRead(string name, string value)
+    public void List_InAnyNotation_IsRead(string name, string value)
     {
         var settings = Read(Outside.Of((name, value)));
 
@@ -123,7 +128,7 @@ public sealed partial class SettingsTests : IDisposable
     [InlineData("\"Insecure\": \"on\"", "Doozer:Insecure in appsettings.json: write true or false, not 'on'")]
     [InlineData("\"Secret\": \"x\"", "that file is often readable by others; set DOOZER_SECRET")]
     [InlineData("\"SecretFile\": \"/a\", \"secret_file\": \"/b\"", "Doozer:SecretFile in appsettings.json and Doozer:secret_file in appsettings.json are the same setting with different values")]
-    public void File_NameOrValueNotUnderstood_IsDoubtedByName(string content, string expected)
+    public void File_NameOrValueNotUnderstood_WarnsWithItsName(string content, string expected)
     {
         Write($"{{ \"Doozer\": {{ {content} }} }}");
 
@@ -145,7 +150,7 @@ public sealed partial class SettingsTests : IDisposable
     [InlineData("doozerd.json", "{ \"Doozer\": { \"Attach\": \"db1\" } }", "doozerd.json is not read")]
     [InlineData("doozer.json", "{ \"Doozer\": { \"Attach\": \"db1\" } }", "doozer.json is not read")]
     [InlineData("appsettings.json", "{ \"Logging\": { \"Doozer\": { \"Attach\": [\"db1\"] } } }", "Logging:Doozer:Attach in appsettings.json is not read there")]
-    public void File_SettingsWhereNobodyLooks_AreDoubted(string file, string content, string expected)
+    public void File_SettingsInAnUnreadSection_Warn(string file, string content, string expected)
     {
         File.WriteAllText(Path.Combine(_root, file), content);
 
@@ -170,7 +175,7 @@ public sealed partial class SettingsTests : IDisposable
     }
 
     [Fact]
-    public void Logging_ALevelThatIsNone_IsToldAndLeftOut()
+    public void Logging_InvalidLevel_IsReportedAndIgnored()
     {
         Write("""{ "Logging": { "LogLevel": { "Orleans.Doozer": "Warn", "Doozer": "debug" } } }""");
 
@@ -181,7 +186,7 @@ public sealed partial class SettingsTests : IDisposable
     }
 
     [Fact]
-    public void File_OfAnotherProgram_IsNobodysBusiness()
+    public void File_OfAnotherProgram_IsIgnored()
     {
         Write("""{ "Logging": {}, "ConnectionStrings": { "Data": "x" }, "Data": "x", "Timeout": 5, "Doors": { "Width": 1 } }""");
         File.WriteAllText(Path.Combine(_root, "appsettings.txt"), "Ask the doozer team before you change these.");
@@ -194,7 +199,7 @@ public sealed partial class SettingsTests : IDisposable
     }
 
     [Fact]
-    public void File_EmptyList_IsDoubted()
+    public void File_EmptyList_Warns()
     {
         Write("""{ "Doozer": { "Attach": [] } }""");
 
@@ -209,9 +214,9 @@ public sealed partial class SettingsTests : IDisposable
         Assert.Contains("appsettings.json, line 2: ", Assert.Throws<SettingsException>(() => Outside.In(_root)).Message, StringComparison.Ordinal);
     }
 
-    /// <summary>Beside the program or among the data it would have no effect.</summary>
+    /// <summary>A settings file in the program's directory or the data directory would have no effect.</summary>
     [Fact]
-    public void File_InAnotherDirectory_IsDoubted()
+    public void File_InAnotherDirectory_Warns()
     {
         Write("""{ "Doozer": { "Attach": "db1,db2" } }""");
 
@@ -219,7 +224,7 @@ public sealed partial class SettingsTests : IDisposable
     }
 
     [Fact]
-    public void Variable_BesideAnOption_IsNotUsedAndSaysSo()
+    public void Variable_OverriddenByAnOption_IsIgnoredAndReported()
     {
         var settings = Read(Outside.Of(("DOOZER_ATTACH", "db1,db2"), ("DOOZER_CLUSTER", "east")), "-a", "db3,db4", "-c", "east");
 
@@ -228,7 +233,7 @@ public sealed partial class SettingsTests : IDisposable
     }
 
     [Fact]
-    public void Secret_InQuotes_KeepsThemAndSaysSo()
+    public void Secret_InQuotes_KeepsThemAndWarns()
     {
         var outside = Outside.Of(("DOOZER_SECRET", "\"0123456789abcdefghijklmnopqrstuv\""));
 
@@ -240,7 +245,7 @@ public sealed partial class SettingsTests : IDisposable
     [InlineData("my shop")]
     [InlineData("a/b")]
     [InlineData("")]
-    public void ClusterName_ThatCannotBe_IsRefusedBeforeAnythingIsWritten(string name)
+    public void ClusterName_Invalid_IsRefusedBeforeAnythingIsWritten(string name)
     {
         Assert.Contains($"the cluster name '{name}'", Refuse(Outside.Of(), "-c", name), StringComparison.Ordinal);
         Assert.Contains($"the cluster name '{name}'", Refuse(Outside.Of(("DOOZER_CLUSTER", name)), "-b", "doozer:?ca=db1"), StringComparison.Ordinal);
@@ -250,7 +255,7 @@ public sealed partial class SettingsTests : IDisposable
     }
 
     [Fact]
-    public async Task Node_WithDoubts_StartsOnlyWhereItHasItsCluster()
+    public async Task Node_WithConfigurationWarnings_StartsOnlyIfAlreadyAMember()
     {
         var settings = Read(Outside.Of(("DOOZER_ATACH", "db1,db2")), "-d", Path.Combine(_root, "data"));
 
@@ -262,7 +267,7 @@ public sealed partial class SettingsTests : IDisposable
         var options = new DoozerOptions { DataDirectory = settings.DataDirectory };
         using (var identity = NodeIdentity.Open(options))
         {
-            // It has begun to look for its cluster, and was stopped.
+            // The node had started cluster discovery when it was stopped.
         }
 
         Assert.Throws<SettingsException>(settings.CheckWarnings);
@@ -285,9 +290,9 @@ public sealed partial class SettingsTests : IDisposable
         Assert.Equal(Enum.GetValues<Setting>().Select(setting => setting.Variable()).Order(), named.Distinct().Order());
     }
 
-    /// <summary>They are set where doozerd is started too, such as in docker-compose.yml.</summary>
+    /// <summary>The CLI's variables are also set where doozerd runs, such as in docker-compose.yml.</summary>
     [Fact]
-    public void VariablesOfTheCommandLine_AreNoDoubtForTheNode()
+    public void Variables_OfTheCli_DoNotWarn()
     {
         var sources = Directory.EnumerateFiles(Path.Combine(Programs.Root, "client/Doozer.Cli"), "*.cs", SearchOption.AllDirectories).Where(file => !file.Contains("/obj/", StringComparison.Ordinal));
         var named = sources.SelectMany(file => Variable().Matches(File.ReadAllText(file))).Select(match => (match.Value, "x")).Distinct().ToArray();
