@@ -1,4 +1,4 @@
 namespace Orleans.Doozer.Benchmarks;
 
-/// <summary>A mistake of the user's, or something that the machine lacks: its message is the one line that is printed.</summary>
+/// <summary>Indicates a usage error or a missing prerequisite. Its message is printed as a single line.</summary>
 internal sealed class UsageException(string message) : Exception(message);

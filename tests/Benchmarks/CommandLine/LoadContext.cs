@@ -5,7 +5,7 @@ using Orleans.Doozer.Benchmarks.Sessions;
 
 namespace Orleans.Doozer.Benchmarks.CommandLine;
 
-/// <summary>What a load runs against: given servers, or three that live as long as it does; and the connections to them.</summary>
+/// <summary>The servers of a load and the connections to them. Without given servers, it runs three temporary ones.</summary>
 internal sealed class LoadContext : IAsyncDisposable
 {
     private readonly DoozerdCluster? _own;
@@ -19,8 +19,8 @@ internal sealed class LoadContext : IAsyncDisposable
 
     public Metering Metering { get; }
 
-    /// <summary>Starts what is to be started and connects.</summary>
-    /// <exception cref="UsageException">An option is wrong, or nobody answers.</exception>
+    /// <summary>Starts the servers if necessary, and connects.</summary>
+    /// <exception cref="UsageException">An option is invalid, or no server responds.</exception>
     public static async Task<LoadContext> OpenAsync(LoadOptions options, ParseResult parsed, CancellationToken cancellationToken)
     {
         var settings = options.ReadSettings(parsed);

@@ -35,7 +35,7 @@ internal sealed class LoadOptions
     private readonly Option<string?> _pids = new("--pids") { Description = "Processes whose CPU and memory are told, with --endpoints", HelpName = "id,..." };
     private readonly Option<bool> _json = new("--json") { Description = "Print the result as JSON" };
 
-    /// <summary>Adds them to a command.</summary>
+    /// <summary>Adds the options to a command.</summary>
     public void AddTo(Command command)
     {
         Option[] all =
@@ -49,8 +49,8 @@ internal sealed class LoadOptions
         }
     }
 
-    /// <summary>What the load does.</summary>
-    /// <exception cref="UsageException">A value is wrong.</exception>
+    /// <summary>Reads the load's settings.</summary>
+    /// <exception cref="UsageException">A value is invalid.</exception>
     public LoadSettings ReadSettings(ParseResult parsed) => new()
     {
         Protocol = parsed.GetValue(_protocol) switch
@@ -72,7 +72,7 @@ internal sealed class LoadOptions
         SequentialKeys = parsed.GetValue(_sequential),
     };
 
-    /// <summary>Which servers: given ones, or which program to start where.</summary>
+    /// <summary>Reads the endpoints of running servers, or the program and directory for new ones.</summary>
     public ServerSettings ReadServers(ParseResult parsed) => new(
         [.. Split(parsed.GetValue(_endpoints)).Select(Endpoint.Parse)],
         [.. Split(parsed.GetValue(_pids)).Select(ParseProcessId)],
@@ -80,11 +80,11 @@ internal sealed class LoadOptions
         parsed.GetValue(_doozerd),
         parsed.GetValue(_data) ?? Path.GetTempPath());
 
-    /// <summary>Whether the result is wanted as JSON.</summary>
+    /// <summary>Returns whether JSON output was requested.</summary>
     public bool WantsJson(ParseResult parsed) => parsed.GetValue(_json);
 
-    /// <summary>A number of seconds; null when not given.</summary>
-    /// <exception cref="UsageException">It is none.</exception>
+    /// <summary>Parses a number of seconds. Returns null if the option is absent.</summary>
+    /// <exception cref="UsageException">The text is not a valid number of seconds.</exception>
     public static TimeSpan? ParseSeconds(string option, string? text)
     {
         if (text is null)
@@ -102,12 +102,12 @@ internal sealed class LoadOptions
             ? id
             : throw new UsageException($"--pids: there is no process '{text}'");
 
-    /// <summary>The parts of a list that is separated by commas.</summary>
+    /// <summary>Splits a comma-separated list.</summary>
     public static string[] Split(string? text) =>
         text?.Split(',', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries) ?? [];
 
-    /// <summary>The value, unless it is too small.</summary>
-    /// <exception cref="UsageException">It is.</exception>
+    /// <summary>Checks a value against a minimum and returns it.</summary>
+    /// <exception cref="UsageException">The value is too small.</exception>
     public static T AtLeast<T>(T least, string option, T value)
         where T : IComparable<T> =>
         value.CompareTo(least) >= 0 ? value : throw new UsageException($"{option}: {value} is less than {least}");

@@ -7,7 +7,7 @@ using BenchmarkDotNet.Toolchains.InProcess.Emit;
 
 namespace Orleans.Doozer.Benchmarks.CommandLine;
 
-/// <summary>The command that measures single parts with BenchmarkDotNet.</summary>
+/// <summary>The command that runs microbenchmarks with BenchmarkDotNet.</summary>
 internal static class MicroCommand
 {
     public static Command Create()
@@ -22,7 +22,7 @@ internal static class MicroCommand
 
     private static int Run(string filter, string artifacts)
     {
-        // In this process: there is no second build, and what is measured is this build.
+        // Running in process avoids a second build and measures exactly this build.
         var config = ManualConfig.Create(DefaultConfig.Instance)
             .WithArtifactsPath(artifacts)
             .AddDiagnoser(MemoryDiagnoser.Default)

@@ -8,7 +8,9 @@ using Orleans.Doozer.Benchmarks.Sessions;
 
 namespace Orleans.Doozer.Benchmarks.CommandLine;
 
-/// <summary>What open pages of the web UI cost the writes: the same load without and with them, in turn, on the same nodes.</summary>
+/// <summary>
+/// Measures how open web UI pages affect writes, by alternating the same load with and without them on the same nodes.
+/// </summary>
 internal static class PageCommand
 {
     private const string ClusterName = "local";
@@ -81,7 +83,7 @@ internal static class PageCommand
         return 0;
     }
 
-    /// <summary>Waits until each browser is connected to the page, and has had time to draw it.</summary>
+    /// <summary>Waits until each browser has connected and has had time to render the page.</summary>
     private static async Task WaitUntilConnectedAsync(int web, int pages, CancellationToken cancellationToken)
     {
         using var patience = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);

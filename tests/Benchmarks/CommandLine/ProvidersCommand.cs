@@ -6,7 +6,9 @@ using StackExchange.Redis;
 
 namespace Orleans.Doozer.Benchmarks.CommandLine;
 
-/// <summary>Reminders and grain storage of an Orleans application: three nodes of doozerd, and one Redis that syncs each write as they do.</summary>
+/// <summary>
+/// Compares Orleans reminders and grain storage on three doozerd nodes and on one Redis that also syncs every write.
+/// </summary>
 internal static class ProvidersCommand
 {
     private static readonly Option<int> Reminders = new("--reminders") { Description = "How many reminders", DefaultValueFactory = _ => 100_000 };

@@ -4,7 +4,7 @@ using Orleans.Doozer.Benchmarks.Servers;
 
 namespace Orleans.Doozer.Benchmarks.CommandLine;
 
-/// <summary>How the store behaves at other sizes than those that it is compared at.</summary>
+/// <summary>The command that measures the store at sizes beyond those of the comparison.</summary>
 internal static class ScaleCommand
 {
     private static readonly Dictionary<string, Func<ScaleRun, CancellationToken, Task>> Parts = new(StringComparer.Ordinal)

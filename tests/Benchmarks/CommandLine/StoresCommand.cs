@@ -6,8 +6,8 @@ using Orleans.Doozer.TestingHost;
 namespace Orleans.Doozer.Benchmarks.CommandLine;
 
 /// <summary>
-/// Many stores in one cluster, each with a log of its own, whose votes share the syncs of the journals: the same clients write to one
-/// store and to all, in turn. Three silos in this process, with journals on the disk; the clients are here too, so only the ratio tells.
+/// Measures many stores in one cluster, which have separate logs but share journal syncs. The same clients write to one store and
+/// to all stores in turn. The clients and three silos with on-disk journals share this process, so only the ratio is meaningful.
 /// </summary>
 internal static class StoresCommand
 {

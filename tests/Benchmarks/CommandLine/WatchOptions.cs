@@ -15,7 +15,7 @@ internal sealed class WatchOptions(WatchSettings defaults)
         DefaultValueFactory = _ => defaults.PutRate,
     };
 
-    /// <summary>Adds them to a command.</summary>
+    /// <summary>Adds the options to a command.</summary>
     public void AddTo(Command command)
     {
         foreach (var option in new Option[] { _streams, _perStream, _keys, _puts, _rate })
@@ -24,8 +24,8 @@ internal sealed class WatchOptions(WatchSettings defaults)
         }
     }
 
-    /// <summary>Their values.</summary>
-    /// <exception cref="UsageException">One is wrong.</exception>
+    /// <summary>Reads the options' values.</summary>
+    /// <exception cref="UsageException">A value is invalid.</exception>
     public WatchSettings Read(ParseResult parsed) => new()
     {
         Streams = LoadOptions.AtLeast(1, "--streams", parsed.GetValue(_streams)),

@@ -12,7 +12,7 @@ internal sealed record Sample(string System, string Measure, double Value, strin
     public override string ToString() => $"{Measure}: {(Failure is null ? MarkdownTable.Number(Value) : $"FAILED: {Failure}")}";
 }
 
-/// <summary>All that was measured, over all rounds.</summary>
+/// <summary>The measurements of all rounds.</summary>
 internal sealed class Samples
 {
     private static readonly JsonSerializerOptions Json = new() { PropertyNamingPolicy = JsonNamingPolicy.CamelCase, WriteIndented = true };
@@ -20,8 +20,8 @@ internal sealed class Samples
 
     public IReadOnlyList<Sample> All => _all;
 
-    /// <summary>Reads what an earlier run has written; nothing when there is no file.</summary>
-    /// <exception cref="UsageException">The file is no such thing.</exception>
+    /// <summary>Reads the samples of an earlier run. The result is empty if the file does not exist.</summary>
+    /// <exception cref="UsageException">The file is not a sample file.</exception>
     public static Samples Read(string path)
     {
         var samples = new Samples();
@@ -44,15 +44,15 @@ internal sealed class Samples
 
     public void Write(string path) => File.WriteAllText(path, JsonSerializer.Serialize(_all, Json));
 
-    /// <summary>The values of a measure, smallest first.</summary>
+    /// <summary>Returns the values of a measure in ascending order.</summary>
     public double[] Values(string system, string measure) =>
         [.. Of(system, measure).Where(sample => sample.Failure is null).Select(sample => sample.Value).Order()];
 
-    /// <summary>Their median; null when it was not measured.</summary>
+    /// <summary>Returns the median of a measure, or null if it has no values.</summary>
     public double? Median(string system, string measure) =>
         Values(system, measure) is { Length: > 0 } values ? MedianOf(values) : null;
 
-    /// <summary>The median of at least one value.</summary>
+    /// <summary>Returns the median of a non-empty sequence.</summary>
     public static double MedianOf(IEnumerable<double> values)
     {
         double[] sorted = [.. values.Order()];

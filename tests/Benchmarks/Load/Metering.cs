@@ -3,7 +3,7 @@ using Orleans.Doozer.Benchmarks.Servers;
 
 namespace Orleans.Doozer.Benchmarks.Load;
 
-/// <summary>Takes the CPU and memory of servers and load around a measurement.</summary>
+/// <summary>Records the CPU and memory usage of the servers and the load generator during a measurement.</summary>
 internal sealed class Metering(IReadOnlyList<(string Name, int ProcessId)> servers) : IMeasurementFactory
 {
     public IMeasurement Start() => new Meter(new UsageMeter(servers), new UsageMeter([("load", Environment.ProcessId)]), new MachineMeter());

@@ -3,13 +3,13 @@ using Recorder = Doozer.Cli.Bench.Recorder;
 
 namespace Orleans.Doozer.Benchmarks.Load;
 
-/// <summary>Shows nothing: for a caller that reports by itself.</summary>
+/// <summary>Shows nothing, for callers that report their own progress.</summary>
 internal sealed class SilentView : IProgressView
 {
     public Task<TimeSpan> FollowAsync(string name, Recorder recorder, Task<TimeSpan> phase) => phase;
 }
 
-/// <summary>A line that changes on a terminal; elsewhere a plain line every second.</summary>
+/// <summary>Updates one line on a terminal, or prints a line every second when redirected.</summary>
 internal sealed class ProgressView : IProgressView
 {
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);

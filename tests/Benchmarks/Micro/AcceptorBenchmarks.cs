@@ -3,7 +3,7 @@ using Orleans.Doozer.Consensus;
 
 namespace Orleans.Doozer.Benchmarks.Micro;
 
-/// <summary>The acceptor's steps, without the disk.</summary>
+/// <summary>Measures the acceptor's steps without disk I/O.</summary>
 public class AcceptorBenchmarks
 {
     private const int Kept = 100_000;
@@ -23,7 +23,7 @@ public class AcceptorBenchmarks
         }
     }
 
-    /// <summary>A batch in the next slot, with 100,000 in the log; the oldest goes.</summary>
+    /// <summary>Accepts a batch in the next slot of a log with 100,000 entries, and drops the oldest.</summary>
     [Benchmark]
     public Message Accept()
     {
@@ -37,7 +37,7 @@ public class AcceptorBenchmarks
         return answer;
     }
 
-    /// <summary>A reader's question.</summary>
+    /// <summary>Answers the query of a reader.</summary>
     [Benchmark]
     public HighestAccepted HighestAccepted() => _acceptor.Receive(new HighestAcceptedQuery(1));
 }

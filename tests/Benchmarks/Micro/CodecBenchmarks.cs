@@ -4,7 +4,7 @@ using Orleans.Doozer.KeyStore;
 
 namespace Orleans.Doozer.Benchmarks.Micro;
 
-/// <summary>The encoding of commands and batches, with values of 128 bytes.</summary>
+/// <summary>Measures the encoding of commands and batches with 128-byte values.</summary>
 public class CodecBenchmarks
 {
     private const int PerBatch = 100;
@@ -16,19 +16,17 @@ public class CodecBenchmarks
     private readonly List<byte[]> _commands = [.. Enumerable.Repeat(CommandCodec.Encode(Sample), PerBatch)];
     private readonly byte[] _batch = BatchCodec.Encode([.. Enumerable.Repeat(CommandCodec.Encode(Sample), PerBatch)]);
 
-    /// <summary>One command.</summary>
     [Benchmark]
     public byte[] EncodeCommand() => CommandCodec.Encode(_command);
 
-    /// <summary>One command.</summary>
     [Benchmark]
     public Command DecodeCommand() => CommandCodec.Decode(_encoded);
 
-    /// <summary>100 encoded commands into a batch.</summary>
+    /// <summary>Encodes a batch of 100 encoded commands.</summary>
     [Benchmark]
     public byte[] EncodeBatch() => BatchCodec.Encode(_commands);
 
-    /// <summary>A batch into 100 encoded commands.</summary>
+    /// <summary>Decodes a batch into 100 encoded commands.</summary>
     [Benchmark]
     public int DecodeBatch() => BatchCodec.Decode(_batch).Count;
 }

@@ -2,13 +2,12 @@ using BenchmarkDotNet.Attributes;
 
 namespace Orleans.Doozer.Benchmarks.Micro;
 
-/// <summary>Whether a path matches a pattern.</summary>
+/// <summary>Measures matching a path against a glob pattern.</summary>
 public class GlobBenchmarks
 {
     private const string Path = "/service/region-7/instance-0042/address";
     private Glob _glob = Glob.Everything;
 
-    /// <summary>The pattern.</summary>
     [Params("/service/region-7/instance-0042/address", "/service/*/instance-*/address", "/**/address", "/other/**")]
     public string Pattern { get; set; } = "/**";
 
@@ -16,7 +15,6 @@ public class GlobBenchmarks
     [GlobalSetup]
     public void Compile() => _glob = Glob.Parse(Pattern);
 
-    /// <summary>One match.</summary>
     [Benchmark]
     public bool Match() => _glob.IsMatch(Path);
 }

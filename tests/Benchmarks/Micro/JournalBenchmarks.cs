@@ -6,7 +6,7 @@ using Orleans.Doozer.Runtime.Journal;
 
 namespace Orleans.Doozer.Benchmarks.Micro;
 
-/// <summary>The journal on the disk of the temporary directory, with its syncs.</summary>
+/// <summary>Measures the journal, including its syncs, in the temporary directory.</summary>
 [SuppressMessage("Design", "CA1001", Justification = "The clean-up disposes them.")]
 public class JournalBenchmarks
 {
@@ -29,7 +29,7 @@ public class JournalBenchmarks
         _journal.Load(Store);
     }
 
-    /// <summary>Closes and deletes it.</summary>
+    /// <summary>Closes and deletes the journal.</summary>
     [GlobalCleanup]
     public async Task CloseAsync()
     {
@@ -38,11 +38,11 @@ public class JournalBenchmarks
         System.IO.Directory.Delete(_path, recursive: true);
     }
 
-    /// <summary>One vote, durable.</summary>
+    /// <summary>Appends one vote durably.</summary>
     [Benchmark]
     public Task AppendOneAsync() => AppendAsync();
 
-    /// <summary>One of 100 votes that are appended side by side and share syncs.</summary>
+    /// <summary>Appends 100 votes concurrently, so that they share syncs. The result is per vote.</summary>
     [Benchmark(OperationsPerInvoke = Together)]
     public Task AppendManyAsync()
     {
@@ -60,7 +60,7 @@ public class JournalBenchmarks
         var done = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         var slot = new Slot(++_slot);
 
-        // The log is cut as the node cuts it, or the database would grow without end.
+        // The log is truncated as on a node, because the database would otherwise grow without bound.
         JournalWrite[] writes = slot.Value % 10_000 == 0
             ? [new AcceptWrite(new AcceptedEntry(slot, Leader, Batch)), new TruncateWrite(new Slot(slot.Value - 10_000))]
             : [new AcceptWrite(new AcceptedEntry(slot, Leader, Batch))];

@@ -4,7 +4,7 @@ using Orleans.Doozer.KeyStore;
 
 namespace Orleans.Doozer.Benchmarks.Micro;
 
-/// <summary>Reading, and applying decided batches, with few and with many files.</summary>
+/// <summary>Measures reads and the application of decided batches at several store sizes.</summary>
 public class TreeBenchmarks
 {
     private const int PerBatch = 100;
@@ -15,11 +15,11 @@ public class TreeBenchmarks
     private string[] _paths = [];
     private int _turn;
 
-    /// <summary>How many files there are.</summary>
+    /// <summary>Gets or sets the number of files.</summary>
     [Params(1_000, 10_000, 100_000, 1_000_000)]
     public int FileCount { get; set; }
 
-    /// <summary>Makes the store, and batches that rewrite random files.</summary>
+    /// <summary>Creates the store and batches that overwrite random files.</summary>
     [GlobalSetup]
     public void Fill()
     {
@@ -33,15 +33,17 @@ public class TreeBenchmarks
         }
     }
 
-    /// <summary>One file.</summary>
+    /// <summary>Reads one file.</summary>
     [Benchmark]
     public FileContent Read() => _machine.Current.Get(_paths[_turn++ & 1023]);
 
-    /// <summary>One command of a batch of 100: decoding, rules, tree, history.</summary>
+    /// <summary>
+    /// Applies a batch of 100 commands, including decoding, rules, tree and history. The result is per command.
+    /// </summary>
     [Benchmark(OperationsPerInvoke = PerBatch)]
     public Slot ApplyInBatch() => Apply(_batches);
 
-    /// <summary>One command that is a batch of its own.</summary>
+    /// <summary>Applies a batch of one command.</summary>
     [Benchmark]
     public Slot ApplySingle() => Apply(_singles);
 
@@ -49,7 +51,7 @@ public class TreeBenchmarks
     {
         _machine.Apply(_machine.Applied.Next, batches[_turn++ % Batches]);
 
-        // As the replica does when a snapshot has become durable; without it the log would grow without end.
+        // The replica does this once a snapshot is durable. Otherwise the log would grow without bound.
         _machine.ForgetBelow(_machine.SnapshotCandidate);
         return _machine.Applied;
     }

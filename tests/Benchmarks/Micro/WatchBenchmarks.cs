@@ -7,8 +7,8 @@ using Orleans.Doozer.TestingHost;
 namespace Orleans.Doozer.Benchmarks.Micro;
 
 /// <summary>
-/// A write to a store of one node in this process, in memory, and a watch that is told of it, beside many others that are not:
-/// what many watches cost.
+/// Measures the cost of many unrelated watches when a write is delivered to one watch. The store is a single in-memory node in
+/// this process.
 /// </summary>
 [SuppressMessage("Design", "CA1001", Justification = "The clean-up disposes them.")]
 public class WatchBenchmarks
@@ -21,11 +21,11 @@ public class WatchBenchmarks
     private IStoreNode _store = null!;
     private Task[] _others = [];
 
-    /// <summary>How many other watches there are.</summary>
+    /// <summary>Gets or sets the number of unrelated watches.</summary>
     [Params(1, 100, 10_000, 100_000)]
     public int Others { get; set; }
 
-    /// <summary>Whether they watch other files of the same directory, each its own; otherwise of other directories.</summary>
+    /// <summary>Gets or sets whether they watch distinct files in the same directory instead of other directories.</summary>
     [Params(false, true)]
     public bool SameDirectory { get; set; }
 
@@ -38,7 +38,7 @@ public class WatchBenchmarks
         _others = [.. Enumerable.Range(0, Others).Select(number => HoldAsync(SameDirectory ? $"/watch/{number}" : $"/other/{number}/it"))];
     }
 
-    /// <summary>Ends all.</summary>
+    /// <summary>Stops the watches and the node.</summary>
     [GlobalCleanup]
     public async Task StopAsync()
     {
@@ -47,7 +47,7 @@ public class WatchBenchmarks
         await _cluster.DisposeAsync();
     }
 
-    /// <summary>A write, until its watch has it.</summary>
+    /// <summary>Writes a file and waits until its watch receives the change.</summary>
     [Benchmark]
     public async Task<Revision> WriteAndSeeAsync()
     {
@@ -71,7 +71,7 @@ public class WatchBenchmarks
         }
         catch (OperationCanceledException) when (_stop.IsCancellationRequested)
         {
-            // Asked to end.
+            // Cancellation is the normal exit.
         }
     }
 }

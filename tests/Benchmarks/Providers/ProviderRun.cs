@@ -8,11 +8,11 @@ using Orleans.Storage;
 
 namespace Orleans.Doozer.Benchmarks.Providers;
 
-/// <summary>What a silo gets from a store that keeps its reminders and the state of its grains.</summary>
+/// <summary>Measures a store as a silo's provider of reminders and grain storage.</summary>
 /// <param name="name">The store's name.</param>
-/// <param name="configure">Gives it to the silo, for reminders and for the storage <see cref="Storage"/>.</param>
+/// <param name="configure">Registers the store for reminders and as the storage <see cref="Storage"/>.</param>
 /// <param name="servers">The processes of the store.</param>
-/// <param name="duration">How long each load is measured, and how long it runs before.</param>
+/// <param name="duration">The duration of each measurement and of its warm-up.</param>
 internal sealed class ProviderRun(string name, Action<ISiloBuilder> configure, IReadOnlyList<int> servers, TimeSpan duration)
 {
     /// <summary>The name of the grain storage.</summary>

@@ -3,14 +3,14 @@ using Orleans.Doozer.Grains;
 
 namespace Orleans.Doozer.Benchmarks.Scale;
 
-/// <summary>Many leases, kept as their clients would keep them.</summary>
+/// <summary>Holds many leases and renews them as their clients would.</summary>
 internal sealed class HeldLeases(OrleansSession session)
 {
-    /// <summary>How long each lasts when nobody prolongs it.</summary>
+    /// <summary>The TTL of each lease.</summary>
     public static readonly TimeSpan Time = TimeSpan.FromSeconds(10);
     private readonly IDoozer _doozer = session.Doozer;
 
-    /// <summary>Takes leases.</summary>
+    /// <summary>Acquires leases.</summary>
     public async Task<LeaseId[]> TakeAsync(int count)
     {
         LeaseId[] leases = [.. Enumerable.Range(0, count).Select(_ => LeaseId.Create())];
@@ -27,8 +27,8 @@ internal sealed class HeldLeases(OrleansSession session)
         return leases;
     }
 
-    /// <summary>Prolongs them four times in their time, until it is cancelled.</summary>
-    /// <returns>How many were lost meanwhile.</returns>
+    /// <summary>Renews the leases four times per TTL until canceled.</summary>
+    /// <returns>The number of leases lost meanwhile.</returns>
     public async Task<int> KeepAsync(LeaseId[] leases, CancellationToken cancellationToken)
     {
         var lost = 0;
@@ -41,8 +41,8 @@ internal sealed class HeldLeases(OrleansSession session)
         return lost;
     }
 
-    /// <summary>Prolongs them once.</summary>
-    /// <returns>How many there are no longer.</returns>
+    /// <summary>Renews the leases once.</summary>
+    /// <returns>The number of leases that no longer exist.</returns>
     public async Task<int> ProlongAsync(LeaseId[] leases)
     {
         var lost = 0;

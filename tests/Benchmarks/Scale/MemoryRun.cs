@@ -9,8 +9,8 @@ using Orleans.Doozer.TestingHost;
 namespace Orleans.Doozer.Benchmarks.Scale;
 
 /// <summary>
-/// What a key, a kept revision and a watch take of memory: the bytes that are alive after a collection, in this process, with the classes
-/// that doozerd runs. A node's resident memory is more: the collector keeps room.
+/// Measures the live heap per key, retained revision and watch after a garbage collection, using doozerd's classes in this
+/// process. A node's resident memory is higher, because the GC reserves headroom.
 /// </summary>
 internal static class MemoryRun
 {
@@ -45,7 +45,7 @@ internal static class MemoryRun
         Show($"a revision of the history, with {keys} keys: {(with - without) / (History - FewKeys)} bytes");
     }
 
-    /// <summary>A store whose files were written again at random, more often than its history is long.</summary>
+    /// <summary>Creates a store whose files were overwritten at random until its history was full.</summary>
     private static StateMachine Rewrite(int keys, int history)
     {
         var machine = Files.Create(keys, history);
@@ -64,7 +64,7 @@ internal static class MemoryRun
         await using var cluster = await DoozerTestCluster.StartAsync(nodes: 1, cancellationToken: cancellationToken);
         var doozer = cluster.Client;
 
-        // Twice: the history is full before and after.
+        // Two passes ensure that the history is full both before and after.
         await WriteAllAsync(doozer);
         await WriteAllAsync(doozer);
         var before = LiveBytes();
@@ -110,7 +110,7 @@ internal static class MemoryRun
         }
         catch (OperationCanceledException) when (cancellationToken.IsCancellationRequested)
         {
-            // It was asked to end.
+            // Cancellation is the normal exit.
         }
     }
 
@@ -122,7 +122,7 @@ internal static class MemoryRun
         }
         catch (OperationCanceledException) when (cancellationToken.IsCancellationRequested)
         {
-            // It was asked to end.
+            // Cancellation is the normal exit.
         }
     }
 

@@ -7,7 +7,7 @@ using Orleans.Doozer.Benchmarks.Sessions;
 
 namespace Orleans.Doozer.Benchmarks.Scale;
 
-/// <summary>The measurements of `scale`, each on nodes of its own; one line for each is printed as soon as it is there.</summary>
+/// <summary>Runs each measurement of <c>scale</c> on fresh nodes and prints its result immediately.</summary>
 internal sealed class ScaleRun(ClusterSettings settings, TimeSpan warmUp, TimeSpan duration)
 {
     private const string ClusterName = "local";
@@ -19,7 +19,7 @@ internal sealed class ScaleRun(ClusterSettings settings, TimeSpan warmUp, TimeSp
     private const int RateBesideEnds = 1000;
     private static readonly int[] Voters = [1, 3, 5, 7];
 
-    // Of large values fewer at once: 64 MiB may be under way at a node.
+    // Large values use fewer clients, because a node allows only 64 MiB in flight.
     private static readonly (int Bytes, int Clients, int Keys)[] Values =
         [(16, 256, 1000), (128, 256, 1000), (1 << 10, 256, 1000), (16 << 10, 256, 1000), (128 << 10, 64, 100), (1 << 20, 16, 100)];
 
@@ -59,7 +59,7 @@ internal sealed class ScaleRun(ClusterSettings settings, TimeSpan warmUp, TimeSp
         var lost = await keepingSome;
         await held.ProlongAsync(some);
 
-        // The load's own warm-up would be over after their end.
+        // The leases would expire before the load's own warm-up finished.
         var load = Load(Clients, FewKeys, Comparison.ValueSize) with { Rate = RateBesideEnds, WarmUp = TimeSpan.Zero, Duration = 2 * HeldLeases.Time };
         await using var sessions = await OpenAsync(cluster, cancellationToken);
         var writes = await new LoadRun(load, sessions, Meter(cluster), new SilentView()).PutAsync(cancellationToken);
@@ -82,7 +82,7 @@ internal sealed class ScaleRun(ClusterSettings settings, TimeSpan warmUp, TimeSp
             var writing = load.PutAsync(stop.Token);
             await Task.Delay(warmUp, cancellationToken);
 
-            // Where the leader was when the new one began: what comes after, it takes part in as the others do.
+            // The target is the leader's position when the new node started. The node replicates later writes like any other.
             var newcomer = cluster.Processes.Count;
             var (began, before) = (Stopwatch.GetTimestamp(), await ReadRevisionAsync(cluster, cancellationToken));
             cluster.Add();
@@ -104,7 +104,7 @@ internal sealed class ScaleRun(ClusterSettings settings, TimeSpan warmUp, TimeSp
         }
         catch (OperationCanceledException)
         {
-            // It was asked to end.
+            // Cancellation is the normal exit.
         }
     }
 

@@ -6,25 +6,25 @@ using Orleans.Doozer.Protocol.Wire;
 
 namespace Orleans.Doozer.Benchmarks.Servers;
 
-/// <summary>Which doozerd to start.</summary>
-/// <param name="Doozerd">The program.</param>
-/// <param name="Root">Where the data goes.</param>
+/// <summary>Specifies the doozerd cluster to start.</summary>
+/// <param name="Doozerd">The executable.</param>
+/// <param name="Root">The directory for the nodes' data.</param>
 internal sealed record ClusterSettings(string Doozerd, string Root)
 {
-    /// <summary>How many; all of them vote.</summary>
+    /// <summary>Gets the number of nodes, all of which are voters.</summary>
     public int Nodes { get; init; } = 3;
 
-    /// <summary>The address of the first node's web view; null for none.</summary>
+    /// <summary>Gets the address of the first node's web UI, or null for none.</summary>
     public string? Web { get; init; }
 
-    /// <summary>More options of each.</summary>
+    /// <summary>Gets additional options of each node.</summary>
     public IReadOnlyList<string> Options { get; init; } = [];
 
     /// <summary>Gets additional environment variables of each node.</summary>
     public IReadOnlyDictionary<string, string>? Variables { get; init; }
 }
 
-/// <summary>doozerd on loopback with data directories of their own, all of them voting.</summary>
+/// <summary>A cluster of doozerd voters on loopback, each with its own data directory.</summary>
 internal sealed class DoozerdCluster : IAsyncDisposable
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
@@ -51,7 +51,7 @@ internal sealed class DoozerdCluster : IAsyncDisposable
     public TimeSpan StartupTime { get; private set; }
 
     /// <summary>Starts all nodes at once with the same node list, and waits until all vote.</summary>
-    /// <exception cref="UsageException">They do not start.</exception>
+    /// <exception cref="UsageException">The nodes did not start.</exception>
     public static async Task<DoozerdCluster> StartAsync(ClusterSettings settings, CancellationToken cancellationToken)
     {
         var cluster = new DoozerdCluster(settings);
@@ -92,22 +92,22 @@ internal sealed class DoozerdCluster : IAsyncDisposable
         return Array.FindIndex(statuses, status => status.Node == newest.Leader);
     }
 
-    /// <summary>Starts one that ended, again.</summary>
+    /// <summary>Restarts a node that has exited.</summary>
     public void Restart(int node)
     {
         _processes[node].Dispose();
         _processes[node] = Start(node);
     }
 
-    /// <summary>Starts one more, which joins.</summary>
+    /// <summary>Starts an additional node that joins the cluster.</summary>
     public void Add()
     {
         _endpoints.AddRange(FindEndpoints(1));
         _processes.Add(Start(_processes.Count));
     }
 
-    /// <summary>Waits until a node says so of itself.</summary>
-    /// <exception cref="UsageException">It has ended, or a minute is over.</exception>
+    /// <summary>Waits until a node's status report satisfies a condition.</summary>
+    /// <exception cref="UsageException">The node has exited, or a minute has passed.</exception>
     public Task WaitAsync(int node, Func<StatusReport, bool> holds, CancellationToken cancellationToken) =>
         PollAsync(node, async session => holds(await session.StatusAsync()), cancellationToken);
 
@@ -163,7 +163,7 @@ internal sealed class DoozerdCluster : IAsyncDisposable
         }
         catch (Exception exception) when (exception is SocketException or ConnectionLostException or ServerErrorException or OperationCanceledException)
         {
-            // Not up yet; whoever asks decides how long that is borne.
+            // The node is not up yet. The caller enforces the timeout.
             return false;
         }
     }

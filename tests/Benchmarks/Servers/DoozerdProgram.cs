@@ -3,8 +3,8 @@ namespace Orleans.Doozer.Benchmarks.Servers;
 /// <summary>Finds the doozerd to be measured.</summary>
 internal static class DoozerdProgram
 {
-    /// <summary>The given path, or the Release build of this checkout.</summary>
-    /// <exception cref="UsageException">There is none.</exception>
+    /// <summary>Returns the given path, or the Release build of this checkout.</summary>
+    /// <exception cref="UsageException">The executable does not exist.</exception>
     public static string Find(string? path)
     {
         if (path is not null)
@@ -19,11 +19,11 @@ internal static class DoozerdProgram
     }
 }
 
-/// <summary>Where this checkout is.</summary>
+/// <summary>Locates this checkout.</summary>
 internal static class Repository
 {
     /// <summary>The directory that holds the solution.</summary>
-    /// <exception cref="UsageException">The program stands in no checkout.</exception>
+    /// <exception cref="UsageException">The program is not inside a checkout.</exception>
     public static string Root => Found.Value;
 
     private static readonly Lazy<string> Found = new(Find);

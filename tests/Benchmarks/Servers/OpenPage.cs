@@ -2,7 +2,7 @@ using System.Diagnostics;
 
 namespace Orleans.Doozer.Benchmarks.Servers;
 
-/// <summary>A page of the web view, open in a browser without a window.</summary>
+/// <summary>A web UI page that is open in a headless browser.</summary>
 internal sealed class OpenPage : IDisposable
 {
     private readonly Process _browser;
@@ -13,8 +13,8 @@ internal sealed class OpenPage : IDisposable
     /// <summary>Whether the browser still runs.</summary>
     public bool IsOpen => !_browser.HasExited;
 
-    /// <summary>Opens it; it stays open until it is disposed of.</summary>
-    /// <exception cref="UsageException">There is no such browser.</exception>
+    /// <summary>Opens the page until the result is disposed.</summary>
+    /// <exception cref="UsageException">The browser was not found.</exception>
     public static OpenPage Open(string browser, Uri address)
     {
         var profile = Directory.CreateTempSubdirectory("doozer-page-").FullName;

@@ -3,16 +3,16 @@ using System.Runtime.InteropServices;
 
 namespace Orleans.Doozer.Benchmarks.Servers;
 
-/// <summary>Measures processes by what Linux tells under /proc.</summary>
+/// <summary>Measures the resource usage of processes through /proc.</summary>
 internal sealed class UsageMeter
 {
     private readonly List<(string Name, int ProcessId, double CpuSeconds)> _start;
 
-    /// <summary>Begins to measure.</summary>
+    /// <summary>Starts the measurement.</summary>
     public UsageMeter(IEnumerable<(string Name, int ProcessId)> processes) =>
         _start = [.. processes.Select(process => (process.Name, process.ProcessId, ReadCpuTime(process.ProcessId).TotalSeconds))];
 
-    /// <summary>What was used since; a process that has ended is left out.</summary>
+    /// <summary>Returns the usage since the start, omitting processes that have exited.</summary>
     public IReadOnlyList<ProcessUsage> Stop(TimeSpan elapsed) =>
     [
         .. _start.Where(process => IsAlive(process.ProcessId)).Select(process => new ProcessUsage(
@@ -23,13 +23,13 @@ internal sealed class UsageMeter
             ReadMemoryMb(process.ProcessId, "VmHWM:"))),
     ];
 
-    /// <summary>Resident memory in MiB.</summary>
+    /// <summary>Reads the resident memory in MiB.</summary>
     public static double ReadMemoryMb(int processId) => ReadMemoryMb(processId, "VmRSS:");
 
-    /// <summary>Whether there is such a process.</summary>
+    /// <summary>Checks whether a process exists.</summary>
     public static bool IsAlive(int processId) => Directory.Exists($"/proc/{processId}");
 
-    /// <summary>Memory of its own in MiB, without files mapped into it.</summary>
+    /// <summary>Reads the resident memory in MiB, excluding mapped files.</summary>
     public static double ReadOwnMemoryMb(int processId) => ReadMemoryMb(processId, "RssAnon:");
 
     /// <summary>Reads a process's CPU clock. The 10 ms steps of /proc are too coarse for an idle node.</summary>
@@ -67,12 +67,12 @@ internal sealed class MachineMeter
     private const double TicksPerSecond = 100;
     private readonly double _start = ReadBusySeconds();
 
-    /// <summary>The cores that were busy since.</summary>
+    /// <summary>Returns the average number of busy cores since the start.</summary>
     public double Stop(TimeSpan elapsed) => (ReadBusySeconds() - _start) / elapsed.TotalSeconds;
 
     private static double ReadBusySeconds()
     {
-        // cpu user nice system idle iowait irq softirq: all but idle and waiting for the disk.
+        // The fields are: cpu user nice system idle iowait irq softirq. All except idle and iowait count as busy.
         var fields = File.ReadLines("/proc/stat").First().Split(' ', StringSplitOptions.RemoveEmptyEntries);
         return new[] { 1, 2, 3, 6, 7 }.Sum(field => double.Parse(fields[field], CultureInfo.InvariantCulture)) / TicksPerSecond;
     }

@@ -2,12 +2,12 @@ using System.Diagnostics;
 
 namespace Orleans.Doozer.Benchmarks.Servers;
 
-/// <summary>A server that this program started: what it prints goes to a file, and it can be stopped, frozen and killed.</summary>
+/// <summary>A server process whose output goes to a file. It can be stopped, frozen and killed.</summary>
 internal sealed class ServerProcess : IDisposable
 {
     private readonly Process _process;
 
-    /// <summary>Starts it.</summary>
+    /// <summary>Starts the process.</summary>
     public ServerProcess(
         string name,
         string program,
@@ -18,7 +18,7 @@ internal sealed class ServerProcess : IDisposable
         Name = name;
         LogFile = Path.Combine(directory, $"{name}.log");
 
-        // exec: the shell only opens the log and then is the program, so the id is the program's own.
+        // The shell opens the log and then execs the program, so the process ID is the program's.
         var start = new ProcessStartInfo("/bin/sh") { WorkingDirectory = directory };
         string[] all = ["-c", "exec \"$0\" \"$@\" >>\"$BENCHMARK_LOG\" 2>&1 </dev/null", program, .. arguments];
         foreach (var argument in all)
@@ -43,7 +43,7 @@ internal sealed class ServerProcess : IDisposable
 
     public bool HasExited => _process.HasExited;
 
-    /// <summary>kill -9: nothing is flushed, nobody is told.</summary>
+    /// <summary>Kills the process with SIGKILL, so it cannot flush data or notify its peers.</summary>
     public void Kill()
     {
         if (!_process.HasExited)
@@ -60,7 +60,7 @@ internal sealed class ServerProcess : IDisposable
         kill.WaitForExit();
     }
 
-    /// <summary>The end of its log, for an error message.</summary>
+    /// <summary>Returns the last lines of the log for an error message.</summary>
     public string LogTail() => File.Exists(LogFile) ? string.Join('\n', File.ReadLines(LogFile).TakeLast(10)) : "";
 
     public void Dispose()

@@ -2,16 +2,16 @@ using Orleans.Doozer.Protocol.Wire;
 
 namespace Orleans.Doozer.Benchmarks.Sessions;
 
-/// <summary>Where a doozerd serves Doozer clients: its <c>-l</c>. Everything else derives from it.</summary>
+/// <summary>The client address (<c>-l</c>) of a doozerd, from which its other addresses are derived.</summary>
 internal readonly record struct Endpoint(string Host, int Port)
 {
-    /// <summary>Reads <c>host:port</c>.</summary>
-    /// <exception cref="UsageException">It is none.</exception>
+    /// <summary>Parses <c>host:port</c>.</summary>
+    /// <exception cref="UsageException">The text is not a valid address.</exception>
     public static Endpoint Parse(string text) => ServerAddress.TryParse(text, out var address)
         ? new Endpoint(address.Host, address.Port)
         : throw new UsageException($"--endpoints: '{text}' is no host:port");
 
-    /// <summary>For a connection with Doozer's protocol.</summary>
+    /// <summary>Gets the address for Doozer's protocol.</summary>
     public ServerAddress Address => new(Host, Port);
 
     /// <summary>Formats the URI of a cluster.</summary>

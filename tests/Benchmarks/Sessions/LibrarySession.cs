@@ -2,10 +2,10 @@ using System.Runtime.CompilerServices;
 
 namespace Orleans.Doozer.Benchmarks.Sessions;
 
-/// <summary>The library that applications use, through either of its doors.</summary>
+/// <summary>A session that uses the client library over either transport.</summary>
 internal abstract class LibrarySession(IDoozer doozer) : ISession
 {
-    /// <summary>The library itself.</summary>
+    /// <summary>Gets the client.</summary>
     public IDoozer Doozer => doozer;
 
     public async Task<long> PutAsync(string path, ReadOnlyMemory<byte> value) =>
@@ -14,7 +14,7 @@ internal abstract class LibrarySession(IDoozer doozer) : ISession
     public Task GetAsync(string path, bool isLinearizable) =>
         doozer.GetAsync(path, isLinearizable ? DoozerRead.Linearizable : DoozerRead.Local);
 
-    /// <summary>Takes a lock and lets it go.</summary>
+    /// <summary>Acquires and releases a lock.</summary>
     public async Task LockAsync(string name)
     {
         await using var held = await doozer.AcquireLockAsync(name);

@@ -5,10 +5,10 @@ using Orleans.Doozer.Grains;
 
 namespace Orleans.Doozer.Benchmarks.Sessions;
 
-/// <summary>An Orleans client of its own, connected to every gateway, with the library that applications use.</summary>
+/// <summary>A session that uses the client library over a dedicated Orleans client connected to every gateway.</summary>
 internal sealed class OrleansSession : LibrarySession
 {
-    // As many front doors as DoozerClient uses by default.
+    // This matches the default channel pool size of DoozerClient.
     private const int FrontDoors = 8;
 
     private readonly IHost _host;
@@ -23,7 +23,7 @@ internal sealed class OrleansSession : LibrarySession
         _doors = [.. Enumerable.Range(0, FrontDoors).Select(index => grains.GetGrain<IStoreGrain>(StoreGrainKeys.Create(Doozer.Store, index)))];
     }
 
-    /// <summary>Connects; fails when no register answers.</summary>
+    /// <summary>Connects to the cluster. Fails if no membership register responds.</summary>
     public static async Task<OrleansSession> OpenAsync(
         IReadOnlyList<Endpoint> endpoints, string clusterName, CancellationToken cancellationToken)
     {

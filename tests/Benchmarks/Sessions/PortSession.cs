@@ -1,9 +1,9 @@
 namespace Orleans.Doozer.Benchmarks.Sessions;
 
-/// <summary>The library with <see cref="DoozerClientOptions.SinglePort"/>.</summary>
+/// <summary>A session that uses the client library with <see cref="DoozerClientOptions.SinglePort"/>.</summary>
 internal sealed class PortSession(DoozerClient client) : LibrarySession(client)
 {
-    /// <summary>Connects; fails when no node answers.</summary>
+    /// <summary>Connects to the cluster. Fails if no node responds.</summary>
     public static async Task<PortSession> OpenAsync(IReadOnlyList<Endpoint> endpoints, CancellationToken cancellationToken)
     {
         var session = new PortSession(DoozerClient.Connect(Endpoint.ToUri(endpoints), new() { SinglePort = true }));

@@ -3,8 +3,10 @@ namespace Orleans.Doozer.Benchmarks.Sessions;
 /// <summary>Opens the connections of a load.</summary>
 internal static class SessionOpener
 {
-    /// <summary>So many: over TCP the endpoints in turn, over Orleans each to all gateways.</summary>
-    /// <exception cref="UsageException">Nobody answers.</exception>
+    /// <summary>
+    /// Opens the sessions. TCP sessions use the endpoints in turn, and each Orleans session connects to all gateways.
+    /// </summary>
+    /// <exception cref="UsageException">No server responds.</exception>
     public static async Task<SessionPool> OpenAsync(
         WireProtocol protocol, IReadOnlyList<Endpoint> endpoints, int connections, string clusterName, CancellationToken cancellationToken)
     {
