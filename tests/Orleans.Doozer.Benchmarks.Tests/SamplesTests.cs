@@ -2,7 +2,7 @@ using Orleans.Doozer.Benchmarks.Compare;
 
 namespace Orleans.Doozer.Benchmarks.Tests;
 
-/// <summary>What the comparison's claims rest on.</summary>
+/// <summary>Tests the statistics and the sample file that the comparison relies on.</summary>
 public sealed class SamplesTests
 {
     [Theory]
@@ -52,7 +52,7 @@ public sealed class SamplesTests
     }
 
     [Fact]
-    public void Read_FileHoldsSomethingElse_SaysSo()
+    public void Read_FileHoldsSomethingElse_ReportsAnError()
     {
         var path = Path.GetTempFileName();
         try
