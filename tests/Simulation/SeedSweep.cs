@@ -3,8 +3,10 @@ using System.Globalization;
 
 namespace Orleans.Doozer.Simulation;
 
-/// <summary>Runs many seeds on several threads. A run is single-threaded and shares nothing with the others, so the threads change
-/// only the order in which results are printed.</summary>
+/// <summary>
+/// Runs many seeds on several threads. A run is single-threaded and shares nothing with the others, so the threads change only
+/// the order in which results are printed.
+/// </summary>
 internal sealed class SeedSweep(ulong first, ulong seeds, TimeSpan limit, int threads, TextWriter output, Sabotage sabotage = Sabotage.None)
 {
     private readonly Stopwatch _clock = Stopwatch.StartNew();
@@ -19,11 +21,11 @@ internal sealed class SeedSweep(ulong first, ulong seeds, TimeSpan limit, int th
     private TimeSpan _reported;
     private Exception? _broken;
 
-    /// <summary>Where seeds begin that nobody has run before: by the clock, a million for each second.</summary>
+    /// <summary>Returns an unused starting seed, derived from the clock at one million seeds per second.</summary>
     public static ulong FreshSeed() => (ulong)DateTimeOffset.UtcNow.ToUnixTimeSeconds() * 1_000_000;
 
-    /// <summary>Runs them all, or those that the time allows.</summary>
-    /// <returns>How many failed.</returns>
+    /// <summary>Runs all seeds, or as many as the time limit allows.</summary>
+    /// <returns>The number of failures.</returns>
     public long Run()
     {
         var workers = Enumerable.Range(0, threads).Select(_ => new Thread(Work)).ToList();

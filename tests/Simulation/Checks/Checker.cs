@@ -3,7 +3,7 @@ using Orleans.Doozer.KeyStore;
 
 namespace Orleans.Doozer.Simulation;
 
-/// <summary>Knows the one log that all nodes must agree on, and compares every step of every node with it.</summary>
+/// <summary>Holds the log that all nodes must agree on, and checks every step of every node against it.</summary>
 internal sealed class Checker
 {
     private static readonly byte[] LeaseFiles = System.Text.Encoding.UTF8.GetBytes(LeaseId.Directory);
@@ -38,36 +38,38 @@ internal sealed class Checker
     /// <summary>Gets the state after the last decided slot.</summary>
     public StoreView Current => _machine.Current;
 
-    /// <summary>The last slot for which a change of voters was ever proposed: above <see cref="Applied"/> it may still be decided.</summary>
+    /// <summary>
+    /// Gets the last slot for which a voter change was proposed. Above <see cref="Applied"/> it may still be decided.
+    /// </summary>
     public Slot LastVoterChange { get; private set; }
 
     public Slot Applied => new(_slots.Count - 1);
 
-    /// <summary>The highest revision that somebody was told of: what starts now must see it.</summary>
+    /// <summary>Gets the highest acknowledged revision. Operations that start now must observe it.</summary>
     public long Acknowledged { get; private set; }
 
     public void Acknowledge(long revision) => Acknowledged = Math.Max(Acknowledged, revision);
 
     public VotingConfiguration Configuration(Slot slot) => ChangeFor(slot).Configuration;
 
-    /// <summary>Happens when the first slot of new voters is decided; told are those before them.</summary>
+    /// <summary>Called with the previous voters when the first slot of a new configuration is decided.</summary>
     public Action<VotingConfiguration>? VotersReplaced { get; set; }
 
-    /// <summary>Happens when a leader proposes that a lease begins or ends.</summary>
+    /// <summary>Called when a leader proposes to grant or revoke a lease.</summary>
     public Action<SimNode>? LeaseProposed { get; set; }
 
     public VotingConfiguration LatestConfiguration => _configurations[^1].Configuration;
 
     public bool IsLatestConfigurationInForce => _configurations[^1].From <= Applied.Next;
 
-    /// <summary>All configurations that matter to a node at <paramref name="from"/> or later, the newest included.</summary>
+    /// <summary>Returns the configurations in force at <paramref name="from"/> or later, including the newest.</summary>
     public IEnumerable<VotingConfiguration> ConfigurationsFrom(Slot from)
     {
         var first = _configurations.FindLastIndex(change => change.From <= from.Next);
         return _configurations[Math.Max(first, 0)..].Select(change => change.Configuration);
     }
 
-    /// <summary>After a restart: what the node answered before must still hold.</summary>
+    /// <summary>Checks that a restarted node still honors its earlier replies.</summary>
     public void Started(SimNode node)
     {
         _votes.Started(node);
@@ -77,19 +79,19 @@ internal sealed class Checker
         CheckApplied(node);
     }
 
-    /// <summary>A node took an input.</summary>
+    /// <summary>Checks a node after it has processed an input.</summary>
     public void Stepped(SimNode node, Message? reply)
     {
         _votes.Stepped(node, reply);
         CheckApplied(node);
     }
 
-    /// <summary>A node sends a message to another, or to itself.</summary>
+    /// <summary>Checks a message that a node sends to a peer or to itself.</summary>
     public void Sent(SimNode node, Outgoing message)
     {
         Rebalancing.Sent(node, message);
 
-        // A promise that was drawn must be on the own disk before anybody else hears of it; Votes.Started checks it at the restart.
+        // A new ballot's promise must be durable locally before a peer sees it. Votes.Started checks this at restart.
         if (message is { Message: Prepare prepare } && message.To != node.Id)
         {
             _votes.Drawn(node, prepare.Ballot);
@@ -135,7 +137,7 @@ internal sealed class Checker
         }
     }
 
-    /// <summary>A command completed at a node: it is in the log, with this answer.</summary>
+    /// <summary>Checks that a completed command is in the log with the same outcome.</summary>
     public void Completed(Grains.RequestId id, CommandOutcome outcome, Slot slot, long floor)
     {
         SimFailure.Require(slot <= Applied, "lost write", $"{id} was acknowledged in slot {slot}, but only {Applied} is applied");
@@ -162,8 +164,10 @@ internal sealed class Checker
         return _configurations[at];
     }
 
-    /// <summary>New voters decide nothing before a quorum of them holds all slots before theirs: otherwise the old ones, who may go
-    /// now, would be the only ones who know what was decided.</summary>
+    /// <summary>
+    /// Checks that new voters decide nothing until a quorum of them holds all earlier slots. Otherwise only the old voters, which
+    /// may now leave, would know what was decided.
+    /// </summary>
     private void RequireHandover(SimNode node, ConfigurationChange change) => SimFailure.Require(
         Applied >= change.From
             || change.Configuration.IsQuorum(voter => _seen.GetValueOrDefault(_world.Find(voter)!.Index).Next >= change.From),
@@ -220,7 +224,7 @@ internal sealed class Checker
             "one batch per slot", $"node {node.Index} applied another batch in slot {entry.Slot}");
     }
 
-    /// <summary>Nobody applied this slot before: it must be decided.</summary>
+    /// <summary>Checks that a slot applied for the first time is decided.</summary>
     private void First(SimNode node, AcceptedEntry entry)
     {
         var configuration = Configuration(entry.Slot);

@@ -2,7 +2,7 @@ using System.Text;
 
 namespace Orleans.Doozer.Simulation;
 
-/// <summary>What clients believe of their leases, against what the store does.</summary>
+/// <summary>Checks the clients' view of their leases against the store.</summary>
 internal sealed class Holders(World world)
 {
     private const long LateUs = 2_000_000;
@@ -11,20 +11,20 @@ internal sealed class Holders(World world)
     private (int Node, Consensus.Ballot Ballot)? _leader;
     private long _steadyUs;
 
-    /// <summary>The processes of all clients that keep leases.</summary>
+    /// <summary>Gets the processes of all clients that hold leases.</summary>
     public List<ClientProcess> Processes { get; } = [];
 
-    /// <summary>Whether a lease lives.</summary>
+    /// <summary>Gets whether any lease is still active.</summary>
     public bool IsAnyLeft => _leases.Count > 0;
 
-    /// <summary>A client has a lease.</summary>
+    /// <summary>Records that a client acquired a lease.</summary>
     public void Took(ClientLease lease)
     {
         _clients.Add(lease.Id, lease);
         RequireKept(lease.Id);
     }
 
-    /// <summary>The store answered a request to prolong a lease that had come then.</summary>
+    /// <summary>Records that the store acknowledged a renewal that arrived at the given time.</summary>
     public void Prolonged(LeaseId lease, long arrivedUs)
     {
         if (_leases.TryGetValue(lease.Value, out var given))
@@ -33,7 +33,7 @@ internal sealed class Holders(World world)
         }
     }
 
-    /// <summary>A slot was applied for the first time: from now on anybody may know these changes.</summary>
+    /// <summary>Records the changes of a slot applied for the first time. From now on any client may observe them.</summary>
     public void Changed(List<ModelEvent> events, int from)
     {
         var ended = new List<(LeaseId Id, Given Given, bool IsOwn)>();
@@ -64,7 +64,7 @@ internal sealed class Holders(World world)
         }
     }
 
-    /// <summary>In a calm network: no lease outlives its time, counted anew from the moment when a leader began.</summary>
+    /// <summary>Checks that, on a healthy network, no lease outlives its TTL, which restarts when a leader takes over.</summary>
     public void WatchEnds()
     {
         var node = world.Nodes.Find(one => one.Replica is { IsLeading: true });
@@ -83,7 +83,7 @@ internal sealed class Holders(World world)
         world.Queue.After(100_000, WatchEnds);
     }
 
-    /// <summary>No lease lives any more, and nothing of them is left.</summary>
+    /// <summary>Checks that no lease or ephemeral file remains.</summary>
     public void RequireNothingLeft()
     {
         foreach (var (path, file) in world.Checker.Model.Files.All)
@@ -96,7 +96,7 @@ internal sealed class Holders(World world)
         _leases.ContainsKey(id.Value) || !_clients.TryGetValue(id, out var client) || client.IsLost,
         "lost too late", $"the lease {id} has ended, but its client believes that it lives");
 
-    /// <summary>A lease that lives, and since when its time counts at least.</summary>
+    /// <summary>An active lease and the earliest time from which its TTL counts.</summary>
     private sealed class Given
     {
         public required int TimeMs { get; init; }

@@ -3,7 +3,9 @@ using Orleans.Doozer.KeyStore;
 
 namespace Orleans.Doozer.Simulation;
 
-/// <summary>Which revision must be the oldest one kept after each slot: a function of the log, wherever a node has its state from.
+/// <summary>
+/// Computes the oldest revision that must be retained after each slot. This depends only on the log, not on how a node obtained
+/// its state.
 /// </summary>
 internal sealed class KeptHistory
 {
@@ -21,7 +23,7 @@ internal sealed class KeptHistory
 
     private long Head => _genesis + _revisions.Count;
 
-    /// <summary>The next slot was decided.</summary>
+    /// <summary>Applies the next decided slot.</summary>
     public void Apply(Slot slot, byte[] batch, IReadOnlyList<CommandOutcome> outcomes)
     {
         var commands = BatchCodec.Decode(batch);
@@ -43,8 +45,10 @@ internal sealed class KeptHistory
         _oldest.Add(new(oldest, oldest <= Head ? Find(oldest).Slot : slot));
     }
 
-    /// <summary>"Too late" begins exactly there, also after a restart, unless the log that a restart replays had too many slots. A node
-    /// that lags may have its state from one that had let go of more already.</summary>
+    /// <summary>
+    /// Checks that "too late" starts exactly at that revision, even after a restart, unless the log to replay had too many slots.
+    /// A lagging node may have received its state from a node that had compacted further.
+    /// </summary>
     public void Require(SimNode node, StateMachine machine)
     {
         var kept = machine.History.Oldest.Value;
@@ -54,7 +58,7 @@ internal sealed class KeptHistory
             kept <= most.Revision || tooManySlots,
             "kept history", $"node {node.Index} begins at {kept}, not {most.Revision}, after slot {machine.Applied}");
 
-        // Before its first restart, a node of the first hour also has the revisions of genesis.
+        // Until its first restart, a bootstrap node also has the genesis revisions.
         SimFailure.Require(
             kept >= least.Revision || least.Revision == _genesis + 1,
             "kept history", $"node {node.Index} still has {kept}, not only {least.Revision}, after slot {machine.Applied}");

@@ -5,12 +5,13 @@ using Orleans.Doozer.KeyStore;
 
 namespace Orleans.Doozer.Simulation;
 
-/// <summary>After the faults: writes and reads are served again, every node catches up, and all are equal; within a bound.</summary>
+/// <summary>Checks that, within a bounded time after the faults, writes and reads succeed and all nodes converge.</summary>
 internal sealed class Liveness(World world, Operator @operator)
 {
     private const long StepUs = 100_000;
 
-    // The leader takes a node for alive for some time of its own clock after its last word, plans four times a second, and then decides.
+    // The leader considers a node alive for a while after its last message, by the leader's clock. It plans four times a second,
+    // and the change must then be decided.
     private readonly long _newcomerUs = 2_000 * world.Options.Times.LeaderSilenceMs;
     private readonly DeterministicRandom _random = world.Fork();
 
@@ -28,24 +29,24 @@ internal sealed class Liveness(World world, Operator @operator)
         RequireSteadyLead(boundUs);
         if (Core() is { } spare)
         {
-            // A minority stays away: the others go on without it.
+            // A minority stays down, and the others must continue without it.
             world.Trace.Add("stop", spare.Index);
             spare.Crash();
             Serve(boundUs, "without a minority");
         }
     }
 
-    /// <summary>Nothing happens, and so the leader speaks seldom: nobody may take that for its end.</summary>
+    /// <summary>Checks that an idle leader's infrequent heartbeats do not trigger an election.</summary>
     private void RequireSteadyLead(long boundUs)
     {
         var times = world.Options.Times;
         if (times != new ConsensusTimes())
         {
-            // Others may suit the network so barely that a healthy leader is missed now and then.
+            // Other timeouts may fit the network so tightly that a healthy leader is occasionally suspected.
             return;
         }
 
-        // A clock may still stand still.
+        // A clock may still be stalled.
         world.Queue.RunUntil(world.Queue.NowUs + Nemesis.LongestStallUs);
         if (world.Options.Stores > 1)
         {
@@ -123,7 +124,7 @@ internal sealed class Liveness(World world, Operator @operator)
             Reader.Read(world, node, "/k/1", () => unread.Remove((node, node.Life)));
         }
 
-        // A node of an old version may stop just now, because the last of the others was upgraded: its readers go with it.
+        // An old node may be exiting right now because the last other node was upgraded. Its pending reads are lost.
         Await(boundUs, $"a linearizable read completes at every node {when}", () => unread.TrueForAll(one => one.Life != one.Node.Life));
         Await(boundUs, $"all nodes are equal {when}", AreEqual);
     }
@@ -133,8 +134,10 @@ internal sealed class Liveness(World world, Operator @operator)
     /// <summary>Empty batches bring a change into force without waiting for writes.</summary>
     private bool IsVoterChangeInForce() => world.Checker.IsLatestConfigurationInForce && @operator.IsQuiet;
 
-    /// <summary>Who is gone for ever votes no more, unless nobody can take its place and emptying its slot would leave an even number;
-    /// and as many vote as can.</summary>
+    /// <summary>
+    /// Returns whether as many nodes vote as possible and no lost node is a voter, unless it has no replacement and removing it
+    /// would leave an even number.
+    /// </summary>
     private bool AreVotersRight()
     {
         var voters = world.Checker.LatestConfiguration.Voters;
@@ -146,8 +149,10 @@ internal sealed class Liveness(World world, Operator @operator)
             && voters.Count - gone >= Math.Min(world.Options.AutomaticVoters, live - ((live + 1) % 2));
     }
 
-    /// <summary>Whether a node that just died for ever may still be given a vote, an empty slot of an operator for instance. Together with
-    /// a voter that stops meanwhile it may be too much for the voters there are then, and no leader can know (seeds 88144, 108089).</summary>
+    /// <summary>
+    /// Returns whether a node that was just lost may still be made a voter, for example in a slot that an operator emptied. If
+    /// another voter stops meanwhile, the quorum may be lost, and no leader can foresee that (seeds 88144, 108089).
+    /// </summary>
     private bool MayBeGivenAVote() => world.Nodes.Exists(node => node.GoneUs is { } since && world.Queue.NowUs - since < _newcomerUs);
 
     private SimNode? Core()

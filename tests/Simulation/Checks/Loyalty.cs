@@ -2,13 +2,15 @@ using Orleans.Doozer.Consensus;
 
 namespace Orleans.Doozer.Simulation;
 
-/// <summary>Who hears the leader grants no pre-vote to another, whatever that one heard. A node that has promised a higher ballot does not hear it any more. Times are
-/// those of the node's own clock.</summary>
+/// <summary>
+/// Checks leader stickiness: a node that hears from the leader grants no pre-vote to another node. A node that has promised a
+/// higher ballot no longer follows that leader. Times use the node's own clock.
+/// </summary>
 internal sealed class Loyalty(World world)
 {
     private readonly Dictionary<int, (Ballot Ballot, long Ms)> _heard = [];
 
-    /// <summary>It restarted, or learned that its leader left.</summary>
+    /// <summary>Resets a node that restarted or learned that its leader left.</summary>
     public void Forget(SimNode node) => _heard.Remove(node.Index);
 
     public void Received(SimNode node, NodeId from, Message message, Message? reply, long nowMs)

@@ -5,18 +5,18 @@ using Orleans.Doozer.KeyStore;
 
 namespace Orleans.Doozer.Simulation;
 
-/// <summary>One change, as the model has it.</summary>
-/// <param name="Revision">Its revision.</param>
+/// <summary>One change in the model.</summary>
+/// <param name="Revision">The revision of the change.</param>
 /// <param name="Kind">Set, Delete or Nop.</param>
 /// <param name="Path">The file.</param>
 /// <param name="Value">The new content.</param>
-/// <param name="IsOwn">The nodes did it themselves: nobody asked for it.</param>
-/// <param name="Stamp">When, and by whom.</param>
+/// <param name="IsOwn">Whether the nodes made the change themselves, without a client request.</param>
+/// <param name="Stamp">The time and author.</param>
 internal sealed record ModelEvent(long Revision, WriteKind Kind, string Path, string Value, bool IsOwn, ModelStamp Stamp);
 
-/// <summary>When a change was made, and by whom.</summary>
-/// <param name="TimeMs">Milliseconds since 1970; null for before the store had times.</param>
-/// <param name="Author">The name; null when nobody said.</param>
+/// <summary>The time and author of a change.</summary>
+/// <param name="TimeMs">Unix time in milliseconds; null before the store recorded timestamps.</param>
+/// <param name="Author">The author's name; null if none was given.</param>
 internal readonly record struct ModelStamp(long? TimeMs, string? Author)
 {
     public static ModelStamp Of(DoozerEntry? file) => new(file?.Time?.ToUnixTimeMilliseconds(), file?.Author);
@@ -24,7 +24,7 @@ internal readonly record struct ModelStamp(long? TimeMs, string? Author)
     public static ModelStamp Of(DoozerEvent change) => new(change.Time?.ToUnixTimeMilliseconds(), change.Author);
 }
 
-/// <summary>The store written a second time, as plainly as possible: what each decided batch must have done.</summary>
+/// <summary>A minimal reference implementation of the store, which defines the effect of each decided batch.</summary>
 internal sealed class Model
 {
     private readonly Dictionary<(Guid Client, long Sequence), CommandOutcome> _answers = [];
@@ -53,10 +53,10 @@ internal sealed class Model
 
     public long Revision { get; private set; }
 
-    /// <summary>The change of revision FirstRevision + 1 is the first.</summary>
+    /// <summary>Gets the changes, starting at revision FirstRevision + 1.</summary>
     public List<ModelEvent> Events { get; } = [];
 
-    /// <summary>The files as they are now.</summary>
+    /// <summary>Gets the current files.</summary>
     public ModelTree Files => _tree;
 
     public ModelFile? Get(string path) => _tree.Get(path);
@@ -65,7 +65,7 @@ internal sealed class Model
     public string? ValueAt(string path, long revision) =>
         _versions.TryGetValue(path, out var versions) ? versions.FindLast(version => version.Revision <= revision).Value : null;
 
-    /// <summary>When the change of a revision was made, and by whom.</summary>
+    /// <summary>Returns the time and author of a revision.</summary>
     public ModelStamp StampAt(long revision) => revision > FirstRevision ? Events[(int)(revision - FirstRevision - 1)].Stamp : default;
 
     public bool TryGetAnswer(RequestId id, out CommandOutcome outcome) => _answers.TryGetValue((id.Client, id.Sequence), out outcome);
@@ -121,7 +121,7 @@ internal sealed class Model
         return outcome;
     }
 
-    /// <summary>All of it or nothing.</summary>
+    /// <summary>Applies a command atomically.</summary>
     private CommandOutcome Apply(Command command, bool isOwn)
     {
         var transaction = command.Transaction;

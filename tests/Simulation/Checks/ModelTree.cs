@@ -4,14 +4,14 @@ using Orleans.Doozer.Consensus;
 
 namespace Orleans.Doozer.Simulation;
 
-/// <summary>A file, as the model has it.</summary>
+/// <summary>A file in the model.</summary>
 internal sealed record ModelFile(long Revision, string Value, LeaseId Lease);
 
 /// <summary>The files of the model, and the rules for single files and conditions.</summary>
 internal sealed class ModelTree
 {
     private readonly SortedDictionary<string, ModelFile> _files;
-    private readonly Dictionary<string, int> _directories;      // with how many files are anywhere below each
+    private readonly Dictionary<string, int> _directories;      // with the number of files below each, recursively
     private VotingConfiguration? _voters;
 
     public ModelTree() => (_files, _directories) = (new(StringComparer.Ordinal), []);
@@ -25,7 +25,7 @@ internal sealed class ModelTree
 
     public ModelFile? Get(string path) => _files.GetValueOrDefault(path);
 
-    /// <summary>Who votes.</summary>
+    /// <summary>Returns the current voters.</summary>
     public VotingConfiguration? Voters()
     {
         if (_voters is null)
@@ -45,12 +45,12 @@ internal sealed class ModelTree
         return _voters;
     }
 
-    /// <summary>What is below a directory, in order.</summary>
+    /// <summary>Returns the files below a directory, in order.</summary>
     public IEnumerable<KeyValuePair<string, ModelFile>> Below(string directory) => _directories.ContainsKey(directory)
         ? _files.Where(file => file.Key.Length > directory.Length && file.Key[directory.Length] == '/' && file.Key.StartsWith(directory, StringComparison.Ordinal))
         : [];
 
-    /// <summary>What vanishes with a lease, in order.</summary>
+    /// <summary>Returns the ephemeral files of a lease, in order.</summary>
     public List<string> BoundTo(LeaseId lease) => [.. _files.Where(file => file.Value.Lease == lease).Select(file => file.Key)];
 
     /// <summary>Writes a file; null deletes it.</summary>
@@ -97,7 +97,7 @@ internal sealed class ModelTree
         };
     }
 
-    /// <summary>Whether a write may be done here and now.</summary>
+    /// <summary>Validates a write against the current state.</summary>
     public DoozerErrorCode Judge(DoozerWrite write, string path, bool byNode)
     {
         if (write.Kind == WriteKind.Nop)
@@ -120,7 +120,9 @@ internal sealed class ModelTree
             : DoozerErrorCode.LeaseEnded;
     }
 
-    /// <summary>Only nodes that said of themselves that they joined can vote, and a vote is taken away by emptying its file.</summary>
+    /// <summary>
+    /// Validates a control write. Only nodes that registered themselves can vote, and a vote is removed by emptying its file.
+    /// </summary>
     private DoozerErrorCode JudgeControl(DoozerWrite write, string path, bool byNode)
     {
         var isDelete = write.Kind == WriteKind.Delete;

@@ -3,7 +3,7 @@ using System.Runtime.CompilerServices;
 
 namespace Orleans.Doozer.Simulation;
 
-/// <summary>A checker found that a promise was broken.</summary>
+/// <summary>A checker found an invariant violation.</summary>
 internal sealed class SimFailure(string check, string what) : Exception($"{check}: {what}")
 {
     public string Check { get; } = check;
@@ -18,8 +18,7 @@ internal sealed class SimFailure(string check, string what) : Exception($"{check
     }
 }
 
-/// <summary>The text of a failure. It is put together only when the condition does not hold: that it does is checked millions of
-/// times a minute.</summary>
+/// <summary>Formats a failure message only when the condition is false, because checks run millions of times a minute.</summary>
 [InterpolatedStringHandler]
 internal ref struct Explanation
 {

@@ -3,8 +3,10 @@ using Orleans.Doozer.KeyStore;
 
 namespace Orleans.Doozer.Simulation;
 
-/// <summary>When each batch was decided, as the store must have it: a leader stamps what it proposes with its own clock, and changes keep their order unless a clock was
-/// corrected.</summary>
+/// <summary>
+/// Checks batch timestamps: a leader stamps its proposals with its own clock, and timestamps are monotonic unless a clock was
+/// corrected.
+/// </summary>
 internal sealed class Stamps
 {
     private const long MinuteMs = 60_000;
@@ -13,7 +15,7 @@ internal sealed class Stamps
     /// <summary>The time of the last batch that was applied.</summary>
     public long NowMs { get; private set; }
 
-    /// <summary>A leader proposes. What it found in a slot keeps the time of whoever proposed it first.</summary>
+    /// <summary>Checks a proposal. An adopted batch keeps the timestamp of its original proposer.</summary>
     public void Proposed(SimNode node, AcceptedEntry entry)
     {
         var timeMs = BatchCodec.TimeOf(entry.Batch);
@@ -22,7 +24,7 @@ internal sealed class Stamps
             "time", $"node {node.Index} stamps slot {entry.Slot} with {timeMs}, which its clock did not show");
     }
 
-    /// <summary>The next batch is decided.</summary>
+    /// <summary>Records the next decided batch.</summary>
     public void Decided(byte[] batch)
     {
         var timeMs = BatchCodec.TimeOf(batch);

@@ -2,11 +2,12 @@ using Orleans.Doozer.Consensus;
 
 namespace Orleans.Doozer.Simulation;
 
-/// <summary>What the acceptors have answered: never taken back, not even by a restart. And what was proposed: one batch per ballot and
-/// slot, for ever.</summary>
+/// <summary>
+/// Checks that acceptors never retract a reply, even across restarts, and that at most one batch is proposed per ballot and slot.
+/// </summary>
 internal sealed class Votes
 {
-    private readonly List<Voter> _voters = [];      // by the index of the node
+    private readonly List<Voter> _voters = [];      // indexed by node
     private readonly List<List<Proposal>> _slots = [];
 
     public void Started(SimNode node)
@@ -30,7 +31,7 @@ internal sealed class Votes
         }
     }
 
-    /// <summary>Checks what a node promised or voted for in a step. It may leave the node later, and after others.</summary>
+    /// <summary>Checks a node's promises and votes in a step. The replies may be sent later and out of order.</summary>
     public void Stepped(SimNode node, Message? reply)
     {
         var promised = node.Replica!.Acceptor.Promised;
@@ -122,14 +123,14 @@ internal sealed class Votes
         return null;
     }
 
-    /// <summary>What a node holds now, and what others were told that it holds.</summary>
+    /// <summary>A node's current state, and the state that it has reported to others.</summary>
     private sealed class Voter
     {
         public Ballot Promised { get; set; }
 
         public Ballot Answered { get; set; }
 
-        /// <summary>The highest ballot that was answered for each slot that may still be in the log.</summary>
+        /// <summary>Gets the highest acknowledged ballot for each slot that may still be in the log.</summary>
         public SortedList<Slot, Ballot> Accepted { get; } = [];
     }
 

@@ -2,22 +2,22 @@ using Orleans.Doozer.Consensus;
 
 namespace Orleans.Doozer.Simulation;
 
-/// <summary>Where in the schedule: a node reached a step, with so many writes appended that no sync has covered.</summary>
+/// <summary>A point in the schedule: a node, its step and the number of unsynced writes.</summary>
 internal sealed record CrashPoint(int Number, int Node, string Step, int Unsynced)
 {
     public override string ToString() => FormattableString.Invariant($"{Number} (node {Node}, {Step}, {Unsynced} unsynced)");
 }
 
-/// <summary>A crash to make at a point.</summary>
+/// <summary>A crash to inject at a point.</summary>
 /// <param name="Point">The number of the point.</param>
 /// <param name="Kept">How many of the unsynced writes reached the disk.</param>
 /// <param name="DownUs">How long the node stays down.</param>
 internal readonly record struct PlannedCrash(int Point, int Kept, long DownUs);
 
 /// <summary>
-/// One small cluster without chance faults, in which all there is to crash in happens: three voters write, take base snapshots and cut
-/// their logs; one is away until only a snapshot helps it, comes back and installs; a fourth node joins. Up to the first crash each run is
-/// the same, so the points of one run are those of all.
+/// A small cluster without random faults that exercises every crash point. Three voters write, take base snapshots and truncate
+/// their logs; one is down until it needs a snapshot, then returns and installs it; a fourth node joins. Runs are identical up to
+/// the first crash, so all runs share the same points.
 /// </summary>
 internal sealed class CrashSchedule
 {
@@ -62,10 +62,10 @@ internal sealed class CrashSchedule
     };
 
     /// <summary>Runs the schedule.</summary>
-    /// <param name="crash">The crash to make; null for none.</param>
-    /// <param name="follow">A second crash of the same node, at its so-manieth step after the first; 0 for none.</param>
-    /// <param name="sabotage">A fault that the crashes should bring to light.</param>
-    /// <returns>The points that were reached, how many crashes were made, and what failed; null when all was well.</returns>
+    /// <param name="crash">The crash to inject; null for none.</param>
+    /// <param name="follow">The number of steps after which the same node crashes again; 0 for never.</param>
+    /// <param name="sabotage">An injected bug that the crashes should expose.</param>
+    /// <returns>The points reached, the number of crashes, and the failure or null.</returns>
     public static (IReadOnlyList<CrashPoint> Points, int Crashes, string? Failure) Run(
         PlannedCrash? crash = null, int follow = 0, Sabotage sabotage = Sabotage.None)
     {
@@ -103,7 +103,9 @@ internal sealed class CrashSchedule
         SimFailure.Require(seen.Verdict == Linearizability.Verdict.Linearizable, "linearizability", $"{seen.Explanation}");
     }
 
-    /// <summary>A follower leaves, and comes back with a fourth node when the logs of the others no longer reach back to its own.</summary>
+    /// <summary>
+    /// Stops a follower, and restarts it along with a fourth node once the other logs are truncated past its own.
+    /// </summary>
     private void Leave()
     {
         if (_world.Nodes.Find(node => node.IsUp && !node.Replica!.IsLeading) is { } follower)

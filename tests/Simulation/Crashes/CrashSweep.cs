@@ -1,16 +1,16 @@
 namespace Orleans.Doozer.Simulation;
 
-/// <summary>Runs <see cref="CrashSchedule"/> again and again, with a crash at another step each time.</summary>
-/// <param name="every">Only at every so-manieth step; 1 for all.</param>
+/// <summary>Runs <see cref="CrashSchedule"/> repeatedly, crashing at a different step each time.</summary>
+/// <param name="every">The stride between steps; 1 for every step.</param>
 internal sealed class CrashSweep(int every)
 {
     private const int LongestFollow = 60;
     private readonly IReadOnlyList<CrashPoint> _points = CrashSchedule.Run().Points;
 
-    /// <summary>One crash in each run, with each number of unsynced writes that may have reached the disk.</summary>
+    /// <summary>Crashes once per run, for each number of unsynced writes that may have reached the disk.</summary>
     /// <param name="downMs">How long the node stays down.</param>
-    /// <returns>How many runs there were.</returns>
-    /// <exception cref="AggregateException">A checker found something; the messages say after which crash.</exception>
+    /// <returns>The number of runs.</returns>
+    /// <exception cref="AggregateException">A check failed. The messages identify the crash.</exception>
     public int CrashOnce(int downMs)
     {
         var crashes = _points.Where(IsTaken).SelectMany(
@@ -22,7 +22,7 @@ internal sealed class CrashSweep(int every)
         });
     }
 
-    /// <summary>A crash at a step of a transfer, install or start, and another at each of the node's next steps.</summary>
+    /// <summary>Crashes a node during a transfer, install or start, and again at each of its next steps.</summary>
     /// <inheritdoc cref="CrashOnce"/>
     public int CrashTwice()
     {
@@ -44,7 +44,7 @@ internal sealed class CrashSweep(int every)
     private static bool IsInstall(CrashPoint point) =>
         point.Step is "snapshot asked for" or "chunk received" or "install to be saved" or "install saved" or "installed" or "started";
 
-    /// <returns>How many crashes were made.</returns>
+    /// <returns>The number of crashes injected.</returns>
     private static int Run(string what, PlannedCrash crash, int follow)
     {
         var (_, crashes, failure) = CrashSchedule.Run(crash, follow);

@@ -5,7 +5,7 @@ using Orleans.Doozer.KeyStore;
 
 namespace Orleans.Doozer.Simulation;
 
-/// <summary>One voter that writes, and nodes that follow it; messages arrive in order and at once.</summary>
+/// <summary>One voter that writes, and its followers. Messages arrive immediately and in order.</summary>
 internal sealed class DirectCluster
 {
     private const int Files = 1000;
@@ -52,13 +52,13 @@ internal sealed class DirectCluster
 
     public DirectNode Find(NodeId id) => _nodes[id];
 
-    /// <summary>A node that begins with the cluster's first state.</summary>
+    /// <summary>Adds a node that starts from the genesis state.</summary>
     public DirectNode AddFollower(string name) => Register(Add(name, _genesis));
 
-    /// <summary>A node that begins with nothing and asks the leader.</summary>
+    /// <summary>Adds a node that starts empty and fetches from the leader.</summary>
     public DirectNode AddNew(string name) => Register(Add(name, null));
 
-    /// <summary>Writes so many slots of one command each.</summary>
+    /// <summary>Writes the given number of slots, with one command each.</summary>
     public void Write(long slots)
     {
         for (var i = 0L; i < slots; i++)
@@ -70,8 +70,8 @@ internal sealed class DirectCluster
 
     public void ForgetCounts() => (Messages, LargestMessage, Chunks, LargestChunk) = (0, 0, 0, 0);
 
-    /// <summary>Lets time pass until the node has all that the leader has.</summary>
-    /// <returns>In how many ticks.</returns>
+    /// <summary>Advances time until the node has caught up with the leader.</summary>
+    /// <returns>The number of ticks.</returns>
     public int CatchUp(DirectNode node)
     {
         node.IsCutOff = false;
@@ -105,7 +105,7 @@ internal sealed class DirectCluster
         return node;
     }
 
-    /// <summary>The leader speaks to the nodes that have a file below /ctl/node.</summary>
+    /// <summary>Registers a node. The leader sends only to nodes that have a file below /ctl/node.</summary>
     private DirectNode Register(DirectNode node)
     {
         Write(new Command(null, WriteKind.Set, ControlFiles.NodeFile(node.Id, "addr"), Encoding.UTF8.GetBytes("a"), Revision.Clobber));

@@ -3,8 +3,10 @@ using Orleans.Doozer.KeyStore;
 
 namespace Orleans.Doozer.Simulation;
 
-/// <summary>One shipping replica and the least host that it works with: disk and network answer at once. For runs of millions of slots,
-/// which the simulator is too slow for.</summary>
+/// <summary>
+/// A production replica on a minimal host whose disk and network respond immediately. It supports runs of millions of slots, for
+/// which the simulator is too slow.
+/// </summary>
 internal sealed class DirectNode
 {
     private const int ChunkBytes = 1 << 20;
@@ -23,16 +25,16 @@ internal sealed class DirectNode
 
     public Replica Replica { get; }
 
-    /// <summary>What is sent to it is lost.</summary>
+    /// <summary>Gets or sets whether messages to the node are dropped.</summary>
     public bool IsCutOff { get; set; }
 
-    /// <summary>The longest that its log has been, in its journal.</summary>
+    /// <summary>Gets the peak number of entries in the journal.</summary>
     public long PeakEntries { get; private set; }
 
-    /// <summary>The most that its log has taken in memory.</summary>
+    /// <summary>Gets the peak memory used by the log.</summary>
     public long PeakBytes { get; private set; }
 
-    /// <summary>How often it read its journal for another.</summary>
+    /// <summary>Gets the number of journal reads made for peers.</summary>
     public int JournalReads { get; private set; }
 
     public int Installs { get; private set; }
@@ -78,7 +80,7 @@ internal sealed class DirectNode
         }
     }
 
-    /// <summary>The node as it would be after a restart: from its base snapshot and the log after it.</summary>
+    /// <summary>Rebuilds the replica from its base snapshot and log, as a restart would.</summary>
     public Replica Restarted()
     {
         var log = Replica.Acceptor.Log;

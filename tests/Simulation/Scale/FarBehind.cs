@@ -12,8 +12,10 @@ internal sealed record CaughtUp(
         $"{Who}: {BehindSlots:N0} slots behind, caught up in {Seconds:F1} s, {Ticks} ticks, {Messages} messages of at most {LargestMessage:N0} bytes, {Installs} snapshots in {Chunks} chunks of at most {LargestChunk:N0}, log at most {PeakEntries:N0} entries");
 }
 
-/// <summary>A node with a long log ahead of three others: a new one, one that was away for nearly all of it, and one that still finds in the
-/// log what it missed.</summary>
+/// <summary>
+/// A node with a long log and three lagging nodes: a new one, one that missed almost everything, and one that can still catch up
+/// from the log.
+/// </summary>
 internal static class FarBehind
 {
     public static (DirectCluster Cluster, double WriteSeconds, List<CaughtUp> Nodes) Run(long slots, StateMachineOptions state)

@@ -4,19 +4,19 @@ using Orleans.Doozer.KeyStore;
 
 namespace Orleans.Doozer.Simulation;
 
-/// <summary>How much memory a state machine holds while revisions pass through it.</summary>
+/// <summary>Measures a state machine's memory use as revisions are applied.</summary>
 /// <param name="ValueBytes">The size of each value.</param>
-/// <param name="Files">How many files there are, all in one directory.</param>
-/// <param name="EmptyBytes">Before the first revision, with all files there.</param>
-/// <param name="FullBytes">When the history was full for the first time.</param>
-/// <param name="PeakBytes">The most of what was measured after that.</param>
-/// <param name="Revisions">How many revisions passed.</param>
-/// <param name="Kept">How many revisions are kept at the end.</param>
+/// <param name="Files">The number of files, all in one directory.</param>
+/// <param name="EmptyBytes">The memory before the first revision, with all files present.</param>
+/// <param name="FullBytes">The memory when the history first became full.</param>
+/// <param name="PeakBytes">The peak memory after that.</param>
+/// <param name="Revisions">The number of revisions applied.</param>
+/// <param name="Kept">The number of revisions retained at the end.</param>
 internal sealed record HistoryMemory(int ValueBytes, int Files, long EmptyBytes, long FullBytes, long PeakBytes, long Revisions, long Kept)
 {
     private const int Batch = 64;
 
-    // Neighbours in time are no neighbours in the tree.
+    // The stride spreads consecutive writes across the tree.
     private const long Step = 7919;
 
     public long BytesPerRevision => (PeakBytes - EmptyBytes) / Kept;
@@ -24,7 +24,7 @@ internal sealed record HistoryMemory(int ValueBytes, int Files, long EmptyBytes,
     public override string ToString() => FormattableString.Invariant(
         $"{ValueBytes}-byte values, {Files:N0} files, {Revisions:N0} revisions: {EmptyBytes >> 20} MiB empty, {FullBytes >> 20} MiB with a full history, at most {PeakBytes >> 20} MiB later; {BytesPerRevision} bytes for each of at most {Kept:N0} kept revisions");
 
-    /// <summary>Lets revisions pass, with base snapshots as a replica takes them.</summary>
+    /// <summary>Applies revisions, taking base snapshots as a replica does.</summary>
     public static HistoryMemory Measure(long revisions, int valueBytes, int files = 1000)
     {
         var replica = new ReplicaOptions();
@@ -40,7 +40,7 @@ internal sealed record HistoryMemory(int ValueBytes, int Files, long EmptyBytes,
                 continue;
             }
 
-            // The most is held just before a base snapshot lets the oldest go.
+            // Memory peaks just before a base snapshot releases the oldest revisions.
             var held = GC.GetTotalMemory(true);
             full = full == 0 ? held : full;
             kept = Math.Max(kept, machine.Current.Revision.Value - machine.CaptureAt(machine.SnapshotCandidate).Revision.Value);
@@ -52,7 +52,7 @@ internal sealed record HistoryMemory(int ValueBytes, int Files, long EmptyBytes,
         return new(valueBytes, files, empty, full, peak, revisions, kept);
     }
 
-    // A method of its own: the machine that made the files must be gone before anything is measured.
+    // This is a separate method so that the state machine that created the files is collected before measuring.
     [MethodImpl(MethodImplOptions.NoInlining)]
     private static StoreSnapshot Fill(StateMachineOptions options, int valueBytes, int files)
     {

@@ -4,7 +4,9 @@ using static Orleans.Doozer.Simulation.OneNode;
 
 namespace Orleans.Doozer.Simulation;
 
-/// <summary>How followers hear what is decided: by the next Accept while one write follows another, otherwise by a message of its own.</summary>
+/// <summary>
+/// Tests how followers learn of decisions: piggybacked on the next Accept under load, otherwise in a separate message.
+/// </summary>
 public class AnnouncementTests
 {
     private readonly OneNode _node = new([Self, A]);
@@ -12,7 +14,7 @@ public class AnnouncementTests
     private long _slots;
 
     [Fact]
-    public void Follower_AcceptSaysWhatIsDecided_AppliesIt()
+    public void Follower_AcceptAnnouncesADecision_AppliesIt()
     {
         var ballot = new Ballot(1, A);
         _node.Receive(A, new Accept(new(new(1), ballot, BatchCodec.Empty), Slot.Zero));
@@ -21,7 +23,7 @@ public class AnnouncementTests
         _node.Receive(A, new Accept(new(new(2), ballot, BatchCodec.Empty), new(1)));
         Assert.Equal(new Slot(1), _node.Replica.Applied);
 
-        // An older leader's word counts as little as its Accept; and a slot that is not here cannot be applied.
+        // An old leader's announcement is ignored, as is its Accept. A missing slot cannot be applied.
         Assert.IsType<Rejected>(_node.Receive(B, new Accept(new(new(3), new(0, B), BatchCodec.Empty), new(2))));
         Assert.Equal(new Slot(1), _node.Replica.Applied);
         _node.Receive(A, new Accept(new(new(4), ballot, BatchCodec.Empty), new(3)));
@@ -30,7 +32,7 @@ public class AnnouncementTests
     }
 
     [Fact]
-    public void Leader_OneWriteAlone_TellsItAtOnce()
+    public void Leader_SingleWrite_AnnouncesItImmediately()
     {
         _node.Lead(1_000);
 
@@ -40,7 +42,7 @@ public class AnnouncementTests
     }
 
     [Fact]
-    public void Leader_OneWriteAfterAnother_TellsItWithTheNextAndTheLastByItself()
+    public void Leader_ConsecutiveWrites_PiggybacksAllButTheLastAnnouncement()
     {
         _node.Lead(1_000);
         Write(1_100);
@@ -58,7 +60,7 @@ public class AnnouncementTests
     }
 
     [Fact]
-    public void Leader_AFollowerHasNoVote_IsToldApart()
+    public void Leader_NonVoterFollows_NotifiesItSeparately()
     {
         _node.Lead(1_000);
         Write(1_100, new Command(null, WriteKind.Set, $"/ctl/node/{_listener}/addr", "a"u8.ToArray(), Revision.Clobber));
@@ -70,7 +72,7 @@ public class AnnouncementTests
         Write(1_203);
         Write(1_204);
 
-        // At once after the pause, then no rarer than every three milliseconds.
+        // Immediately after the pause, then at least every three milliseconds.
         Assert.Equal([new(_slots - 3), new(_slots)], Announced(_listener, 1_205));
     }
 
@@ -82,7 +84,7 @@ public class AnnouncementTests
         _node.Run(effects => _node.Replica.Pump(nowMs, effects), nowMs);
         if (_slots == 1)
         {
-            // The first slot of its voters: it asked them what they hold.
+            // This is the first slot of the configuration, so the leader has asked the voters for their progress.
             _node.Receive(A, new AppliedReply(Slot.Zero), nowMs);
         }
 

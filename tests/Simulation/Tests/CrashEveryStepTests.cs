@@ -2,8 +2,10 @@ using Xunit.Abstractions;
 
 namespace Orleans.Doozer.Simulation;
 
-/// <summary>Nothing is drawn here: a node is crashed at steps of a small schedule, with every first part of what it had not synced. All
-/// checkers of the simulator run, and the cluster must go on. `--crashes` does so at every step.</summary>
+/// <summary>
+/// Crashes a node at steps of a small, fixed schedule, keeping each prefix of its unsynced writes. All simulator checks run, and
+/// the cluster must recover. `--crashes` covers every step.
+/// </summary>
 public class CrashEveryStepTests(ITestOutputHelper output)
 {
     private static readonly string[] Required =
@@ -25,21 +27,21 @@ public class CrashEveryStepTests(ITestOutputHelper output)
         Assert.All(Required, step => Assert.Contains(points, point => point.Step == step));
     }
 
-    /// <summary>Down so shortly that nobody notices, and so long that others elect a leader and cut their logs.</summary>
+    /// <summary>The node is down either too briefly to be noticed, or long enough for an election and log truncation.</summary>
     [Theory]
     [InlineData(4)]
     [InlineData(900)]
-    public void Node_CrashedAtAStep_LosesNothingAndGoesOn(int downMs) => Assert.InRange(_sweep.CrashOnce(downMs), 100, 2_000);
+    public void Node_CrashedAtAStep_RecoversWithoutLoss(int downMs) => Assert.InRange(_sweep.CrashOnce(downMs), 100, 2_000);
 
     /// <summary>The node crashes at a step of a transfer or install, and once more at each of its next steps.</summary>
     [Fact]
-    public void Node_CrashedTwiceWhileItInstalls_LosesNothingAndGoesOn() => Assert.InRange(_sweep.CrashTwice(), 20, 2_000);
+    public void Node_CrashedTwiceDuringInstall_RecoversWithoutLoss() => Assert.InRange(_sweep.CrashTwice(), 20, 2_000);
 
-    /// <summary>These two are not caught by the one crash that the schedule has anyway.</summary>
+    /// <summary>The schedule's built-in crash does not catch these two bugs.</summary>
     [Theory]
     [InlineData((int)Sabotage.BallotReusedAtRestart)]
     [InlineData((int)Sabotage.AcceptedIsDecidedAtRestart)]
-    public void Sabotage_OfWhatACrashLeaves_IsCaughtAtSomeStep(int sabotage)
+    public void InjectedBug_InCrashRecovery_IsCaughtAtSomeStep(int sabotage)
     {
         var points = CrashSchedule.Run(sabotage: (Sabotage)sabotage);
         Assert.Null(points.Failure);

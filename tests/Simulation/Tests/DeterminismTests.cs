@@ -2,8 +2,10 @@ using System.Diagnostics;
 
 namespace Orleans.Doozer.Simulation;
 
-/// <summary>A seed is worth something only if it gives the same run again: in this process, and in another one, where
-/// texts have other hash codes. `.ci/run` compares with another build.</summary>
+/// <summary>
+/// A seed must reproduce its run, both in this process and in another one with different string hash codes. `.ci/run` compares
+/// against another build.
+/// </summary>
 public class DeterminismTests
 {
     private const int Seeds = 20;

@@ -3,8 +3,10 @@ using Xunit.Abstractions;
 
 namespace Orleans.Doozer.Simulation;
 
-/// <summary>With the default settings but for the log in memory, of which there is a quarter; twice the default history, so that the beginning of the log is gone. A million takes five times as
-/// long and the same messages: `--behind 1000000`.</summary>
+/// <summary>
+/// Uses the default settings with a quarter of the in-memory log, and writes twice the default history so that the start of the
+/// log is truncated. `--behind 1000000` takes five times as long and sends the same messages.
+/// </summary>
 public class FarBehindTests(ITestOutputHelper output)
 {
     private const int Slots = 200_000;
@@ -16,7 +18,7 @@ public class FarBehindTests(ITestOutputHelper output)
         var (cluster, _, nodes) = FarBehind.Run(Slots, state);
         nodes.ForEach(node => output.WriteLine($"{node}"));
 
-        // What is kept is the history and what the next snapshot is due for, on the node that catches up as on the leader.
+        // Both the lagging node and the leader retain the history plus one snapshot interval.
         var kept = state.History + new ReplicaOptions().SnapshotSlots + 5_000;
         Assert.All(nodes, node =>
         {
@@ -30,7 +32,7 @@ public class FarBehindTests(ITestOutputHelper output)
         Assert.True(nodes[0].BehindSlots < state.History && nodes[1].BehindSlots > Slots / 2 && nodes[2].BehindSlots > Slots);
         Assert.InRange(cluster.Leader.PeakEntries, 1, kept);
 
-        // Most of what each of them misses is in the leader's journal only: a page of a megabyte at a time.
+        // Most of the missing entries are only in the leader's journal, which is read in pages of one megabyte.
         Assert.InRange(cluster.Leader.JournalReads, 3 * 3, 3 * 20);
         Assert.InRange(cluster.Leader.PeakBytes, 1, (4 << 20) + 1_000);
         Assert.True(cluster.Leader.Saves > 1, $"{cluster.Leader.Saves} base snapshots");

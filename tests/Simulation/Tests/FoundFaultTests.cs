@@ -4,11 +4,11 @@ using static Orleans.Doozer.Simulation.OneNode;
 
 namespace Orleans.Doozer.Simulation;
 
-/// <summary>The faults that the simulator found in the replica, each as small as it gets.</summary>
+/// <summary>Minimal regression tests for the replica bugs that the simulator found.</summary>
 public class FoundFaultTests
 {
     [Fact]
-    public void Replica_RestartedAfterInstallWithoutItsTruncate_HandsOutNothingBelowTheSnapshot()
+    public void Replica_RestartedAfterInstallWithoutItsTruncate_ServesNothingBelowTheSnapshot()
     {
         var lost = new AcceptedEntry(new(2), new(1, A), Batch(Cal(0, "X")));
         var node = new OneNode([Self, A, B], new(new(1, A), Slot.Zero, Slot.Zero, [lost]), slots: 3);
@@ -20,7 +20,7 @@ public class FoundFaultTests
     }
 
     [Fact]
-    public void ReadRound_ItsVotersLeftForGood_StartsOverWithThePresentOnes()
+    public void ReadRound_VotersLeftPermanently_RestartsWithTheCurrentVoters()
     {
         var node = new OneNode([Self, A, B], alpha: 1);
         node.Replica.Read(7);
@@ -34,7 +34,7 @@ public class FoundFaultTests
     }
 
     [Fact]
-    public void NodeWithoutVote_LeaderFellSilent_AsksTheVoters()
+    public void NonVoter_LeaderUnresponsive_QueriesTheVoters()
     {
         var node = new OneNode([A]);
         node.Receive(A, new Heartbeat(new(1, A), Slot.Zero, new(1), node.Hash, 0));
@@ -60,18 +60,18 @@ public class FoundFaultTests
     }
 
     [Fact]
-    public void CatchUp_KnownVotersAreGoneAndNobodyLeads_AsksWhoeverIsFurther()
+    public void CatchUp_KnownVotersAreGoneAndNoLeader_FetchesFromANodeThatIsAhead()
     {
         var node = new OneNode([A]);
 
-        // B is no voter of the slots that this node knows of; it asks this one, which has become a voter meanwhile.
+        // B is not a voter in any slot that this node knows. It fetches from this node, which has since become a voter.
         node.Receive(B, new Fetch(new(6)), 1_000);
 
         Assert.Contains(node.Sent, outgoing => outgoing.To == B && outgoing.Message is Fetch { From.Value: 1 });
     }
 
     [Fact]
-    public void Leader_UnderConstantLoad_SpeaksToANodeThatRegistersAndGivesItAVote()
+    public void Leader_UnderConstantLoad_ContactsAndPromotesANewNode()
     {
         var node = new OneNode([Self]);
         var load = new Command(null, WriteKind.Set, "/load", default, Revision.Clobber);

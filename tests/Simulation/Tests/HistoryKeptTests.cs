@@ -2,7 +2,7 @@ using Orleans.Doozer.KeyStore;
 
 namespace Orleans.Doozer.Simulation;
 
-/// <summary>"Too late" begins exactly beyond the kept history, wherever a node has its state from.</summary>
+/// <summary>"Too late" starts exactly beyond the retained history, however a node obtained its state.</summary>
 public class HistoryKeptTests
 {
     private const int Kept = 50;
@@ -15,7 +15,7 @@ public class HistoryKeptTests
     [InlineData(51)]
     [InlineData(49)]
     [InlineData(333)]
-    public void History_AfterARestartFromSnapshotAndLog_IsTheWholeOneAgain(int slots)
+    public void History_AfterARestartFromSnapshotAndLog_IsComplete(int slots)
     {
         var cluster = new DirectCluster(State, snapshotSlots: 20);
         cluster.Write(slots);
@@ -29,7 +29,7 @@ public class HistoryKeptTests
     [Theory]
     [InlineData(60)]
     [InlineData(333)]
-    public void History_AfterATransfer_IsTheWholeOne(int slots)
+    public void History_AfterATransfer_IsComplete(int slots)
     {
         var cluster = new DirectCluster(State, snapshotSlots: 20);
         cluster.Write(slots);
@@ -46,9 +46,10 @@ public class HistoryKeptTests
     }
 
     [Fact]
-    public void History_BoundedByItsBytes_IsTheSameOneAfterARestartAndATransfer()
+    public void History_BoundedBySize_IsUnchangedAfterARestartAndATransfer()
     {
-        // A command is some 150 bytes: about thirty are kept. A snapshot is written when the log has as many bytes as the thousand files.
+        // A command is about 150 bytes, so about 30 are retained. A snapshot is written when the log reaches the size of the
+        // 1,000 files.
         var cluster = new DirectCluster(new() { History = 10_000, HistoryBytes = 5_000 }, snapshotBytes: 2_000);
         cluster.Write(3_000);
         var machine = cluster.Leader.Replica.Machine!;
@@ -69,7 +70,7 @@ public class HistoryKeptTests
         var head = expected.Current.Revision.Value;
         Assert.Equal(head, actual.History.Head.Value);
 
-        // The revisions of genesis are not in the log: a store that is still at them begins after them.
+        // Genesis revisions are not in the log, so the history starts after them at the earliest.
         RequireSame(expected, actual, Math.Max(head - Kept, GenesisRevisions) + 1);
     }
 

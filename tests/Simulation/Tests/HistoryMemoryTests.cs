@@ -2,7 +2,7 @@ using Xunit.Abstractions;
 
 namespace Orleans.Doozer.Simulation;
 
-/// <summary>Alone in the process: what others allocate would count.</summary>
+/// <summary>These tests run alone, because allocations by other tests would be counted.</summary>
 [CollectionDefinition(nameof(HistoryMemoryTests), DisableParallelization = true)]
 [Collection(nameof(HistoryMemoryTests))]
 public class HistoryMemoryTests(ITestOutputHelper output)
@@ -12,7 +12,7 @@ public class HistoryMemoryTests(ITestOutputHelper output)
     [InlineData(128)]
     public void History_AsRevisionsPass_TakesBoundedMemory(int valueBytes)
     {
-        // `--history 1000000` lets a million pass.
+        // `--history 1000000` applies a million revisions.
         var measured = HistoryMemory.Measure(400_000, valueBytes);
         output.WriteLine($"{measured}");
 

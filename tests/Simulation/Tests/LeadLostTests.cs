@@ -4,19 +4,20 @@ using static Orleans.Doozer.Simulation.OneNode;
 
 namespace Orleans.Doozer.Simulation;
 
-/// <summary>A leader that lost its lead with a batch under way, and leads again.</summary>
+/// <summary>Tests a leader that loses leadership with a batch in flight and is then reelected.</summary>
 public class LeadLostTests
 {
     private readonly OneNode _node = new([Self, A]);
 
     /// <summary>
-    /// Beside a large batch that is under way a small one waits. What became of the batch is told by what is applied, and by nothing else: the
-    /// slot may have been decided in another lead, so that no vote on it ever comes here. Were it still counted, the next write would wait for ever.
+    /// A small batch waits while a large one is in flight. Only applying the slot settles the large batch: it may have been
+    /// decided under another leader, so that no vote for it arrives here. If it still counted as in flight, the next write would
+    /// wait forever.
     /// </summary>
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public void Leader_LedBeforeWithABatchUnderWay_AWriteAloneGoesAtOnce(bool isDecidedByOthers)
+    public void Leader_ReelectedAfterABatchInFlight_ProposesAWriteImmediately(bool isDecidedByOthers)
     {
         _node.Lead(1_000);
         Propose(1_010, 1, 2, 3, 4, 5, 6, 7, 8);
@@ -37,7 +38,7 @@ public class LeadLostTests
             Propose(3_005);
             _node.Receive(A, new AppliedReply(Slot.Zero), 3_005);
 
-            // Of what it found it knows not whether it is all: it also fills the slots in which more may have been proposed.
+            // The leader cannot know that it found every proposal, so it also fills the slots that may hold others.
             for (var slot = 1; slot <= 1 + Alpha; slot++)
             {
                 _node.Receive(A, new Accepted(_node.Replica.Ballot, new(slot)), 3_010);
@@ -53,9 +54,9 @@ public class LeadLostTests
         Assert.Equal(next, _node.SentTo<Accept>(A).Single().Entry.Slot);
     }
 
-    /// <summary>An operator takes the vote of a healthy node while another one is down.</summary>
+    /// <summary>An operator removes a healthy voter while another voter is down.</summary>
     [Fact]
-    public void Leader_VotesWouldGoToNodesThatDoNotAnswer_RefusesTheChange()
+    public void Leader_NewVotersWouldLackALiveQuorum_RejectsTheChange()
     {
         var node = new OneNode([Self, A, B]);
         node.Lead(1_000);
@@ -82,9 +83,9 @@ public class LeadLostTests
         }
     }
 
-    /// <summary>A node that is stopped, or has a full disk.</summary>
+    /// <summary>The node is stopping, or its disk is full.</summary>
     [Fact]
-    public void Leader_MayLeadNoLonger_SaysSoAtItsNextTick()
+    public void Leader_NoLongerEligible_AnnouncesItAtTheNextTick()
     {
         _node.Lead(1_000);
         _node.Replica.MayLead = false;
@@ -98,7 +99,7 @@ public class LeadLostTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public void Follower_LeaderSaidThatItGoes_LooksForAnotherWithinAHeartbeat(bool isLast)
+    public void Follower_LeaderResigned_StartsAnElectionWithinAHeartbeat(bool isLast)
     {
         var times = new ConsensusTimes();
         _node.Receive(A, new Heartbeat(new(1, A), Slot.Zero, new(1), _node.Hash, 0, isLast), 1_000);
@@ -108,9 +109,12 @@ public class LeadLostTests
         Assert.Equal(isLast, _node.SentTo<PreVote>(A).Any());
     }
 
-    /// <summary>Messages overtake each other. A follower that took a late one for a sign of life denied its vote to the others for a whole silence.</summary>
+    /// <summary>
+    /// Messages can be reordered. A follower that treated a late one as a heartbeat would deny its vote to the others for a full
+    /// election timeout.
+    /// </summary>
     [Fact]
-    public void Follower_LeaderSaidThatItGoesAndIsHeardLate_LooksForAnotherAllTheSame()
+    public void Follower_LateMessageFromAResignedLeader_StillStartsAnElection()
     {
         _node.Receive(A, new Heartbeat(new(1, A), Slot.Zero, new(1), _node.Hash, 0, IsLast: true), 1_000);
         var reply = _node.Receive(A, new Accept(new(new(1), new(1, A), BatchCodec.Empty), Slot.Zero), 1_001);

@@ -3,7 +3,7 @@ using static Orleans.Doozer.Simulation.OneNode;
 
 namespace Orleans.Doozer.Simulation;
 
-/// <summary>The leader's process has ended, or seems to.</summary>
+/// <summary>Tests a real or suspected exit of the leader's process.</summary>
 public class LeaderEndedTests
 {
     private readonly OneNode _node = new([Self, A, B]);
@@ -16,7 +16,7 @@ public class LeaderEndedTests
     }
 
     [Fact]
-    public void Follower_LeaderEnded_AsksAtOnceAndAgainUntilOthersMissItToo()
+    public void Follower_LeaderExited_RequestsPreVotesUntilPeersNoticeToo()
     {
         _node.Run(effects => _node.Replica.OnPeerExited(A, 1_005, effects), 1_005);
         for (var nowMs = 1_005; nowMs < 1_035; nowMs++)
@@ -38,9 +38,9 @@ public class LeaderEndedTests
         Assert.True(_node.Replica.Leader.IsNone);
     }
 
-    /// <summary>Its first calls take longest: writes would wait for them.</summary>
+    /// <summary>A node's first calls are its slowest, and writes would wait for them.</summary>
     [Fact]
-    public void Follower_HasJustStartedWhenTheLeaderEnds_LetsTheOtherGoFirst()
+    public void Follower_JustStartedWhenTheLeaderExits_LetsItsPeerCampaignFirst()
     {
         HearLeader(1_000, _young);
         _young.Run(effects => _young.Replica.OnPeerExited(A, 1_005, effects), 1_005);
@@ -52,7 +52,7 @@ public class LeaderEndedTests
     }
 
     [Fact]
-    public void Follower_LeaderSeemedToHaveEndedAndIsHeard_FollowsAsBefore()
+    public void Follower_SuspectedLeaderResponds_KeepsFollowing()
     {
         _node.Run(effects => _node.Replica.OnPeerExited(A, 1_005, effects), 1_005);
         _node.Tick(1_015);
@@ -67,12 +67,14 @@ public class LeaderEndedTests
         Assert.False(Assert.IsType<PreVoteReply>(_node.Receive(B, new PreVote(1, Slot.Zero), 1_200)).Granted);
     }
 
-    /// <summary>If each voted for the other, both would draw a ballot, and the first to lead would be unseated at once.</summary>
+    /// <summary>
+    /// If each voted for the other, both would start a ballot and the first leader would be deposed immediately.
+    /// </summary>
     [Theory]
     [InlineData(0, 1_015, false)]       // SELF comes after B
     [InlineData(1, 1_015, true)]        // it has applied more
-    [InlineData(0, 1_400, true)]        // SELF had its time
-    public void Candidates_AskEachOther_OneGivesWay(long applied, long nowMs, bool givesWay)
+    [InlineData(0, 1_400, true)]        // SELF's turn has expired
+    public void Candidates_CampaignConcurrently_OneYields(long applied, long nowMs, bool givesWay)
     {
         _node.Run(effects => _node.Replica.OnPeerExited(A, 1_005, effects), 1_005);
         _node.Tick(1_014);
@@ -81,9 +83,9 @@ public class LeaderEndedTests
         Assert.Equal(givesWay, Assert.IsType<PreVoteReply>(_node.Receive(B, new PreVote(1, new(applied)), nowMs)).Granted);
     }
 
-    /// <summary>Who drew the higher ballot may not lead under it.</summary>
+    /// <summary>The node that chose the higher ballot may be unable to lead with it.</summary>
     [Fact]
-    public void Candidate_IsRejected_AsksAgainSoon()
+    public void Candidate_IsRejected_RetriesSoon()
     {
         _node.Run(effects => _node.Replica.OnPeerExited(A, 1_005, effects), 1_005);
         _node.Tick(1_014);
@@ -96,7 +98,7 @@ public class LeaderEndedTests
     }
 
     [Fact]
-    public void Follower_AnotherNodeEnded_FollowsAsBefore()
+    public void Follower_AnotherNodeExited_KeepsFollowing()
     {
         _node.Run(effects => _node.Replica.OnPeerExited(B, 1_005, effects), 1_005);
         _node.Tick(1_100);
@@ -105,7 +107,7 @@ public class LeaderEndedTests
     }
 
     [Fact]
-    public void Cluster_LeaderEnded_AnotherLeadsLongBeforeItsSilenceWouldTell()
+    public void Cluster_LeaderExited_FailsOverWellBeforeTheElectionTimeout()
     {
         for (var seed = 1UL; seed <= 50; seed++)
         {
@@ -122,9 +124,9 @@ public class LeaderEndedTests
         }
     }
 
-    /// <summary>It votes on until it has stopped, and could give its vote to both others.</summary>
+    /// <summary>The old leader votes until it has stopped, and could vote for both other nodes.</summary>
     [Fact]
-    public void Cluster_LeaderGoes_AnotherLeadsLongBeforeItsSilenceWouldTell()
+    public void Cluster_LeaderResigns_FailsOverWellBeforeTheElectionTimeout()
     {
         for (var seed = 1UL; seed <= 100; seed++)
         {
@@ -134,9 +136,11 @@ public class LeaderEndedTests
         }
     }
 
-    /// <summary>Who gave the lead up grants the others their pre-votes. If it granted both, the second would unseat the first.</summary>
+    /// <summary>
+    /// A leader that stepped down grants pre-votes. If it granted both, the second candidate would depose the first.
+    /// </summary>
     [Fact]
-    public void Cluster_LeaderGoes_OnlyOneOtherLeads()
+    public void Cluster_LeaderResigns_ElectsOnlyOneSuccessor()
     {
         for (var seed = 1UL; seed <= 2000; seed++)
         {
@@ -153,7 +157,7 @@ public class LeaderEndedTests
     }
 
     [Fact]
-    public void Cluster_OneFollowerThinksByMistakeThatTheLeaderEnded_TheLeaderLeadsOn()
+    public void Cluster_OneFollowerWronglySuspectsTheLeader_KeepsItsLeader()
     {
         for (var seed = 1UL; seed <= 50; seed++)
         {
@@ -203,7 +207,7 @@ public class LeaderEndedTests
         }
     }
 
-    /// <summary>Somebody leads soon, and is not unseated at once.</summary>
+    /// <summary>Checks that a leader is elected soon and is not deposed immediately.</summary>
     private static void RequireLeader(World world, long fromUs)
     {
         var leader = (Ballot.Zero, SinceUs: 0L);

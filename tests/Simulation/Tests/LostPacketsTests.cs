@@ -1,14 +1,18 @@
 namespace Orleans.Doozer.Simulation;
 
-/// <summary>ha/doozerd issue 59: a node's packets were lost for seven seconds; the cluster hung, and the node was out for good. Here the
-/// others go on, nobody loses its vote, and the node is back as soon as its packets are.</summary>
+/// <summary>
+/// Covers ha/doozerd issue 59, in which seven seconds of packet loss at one node hung the cluster and evicted the node
+/// permanently. Here the others continue, no voter is removed, and the node rejoins when the loss stops.
+/// </summary>
 public class LostPacketsTests
 {
     private const long StartUs = 3_000_000;
     private const long LostUs = 7_000_000;
 
-    /// <summary>After how long without an acknowledged write the cluster counts as hung: a leader that nobody answers gives up after 1.5 s,
-    /// an election takes 0.6 s, and a client that asked the cut node waits up to 2 s.</summary>
+    /// <summary>
+    /// The time without an acknowledged write after which the cluster counts as hung. An isolated leader steps down after 1.5 s,
+    /// an election takes 0.6 s, and a client of the partitioned node waits up to 2 s.
+    /// </summary>
     private const long GapUs = 4_000_000;
 
     [Theory]
@@ -47,9 +51,9 @@ public class LostPacketsTests
         }
     }
 
-    /// <summary>All packets of the whole cluster: nothing can go on, and all goes on afterwards.</summary>
+    /// <summary>All packets are lost, so the cluster stalls and must resume afterward.</summary>
     [Fact]
-    public void Cluster_SevenSecondsWithoutAnyPacket_GoesOnAfterwards()
+    public void Cluster_SevenSecondsOfTotalPacketLoss_Recovers()
     {
         for (var seed = 1UL; seed <= 20; seed++)
         {
@@ -128,7 +132,7 @@ public class LostPacketsTests
         }
     }
 
-    /// <summary>It follows or leads, and is no further behind than a moment.</summary>
+    /// <summary>Checks that the node is a follower or the leader and has nearly caught up.</summary>
     private static void RequireBack(World world, SimNode node)
     {
         Assert.False(node.Replica!.Leader.IsNone, $"seed {world.Seed}: it knows no leader");

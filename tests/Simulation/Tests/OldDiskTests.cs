@@ -4,7 +4,9 @@ using static Orleans.Doozer.Simulation.OneNode;
 
 namespace Orleans.Doozer.Simulation;
 
-/// <summary>A voter that was started with an old copy of its disk, while the leader to whom it had confirmed more still leads.</summary>
+/// <summary>
+/// Tests a voter restarted from a stale copy of its disk while the leader that has its later acknowledgments still leads.
+/// </summary>
 public class OldDiskTests
 {
     private static readonly Ballot Theirs = new(3, A);
@@ -26,11 +28,11 @@ public class OldDiskTests
     [Theory]
     [InlineData(2, 0)]      // the promise is missing
     [InlineData(3, 2)]      // the second slot is missing
-    public void Voter_ConfirmedMoreThanItsDiskHas_TakesNoPart(long promised, long confirmed) =>
+    public void Voter_AcknowledgedMoreThanItsDiskHas_DoesNotParticipate(long promised, long confirmed) =>
         Assert.Throws<ForgottenVotesException>(() => Hear(Restarted(promised), confirmed));
 
     [Fact]
-    public void Voter_DiskHasAllItConfirmed_GoesOn()
+    public void Voter_DiskHasAllItAcknowledged_Continues()
     {
         var node = Restarted(3);
 
@@ -38,7 +40,7 @@ public class OldDiskTests
         Assert.IsType<Accepted>(node.Receive(A, Next()));
     }
 
-    /// <summary>It would vote on slot 3, and nobody could see any more that it has lost slot 2.</summary>
+    /// <summary>Otherwise the voter would vote on slot 3, which would hide the loss of slot 2.</summary>
     [Fact]
     public void Voter_JustStarted_VotesOnlyAfterItWasReminded()
     {
@@ -48,7 +50,7 @@ public class OldDiskTests
         Assert.Throws<ForgottenVotesException>(() => Hear(node, 2));
     }
 
-    /// <summary>Its disk has one accepted batch and a promise.</summary>
+    /// <summary>Creates a node whose disk holds one accepted batch and a promise.</summary>
     private static OneNode Restarted(long round) => new(
         [Self, A, B], new(new(round, A), Slot.Zero, Slot.Zero, [new(new(1), new(round, A), BatchCodec.Empty)]));
 

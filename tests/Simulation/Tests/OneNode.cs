@@ -4,7 +4,7 @@ using Orleans.Doozer.KeyStore;
 
 namespace Orleans.Doozer.Simulation;
 
-/// <summary>One replica whose peers are played by the test; what it says to itself is looped back at once.</summary>
+/// <summary>One replica whose peers are played by the test. Messages to itself are delivered immediately.</summary>
 internal sealed class OneNode
 {
     public const int Alpha = 4;
@@ -66,7 +66,9 @@ internal sealed class OneNode
 
     public NodeId? SnapshotFrom { get; private set; }
 
-    /// <summary>One input, and all that the node then says to itself; its own votes may be kept back, as by a slow disk.</summary>
+    /// <summary>
+    /// Processes one input and the resulting messages to itself. Its own votes can be withheld to model a slow disk.
+    /// </summary>
     public void Run(Action<Effects> input, long nowMs = 0, bool ownVotes = true)
     {
         var effects = new Effects();
@@ -92,7 +94,10 @@ internal sealed class OneNode
 
     public void Tick(long nowMs, bool ownVotes = true) => Run(effects => Replica.Tick(nowMs, effects), nowMs, ownVotes);
 
-    /// <summary>The election that it holds a second after it last heard of a leader, with the vote of <see cref="A"/>, who has accepted nothing.</summary>
+    /// <summary>
+    /// Wins the election held one second after the last leader contact, with the vote of <see cref="A"/>, which has accepted
+    /// nothing.
+    /// </summary>
     public void Lead(long nowMs)
     {
         Tick(nowMs - 1_000);

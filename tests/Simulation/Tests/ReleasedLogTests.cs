@@ -22,7 +22,7 @@ public class ReleasedLogTests
     }
 
     [Fact]
-    public void Fetch_OfATruncatedSlot_TellsThatASnapshotIsNeeded()
+    public void Fetch_OfATruncatedSlot_ReportsThatASnapshotIsNeeded()
     {
         var node = Leader(written: 3);
         node.Run(effects => node.Replica.SnapshotSaved(new(2), effects), 1_000);
@@ -32,7 +32,7 @@ public class ReleasedLogTests
     }
 
     [Fact]
-    public void Leader_AcceptOfAnAppliedSlotCameLate_GoesOnLeading()
+    public void Leader_LateAcceptOfAnAppliedSlot_RemainsLeader()
     {
         var node = Leader(written: 3);
         var ballot = node.Replica.Ballot;
@@ -61,7 +61,7 @@ public class ReleasedLogTests
         Assert.Contains(node.Sent, sent => sent.Message is Fetch { From.Value: 1 });
     }
 
-    /// <summary>A store of one voter, which keeps no applied batch in memory.</summary>
+    /// <summary>Creates a single-voter store that keeps no applied batch in memory.</summary>
     private static OneNode Leader(int written)
     {
         var node = new OneNode([Self], logMemoryBytes: 0);

@@ -4,14 +4,14 @@ using static Orleans.Doozer.Simulation.OneNode;
 
 namespace Orleans.Doozer.Simulation;
 
-/// <summary>A leader to whom nothing happens speaks less often, and says so.</summary>
+/// <summary>An idle leader sends heartbeats less often and announces the longer interval.</summary>
 public class RestingLeaderTests
 {
     private static readonly ConsensusTimes Times = new();
     private readonly OneNode _node = new([Self, A], areNew: true);
 
     [Fact]
-    public void Leader_NothingHappens_SpeaksSeldomAndSaysSo()
+    public void Leader_Idle_AnnouncesALongerHeartbeatInterval()
     {
         _node.Lead(1_000);
         Answer(_node, 1_000, 9_000);
@@ -21,9 +21,9 @@ public class RestingLeaderTests
         Assert.InRange(_node.SentTo<Heartbeat>(A).Count(), 2_000 / Times.HeartbeatMs, (3_000 / Times.HeartbeatMs) + (6_000 / Times.RestMs));
     }
 
-    /// <summary>They would take its rest for its end.</summary>
+    /// <summary>Old nodes would mistake the longer interval for a leader failure.</summary>
     [Fact]
-    public void Leader_OldNodesFollow_SpeaksAsOftenAsUsual()
+    public void Leader_OldNodesFollow_KeepsTheNormalHeartbeatInterval()
     {
         var node = new OneNode([Self, A]);
         node.Lead(1_000);
@@ -34,7 +34,7 @@ public class RestingLeaderTests
     }
 
     [Fact]
-    public void Leader_AFollowerIsSilent_SpeaksAsOftenAsUsual()
+    public void Leader_AFollowerIsUnresponsive_KeepsTheNormalHeartbeatInterval()
     {
         _node.Lead(1_000);
         Answer(_node, 1_000, 5_000);
@@ -48,9 +48,9 @@ public class RestingLeaderTests
         Assert.InRange(_node.SentTo<Heartbeat>(A).Count(), (1_000 - (2 * Times.RestMs)) / Times.HeartbeatMs, 1_000 / Times.HeartbeatMs);
     }
 
-    /// <summary>From the write on its followers wait no longer than usual.</summary>
+    /// <summary>After the write, the followers use the normal election timeout.</summary>
     [Fact]
-    public void Leader_AWriteEndsItsRest_SpeaksAgainWithinAHeartbeat()
+    public void Leader_WriteAfterIdling_ResumesNormalHeartbeats()
     {
         _node.Lead(1_000);
         Answer(_node, 1_000, 5_000);
@@ -71,12 +71,12 @@ public class RestingLeaderTests
         Assert.Equal(0, _node.SentTo<Heartbeat>(A).Last().RestMs);
     }
 
-    /// <summary>However long it says that it rests.</summary>
+    /// <summary>This holds for any announced interval.</summary>
     [Theory]
     [InlineData(0, 600)]
     [InlineData(300, 900)]
     [InlineData(long.MaxValue, 900)]
-    public void Follower_LeaderRestsAndIsSilent_MissesItThatMuchLater(long restMs, long atMostMs)
+    public void Follower_IdleLeaderIsUnresponsive_TimesOutCorrespondinglyLater(long restMs, long atMostMs)
     {
         _node.Receive(A, new Heartbeat(new(1, A), Slot.Zero, new(1), _node.Hash, 0, RestMs: restMs), 1_000);
         _node.Tick(1_000 + atMostMs - Times.ElectionMaxMs + Times.ElectionMinMs - 1);

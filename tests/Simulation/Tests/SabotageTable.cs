@@ -2,10 +2,10 @@ using System.Globalization;
 
 namespace Orleans.Doozer.Simulation;
 
-/// <summary>Which sabotage is caught, how soon and by which check.</summary>
+/// <summary>Reports which injected bugs are caught, how soon and by which check.</summary>
 internal static class SabotageTable
 {
-    /// <summary>The first seed that catches it; null when none does.</summary>
+    /// <summary>Returns the result of the first seed that catches the bug, or null.</summary>
     public static SimResult? FirstCatch(Sabotage sabotage, long seeds)
     {
         for (var seed = 1UL; seed <= (ulong)seeds; seed++)
@@ -20,7 +20,7 @@ internal static class SabotageTable
         return null;
     }
 
-    /// <summary>All variants over the same seeds, as a table.</summary>
+    /// <summary>Runs all injected bugs over the same seeds and formats a table.</summary>
     public static IEnumerable<string> Lines(long seeds)
     {
         var head = new List<string[]> { new[] { "Sabotage", "first seed", $"of {seeds} seeds", "checks that caught it" } };

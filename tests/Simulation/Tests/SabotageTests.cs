@@ -2,7 +2,10 @@ namespace Orleans.Doozer.Simulation;
 
 public class SabotageTests
 {
-    /// <summary>How many seeds each deliberate fault may survive; about three times what the rate of catches asks for (`--sabotage`).</summary>
+    /// <summary>
+    /// The number of seeds that each injected bug may survive is about three times what its detection rate requires
+    /// (`--sabotage`).
+    /// </summary>
     [Theory]
     [InlineData((int)Sabotage.HandoverSkipped, 50)]
     [InlineData((int)Sabotage.PromiseLostAtRestart, 20)]
@@ -53,16 +56,16 @@ public class SabotageTests
         Assert.NotNull(SabotageTable.FirstCatch((Sabotage)sabotage, seeds));
 
     [Fact]
-    public void Checkers_EverySabotage_HasACase()
+    public void Checkers_EveryInjectedBug_HasACase()
     {
         var cases = typeof(SabotageTests).GetMethod(nameof(Checkers_Sabotage_CaughtWithinSeeds))!
             .GetCustomAttributes(typeof(InlineDataAttribute), false).Length;
         Assert.Equal(Enum.GetValues<Sabotage>().Length - 1, cases);
     }
 
-    /// <summary>The checker that knows nothing but calls and answers, alone.</summary>
+    /// <summary>Uses only the linearizability checker, which sees just calls and replies.</summary>
     [Fact]
-    public void Linearizability_ReadAsksNobody_CaughtFromOutside()
+    public void Linearizability_ReadWithoutQuorum_IsCaughtFromTheClientHistory()
     {
         var caught = Enumerable.Range(1, 40).Select(seed => SimRun.Run((ulong)seed, Sabotage.ReadAsksNobody, onlyHistory: true))
             .FirstOrDefault(result => result.Failure is not null);

@@ -4,9 +4,11 @@ using Orleans.Doozer.KeyStore;
 
 namespace Orleans.Doozer.Simulation;
 
-/// <summary>One write as the front door makes it: to the node it believes leads, and after a timeout, a refusal or an unknown fate
-/// again through another, under the same request id; until it is answered, or a deadline leaves the outcome unknown. What a node writes of itself has
-/// no id, and may be done twice.</summary>
+/// <summary>
+/// One write as the runtime's request handling issues it. It goes to the presumed leader and, after a timeout, rejection or
+/// unknown status, is retried through another node with the same request ID, until it is answered or the deadline leaves the
+/// outcome unknown. A node's own writes have no ID and may be applied twice.
+/// </summary>
 internal sealed class Call
 {
     private readonly World _world;
@@ -30,9 +32,9 @@ internal sealed class Call
         _floor = world.Checker.Acknowledged;
         _deadlineUs = world.Queue.NowUs + patienceUs;
 
-        // The position of some replica: the first attempt comes later.
+        // Use the position of any replica, since the first attempt comes later.
         var door = random.Pick(world.Nodes);
-        // As the front door does it.
+        // This mirrors the runtime's request handling.
         var author = command.Request is { } named && door.Replica?.Format >= StoreFormat.Stamps ? $"{named.Client:N}"[..4] : null;
         (_plain, _id) = (command with { Author = author }, (command.Request ?? default) with { Since = door.Replica?.Applied.Value ?? 0 });
         Encode();
@@ -72,7 +74,7 @@ internal sealed class Call
         _command = CommandCodec.Encode(_plain with { Request = _plain.Request is null || _world.Sabotage == Sabotage.RequestIdsDropped ? null : _id });
         if (_isNewer)
         {
-            // Its version comes first. So nothing else is new in it, but older programs cannot know.
+            // The command starts with its version. Nothing else in it is new, but older nodes cannot know that.
             _command[1] = World.Newer;
         }
     }

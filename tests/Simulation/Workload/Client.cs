@@ -6,7 +6,7 @@ using Orleans.Doozer.KeyStore;
 
 namespace Orleans.Doozer.Simulation;
 
-/// <summary>Writes one thing after the other: sets, compare-and-sets, deletes and nops.</summary>
+/// <summary>Issues sequential writes: sets, compare-and-sets, deletes and nops.</summary>
 internal sealed class Client
 {
     private readonly World _world;
@@ -25,7 +25,7 @@ internal sealed class Client
 
     public long Done { get; private set; }
 
-    /// <summary>Whether a value was made by a client: each is written by one request.</summary>
+    /// <summary>Returns whether a client generated the value. Each such value is written by exactly one request.</summary>
     public static bool IsUnique(string value) => value.Length > 33 && value[32] == '-';
 
     private void Next()
@@ -46,7 +46,7 @@ internal sealed class Client
             {
                 Done++;
 
-                // After a refusal the store's revision is at least the file's.
+                // After a rejection, the store's revision is at least the file's.
                 _revisions[path] = known.Revision.Value;
             }
 

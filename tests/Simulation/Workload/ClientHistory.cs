@@ -4,7 +4,7 @@ using Orleans.Doozer.Linearizability;
 
 namespace Orleans.Doozer.Simulation;
 
-/// <summary>What clients did and what they were told, for a checker that knows nothing else.</summary>
+/// <summary>Records client calls and replies for the linearizability checker.</summary>
 internal sealed class ClientHistory(EventQueue queue)
 {
     private const string Files = "/k/";
@@ -13,7 +13,7 @@ internal sealed class ClientHistory(EventQueue queue)
     private readonly Dictionary<string, Operation> _lastRead = [];
     private readonly List<Operation> _operations = [];
 
-    /// <summary>A write begins; null ends it with an unknown outcome.</summary>
+    /// <summary>Records the start of a write. Passing null to the returned callback records an unknown outcome.</summary>
     public Action<CommandOutcome?> Begin(Command command)
     {
         var call = (command, queue.NowUs);
@@ -32,8 +32,8 @@ internal sealed class ClientHistory(EventQueue queue)
 
     public void Read(string path, string? value, long calledUs)
     {
-        // Between call and return of this read lies another that saw the same: wherever that finds its place, this one does too. A node
-        // that was cut off answers thousands at once.
+        // Another read of the same value lies within this read's interval, so this one linearizes at the same point. Skipping it
+        // matters because a node answers thousands of reads at once after a partition.
         if (_lastRead.TryGetValue(path, out var last) && last.Value == value && last.Called >= calledUs)
         {
             return;
@@ -53,7 +53,7 @@ internal sealed class ClientHistory(EventQueue queue)
             ? [OfSingle(command, calledUs, outcome)]
             : OfTransaction(command.Transaction, calledUs, outcome?.Error ?? DoozerErrorCode.OutcomeUnknown);
 
-    /// <summary>Each change by itself, and without its conditions: those are about other files, too.</summary>
+    /// <summary>Records each change separately, omitting the conditions because they also involve other files.</summary>
     private IEnumerable<Operation> OfTransaction(DoozerTransaction transaction, long calledUs, DoozerErrorCode error)
     {
         var end = error == DoozerErrorCode.OutcomeUnknown ? Outcome.Unknown : Outcome.Ok;

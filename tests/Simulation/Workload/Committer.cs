@@ -5,8 +5,9 @@ using Orleans.Doozer.Grains;
 
 namespace Orleans.Doozer.Simulation;
 
-/// <summary>Commits transactions: several files, conditions that hold and some that do not, changes that are refused, leases that nobody
-/// prolongs.</summary>
+/// <summary>
+/// Commits multi-file transactions with true and false conditions, invalid changes and leases that are never renewed.
+/// </summary>
 internal sealed class Committer
 {
     private readonly World _world;
@@ -44,7 +45,7 @@ internal sealed class Committer
             _world.Queue.After(_random.Between(0, 2 * _world.Options.ThinkUs), Next));
     }
 
-    /// <summary>About a file as it was a moment ago, mostly.</summary>
+    /// <summary>Creates a condition, usually on a file's recent state.</summary>
     private DoozerCompare Compare()
     {
         var path = File();
@@ -85,7 +86,7 @@ internal sealed class Committer
         ? Other()
         : string.Create(CultureInfo.InvariantCulture, $"/k/{_random.Between(1, _world.Options.Keys)}");
 
-    /// <summary>A file that no other client writes. Some stand in the way of others.</summary>
+    /// <summary>Returns a path that no other client writes. Some of these paths conflict with each other.</summary>
     private string Other() => _random.Between(0, 5) switch
     {
         0 => "/t/1/below",

@@ -2,8 +2,10 @@ using Orleans.Doozer.Consensus;
 
 namespace Orleans.Doozer.Simulation;
 
-/// <summary>A member that is broken or stolen: now and then it sends what cannot be true. Each must be refused and change nothing. (Nothing protects a store
-/// from a voter that lies about its vote in a way that could be true.)</summary>
+/// <summary>
+/// A faulty or compromised member that occasionally sends impossible messages. Each must be rejected without effect. Nothing
+/// protects a store from a voter whose false votes are plausible.
+/// </summary>
 internal sealed class Liar
 {
     private const long Far = long.MaxValue - 5;
@@ -38,7 +40,7 @@ internal sealed class Liar
         var replica = victim.Replica!;
         var (next, log) = (Ballot.Max(replica.Acceptor.Promised, replica.Ballot).NextFor(self), replica.Acceptor.Log);
 
-        // Rounds have no sign: 2^64 - 3, somewhat above 2^63, and below it unless somebody has promised that.
+        // Rounds are unsigned: 2^64 - 3, slightly above 2^63, and below 2^63 unless a node has promised that.
         var round = _random.Of(-3, long.MinValue + (1L << 40), _world.Options.ForgedPromise ? -3 : Far);
         var (far, applied) = (new Ballot(round, self), replica.Applied);
         var slot = new Slot(_random.Of(Far, -3, 1L << 50));
@@ -52,7 +54,7 @@ internal sealed class Liar
             5 => new Accept(new(applied.Next, next, []), slot),
             6 => new HeartbeatReply(replica.Ballot, new(-1), slot, 0),
 
-            // A second batch under one ballot, which is his own or another's.
+            // A second batch under the same ballot, which may belong to this node or another.
             7 when log[log.Highest] is { Batch.Length: > 0 } held && held.Ballot == replica.Acceptor.Promised =>
                 new Accept(held with { Batch = [] }, new(held.Slot.Value - 1)),
             8 => new Heartbeat(far, applied, new(1), 0, 0),

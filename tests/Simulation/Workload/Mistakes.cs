@@ -5,8 +5,10 @@ using Orleans.Doozer.KeyStore;
 
 namespace Orleans.Doozer.Simulation;
 
-/// <summary>What operators do to the voters by mistake: copy the tree of another cluster, delete all that there is, write what is no node. The
-/// store refuses what would harm it, so it may happen at any time.</summary>
+/// <summary>
+/// Makes operator mistakes that affect the voters: copying another cluster's tree, deleting everything, writing invalid node IDs.
+/// The store rejects harmful changes, so these may happen at any time.
+/// </summary>
 internal sealed class Mistakes
 {
     private const string Slots = ControlFiles.VotersDirectory + "/";
@@ -51,7 +53,7 @@ internal sealed class Mistakes
                 InTurn([.. found.Select(path => One(new(WriteKind.Delete, path)))]);
                 break;
             case 2:
-                // All votes at once, and the same by two other ways.
+                // Try three ways to remove all votes at once.
                 var lease = new LeaseId(_random.Between(1, long.MaxValue - 1));
                 var slots = _world.Checker.Model.Files.Below(ControlFiles.VotersDirectory).Select(file => file.Key).ToList();
                 InTurn([
@@ -66,7 +68,7 @@ internal sealed class Mistakes
         }
     }
 
-    /// <summary>Its nodes first: then the voters could seem to have joined.</summary>
+    /// <summary>Copies the other cluster's nodes first, so that its voters could appear to have joined.</summary>
     private void CopyAnotherCluster()
     {
         var nodes = Enumerable.Range(0, 3).Select(_ => _random.NodeId()).ToList();

@@ -3,10 +3,10 @@ using Orleans.Doozer.KeyStore;
 
 namespace Orleans.Doozer.Simulation;
 
-/// <summary>Breaks things, as far as the options of the run allow, until it is stopped.</summary>
+/// <summary>Injects the faults that the run's options allow, until it is stopped.</summary>
 internal sealed class Nemesis
 {
-    // A node takes a jump of its clock by less than 150 ms for time that passed: a lease would be shorter by so much.
+    // A node treats a clock jump below 150 ms as elapsed time, which would shorten a lease by that amount.
     public const long LongestStallUs = 2_000_000;
     private const long ShortestStallUs = 200_000;
     private readonly World _world;
@@ -43,7 +43,7 @@ internal sealed class Nemesis
 
     public bool Stopped { get; set; }
 
-    /// <summary>Everything that can come back does.</summary>
+    /// <summary>Heals all recoverable faults.</summary>
     public void Heal()
     {
         Stopped = true;
@@ -85,7 +85,7 @@ internal sealed class Nemesis
         }
     });
 
-    /// <summary>Often the leader: what it proposed last is then known to some and not to others.</summary>
+    /// <summary>Picks a node, often the leader, whose last proposal then reaches only some nodes.</summary>
     private SimNode Victim() =>
         _random.Chance(400) && _world.Nodes.Find(node => node.Replica is { IsLeading: true }) is { } leader
             ? leader
@@ -95,7 +95,7 @@ internal sealed class Nemesis
     {
         if (_random.Chance(100))
         {
-            // The power of the whole room.
+            // A power failure hits all nodes.
             foreach (var one in _world.Nodes.ToList())
             {
                 CrashOne(one);
@@ -126,7 +126,7 @@ internal sealed class Nemesis
         _world.Queue.After(_random.Chance(500) ? _random.Between(1_000, 50_000) : _random.Between(50_000, 4_000_000), node.Restart);
     }
 
-    /// <summary>Its disk is full for a while, or it is about to stop: it may not lead.</summary>
+    /// <summary>Makes a node temporarily ineligible to lead, as a full disk or a shutdown does.</summary>
     private void Retreat(SimNode node)
     {
         _world.Trace.Add("retreat", node.Index);
@@ -134,7 +134,7 @@ internal sealed class Nemesis
         _world.Queue.After(_random.Between(5_000, 3_000_000), () => node.MayLead = true);
     }
 
-    /// <summary>A node stands still for a while.</summary>
+    /// <summary>Pauses a node for a while.</summary>
     private void Freeze(SimNode node)
     {
         if (node.IsUp && !node.Frozen)
@@ -176,8 +176,10 @@ internal sealed class Nemesis
         _world.Queue.After(_random.Between(50_000, 4_000_000), _world.Network.Heal);
     }
 
-    /// <summary>The leader is alone for so long that it gives up. When it is back its successor fails: what it proposed last, and only it knows, may
-    /// come to light.</summary>
+    /// <summary>
+    /// Isolates the leader until it steps down. When it returns, its successor fails, so that proposals known only to the old
+    /// leader may resurface.
+    /// </summary>
     private void Depose(SimNode node)
     {
         var leader = _world.Nodes.Find(one => one.Replica is { IsLeading: true }) ?? node;
@@ -211,8 +213,10 @@ internal sealed class Nemesis
         _world.Queue.After(_random.Between(50_000, 3_000_000), () => node.Disk.SlowUs = 0);
     }
 
-    /// <summary>A disk is lost, and with it the node; a new one comes in its place. Only where the rest keeps a majority: Paxos promises
-    /// nothing when a majority's votes are gone.</summary>
+    /// <summary>
+    /// Destroys a node's disk and adds a replacement node, but only if a majority remains. Paxos guarantees nothing once a
+    /// majority's votes are lost.
+    /// </summary>
     private void Wipe(SimNode node)
     {
         if (!CanLoseDisk(node))
@@ -227,7 +231,7 @@ internal sealed class Nemesis
         _world.AddSpare();
     }
 
-    /// <summary>Where a handover that is too early loses data: a voter is lost just after it became none.</summary>
+    /// <summary>Destroys a voter just after its removal, which loses data if the handover was premature.</summary>
     private void LoseFormerVoter(VotingConfiguration former)
     {
         var node = _world.Find(_random.Pick(former.Voters))!;
@@ -243,7 +247,7 @@ internal sealed class Nemesis
         }
     }
 
-    /// <summary>What it just proposed is then known to some.</summary>
+    /// <summary>Fails the leader soon, so that its latest proposal reaches only some nodes.</summary>
     private void FailSoon(SimNode leader)
     {
         if (!Stopped && _random.Chance(30))
@@ -252,7 +256,7 @@ internal sealed class Nemesis
         }
     }
 
-    /// <summary>A node crashes, and what it then reads of its disk is not what it wrote: it does not start again.</summary>
+    /// <summary>Crashes a node and corrupts its disk, so that it cannot restart.</summary>
     private void FlipBit(SimNode node)
     {
         if (!CanLoseDisk(node) || !node.IsUp)

@@ -5,11 +5,13 @@ using Orleans.Doozer.KeyStore;
 
 namespace Orleans.Doozer.Simulation;
 
-/// <summary>Registers nodes and changes who votes, by writing to /ctl as any operator can: adds, removes (the leader too), replaces,
-/// several at once; he tries to remove the last one as well. It never leaves a configuration to nodes that cannot come back.</summary>
+/// <summary>
+/// Registers nodes and changes voters by writing to /ctl: adds, removes (including the leader) and replaces them, sometimes
+/// several at once, and also tries to remove the last one. It never makes a configuration depend on permanently lost nodes.
+/// </summary>
 internal sealed class Operator
 {
-    // Longer than a leader with a slow or stalled clock takes for a node that is gone to be one it could give a vote.
+    // This exceeds the time for which a leader with a slow or stalled clock may consider a lost node eligible to vote.
     private readonly long _lostPauseUs;
     private readonly World _world;
     private readonly DeterministicRandom _random;
@@ -31,30 +33,34 @@ internal sealed class Operator
 
     public bool Stopped { get; set; }
 
-    /// <summary>No change of voters of its own is on its way.</summary>
+    /// <summary>Gets whether this operator has no voter change in flight.</summary>
     public bool IsIdle => _pending == 0;
 
-    /// <summary>How many mistaken changes are on their way.</summary>
+    /// <summary>Gets or sets the number of mistaken changes in flight.</summary>
     public int Mistaken { get; set; }
 
-    /// <summary>Nobody changes the voters. A leader takes a node for alive for some time after its last word: a node that is lost while somebody empties the
-    /// votes of the others takes the store along, and no leader can know.</summary>
+    /// <summary>
+    /// Gets whether no voter change is in flight. A leader considers a node alive for a while after its last message, so losing a
+    /// node while the other votes are being removed loses the store, and no leader can prevent that.
+    /// </summary>
     public bool IsQuiet => IsIdle && Mistaken == 0;
 
-    /// <summary>Whether a node was lost so lately that a leader may not know, or one still votes.</summary>
+    /// <summary>Gets whether a node was lost too recently for the leader to know, or a lost node is still a voter.</summary>
     public bool IsMourning => _world.Queue.NowUs - _lostUs < _lostPauseUs || Votes().Exists(vote => vote.Voter is { Gone: true });
 
-    /// <summary>Whether one more lost voter leaves a majority of all voters that are or come into force. Those of slots before the last
-    /// decided one do not count: the handover saw to it that they are not needed.</summary>
+    /// <summary>
+    /// Returns whether current and pending configurations keep a majority without this node. Configurations before the last
+    /// decided slot are ignored, because the handover made them unnecessary.
+    /// </summary>
     public bool CanLose(SimNode node) =>
         IsQuiet && !MayLeaderChangeVoters() && _world.Checker.ConfigurationsFrom(new(_world.Checker.Applied.Value - 1)).All(configuration =>
             !configuration.Contains(node.Id)
             || (configuration.Voters.Count >= 3 && configuration.Voters.All(voter => !_world.Find(voter)!.Gone)));
 
-    /// <summary>A disk was lost.</summary>
+    /// <summary>Records the loss of a disk.</summary>
     public void Lost() => _lostUs = _world.Queue.NowUs;
 
-    /// <summary>A leader may have on its way, or may still plan, a change that names the node that was just lost.</summary>
+    /// <summary>Returns whether a leader may be planning or proposing a change that names the node that was just lost.</summary>
     private bool MayLeaderChangeVoters() =>
         _world.Options.AutomaticVoters > 0
         && (_world.Queue.NowUs - _lostUs < _lostPauseUs || _world.Checker.LastVoterChange > _world.Checker.Applied
@@ -75,7 +81,7 @@ internal sealed class Operator
                 Write(ControlFiles.NodeFile(node.Id, "addr"), "a", Revision.Clobber, byNode: true);
             }
 
-            // Leaders that give votes also move them, to where few are.
+            // Leaders that assign votes also move them to zones with few voters.
             var zone = ControlFiles.NodeFile(node.Id, "zone");
             if (node.Registered && IsIdle && _world.Options.AutomaticVoters > 0 && _world.Checker.Model.Get(zone) is null)
             {

@@ -4,7 +4,7 @@ using Orleans.Doozer.KeyStore;
 
 namespace Orleans.Doozer.Simulation;
 
-/// <summary>Makes linearizable reads at any node: voters, followers, nodes that lag.</summary>
+/// <summary>Issues linearizable reads at any node: voters, non-voters and lagging nodes.</summary>
 internal sealed class Reader
 {
     private readonly World _world;
@@ -19,7 +19,7 @@ internal sealed class Reader
     public bool Stopped { get; set; }
 
     /// <summary>Starts a read at a node.</summary>
-    /// <returns>The reader's token there.</returns>
+    /// <returns>The token that identifies the read at that node.</returns>
     public static long Read(World world, SimNode node, string path, Action done)
     {
         var (floor, calledUs) = (world.OnlyHistory ? 0 : world.Checker.Acknowledged, world.Queue.NowUs);
@@ -31,7 +31,7 @@ internal sealed class Reader
         });
     }
 
-    /// <summary>Some revision that the node keeps reads as it was.</summary>
+    /// <summary>Checks that a read at a retained revision returns the historical value.</summary>
     private static void CheckPast(World world, SimNode node, string path)
     {
         var history = node.Replica!.Machine!.History;

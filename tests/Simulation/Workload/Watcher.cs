@@ -3,8 +3,10 @@ using Orleans.Doozer.Consensus;
 
 namespace Orleans.Doozer.Simulation;
 
-/// <summary>Follows the history and moves from node to node: each change once, in order, as it was; or "too late", and then rightly
-/// so.</summary>
+/// <summary>
+/// Watches the history while switching nodes. It must receive each change exactly once, in order and unaltered, or a justified
+/// "too late".
+/// </summary>
 internal sealed class Watcher
 {
     private readonly World _world;

@@ -3,10 +3,10 @@ using Orleans.Doozer.KeyStore;
 
 namespace Orleans.Doozer.Simulation;
 
-/// <summary>Flipped bits in real bytes, and what the shipping code has to say about them.</summary>
+/// <summary>Flips bits in encoded data and checks how the production code responds.</summary>
 internal static class Damage
 {
-    /// <summary>A copy with one bit changed; the chunks that are not hit are the same ones.</summary>
+    /// <summary>Returns a copy with one bit flipped. Unaffected chunks are shared.</summary>
     public static IReadOnlyList<byte[]> FlipBit(IReadOnlyList<byte[]> chunks, DeterministicRandom random)
     {
         var copy = chunks.ToArray();
@@ -17,7 +17,7 @@ internal static class Damage
         return copy;
     }
 
-    /// <summary>A snapshot with a flipped bit must be refused with the one exception that hosts take for it.</summary>
+    /// <summary>Checks that a snapshot with a flipped bit is rejected with the exception that hosts expect.</summary>
     public static void RequireRefused(IReadOnlyList<byte[]> chunks)
     {
         try

@@ -2,7 +2,7 @@ using Orleans.Doozer.Consensus;
 
 namespace Orleans.Doozer.Simulation;
 
-/// <summary>What a journal writes as a whole: after a crash all of it is there, or nothing.</summary>
+/// <summary>The unit that a journal writes atomically with respect to crashes.</summary>
 internal enum JournalUnit
 {
     /// <summary>A plain log file: each record may be the last one.</summary>
@@ -11,11 +11,11 @@ internal enum JournalUnit
     /// <summary>The records of one step.</summary>
     Append,
 
-    /// <summary>A transaction, as SQLite has it: what one sync covers. What came later was not begun.</summary>
+    /// <summary>Everything that one sync covers, as in a SQLite transaction. Later writes have not started.</summary>
     Sync,
 }
 
-/// <content>How a disk loses and spoils what it holds.</content>
+/// <content>Data loss and corruption.</content>
 internal sealed partial class Disk
 {
     private int _tornAt = -1;
@@ -23,8 +23,7 @@ internal sealed partial class Disk
     private bool _badSnapshot;
     private (DiskContent Content, IReadOnlyList<byte[]>? Snapshot, Slot SnapshotSlot)? _old;
 
-    /// <summary>The power fails: of what was not synced, some first part may have reached the platter, and of the record after that
-    /// one half.</summary>
+    /// <summary>Simulates a power failure: a prefix of the unsynced writes may survive, followed by a torn record.</summary>
     public void Crash()
     {
         _life++;
@@ -51,8 +50,8 @@ internal sealed partial class Disk
         _writes.RemoveRange(kept, _writes.Count - kept);
     }
 
-    /// <summary>A bit changes while nobody looks: in the snapshot or in a record of the journal.</summary>
-    /// <returns>False when there is nothing that could be damaged.</returns>
+    /// <summary>Silently flips a bit in the snapshot or in a journal record.</summary>
+    /// <returns>False if there is nothing to corrupt.</returns>
     public bool FlipBit()
     {
         Settle();
@@ -80,10 +79,10 @@ internal sealed partial class Disk
         return false;
     }
 
-    /// <summary>Holds a promise that nobody asked for, before the node's first start.</summary>
+    /// <summary>Plants a forged promise before the node's first start.</summary>
     public void Forge(Ballot promised) => _settled.Promised = promised;
 
-    /// <summary>A new, empty disk under the old name: what a wipe must never be.</summary>
+    /// <summary>Empties the disk but keeps the node ID, which a real wipe must never do.</summary>
     public void Wipe()
     {
         _writes.Clear();
@@ -91,7 +90,7 @@ internal sealed partial class Disk
         (Snapshot, SnapshotSlot) = (null, new(-1));
     }
 
-    /// <summary>The disk is again what it was at the last start.</summary>
+    /// <summary>Rolls the disk back to its state at the last start.</summary>
     public void PutBackOldCopy()
     {
         if (_old is { } old)
@@ -101,7 +100,7 @@ internal sealed partial class Disk
         }
     }
 
-    /// <summary>Reads the journal up to its end, which a crash may have torn: a record that is there in half ends it.</summary>
+    /// <summary>Reads the journal up to its end or to a record torn by a crash.</summary>
     private void Settle()
     {
         for (var i = 0; i < _writes.Count; i++)
@@ -121,7 +120,7 @@ internal sealed partial class Disk
         (_durable, _covers, _tornAt) = (0, 0, -1);
     }
 
-    /// <summary>Where the last append ends that lies wholly before a place.</summary>
+    /// <summary>Returns the end of the last append that lies entirely before a position.</summary>
     private int LastEnd(int place)
     {
         var at = _ends.FindLastIndex(end => end <= place);

@@ -4,20 +4,22 @@ using Orleans.Doozer.KeyStore;
 
 namespace Orleans.Doozer.Simulation;
 
-/// <summary>One node's disk: a journal whose end is lost in a crash unless it was synced, and a base snapshot that is replaced
-/// atomically. What breaks it is in Disk.Faults.cs.</summary>
+/// <summary>
+/// One node's disk: a journal whose unsynced tail is lost in a crash, and a base snapshot that is replaced atomically. The faults
+/// are in Disk.Faults.cs.
+/// </summary>
 internal sealed partial class Disk(World world, SimNode node, DeterministicRandom random)
 {
     private readonly List<JournalWrite> _writes = [];       // since the start; _durable of them are synced
-    private readonly List<int> _ends = [];                  // how many writes there were after each append
+    private readonly List<int> _ends = [];                  // the write count after each append
     private readonly Queue<(int Index, Action Release)> _gates = new();
-    private DiskContent _settled = new();                   // what a start found
+    private DiskContent _settled = new();                   // the content at the last start
     private int _durable;
     private bool _syncing;
     private int _covers;
     private int _life;
 
-    /// <summary>Syncs take this much longer.</summary>
+    /// <summary>Gets or sets the additional sync latency.</summary>
     public long SlowUs { get; set; }
 
     /// <summary>The next append fails, and the node has to stop.</summary>
@@ -79,8 +81,8 @@ internal sealed partial class Disk(World world, SimNode node, DeterministicRando
         }
     }
 
-    /// <summary>Reads the disk, as a starting node does.</summary>
-    /// <returns>False when a checksum is wrong: the node must not start from it, nor guess.</returns>
+    /// <summary>Loads the disk as a starting node does.</summary>
+    /// <returns>False on a checksum mismatch, in which case the node must not start.</returns>
     public bool TryLoad([NotNullWhen(true)] out PersistedState? journal, out StoreSnapshot? snapshot)
     {
         Settle();
@@ -108,13 +110,13 @@ internal sealed partial class Disk(World world, SimNode node, DeterministicRando
         return true;
     }
 
-    /// <summary>What a running node reads of its journal: all of it durable, and of one moment.</summary>
+    /// <summary>Reads the journal as a running node does: a consistent view of durable entries.</summary>
     public AcceptedEntry[] ReadDecided(JournalRead wanted)
     {
         var durable = _settled.Copy();
         _writes.GetRange(0, _durable).ForEach(durable.Fold);
 
-        // A journal does not leave for ever what nobody waits for.
+        // A journal eventually syncs writes even if no caller waits for them.
         StartSync();
         var to = world.Sabotage == Sabotage.JournalReadIgnoresMarks ? new(long.MaxValue) : Slot.Min(wanted.To, durable.DecidedTo);
         var page = new List<AcceptedEntry>();
@@ -126,7 +128,7 @@ internal sealed partial class Disk(World world, SimNode node, DeterministicRando
         return [.. page];
     }
 
-    /// <summary>What the journal holds in a slot, synced or not.</summary>
+    /// <summary>Returns the journal's entry for a slot, whether synced or not.</summary>
     public AcceptedEntry? Find(Slot slot) =>
         _writes.OfType<AcceptWrite>().LastOrDefault(write => write.Entry.Slot == slot)?.Entry ?? _settled.Entries.GetValueOrDefault(slot);
 

@@ -2,7 +2,7 @@ using Orleans.Doozer.Consensus;
 
 namespace Orleans.Doozer.Simulation;
 
-/// <summary>What a journal says as a whole: its writes, one after the other, folded into what they leave.</summary>
+/// <summary>The state that results from applying a journal's writes in order.</summary>
 internal sealed class DiskContent
 {
     public DiskContent() => Entries = [];

@@ -1,7 +1,8 @@
 namespace Orleans.Doozer.Simulation;
 
-/// <summary>What is to happen, ordered by (virtual time, order of scheduling): two events never tie, so a run is a function of its
-/// seed.</summary>
+/// <summary>
+/// Pending events ordered by virtual time, then by scheduling order. There are no ties, so the seed determines the run.
+/// </summary>
 internal sealed class EventQueue
 {
     private readonly PriorityQueue<Action, Due> _queue = new();
@@ -13,7 +14,7 @@ internal sealed class EventQueue
 
     public void After(long delayUs, Action action) => _queue.Enqueue(action, new(NowUs + Math.Max(delayUs, 0), _sequence++));
 
-    /// <summary>Runs what is due up to a time.</summary>
+    /// <summary>Runs the events that are due up to the given time.</summary>
     public void RunUntil(long timeUs)
     {
         while (_queue.TryPeek(out var action, out var due) && due.TimeUs <= timeUs)

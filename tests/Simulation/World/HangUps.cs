@@ -2,13 +2,16 @@ using Orleans.Doozer.Consensus;
 
 namespace Orleans.Doozer.Simulation;
 
-/// <summary>What nodes hear of the end of others: connections close when a process ends, sooner or later or unseen, and sometimes while it lives.</summary>
+/// <summary>
+/// Simulates closed connections. Peers notice a process exit sooner, later or never, and connections sometimes close while the
+/// process is still running.
+/// </summary>
 internal sealed class HangUps(World world)
 {
-    // Of its own: the runs of before stay as they were where nobody hears anything.
+    // A separate random stream keeps existing seeds unchanged when no connection closes.
     private readonly DeterministicRandom _random = new(world.Seed ^ 0x5EED_0F_4A11);
 
-    /// <summary>A process ended. Its last words may still be under way.</summary>
+    /// <summary>Reports a process exit. Its last messages may still be in flight.</summary>
     public void Ended(SimNode node)
     {
         foreach (var other in world.Options.HangUps ? world.Nodes : [])
@@ -20,7 +23,9 @@ internal sealed class HangUps(World world)
         }
     }
 
-    /// <summary>It lives, but its network is gone, and a device between them closes the connections: the others do not wait for its silence.</summary>
+    /// <summary>
+    /// Reports a partitioned node whose connections a middlebox closes, so that peers do not wait for a timeout.
+    /// </summary>
     public void CutOff(SimNode node)
     {
         foreach (var other in world.Options.HangUps ? world.Nodes : [])
@@ -32,7 +37,7 @@ internal sealed class HangUps(World world)
         }
     }
 
-    /// <summary>It cannot be reached for a moment, by one node or by all, and lives.</summary>
+    /// <summary>Makes a running node briefly appear unreachable to one peer or to all.</summary>
     public void Mistake(SimNode node)
     {
         world.Trace.Add("hang up", node.Index);

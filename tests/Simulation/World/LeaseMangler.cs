@@ -3,10 +3,10 @@ using Orleans.Doozer.KeyStore;
 
 namespace Orleans.Doozer.Simulation;
 
-/// <summary>The sabotage that is done to leases at a node, and none otherwise.</summary>
+/// <summary>Applies the injected bugs that affect leases at a node.</summary>
 internal sealed class LeaseMangler(World world, SimNode node)
 {
-    // With a tick between them a replica does not take it for a standstill.
+    // With a tick between steps, the replica does not treat the jump as a pause.
     private const long StepMs = 110;
     private const long GivenMs = 1_000;
     private bool _wasLeading;
@@ -16,13 +16,13 @@ internal sealed class LeaseMangler(World world, SimNode node)
     /// <summary>By how much the node's clock runs ahead.</summary>
     public long AheadMs { get; private set; }
 
-    /// <summary>Before the node ticks.</summary>
+    /// <summary>Runs before the node ticks.</summary>
     public void Ticks(Replica replica, long nowMs, Effects effects)
     {
         Look(replica);
         if (_toSkipMs > 0)
         {
-            // Of the time that a new leader gives, the leases keep only what they may have had left.
+            // Reduce the full TTL that a new leader grants to the time that the leases may have had left.
             (_toSkipMs, AheadMs) = (_toSkipMs - StepMs, AheadMs + StepMs);
         }
 
@@ -37,13 +37,13 @@ internal sealed class LeaseMangler(World world, SimNode node)
         _tickedMs = nowMs;
     }
 
-    /// <summary>What a client is told of a lease.</summary>
+    /// <summary>Returns the lease reply that the client receives.</summary>
     public int[]? Answers(Replica replica, LeaseId lease, int[]? remaining) =>
         world.Sabotage == Sabotage.RenewalAfterTheEnd && remaining is [-1] && replica.Machine!.Current.Get(lease.Path).Revision.IsFile
             ? [(int)GivenMs]
             : remaining;
 
-    /// <summary>A heartbeat leaves, and may be answered in the place of its receiver.</summary>
+    /// <summary>Intercepts an outgoing heartbeat, and may forge the receiver's reply.</summary>
     public void Leaves(NodeId to, Heartbeat heartbeat)
     {
         if (world.Sabotage == Sabotage.RenewalWithoutMajority && !world.Network.Calm && !world.Find(to)!.Gone)

@@ -3,12 +3,12 @@ using Orleans.Doozer.KeyStore;
 
 namespace Orleans.Doozer.Simulation;
 
-/// <summary>The sabotage that is done to messages, and none otherwise.</summary>
+/// <summary>Applies the injected bugs that affect messages.</summary>
 internal sealed class Mangler(World world)
 {
     private readonly Dictionary<(int Leader, int Follower), long> _followedUs = [];
 
-    /// <summary>What a node gets to see of an arriving message.</summary>
+    /// <summary>Returns the messages that a node receives in place of an arriving one.</summary>
     public IEnumerable<Message> Arrives(SimNode node, SimNode from, Message message)
     {
         if (message is HeartbeatReply or Accepted && node.Replica!.IsLeading)
@@ -37,7 +37,7 @@ internal sealed class Mangler(World world)
         };
     }
 
-    /// <summary>What an acceptor that does not look at its promise makes of a refusal.</summary>
+    /// <summary>Replaces a rejection with the reply of an acceptor that ignores its promise.</summary>
     public Message? Replies(SimNode node, Message message, Message? reply, Effects effects)
     {
         if (world.Sabotage == Sabotage.GrantsWhoeverAsks && reply is PreVoteReply preVote)
@@ -61,7 +61,7 @@ internal sealed class Mangler(World world)
         return new Accepted(entry.Ballot, entry.Slot);
     }
 
-    /// <summary>What leaves a node as its answer.</summary>
+    /// <summary>Returns the reply that the node actually sends.</summary>
     public Message Leaves(SimNode node, Message reply) => (world.Sabotage, reply) switch
     {
         (Sabotage.PromiseHidesHighestVote, Promise { Entries.Length: > 0 } promise) =>
@@ -76,7 +76,7 @@ internal sealed class Mangler(World world)
         _ => reply,
     };
 
-    /// <summary>Whether the host makes an answer up instead of sending.</summary>
+    /// <summary>Returns whether the host forges a reply instead of sending the message.</summary>
     public bool AnsweredLocally(SimNode node, Outgoing outgoing)
     {
         switch (world.Sabotage, outgoing.Message)

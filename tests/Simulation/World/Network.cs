@@ -2,13 +2,15 @@ using Orleans.Doozer.Consensus;
 
 namespace Orleans.Doozer.Simulation;
 
-/// <summary>Between the nodes: messages are delayed, lost, doubled and overtaken; links are cut in one direction or clogged.</summary>
+/// <summary>
+/// The simulated network. It delays, drops, duplicates and reorders messages, and cuts or congests one-way links.
+/// </summary>
 internal sealed class Network(World world, DeterministicRandom random)
 {
     private readonly SortedSet<(int From, int To)> _cuts = [];
     private readonly SortedDictionary<(int From, int To), long> _clogs = [];
 
-    /// <summary>No more faults: a fast and reliable network.</summary>
+    /// <summary>Gets or sets whether the network is fast and free of faults.</summary>
     public bool Calm { get; private set; }
 
     public void Cut(int from, int to) => _cuts.Add((from, to));
@@ -29,7 +31,7 @@ internal sealed class Network(World world, DeterministicRandom random)
 
     public bool IsCut(int from, int to) => _cuts.Contains((from, to));
 
-    /// <summary>Sends something from node to node: <paramref name="arrive"/> happens never, once or twice, some time later.</summary>
+    /// <summary>Sends a message. <paramref name="arrive"/> runs zero, one or two times, after a delay.</summary>
     public void Send(int from, int to, Message message, Action arrive)
     {
         world.Trace.Add("send", from, to, message);
@@ -49,7 +51,7 @@ internal sealed class Network(World world, DeterministicRandom random)
     {
         var options = world.Options;
 
-        // Most messages are fast, some are not: that is what makes them overtake each other.
+        // Most messages are fast and some are slow, which reorders them.
         var most = random.Chance(800) ? options.DelayMinUs + ((options.DelayMaxUs - options.DelayMinUs) / 8) : options.DelayMaxUs;
         var delay = random.Between(options.DelayMinUs, most);
         return _clogs.TryGetValue((from, to), out var clog) ? delay + random.Between(clog / 2, clog) : delay;

@@ -11,7 +11,7 @@ internal static class RandomExtensions
     public static long Of(this DeterministicRandom random, params ReadOnlySpan<long> values) =>
         values[(int)random.Between(0, values.Length - 1)];
 
-    /// <summary>A stream of its own, so that one component's draws do not shift another's.</summary>
+    /// <summary>Creates an independent stream, so that one component's draws do not shift another's.</summary>
     public static DeterministicRandom Fork(this DeterministicRandom random) => new(random.Next());
 
     public static NodeId NodeId(this DeterministicRandom random)

@@ -1,7 +1,8 @@
 namespace Orleans.Doozer.Simulation;
 
-/// <summary>Deliberate faults in the host, the disk or the network around the shipping classes. A checker that has caught nothing
-/// proves nothing.</summary>
+/// <summary>
+/// Bugs injected into the host, disk or network around the production classes, to prove that the checkers detect them.
+/// </summary>
 internal enum Sabotage
 {
     None,
@@ -9,10 +10,10 @@ internal enum Sabotage
     /// <summary>The disk forgets the promise at a restart.</summary>
     PromiseLostAtRestart,
 
-    /// <summary>The host lets Promise and Accepted go before the sync.</summary>
+    /// <summary>The host sends Promise and Accepted before the sync.</summary>
     AnswersBeforeSync,
 
-    /// <summary>The host hands the journal the answers of a step before its writes: they leave with the sync of earlier ones.</summary>
+    /// <summary>The host queues a step's replies before its writes, so an earlier sync releases them.</summary>
     AnswersBeforeWrites,
 
     /// <summary>The disk reports success and drops some accepted entries.</summary>
@@ -21,22 +22,22 @@ internal enum Sabotage
     /// <summary>Promises arrive without the highest entry that was accepted.</summary>
     PromiseHidesHighestVote,
 
-    /// <summary>A linearizable read is content with the answer of its own acceptor.</summary>
+    /// <summary>A linearizable read consults only the local acceptor.</summary>
     ReadAsksNobody,
 
-    /// <summary>The host does not tell the acceptor that its votes leave.</summary>
+    /// <summary>The host does not notify the acceptor that its votes were sent.</summary>
     VotesLeaveUnseen,
 
     /// <summary>An emptied disk comes back under the same NodeId.</summary>
     WipedDiskKeepsId,
 
-    /// <summary>A node comes back with the disk that it had when it started the time before, as from a snapshot of its machine.</summary>
+    /// <summary>A node restarts with its disk as of the previous start, as if from a VM snapshot.</summary>
     OldDiskComesBack,
 
     /// <summary>Snapshots lack the effects of their last batch.</summary>
     SnapshotMissesLastBatch,
 
-    /// <summary>The log is cut one slot above the base snapshot.</summary>
+    /// <summary>The log is truncated one slot above the base snapshot.</summary>
     TruncatedOneTooFar,
 
     /// <summary>The host strips the request ids from commands.</summary>
@@ -45,94 +46,97 @@ internal enum Sabotage
     /// <summary>A follower applies whatever its acceptor holds up to the announced slot, whatever the ballot.</summary>
     LearnerMixesBallots,
 
-    /// <summary>A restarted node draws the ballot that it used before.</summary>
+    /// <summary>A restarted node reuses its previous ballot.</summary>
     BallotReusedAtRestart,
 
-    /// <summary>At a restart all that was accepted counts as decided.</summary>
+    /// <summary>At a restart, all accepted entries count as decided.</summary>
     AcceptedIsDecidedAtRestart,
 
-    /// <summary>Fetched hands out entries that are accepted but not applied.</summary>
+    /// <summary>Fetched returns entries that are accepted but not applied.</summary>
     FetchedHandsOutUndecided,
 
     /// <summary>On one node a change of voters comes into force one slot early.</summary>
     ConfigurationOneSlotEarly,
 
-    /// <summary>One of the votes of a majority is made up: a quorum one short.</summary>
+    /// <summary>One vote is forged, so a quorum is one vote short.</summary>
     VoteInvented,
 
     /// <summary>New voters claim to hold all slots before theirs.</summary>
     HandoverSkipped,
 
-    /// <summary>An acceptor takes a batch under a ballot below its promise.</summary>
+    /// <summary>An acceptor accepts a batch with a ballot below its promise.</summary>
     AcceptsBelowPromise,
 
-    /// <summary>One node is content with an alpha that is one too large.</summary>
+    /// <summary>One node uses an alpha that is too large by one.</summary>
     ProposesBeyondAlpha,
 
-    /// <summary>The first of the entries that a node fetched is missing, and the others move up into its place.</summary>
+    /// <summary>The first fetched entry is dropped, and the others shift into its place.</summary>
     LearnerSkipsHole,
 
-    /// <summary>A retry has another request id than the first attempt: its first answer is forgotten.</summary>
+    /// <summary>A retry uses a new request ID, so it is not deduplicated.</summary>
     RetriesAreNewRequests,
 
     /// <summary>A watcher resumes one revision late.</summary>
     WatchResumesOneLate,
 
-    /// <summary>The loader reads the half of a record that a crash left.</summary>
+    /// <summary>The loader reads a record torn by a crash.</summary>
     TornRecordRead,
 
-    /// <summary>The loader does not look at the checksum of a record.</summary>
+    /// <summary>The loader ignores record checksums.</summary>
     DamageAccepted,
 
-    /// <summary>An Accept tells its voters that its own slot is decided.</summary>
+    /// <summary>An Accept announces its own slot as decided.</summary>
     AcceptAnnouncesItself,
 
-    /// <summary>What a node reads of its journal for others goes beyond what is decided there.</summary>
+    /// <summary>Journal reads for peers go beyond the decided slots.</summary>
     JournalReadIgnoresMarks,
 
-    /// <summary>The base snapshot is of the newest state: the history before it is lost at the next restart.</summary>
+    /// <summary>The base snapshot holds the newest state, so earlier history is lost at the next restart.</summary>
     SnapshotOfNewestState,
 
-    /// <summary>A leader takes its own heartbeats for answered, and prolongs leases alone.</summary>
+    /// <summary>A leader treats its heartbeats as acknowledged, and renews leases without a majority.</summary>
     RenewalWithoutMajority,
 
-    /// <summary>A leader says that it prolonged a lease whose end it has proposed.</summary>
+    /// <summary>A leader acknowledges the renewal of a lease whose revocation it has proposed.</summary>
     RenewalAfterTheEnd,
 
-    /// <summary>A new leader takes from the leases the time that they had used up before it.</summary>
+    /// <summary>A new leader deducts the time that leases had already used.</summary>
     OldDeadlines,
 
-    /// <summary>The time for which a leader stood still counts for its leases.</summary>
+    /// <summary>The time for which a leader was paused counts against its leases.</summary>
     StandstillCounts,
 
-    /// <summary>A leader looks at its leases only when it speaks, however seldom that is.</summary>
+    /// <summary>A leader checks its leases only when it sends a heartbeat, however rarely that is.</summary>
     TicksWithTheHeartbeat,
 
-    /// <summary>A client counts its lease's time from the answer, not from before the request.</summary>
+    /// <summary>A client measures the TTL from the reply instead of from before the request.</summary>
     CountsFromTheAnswer,
 
-    /// <summary>A client takes its lease for lost only after its full time, though clocks differ.</summary>
+    /// <summary>A client considers its lease lost only after the full TTL, despite clock drift.</summary>
     LostAtTheFullTime,
 
-    /// <summary>Who copies the tree of another cluster can say that its nodes have joined this one.</summary>
+    /// <summary>Copying another cluster's tree registers its nodes as members of this cluster.</summary>
     NodesAreCopied,
 
-    /// <summary>What cannot be true is taken like what a node says to itself.</summary>
+    /// <summary>Impossible messages are trusted like a node's messages to itself.</summary>
     LiesAreBelieved,
 
-    /// <summary>A node says that it reads what only a newer version does.</summary>
+    /// <summary>A node claims to support a format that only a newer version reads.</summary>
     FormatIsMadeUp,
 
-    /// <summary>The host looks at the wall clock only when it starts.</summary>
+    /// <summary>The host reads the wall clock only at startup.</summary>
     ClockReadAtStart,
 
-    /// <summary>Who hears the leader would vote for whoever asks.</summary>
+    /// <summary>A node grants pre-votes even though it hears from the leader.</summary>
     GrantsWhoeverAsks,
 
-    /// <summary>A leader to whom nothing happens speaks seldom, and does not say so.</summary>
+    /// <summary>An idle leader sends fewer heartbeats without announcing the longer interval.</summary>
     RestsWithoutAWord,
 
-    /// <summary>A leader takes those who followed it a moment ago for followers still: they had to wait for its silence before they vote for another.</summary>
+    /// <summary>
+    /// A leader assumes that recent followers still follow it, because they would have to wait for a timeout before voting for
+    /// another node.
+    /// </summary>
     CountsOnTheSilence,
 
     /// <summary>The placement policy has the same name on all nodes, but a different result on each.</summary>

@@ -2,7 +2,7 @@ using Orleans.Doozer.Consensus;
 
 namespace Orleans.Doozer.Simulation;
 
-/// <content>Its wall clock, which is nobody else's: it differs by seconds, leaps, and is a day ahead for a while.</content>
+/// <content>The node's own wall clock, which is skewed by seconds, jumps, and is sometimes a day ahead.</content>
 internal sealed partial class SimNode
 {
     private const long Start2027Ms = 1_798_761_600_000;
@@ -13,7 +13,7 @@ internal sealed partial class SimNode
     private long _nextLeapUs;
     private long _wallAtStartMs;
 
-    /// <summary>Whether its clock has shown a time in the step that is under way.</summary>
+    /// <summary>Returns whether the clock showed this time during the current step.</summary>
     public bool HasShown(long wallMs) => _shown.Contains(wallMs);
 
     private long WallMs

@@ -3,7 +3,7 @@ using Orleans.Doozer.KeyStore;
 
 namespace Orleans.Doozer.Simulation;
 
-/// <content>How the effects of a step are carried out. The node may crash at each; then the rest of the step is lost.</content>
+/// <content>Executes a step's effects. The node may crash at each one, which loses the rest of the step.</content>
 internal sealed partial class SimNode : IReplicaHost
 {
     void IReplicaHost.Send(List<Outgoing> messages)
@@ -92,7 +92,7 @@ internal sealed partial class SimNode : IReplicaHost
         }
         else if (reply.Message is JournalRead wanted)
         {
-            // The runtime's JournalReads.
+            // This mirrors the runtime's JournalReads.
             RunLater(_random.Between(50, _world.Options.SyncMaxUs), () =>
                 Reply(reply with { Message = wanted.Answer with { Entries = Disk.ReadDecided(wanted) } }));
         }
@@ -149,7 +149,7 @@ internal sealed partial class SimNode : IReplicaHost
 
         if (to == Id)
         {
-            // The own acceptor's answer: an input of its own, after the step that is under way.
+            // The local acceptor's reply is a separate input, processed after the current step.
             RunLater(0, () => Take(Id, Life, message));
             return;
         }

@@ -2,12 +2,12 @@ using Orleans.Doozer.KeyStore;
 
 namespace Orleans.Doozer.Simulation;
 
-/// <content>Which version of the program runs here.</content>
+/// <content>The software version that the node runs.</content>
 internal sealed partial class SimNode
 {
     private bool _wasNewer;
 
-    /// <summary>What its program reads. Another program runs from the next start on.</summary>
+    /// <summary>Gets or sets the format that the node supports. A change takes effect at the next start.</summary>
     public int Format
     {
         get;
@@ -15,13 +15,16 @@ internal sealed partial class SimNode
     }
         = StoreFormat.First;
 
-    /// <summary>Its program is too old for the store: it ends and says so, and its operator starts a newer one. A member may only meet that if it ran the newer one
-    /// before.</summary>
+    /// <summary>
+    /// Stops a node that is too old for the store, after which the operator upgrades it. This may happen to a member only if it
+    /// was downgraded.
+    /// </summary>
     private void StopOutdated(string reason)
     {
         var (files, file) = (_world.Checker.Model.Files, ControlFiles.NodeFile(Id, StoreFormat.FileName));
 
-        // What its newer program has told may be decided only now, by this node alone: then nobody else knows of it yet. Or this node is behind, and does not know itself.
+        // The format reported before the downgrade may be decided only now and only here, so no peer knows it yet. Or this node
+        // lags and has not applied it.
         var told = files.Get(file)?.Value;
         var known = Replica?.Machine is { } machine ? ControlFiles.Text(machine.Current, file) : told;
         SimFailure.Require(

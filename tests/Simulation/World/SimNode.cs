@@ -4,7 +4,7 @@ using Orleans.Doozer.KeyStore;
 
 namespace Orleans.Doozer.Simulation;
 
-/// <summary>One node: the shipping replica and the shipping order of its effects, on a simulated disk, network and clock.</summary>
+/// <summary>One node: the production replica and effect ordering, on a simulated disk, network and clock.</summary>
 internal sealed partial class SimNode
 {
     private const long LateUs = 10_000;
@@ -51,22 +51,22 @@ internal sealed partial class SimNode
 
     public Replica? Replica { get; private set; }
 
-    /// <summary>Which life of the process; what was meant for an earlier one is dropped.</summary>
+    /// <summary>Gets the process's incarnation number. Events for earlier incarnations are dropped.</summary>
     public int Life { get; private set; }
 
     public bool Frozen { get; private set; }
 
-    /// <summary>It never comes back: its disk is gone, or it was retired.</summary>
+    /// <summary>Gets whether the node is permanently gone, because its disk was lost or it was retired.</summary>
     public bool Gone => GoneUs is not null;
 
-    /// <summary>Since when; null for a node that may come back.</summary>
+    /// <summary>Gets the time of the permanent loss; null if the node may return.</summary>
     public long? GoneUs { get; private set; }
 
     public bool Registered { get; set; }
 
     public bool IsUp => Replica is not null;
 
-    /// <summary>Whether it leads if it is elected.</summary>
+    /// <summary>Gets or sets whether the node is eligible to lead.</summary>
     public bool MayLead { get; set; } = true;
 
     public bool HasState => Replica?.Machine is not null;
@@ -80,7 +80,7 @@ internal sealed partial class SimNode
         }
     }
 
-    /// <summary>It stays away for ever.</summary>
+    /// <summary>Marks the node as permanently gone.</summary>
     public void Leave() => GoneUs ??= _world.Queue.NowUs;
 
     public void Start()
@@ -161,7 +161,7 @@ internal sealed partial class SimNode
         }
     }
 
-    /// <summary>Runs something in the process: later when it is frozen, never when that life is over.</summary>
+    /// <summary>Runs an action in the process. It is deferred during a pause and dropped after a crash.</summary>
     public void Run(Action action)
     {
         if (Frozen)
@@ -174,7 +174,7 @@ internal sealed partial class SimNode
         }
     }
 
-    /// <summary>Like <see cref="Run"/>, after a delay and for this life only.</summary>
+    /// <summary>Like <see cref="Run"/>, but after a delay and only in this incarnation.</summary>
     public void RunLater(long delayUs, Action action)
     {
         var life = Life;
@@ -188,7 +188,7 @@ internal sealed partial class SimNode
         FinishLater();
     }
 
-    /// <summary>Prolongs leases or looks at them; null when this node does not lead.</summary>
+    /// <summary>Renews or queries leases. The callback receives null if this node is not the leader.</summary>
     public void AskLeases(LeaseRequest request, Action<int[]?> completed)
     {
         var lease = request.Leases[0];
@@ -206,7 +206,7 @@ internal sealed partial class SimNode
         return _tokens;
     }
 
-    /// <summary>The reader waits no longer.</summary>
+    /// <summary>Cancels a pending read.</summary>
     public void StopReading(long reader)
     {
         if (_reads.Remove(reader))
@@ -215,7 +215,7 @@ internal sealed partial class SimNode
         }
     }
 
-    /// <summary>An input of the host's own.</summary>
+    /// <summary>Processes an input that originates in the host.</summary>
     public void Step(Action<Replica, long, Effects> input)
     {
         ReadClock();
@@ -232,7 +232,7 @@ internal sealed partial class SimNode
         Taken(null, Id, Life);
     }
 
-    /// <summary>Another node cannot be reached any more, as if its process had ended.</summary>
+    /// <summary>Reports that a peer is unreachable, as if its process had exited.</summary>
     public void HearEnd(SimNode ended)
     {
         if (ended.Id == Replica!.Leader)
@@ -243,11 +243,11 @@ internal sealed partial class SimNode
         Step((replica, nowMs, effects) => replica.OnPeerExited(ended.Id, nowMs, effects));
     }
 
-    /// <summary>What the journal holds in a slot, or is about to get.</summary>
+    /// <summary>Returns the journal's entry for a slot, including pending writes.</summary>
     public AcceptedEntry? Find(Slot slot) =>
         _driver!.Effects.Writes.OfType<AcceptWrite>().LastOrDefault(write => write.Entry.Slot == slot)?.Entry ?? Disk.Find(slot);
 
-    /// <summary>A message arrives; its answer, if it has one, goes back to the life that asked.</summary>
+    /// <summary>Delivers a message. Any reply goes to the incarnation that sent the message.</summary>
     public void Receive(SimNode from, int fromLife, Message message)
     {
         _world.Trace.Add("recv", from.Index, Index, message);
@@ -266,7 +266,7 @@ internal sealed partial class SimNode
         }
     }
 
-    /// <summary>A message that cannot be true must be refused. Sabotaged, the node takes it for one of its own.</summary>
+    /// <summary>Delivers an impossible message, which must be rejected. With the injected bug, the node trusts it.</summary>
     public void HearLie(SimNode from, Message message)
     {
         _world.Trace.Add("lie", from.Index, Index, message.GetType().Name);
@@ -280,7 +280,7 @@ internal sealed partial class SimNode
         var promised = Replica!.Acceptor.Promised;
         var reply = Replica.Receive(from.Id, message, NowMs, _driver!.Effects);
 
-        // Just after a start a node looks at no batch yet: it votes for none.
+        // Just after a start, a node neither validates nor votes on batches.
         var isRefused = reply is InvalidMessage || (message is Accept && reply is HeartbeatReply);
         SimFailure.Require(
             isRefused && Replica.Acceptor.Promised == promised, "lie", $"node {Index} believes node {from.Index}, which lies: {message}");
@@ -304,7 +304,7 @@ internal sealed partial class SimNode
         }
     }
 
-    /// <summary>By how much this node's idea of alpha is sabotaged.</summary>
+    /// <summary>Returns the injected error in this node's alpha.</summary>
     private int AlphaError() => (_world.Sabotage, Index) switch
     {
         (Sabotage.ConfigurationOneSlotEarly, 0) => -1,
@@ -332,7 +332,7 @@ internal sealed partial class SimNode
         Taken(reply, from, fromLife);
     }
 
-    /// <summary>An input was taken. The step ends with it or, while the host is busy, somewhat later, with what comes in until then.</summary>
+    /// <summary>Completes the step after an input. A busy host completes it later, together with further inputs.</summary>
     private void Taken(Message? reply, NodeId from, int fromLife)
     {
         _world.Checker.Stepped(this, reply);
@@ -386,7 +386,7 @@ internal sealed partial class SimNode
         }
     }
 
-    /// <summary>Each tick sets the timer anew, also one that was asked for beside it.</summary>
+    /// <summary>Schedules the next tick. Every tick resets the timer, including one requested out of schedule.</summary>
     private void ScheduleTick()
     {
         if (IsUp)

@@ -3,8 +3,10 @@ using Orleans.Doozer.KeyStore;
 
 namespace Orleans.Doozer.Simulation;
 
-/// <summary>What one run looks like, drawn from its seed (swarm testing: each run leaves out some of the faults, so that the others
-/// come to states that the full mix never reaches).</summary>
+/// <summary>
+/// The parameters of a run, derived from its seed. Each run omits some faults (swarm testing), so that the rest reach states that
+/// the full mix never does.
+/// </summary>
 internal sealed record SimOptions
 {
     /// <summary>Five voters without clients or faults, on a fast network, with clock rates up to 20% apart. A follower with a
@@ -72,17 +74,17 @@ internal sealed record SimOptions
 
     public long SyncMaxUs { get; init; }
 
-    /// <summary>By how much two clocks may differ, of nodes or clients.</summary>
+    /// <summary>Gets the maximum drift between two clocks of nodes or clients.</summary>
     public long ClockDriftPermille { get; init; }
 
-    /// <summary>How fast the slowest clock may run: 1000 is right.</summary>
+    /// <summary>Gets the rate of the slowest clock; 1000 is real time.</summary>
     public long SlowestClockPermille { get; init; } = 1000;
 
     public long FastestClockPermille => SlowestClockPermille * (1000 + ClockDriftPermille) / 1000;
 
     public long ThinkUs { get; init; }
 
-    /// <summary>How long a host may be too busy to end a step, so that more inputs belong to it.</summary>
+    /// <summary>Gets how long a busy host may delay completing a step, which batches more inputs into it.</summary>
     public long BusyUs { get; init; }
 
     /// <summary>Clients that commit transactions.</summary>
@@ -91,13 +93,15 @@ internal sealed record SimOptions
     /// <summary>Clients that bind files to a lease.</summary>
     public int Tenants { get; init; }
 
-    /// <summary>Nobody writes but for leases, and those change seldom: what an earlier leader left in the log stays there.</summary>
+    /// <summary>
+    /// Gets whether the only writes are rare lease changes, so that an earlier leader's entries stay in the log.
+    /// </summary>
     public bool IsQuiet { get; init; }
 
-    /// <summary>How long a tenant keeps a lease at most, unless it keeps it until it is lost.</summary>
+    /// <summary>Gets the longest time that a tenant holds a lease, unless it holds the lease until it is lost.</summary>
     public long HoldUs { get; init; }
 
-    /// <summary>Whether clients with leases freeze and die.</summary>
+    /// <summary>Gets whether clients with leases pause and crash.</summary>
     public bool ClientFaults { get; init; }
 
     public bool GateAllReplies { get; init; }
@@ -106,7 +110,7 @@ internal sealed record SimOptions
 
     public bool Freezes { get; init; }
 
-    /// <summary>Nodes may not lead for a while.</summary>
+    /// <summary>Gets whether nodes become temporarily ineligible to lead.</summary>
     public bool Retreats { get; init; }
 
     public bool Partitions { get; init; }
@@ -116,7 +120,7 @@ internal sealed record SimOptions
 
     public bool Clogs { get; init; }
 
-    /// <summary>Whether nodes notice that others end, and think so by mistake.</summary>
+    /// <summary>Gets whether nodes detect peer exits, including false positives.</summary>
     public bool HangUps { get; init; }
 
     public bool SlowDisks { get; init; }
@@ -129,19 +133,23 @@ internal sealed record SimOptions
 
     public bool VoterChanges { get; init; }
 
-    /// <summary>Whether an operator writes nonsense below /ctl.</summary>
+    /// <summary>Gets whether an operator makes invalid writes below /ctl.</summary>
     public bool Mistakes { get; init; }
 
-    /// <summary>Whether a member sends what cannot be true.</summary>
+    /// <summary>Gets whether a member sends impossible messages.</summary>
     public bool Liar { get; init; }
 
-    /// <summary>Whether a disk holds a promise near 2^63, which an earlier version could be talked into. Until its node has told the others, they refuse
-    /// what is true.</summary>
+    /// <summary>
+    /// Gets whether a disk holds a promise near 2^63, which an earlier version could be tricked into. Until that node has
+    /// reported the promise, its peers reject valid messages.
+    /// </summary>
     public bool ForgedPromise { get; init; }
 
     public long VoterLagSlots { get; init; } = 1 << 18;
 
-    /// <summary>Whether nodes get a newer program, or an older one again, while clients write what only the newer one can read.</summary>
+    /// <summary>
+    /// Gets whether nodes are upgraded and downgraded while clients write data that only the newer version reads.
+    /// </summary>
     public bool Upgrades { get; init; }
 
     public bool SnapshotFailures { get; init; }
@@ -162,7 +170,7 @@ internal sealed record SimOptions
 
     public long CandidateLagSlots { get; init; }
 
-    /// <summary>Up to how many votes the leader gives; 0: the operator alone does.</summary>
+    /// <summary>Gets the maximum number of voters that the leader assigns; 0 leaves it to the operator.</summary>
     public int AutomaticVoters { get; init; }
 
     /// <summary>Gets the number of stores that the placement policy assigns. The run simulates the last of them.</summary>
@@ -189,10 +197,10 @@ internal sealed record SimOptions
 
     public long LogMemoryBytes { get; init; } = long.MaxValue;
 
-    /// <summary>0: in proportion to the history.</summary>
+    /// <summary>Gets the log length in slots; 0 makes it proportional to the history.</summary>
     public int LogSlots { get; init; }
 
-    /// <summary>The times of the protocol: the defaults, or any that a node accepts.</summary>
+    /// <summary>Gets the protocol timeouts: the defaults, or any values that a node accepts.</summary>
     public ConsensusTimes Times { get; init; } = new();
 
     public StateMachineOptions State => new()
@@ -216,7 +224,7 @@ internal sealed record SimOptions
             Readers = (int)random.Between(1, 4),
             Keys = (int)random.Of(1, 2, 5),
 
-            // Half of that has a third fewer events, but most sabotages are caught up to 40 % less often.
+            // Half this duration has a third fewer events, but catches most injected bugs up to 40% less often.
             DurationUs = random.Between(4_000_000, 15_000_000),
             DelayMinUs = random.Of(50, 300, 1000, 5000),
             DelayMaxUs = delay switch { 0 => 6_000, 1 => 10_000, 2 => 30_000, _ => 80_000 },
@@ -266,7 +274,7 @@ internal sealed record SimOptions
             ? options with { Stores = (int)random.Between(2, 20), Reconfigurations = random.Chance(300) }
             : options;
 
-    /// <summary>Adds what came later still. What is allowed must work. Only to the network the times have to be fitted, as by an operator.</summary>
+    /// <summary>Adds random timeouts. Every allowed value must work, provided that it suits the network.</summary>
     private static SimOptions WithTimes(SimOptions options, DeterministicRandom random)
     {
         if (!random.Chance(300))
@@ -283,7 +291,7 @@ internal sealed record SimOptions
             ElectionMinMs = electionMs,
             ElectionMaxMs = electionMs + random.Of(1, 100, electionMs),
 
-            // Where a voter that is one slot behind does not vote, each slot takes a second attempt.
+            // If a voter that lags by one slot does not vote, every slot needs a retry.
             RetryMs = random.Of(1, 50, 150, options.VoterLagSlots > options.Alpha ? 1_000 : 150),
             LeaderSilenceMs = ((3 * beatMs) + 1) / 2 + delayMs + random.Of(50, 1_000, 3_000),
         };
@@ -291,7 +299,9 @@ internal sealed record SimOptions
         return options with { Times = times, VoterSilenceMs = Math.Max(random.Of(1_000, 3_000), ((3 * beatMs) + 1) / 2) };
     }
 
-    /// <summary>Adds the clients that came later: what was drawn before stays the same.</summary>
+    /// <summary>
+    /// Adds the lease clients. They are drawn after the earlier options, which therefore stay the same for a seed.
+    /// </summary>
     private static SimOptions WithLeases(SimOptions options, DeterministicRandom random)
     {
         var isQuiet = random.Chance(250);
@@ -308,7 +318,7 @@ internal sealed record SimOptions
             Successions = random.Chance(isQuiet ? 700 : 300),
             Clients = isQuiet ? 0 : options.Clients,
 
-            // Each new leader gives the leases their full time: with one after the other none would ever end.
+            // Each new leader resets the TTLs, so with frequent elections no lease would ever expire.
             FaultGapUs = isQuiet ? random.Of(1_000_000, 4_000_000, 20_000_000) : options.FaultGapUs,
             Mistakes = random.Chance(500),
             Retreats = !isQuiet && random.Chance(250),

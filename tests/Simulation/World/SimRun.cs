@@ -3,7 +3,7 @@ using Orleans.Doozer.Linearizability;
 
 namespace Orleans.Doozer.Simulation;
 
-/// <summary>How a run ended.</summary>
+/// <summary>The result of a run.</summary>
 internal sealed record SimResult(
     ulong Seed, SimOptions Options, ulong Hash, long Events, long Slots, long Writes, string? Check, string? Failure,
     IReadOnlyList<string> LastEvents)
@@ -15,12 +15,12 @@ internal sealed record SimResult(
     public int Transfers { get; init; }
 }
 
-/// <summary>A run: faults and safety first, then everything heals and must go on.</summary>
+/// <summary>One run: it injects faults and checks safety, then heals everything and checks liveness.</summary>
 internal static class SimRun
 {
     private const long LivenessUs = 60_000_000;
 
-    // A run has at most some hundred operations on each file, and needs some thousand looks: this many take a tenth of a second.
+    // A run has at most a few hundred operations per file and examines a few thousand candidates. This limit takes 0.1 s.
     private const long HistoryLimit = 500_000;
 
     public static SimResult Run(

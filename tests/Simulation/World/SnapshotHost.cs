@@ -3,8 +3,10 @@ using Orleans.Doozer.KeyStore;
 
 namespace Orleans.Doozer.Simulation;
 
-/// <summary>The host's part of snapshots: saves base snapshots, fetches those of others in chunks, and lets a node without state ask
-/// around.</summary>
+/// <summary>
+/// The host's snapshot handling: saves base snapshots, fetches snapshots from peers in chunks, and lets a node without state
+/// query its peers.
+/// </summary>
 internal sealed class SnapshotHost(World world, SimNode node, DeterministicRandom random)
 {
     public const int ChunkBytes = 256;
@@ -20,7 +22,7 @@ internal sealed class SnapshotHost(World world, SimNode node, DeterministicRando
             state = WithoutLastBatch(state.Slot);
         }
 
-        // The bytes are made when they are asked for, as the runtime does it beside the store.
+        // The bytes are encoded on demand, as the runtime does outside the store.
         var slot = state.Slot;
         var encoded = SnapshotCodec.Encode(state, configurations, ChunkBytes);
         node.RunLater(random.Between(100, 20_000 + world.Options.SyncMaxUs), () =>
@@ -71,8 +73,10 @@ internal sealed class SnapshotHost(World world, SimNode node, DeterministicRando
         });
     }
 
-    /// <summary>What the runtime's NodeAgent does: a node without state, or one that does not vote and knows no leader, asks the others in
-    /// turn. The voters that it knows may all be gone (seed 234972).</summary>
+    /// <summary>
+    /// Mirrors the runtime's NodeAgent: a node without state, or a non-voter that knows no leader, asks its peers in turn. All
+    /// the voters that it knows may be gone (seed 234972).
+    /// </summary>
     public void Join() => node.RunLater(200_000 + random.Between(0, 100_000), () =>
     {
         if (node.Replica is { } replica && (!node.HasState || (replica.Leader.IsNone && !replica.IsVoter)))

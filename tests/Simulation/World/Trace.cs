@@ -3,7 +3,7 @@ using Orleans.Doozer.Consensus;
 
 namespace Orleans.Doozer.Simulation;
 
-/// <summary>What happened: a hash over everything, and the last events to read. Text is made only when somebody reads it.</summary>
+/// <summary>A hash of all events, and the most recent events for diagnostics. Text is formatted on demand.</summary>
 internal sealed class Trace(EventQueue queue, bool verbose)
 {
     private const int Kept = 200;

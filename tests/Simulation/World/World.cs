@@ -4,10 +4,10 @@ using Orleans.Doozer.KeyStore;
 
 namespace Orleans.Doozer.Simulation;
 
-/// <summary>Everything in one run.</summary>
+/// <summary>The complete state of one run.</summary>
 internal sealed class World
 {
-    /// <summary>What a version reads that does not exist yet.</summary>
+    /// <summary>The format of a future version.</summary>
     public const int Newer = StoreFormat.Newest + 1;
 
     private readonly Dictionary<NodeId, SimNode> _byId = [];     // only ever looked up by key
@@ -49,17 +49,16 @@ internal sealed class World
 
     public Checker Checker { get; }
 
-    /// <summary>What clients believe of their leases.</summary>
+    /// <summary>Gets the checker of the clients' view of their leases.</summary>
     public Holders Holders { get; }
 
-    /// <summary>What the clients saw.</summary>
+    /// <summary>Gets the history that the clients observed.</summary>
     public ClientHistory History { get; }
 
-    /// <summary>Staleness is left to the checker of <see cref="History"/>, to see that it catches by itself.</summary>
+    /// <summary>Gets whether only the checker of <see cref="History"/> detects stale reads, to prove that it can.</summary>
     public bool OnlyHistory { get; init; }
 
-    /// <summary>Told of every step at which a host does something that lasts or that others can see; true when the node crashed
-    /// there.</summary>
+    /// <summary>Called at every durable or externally visible step of a host. Returns true if the node crashed there.</summary>
     public Func<SimNode, string, bool>? Step { get; set; }
 
     public List<SimNode> Nodes { get; } = [];
@@ -70,7 +69,9 @@ internal sealed class World
 
     public DeterministicRandom Fork() => _random.Fork();
 
-    /// <summary>Where consensus systems lose data: a node joins or catches up while others write, and crashes at once.</summary>
+    /// <summary>
+    /// May crash a node right after it joins or catches up under load, where consensus systems tend to lose data.
+    /// </summary>
     public void Installed(SimNode node)
     {
         if (Options.Crashes && !Network.Calm && _random.Chance(300))
@@ -83,7 +84,7 @@ internal sealed class World
         }
     }
 
-    /// <summary>A new node with an empty disk, which joins.</summary>
+    /// <summary>Adds a node with an empty disk, which then joins.</summary>
     public SimNode AddSpare()
     {
         var node = Create();
@@ -119,7 +120,7 @@ internal sealed class World
             commands.AddRange(Nodes.Select(node => Set(ControlFiles.NodeFile(node.Id, StoreFormat.FileName), $"{node.Format}")));
         }
 
-        // Spare votes for the operator to give; a leader that gives votes makes them.
+        // Create spare voter slots for the operator. A leader that assigns votes creates its own.
         for (var i = Nodes.Count; i < 6 && Options.AutomaticVoters == 0; i++)
         {
             commands.Add(Set($"/ctl/cal/{i}", ""));

@@ -2,21 +2,21 @@ using CsCheck;
 
 namespace Orleans.Doozer.Linearizability;
 
-/// <summary>Histories of a real register: its operations happen one after the other, and each client's interval lies somewhere around the
-/// moment at which its operation happened.</summary>
+/// <summary>
+/// Generates histories of a correct register: operations take effect sequentially, each within its client's call interval.
+/// </summary>
 internal static class GeneratedHistories
 {
     public const string Key = "/k";
     private const long Step = 10;
 
-    /// <summary>What one operation is to be: its kind, how long before and after its moment the client waited, and whether the answer
-    /// reached it.</summary>
+    /// <summary>An operation's kind, the client's wait before and after it takes effect, and whether the reply arrives.</summary>
     public static readonly Gen<(int Kind, int Before, int After, int Answer)> Plan =
         Gen.Select(Gen.Int[0, 9], Gen.Int[0, 45], Gen.Int[0, 45], Gen.Int[0, 9]);
 
     public static readonly Gen<List<Operation>> Linearizable = Plan.List[1, 60].Select(Run);
 
-    /// <summary>Small, and as likely wrong as right: values, outcomes and intervals are drawn without a register.</summary>
+    /// <summary>Small histories, about half of them invalid: values, outcomes and intervals are random.</summary>
     public static readonly Gen<List<Operation>> Arbitrary = Gen.Select(
         Gen.Int[0, 5], Gen.Int[0, 3], Gen.Int[0, 3], Gen.Int[0, 8], Gen.Int[0, 5], Gen.Int[0, 5]).List[1, 6].Select(
             drawn => drawn.ConvertAll(one => Arbitrarily(one.Item1, Text(one.Item2), Text(one.Item3), one.Item4, one.Item5, one.Item6)));
@@ -61,7 +61,7 @@ internal static class GeneratedHistories
 
             if (answer < 3)
             {
-                // 0: never; 1: at its moment; 2: long after its client gave up.
+                // 0: never takes effect; 1: takes effect on time; 2: takes effect long after the client gave up.
                 history.Add(operation with { Outcome = Outcome.Unknown });
                 if (answer > 0)
                 {

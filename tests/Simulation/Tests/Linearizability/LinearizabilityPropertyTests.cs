@@ -46,8 +46,10 @@ public class LinearizabilityPropertyTests
         Assert.True(good > 3_000 && bad > 3_000, $"{good} good and {bad} bad histories");
     }
 
-    /// <summary>Reads with a value that is certainly gone: written and overwritten, both acknowledged, one after the other, before the
-    /// read began. Each write writes a value of its own, so nothing can bring it back.</summary>
+    /// <summary>
+    /// Finds stale values for reads: values written and then overwritten, both acknowledged before the read began. Values are
+    /// unique, so no write can restore them.
+    /// </summary>
     private static IEnumerable<(int At, string Stale)> StaleReads(List<Operation> history)
     {
         for (var at = 0; at < history.Count; at++)
@@ -64,7 +66,10 @@ public class LinearizabilityPropertyTests
 
     private static bool IsChange(Operation operation) => operation is { IsRead: false, Outcome: Outcome.Ok };
 
-    /// <summary>The definition, spelt out: some order of the operations that took effect respects real time and explains each answer.</summary>
+    /// <summary>
+    /// Applies the definition by brute force: some order of the effective operations respects real time and explains every
+    /// result.
+    /// </summary>
     private static bool EveryOrder(List<Operation> history, int placed, string? value)
     {
         var open = Enumerable.Range(0, history.Count).Where(i => (placed & (1 << i)) == 0).ToList();

@@ -1,42 +1,42 @@
 namespace Orleans.Doozer.Linearizability;
 
-/// <summary>Histories whose verdict is known, small enough to follow by hand. A number is a moment; nothing else is real.</summary>
+/// <summary>Small histories with known verdicts. The numbers are logical times.</summary>
 public class LinearizabilityTests
 {
     [Fact]
     public void Empty_IsLinearizable() => Good();
 
     [Fact]
-    public void Read_OfNoFileAtFirst_IsGood() => Good(Read(null, 1, 2), Ok("a", 3, 4), Read("a", 5, 6));
+    public void Read_OfAnInitiallyMissingFile_IsLinearizable() => Good(Read(null, 1, 2), Ok("a", 3, 4), Read("a", 5, 6));
 
     [Fact]
-    public void Read_WhileAWriteIsUnderWay_MaySeeEither()
+    public void Read_DuringAWrite_MaySeeEitherValue()
     {
         Good(Ok("a", 1, 2), Ok("b", 3, 10), Read("a", 4, 5), Read("b", 6, 7));
         Good(Ok("a", 1, 2), Ok("b", 3, 10), Read("b", 4, 5), Read("b", 6, 7));
     }
 
     [Fact]
-    public void Reads_WhileAWriteIsUnderWay_NeverGoBack() =>
+    public void Reads_DuringAWrite_AreMonotonic() =>
         Bad(Ok("a", 1, 2), Ok("b", 3, 10), Read("b", 4, 5), Read("a", 6, 7));
 
     [Fact]
-    public void Read_Stale_IsBad() => Bad(Ok("a", 1, 2), Ok("b", 3, 4), Read("a", 5, 6));
+    public void Read_Stale_IsAViolation() => Bad(Ok("a", 1, 2), Ok("b", 3, 4), Read("a", 5, 6));
 
     [Fact]
-    public void Read_OfNothingAfterAWrite_IsBad() => Bad(Ok("a", 1, 2), Read(null, 3, 4));
+    public void Read_OfAMissingFileAfterAWrite_IsAViolation() => Bad(Ok("a", 1, 2), Read(null, 3, 4));
 
     [Fact]
     public void Read_ReturningWhenTheWriteBegins_Overlaps() => Good(Ok("a", 1, 2), Ok("b", 3, 4), Read("a", 2, 3), Read("a", 3, 5));
 
     [Fact]
-    public void Read_OfWhatNobodyWrote_IsBad() => Bad(Ok("a", 1, 2), Read("x", 3, 4));
+    public void Read_OfAnUnwrittenValue_IsAViolation() => Bad(Ok("a", 1, 2), Read("x", 3, 4));
 
     [Fact]
-    public void Read_BeforeItsWriteBegan_IsBad() => Bad(Read("a", 1, 2), Ok("a", 3, 4));
+    public void Read_BeforeItsWriteBegan_IsAViolation() => Bad(Read("a", 1, 2), Ok("a", 3, 4));
 
     [Fact]
-    public void Write_Lost_IsBad() => Bad(Ok("a", 1, 2), Ok("b", 3, 4), Read("b", 5, 6), Ok("c", 7, 8), Read("b", 9, 10));
+    public void Write_Lost_IsAViolation() => Bad(Ok("a", 1, 2), Ok("b", 3, 4), Read("b", 5, 6), Ok("c", 7, 8), Read("b", 9, 10));
 
     [Fact]
     public void Writes_Overlapping_MayBeSeenInOneOrderOnly()
@@ -47,7 +47,7 @@ public class LinearizabilityTests
     }
 
     [Fact]
-    public void Write_FailedYetVisible_IsBad()
+    public void Write_FailedYetVisible_IsAViolation()
     {
         Good(Ok("a", 1, 2), Operation.Write("/k", "b", Outcome.Failed, 3, 4), Read("a", 5, 6));
         Bad(Ok("a", 1, 2), Operation.Write("/k", "b", Outcome.Failed, 3, 4), Read("b", 5, 6));
@@ -70,17 +70,17 @@ public class LinearizabilityTests
     }
 
     [Fact]
-    public void Unknown_OverwrittenTwiceBeforeOrAfter_IsGood()
+    public void Unknown_OverwrittenTwiceBeforeOrAfter_IsLinearizable()
     {
         Good(Unknown("b", 1), Ok("c", 2, 3), Ok("d", 4, 5), Read("b", 6, 7));
         Good(Unknown("b", 1), Read("b", 2, 3), Ok("c", 4, 5), Ok("d", 6, 7), Read("d", 8, 9));
     }
 
     [Fact]
-    public void Unknown_BeforeItWasCalled_IsBad() => Bad(Read("b", 1, 2), Unknown("b", 3));
+    public void Unknown_BeforeItWasCalled_IsAViolation() => Bad(Read("b", 1, 2), Unknown("b", 3));
 
     [Fact]
-    public void CompareAndSet_OnWhatItExpects_IsGood()
+    public void CompareAndSet_OnTheExpectedValue_IsLinearizable()
     {
         Good(Swap(null, "a", 1, 2), Swap("a", "b", 3, 4), Read("b", 5, 6));
         Bad(Swap(null, "a", 1, 2), Ok("b", 3, 4), Swap("a", "c", 5, 6));
@@ -94,7 +94,7 @@ public class LinearizabilityTests
     }
 
     [Fact]
-    public void CompareAndSet_RefusedThoughItHeld_IsBad()
+    public void CompareAndSet_RejectedDespiteAMatch_IsAViolation()
     {
         Bad(Ok("a", 1, 2), Swap("a", "b", 3, 4, Outcome.Failed));
         Good(Ok("a", 1, 2), Ok("c", 3, 6), Swap("a", "b", 4, 5, Outcome.Failed));
@@ -109,7 +109,7 @@ public class LinearizabilityTests
     }
 
     [Fact]
-    public void CompareAndSet_RefusedBecauseOfAnUnknownWrite_IsGood()
+    public void CompareAndSet_RejectedBecauseOfAnUnknownWrite_IsLinearizable()
     {
         Good(Ok("a", 1, 2), Unknown("x", 3), Swap("a", "b", 4, 5, Outcome.Failed));
         Good(Ok("a", 1, 2), Unknown("x", 3), Swap("a", "b", 4, 5, Outcome.Failed), Ok("c", 6, 7), Read("c", 8, 9));
@@ -130,7 +130,7 @@ public class LinearizabilityTests
     }
 
     [Fact]
-    public void Files_AreCheckedEachByItself()
+    public void Files_AreCheckedIndependently()
     {
         Good(Ok("a", 1, 2), Operation.Read("/other", null, 3, 4), Read("a", 5, 6));
         var result = LinearizabilityChecker.Check([Ok("a", 1, 2), Read("a", 3, 4), Operation.Read("/other", "a", 3, 4)]);
@@ -142,7 +142,7 @@ public class LinearizabilityTests
     [Fact]
     public void History_TooHardForTheLimit_IsUndecidedSoon()
     {
-        // Fifteen compare-and-sets of unknown outcome, all on the same value, and a read that nothing explains.
+        // Fifteen compare-and-sets of unknown outcome on the same value, and a read that no order explains.
         var history = Enumerable.Range(0, 15).SelectMany(i => (Operation[])[
             Swap("a", $"b{i}", 3, 0, Outcome.Unknown), Swap($"b{i}", "a", 3, 0, Outcome.Unknown)]).ToList();
         history.AddRange([Ok("a", 1, 2), Read("x", 5, 6)]);
@@ -155,7 +155,7 @@ public class LinearizabilityTests
     }
 
     [Fact]
-    public void History_Long_TakesAboutOneLookForEachOperation()
+    public void History_Long_TakesAboutOneStepPerOperation()
     {
         var history = new List<Operation>();
         for (var i = 0; i < 50_000; i++)
@@ -188,7 +188,7 @@ public class LinearizabilityTests
 
     private static void Require(Verdict expected, Operation[] history)
     {
-        // The order in which clients hand in what they did means nothing.
+        // The order of the input must not matter.
         Assert.Equal(expected, LinearizabilityChecker.Check(history).Verdict);
         Assert.Equal(expected, LinearizabilityChecker.Check(history.Reverse()).Verdict);
     }

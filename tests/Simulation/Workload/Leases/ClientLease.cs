@@ -5,8 +5,10 @@ using Orleans.Doozer.KeyStore;
 
 namespace Orleans.Doozer.Simulation;
 
-/// <summary>Keeps a lease as the client does (its Locks/Lease.cs): counts from before each request was sent, and takes it for lost after 0.8 of
-/// its time.</summary>
+/// <summary>
+/// Keeps a lease alive as the client does (Locks/Lease.cs): it measures from before each request is sent, and considers the lease
+/// lost after 80% of the TTL.
+/// </summary>
 internal sealed class ClientLease
 {
     private readonly World _world;
@@ -26,16 +28,16 @@ internal sealed class ClientLease
 
     public LeaseId Id { get; }
 
-    /// <summary>Whether its client must take it for lost, by its own clock.</summary>
+    /// <summary>Gets whether the client must consider the lease lost, by its own clock.</summary>
     public bool IsLost => _isOver || _process.ClockUs >= _lostAtUs;
 
     /// <summary>The renewal interval.</summary>
     private long IntervalUs => _lengthUs / 4;
 
-    /// <summary>For how long something may be relied on that the store said.</summary>
+    /// <summary>Gets how long the client may rely on a reply from the store.</summary>
     private long ShareUs => _world.Sabotage == Sabotage.LostAtTheFullTime ? _lengthUs : _lengthUs * 8 / 10;
 
-    /// <summary>Takes a lease; null when that failed or nobody knows.</summary>
+    /// <summary>Acquires a lease. The callback receives null on failure or an unknown outcome.</summary>
     public static void Take(World world, ClientProcess process, DeterministicRandom random, Action<ClientLease?> done)
     {
         var sentUs = process.ClockUs;
@@ -60,10 +62,10 @@ internal sealed class ClientLease
         World world, ClientProcess process, DeterministicRandom random, DoozerTransaction transaction, Action<CommandOutcome?> done) =>
         _ = new Call(world, random, new Command(new RequestId(random.Guid(), 1, 0), transaction), 8_000_000, process.Here(done));
 
-    /// <summary>Its process ended, or does not want it any more and leaves it to its time.</summary>
+    /// <summary>Abandons the lease and lets it expire.</summary>
     public void Forget() => _isOver = true;
 
-    /// <summary>Ends it: what is bound to it vanishes.</summary>
+    /// <summary>Revokes the lease, which deletes its ephemeral files.</summary>
     public void End(Action done)
     {
         if (IsLost)
@@ -107,7 +109,7 @@ internal sealed class ClientLease
         });
     });
 
-    /// <summary>It was lost while the store did not answer: nobody shall wait for its end.</summary>
+    /// <summary>Revokes a lease lost while the store was unreachable, so that others need not wait for it to expire.</summary>
     private void TakeAway()
     {
         var end = DoozerTransaction.OfOne(new(WriteKind.Delete, Id.Path), _granted, CompareKind.At);
@@ -122,7 +124,7 @@ internal sealed class ClientLease
 
     private void Prolong(long sentUs)
     {
-        // What is lost once stays so.
+        // A lost lease stays lost.
         if (_lostAtUs == 0 || !IsLost)
         {
             _lostAtUs = sentUs + ShareUs;

@@ -2,7 +2,9 @@ using Orleans.Doozer.Consensus;
 
 namespace Orleans.Doozer.Simulation;
 
-/// <summary>The process of a client that keeps leases. It has a clock of its own, is cut off, freezes, and dies and starts again.</summary>
+/// <summary>
+/// The process of a client that holds leases. It has its own clock and can be partitioned, paused or restarted.
+/// </summary>
 internal sealed class ClientProcess
 {
     private readonly World _world;
@@ -16,8 +18,8 @@ internal sealed class ClientProcess
     private SimNode _door;
 
     /// <param name="world">The run.</param>
-    /// <param name="random">For its faults.</param>
-    /// <param name="started">What it does when it starts, each time.</param>
+    /// <param name="random">The source of random faults.</param>
+    /// <param name="started">Called each time the process starts.</param>
     public ClientProcess(World world, DeterministicRandom random, Action started)
     {
         (_world, _random, _started) = (world, random, started);
@@ -33,25 +35,25 @@ internal sealed class ClientProcess
         }
     }
 
-    /// <summary>What its clock shows.</summary>
+    /// <summary>Gets the time on the process's clock.</summary>
     public long ClockUs => _world.Queue.NowUs * _clockPermille / 1000;
 
-    /// <summary>The node to which it is connected: mostly the same one.</summary>
+    /// <summary>Gets the node that the process is connected to, which rarely changes.</summary>
     public SimNode Door => _door = _door.IsUp && _random.Chance(970) ? _door : _random.Pick(_world.Nodes);
 
-    /// <summary>Whether it runs; not while it is frozen or dead.</summary>
+    /// <summary>Gets whether the process is running, rather than paused or crashed.</summary>
     public bool IsUp { get; private set; } = true;
 
-    /// <summary>How long an answer may be on its way to it.</summary>
+    /// <summary>Gets the maximum network delay of a reply.</summary>
     public long DistanceUs { get; }
 
-    /// <summary>Whether its requests to prolong a lease, and their answers, are lost.</summary>
+    /// <summary>Gets whether renewal requests and their replies are dropped.</summary>
     public bool IsCutOff { get; private set; }
 
-    /// <summary>Happens at once when it dies.</summary>
+    /// <summary>Called synchronously when the process crashes.</summary>
     public Action? Died { get; set; }
 
-    /// <summary>Something that is to happen in this life of the process: later when it is frozen, and never when it died.</summary>
+    /// <summary>Binds an action to this incarnation: it is deferred during a pause and dropped after a crash.</summary>
     public Action Here(Action action)
     {
         var life = _life;
@@ -68,7 +70,7 @@ internal sealed class ClientProcess
         };
     }
 
-    /// <summary>The same with an answer.</summary>
+    /// <summary>Binds a callback with an argument to this incarnation.</summary>
     public Action<T> Here<T>(Action<T> action)
     {
         var life = _life;
@@ -81,10 +83,10 @@ internal sealed class ClientProcess
         };
     }
 
-    /// <summary>Does something after a time on its own clock.</summary>
+    /// <summary>Schedules an action after a delay on the process's clock.</summary>
     public void After(long clockUs, Action action) => _world.Queue.After((clockUs * 1000 / _clockPermille) + 1, Here(action));
 
-    /// <summary>It ends, and everything that it had in memory with it.</summary>
+    /// <summary>Crashes the process, discarding its in-memory state.</summary>
     public void Die()
     {
         _life++;

@@ -3,8 +3,10 @@ using Orleans.Doozer.Grains;
 
 namespace Orleans.Doozer.Simulation;
 
-/// <summary>One request to prolong a lease, as the front door makes it: to the node that its own takes for the leader, again and again until it is
-/// answered. The front door goes on when its client waits no longer, so requests also come late.</summary>
+/// <summary>
+/// One lease renewal as the runtime's request handling issues it: sent to the presumed leader and retried until it is answered.
+/// Retries continue after the client stops waiting, so requests can arrive late.
+/// </summary>
 internal sealed class LeaseCall
 {
     private const long FrontDoorUs = 4_000_000;
@@ -19,11 +21,11 @@ internal sealed class LeaseCall
     private bool _isOver;
 
     /// <param name="world">The run.</param>
-    /// <param name="process">Its client's.</param>
-    /// <param name="random">For its way.</param>
+    /// <param name="process">The client's process.</param>
+    /// <param name="random">The source of random routing and delays.</param>
     /// <param name="lease">The lease.</param>
-    /// <param name="patienceUs">How long its client waits.</param>
-    /// <param name="done">Gets the milliseconds that are left, -1 when it has ended, null for no answer.</param>
+    /// <param name="patienceUs">The client's timeout.</param>
+    /// <param name="done">Receives the remaining milliseconds, -1 if the lease has expired, or null if there is no reply.</param>
     public LeaseCall(World world, ClientProcess process, DeterministicRandom random, LeaseId lease, long patienceUs, Action<int?> done)
     {
         (_world, _process, _random, _lease, _done) = (world, process, random, lease, process.Here(done));
@@ -81,7 +83,7 @@ internal sealed class LeaseCall
             _isAnswered = true;
             if (!_process.IsCutOff)
             {
-                // The way back to the client.
+                // The reply travels back to the client.
                 _world.Queue.After(_random.Between(0, _process.DistanceUs), () => Finish(remaining[0]));
             }
 

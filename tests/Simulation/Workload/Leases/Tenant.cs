@@ -4,7 +4,7 @@ using Orleans.Doozer.Consensus;
 
 namespace Orleans.Doozer.Simulation;
 
-/// <summary>Takes a lease, binds files to it, keeps it for a while, and ends it or forgets it.</summary>
+/// <summary>Acquires a lease, attaches files to it, holds it for a while, and then revokes or abandons it.</summary>
 internal sealed class Tenant
 {
     private readonly World _world;
@@ -72,7 +72,7 @@ internal sealed class Tenant
         }
     }
 
-    /// <summary>Somebody prolongs the lease now and then and does not look at the time: often just when it ends.</summary>
+    /// <summary>Renews the lease at random times, often just as it expires.</summary>
     private void Pester(LeaseId lease, int times)
     {
         if (times > 0 && !_world.Network.Calm)
