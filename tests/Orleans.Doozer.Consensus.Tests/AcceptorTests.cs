@@ -1,7 +1,10 @@
 namespace Orleans.Doozer.Consensus.Tests;
 
-/// <summary>The safety kernel over all relations: ballot below, at, above the promise; slot below, at, above the truncation, or where the memory
-/// was released, which must answer alike; what the slot holds; each message. The expectation is written from Paxos Made Simple, and answer and writes must match exactly.</summary>
+/// <summary>
+/// Tests the acceptor exhaustively: the ballot is below, at or above the promise; the slot is below, at or above the truncation
+/// point, or released from memory (which must give the same reply); for each slot content and each message. The expectations
+/// follow Paxos Made Simple, and replies and writes must match exactly.
+/// </summary>
 public class AcceptorTests
 {
     private static readonly NodeId N = NodeId.Parse("N");
@@ -15,7 +18,7 @@ public class AcceptorTests
 
     private static readonly Slot[] Slots = [new(9), new(10), new(11), new(15)];
 
-    // What the slot holds before: nothing, or a value under some ballot up to the promise.
+    // The slot's initial content: nothing, or a value accepted at a ballot up to the promise.
     private static readonly (Ballot Ballot, byte[] Batch)?[] Holdings =
         [null, (new(3, N), Value), (new(3, N), Other), (new(4, N), Value), (new(5, N), Value)];
 
@@ -125,7 +128,7 @@ public class AcceptorTests
     [InlineData(10, 10, false)]
     [InlineData(11, 11, true)]
     [InlineData(20, 20, true)]
-    public void Truncate_AroundTheMark_NeverFalls(long to, long expected, bool written)
+    public void Truncate_AroundTheMark_NeverLowersIt(long to, long expected, bool written)
     {
         var (acceptor, writes) = (Create(new(11), (Promised, Value)), new List<JournalWrite>());
         acceptor.Truncate(new(to), writes);
@@ -142,7 +145,7 @@ public class AcceptorTests
     [InlineData(20, 130, 11)]
     [InlineData(20, 1_000, 10)]
     [InlineData(9, 0, 10)]
-    public void Release_UpToAppliedOrWhatMayStay_WritesNothingAndKeepsTheRest(long applied, long keepBytes, long expected)
+    public void Release_UpToAppliedOrRetentionLimit_WritesNothingAndKeepsTheRest(long applied, long keepBytes, long expected)
     {
         AcceptedEntry[] entries = [new(new(11), Promised, Value), new(new(12), Promised, Value), new(new(13), Promised, Value)];
         var acceptor = new Acceptor(new(Promised, Cut, new(13), entries));
@@ -161,9 +164,9 @@ public class AcceptorTests
         Assert.Equal(new HighestAccepted(3, new(15)), Create(new(15), (Promised, Value)).Receive(new HighestAcceptedQuery(3)));
     }
 
-    /// <summary>While a disk is full, what it accepted may never be decided.</summary>
+    /// <summary>While the disk is full, an accepted entry may never be decided.</summary>
     [Fact]
-    public void HighestAccepted_VoteHasNotLeft_IsNotTold()
+    public void HighestAccepted_VoteNotYetSent_IsNotReported()
     {
         var acceptor = Create(new(11), null);
         Assert.IsType<Accepted>(acceptor.Receive(new Accept(new(new(11), Promised, Value), Cut), []));
@@ -184,7 +187,7 @@ public class AcceptorTests
         Assert.Equal((Promised, before), (acceptor.Promised, acceptor.Log[slot]));
     }
 
-    // The last so many slots up to the mark are released, those before them truncated.
+    // The last `released` slots up to the mark are released; earlier slots are truncated.
     private static Acceptor Create(Slot slot, (Ballot Ballot, byte[] Batch)? held, int released = 0)
     {
         var entries = Enumerable.Range(0, released).Select(i => new AcceptedEntry(new(Cut.Value - i), new(3, N), Value)).Reverse().ToList();

@@ -10,7 +10,7 @@ public sealed class HandoverTests
     private readonly List<Outgoing> _outbox = [];
 
     [Fact]
-    public void NewVoters_WithAQuorumThatHoldsAllBefore_MayBegin()
+    public void NewVoters_QuorumHoldsAllEarlierSlots_MayBegin()
     {
         _handover.QueryVoters(Change, new Slot(9), 0, _outbox);
         Assert.Equal([A, B, C], _outbox.Select(message => message.To));
@@ -25,10 +25,10 @@ public sealed class HandoverTests
     }
 
     [Fact]
-    public void NewVoters_WithASlotDecided_NeedNobody() => Assert.True(_handover.IsPassed(Change, new Slot(10)));
+    public void NewVoters_WithASlotDecided_NeedNoConfirmation() => Assert.True(_handover.IsPassed(Change, new Slot(10)));
 
     [Fact]
-    public void Leader_ThatLacksSlotsItself_AsksNobody()
+    public void Leader_MissingSlots_SendsNoQuery()
     {
         _handover.QueryVoters(Change, new Slot(8), 0, _outbox);
         Assert.Empty(_outbox);
@@ -36,7 +36,7 @@ public sealed class HandoverTests
     }
 
     [Fact]
-    public void Answers_ToAnEarlierQuestion_CountForNoLaterVoters()
+    public void Replies_ToAnEarlierQuery_DoNotCountForLaterVoters()
     {
         var later = Change with { From = new Slot(20) };
         _handover.QueryVoters(Change, new Slot(9), 0, _outbox);
@@ -50,7 +50,7 @@ public sealed class HandoverTests
     }
 
     [Fact]
-    public void Voter_ThatIsSilent_IsAskedAgain()
+    public void Voter_Unresponsive_IsQueriedAgain()
     {
         _handover.QueryVoters(Change, new Slot(9), 0, _outbox);
         _handover.Receive(A, new AppliedReply(new Slot(9)));

@@ -33,7 +33,7 @@ public class LearnerTests
     }
 
     [Fact]
-    public void Announce_OlderBallotAfterNewer_OnlyTellsHowFarThereIsToGo()
+    public void Announce_OlderBallotAfterNewer_OnlyRaisesTheCatchUpTarget()
     {
         var log = new AcceptedLog();
         log.Put(new(new(1), One, [1]));
@@ -45,7 +45,7 @@ public class LearnerTests
     }
 
     [Fact]
-    public void Decide_OutOfOrder_HandedOverInOrder()
+    public void Decide_OutOfOrder_IsDeliveredInOrder()
     {
         var learner = new Learner(Slot.Zero);
         var log = new AcceptedLog();

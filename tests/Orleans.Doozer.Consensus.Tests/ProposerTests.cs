@@ -10,7 +10,7 @@ public class ProposerTests
     private readonly List<Outgoing> _outbox = [];
 
     [Fact]
-    public void Begin_BallotExceedsAllSeenAndThePromise_OnlyTheOwnAcceptorHearsIt()
+    public void Begin_BallotExceedsAllSeenAndThePromise_IsSentOnlyToTheLocalAcceptor()
     {
         _proposer.Observe(new(7, A));
         _proposer.Begin(new(3, B), Slot.Zero, 0, _outbox);
@@ -40,8 +40,8 @@ public class ProposerTests
         var first = new Promise(_proposer.Ballot, new(1), [Entry(1, 1, 1)], Slot.Zero, true);
         var third = new Promise(_proposer.Ballot, new(5), [], Slot.Zero, false);
         Receive(A, first);
-        Receive(A, third);       // a page that was not asked for
-        Receive(A, first);       // again
+        Receive(A, third);       // a page that was not requested
+        Receive(A, first);       // a duplicate
         Assert.False(_proposer.IsLeading);
         Receive(A, new Promise(_proposer.Ballot, new(2), [Entry(4, 1, 9)], Slot.Zero, false));
         Assert.True(_proposer.IsLeading);
@@ -49,7 +49,7 @@ public class ProposerTests
     }
 
     [Fact]
-    public void Votes_OfAnotherBallotOrAStranger_DoNotCount()
+    public void Votes_OfAnotherBallotOrANonVoter_DoNotCount()
     {
         Begin();
         Promise(Self);
@@ -85,7 +85,7 @@ public class ProposerTests
     }
 
     [Fact]
-    public void CanPropose_BeyondAlphaOrWithoutTheNewVotersPromise_No()
+    public void CanPropose_BeyondAlphaOrWithoutTheNewVotersPromise_IsFalse()
     {
         var schedule = new ConfigurationSchedule([new(new(1), new([Self, A, B])), new(new(3), new([NodeId.Parse("C")]))]);
         Begin();
@@ -116,9 +116,9 @@ public class ProposerTests
         Assert.False(election.CountReply(A, new(2, true, Ballot.Zero), voters));
     }
 
-    /// <summary>Each voter helps one candidate for a while, and they did not begin to at the same time.</summary>
+    /// <summary>Each voter supports one candidate for a while, and those periods start at different times.</summary>
     [Fact]
-    public void Election_TimesThatHardlyDiffer_SomebodyGetsAMajoritySoon()
+    public void Election_NearlyEqualTimeouts_ACandidateWinsSoon()
     {
         const int Voters = 4;
         var times = new ConsensusTimes { HeartbeatMs = 400, ElectionMinMs = 1124, ElectionMaxMs = 1125, RetryMs = 1000 };

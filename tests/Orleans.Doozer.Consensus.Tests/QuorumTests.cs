@@ -7,7 +7,7 @@ public class QuorumTests
     private static readonly NodeId[] Ids = [.. Enumerable.Range(0, 8).Select(i => NodeId.Parse($"n{i}"))];
 
     [Fact]
-    public void Quorum_AnyVotes_AsTheNaiveTwin() =>
+    public void Quorum_AnyVotes_MatchesTheNaiveImplementation() =>
         Gen.Select(Gen.Int[0, 7].Array[1, 7], Gen.Int[0, 7].Array[0, 20]).Sample((voters, votes) =>
         {
             var configuration = new VotingConfiguration(voters.Select(i => Ids[i]));
@@ -31,7 +31,7 @@ public class QuorumTests
         });
 
     [Fact]
-    public void AcceptedLog_AnyPutsAndTruncations_AsTheModel() =>
+    public void AcceptedLog_AnyPutsAndTruncations_MatchesTheModel() =>
         Gen.Select(Gen.Bool, Gen.Long[1, 3000]).Array[1, 60].Sample(steps =>
         {
             var log = new AcceptedLog();
