@@ -4,16 +4,16 @@ using Orleans.Doozer.Security;
 
 namespace Orleans.Doozer.Testing;
 
-/// <summary>Somebody who issues certificates, into a directory that goes with it.</summary>
+/// <summary>A test CA that writes certificates to a directory, which is deleted on disposal.</summary>
 internal sealed class Authority : IDisposable
 {
     private readonly DirectoryInfo _files = Directory.CreateTempSubdirectory("doozer-authority-");
     private readonly ECDsa _key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
     private readonly X509Certificate2 _certificate;
 
-    /// <summary>Makes one.</summary>
-    /// <param name="above">The authority that certified this one; null for nobody.</param>
-    /// <param name="name">Its name.</param>
+    /// <summary>Creates a CA.</summary>
+    /// <param name="above">The issuing CA; null for a root CA.</param>
+    /// <param name="name">The CA's name.</param>
     public Authority(Authority? above = null, string name = "authority")
     {
         var request = new CertificateRequest($"CN={name}", _key, HashAlgorithmName.SHA256);
@@ -26,11 +26,11 @@ internal sealed class Authority : IDisposable
 
     private string AuthorityFile => Path.Combine(_files.FullName, "ca.pem");
 
-    /// <summary>Somebody with a certificate from here, who lets in whoever has one too.</summary>
-    /// <param name="days">How long the certificate is still good; it may be over.</param>
-    /// <param name="host">Whom it names.</param>
-    /// <param name="wanted">The name that he wants others to carry; null for any.</param>
-    /// <param name="time">His clock.</param>
+    /// <summary>Issues a certificate and returns an identity that trusts peers certified by this CA.</summary>
+    /// <param name="days">The remaining validity; the certificate may already be expired.</param>
+    /// <param name="host">The host name in the certificate.</param>
+    /// <param name="wanted">The name required in peer certificates; null for any.</param>
+    /// <param name="time">The identity's clock.</param>
     public ClusterIdentity Certify(int days = 90, string host = "node", string? wanted = null, TimeProvider? time = null)
     {
         Write(host, days);
@@ -38,10 +38,10 @@ internal sealed class Authority : IDisposable
         return ClusterIdentity.FromCertificates(files.Authority, files.Certificate, files.Key, wanted, time);
     }
 
-    /// <summary>The files of somebody who was certified.</summary>
+    /// <summary>Returns the certificate files of a host.</summary>
     public IdentitySettings FilesOf(string host) => new() { Authority = AuthorityFile, Certificate = Name(host, "pem"), Key = Name(host, "key") };
 
-    /// <summary>A new certificate in the place of the old one.</summary>
+    /// <summary>Writes a new certificate, replacing the old one.</summary>
     public void Write(string host, int days)
     {
         using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);

@@ -3,7 +3,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Orleans.Doozer.Testing;
 
-/// <summary>Keeps what is logged.</summary>
+/// <summary>Captures log output.</summary>
 internal sealed class LogLines : ILoggerProvider, ILoggerFactory
 {
     private readonly ConcurrentQueue<(string Category, string Line)> _lines = [];
@@ -11,10 +11,10 @@ internal sealed class LogLines : ILoggerProvider, ILoggerFactory
 
     public IEnumerable<string> Of(string category) => _lines.Where(line => line.Category == category).Select(line => line.Line);
 
-    /// <summary>Waits until something is said.</summary>
+    /// <summary>Waits until the line is logged.</summary>
     public Task UntilAsync(string line) => UntilAsync(kept => kept == line);
 
-    /// <summary>Waits until something of this kind is said.</summary>
+    /// <summary>Waits until a matching line is logged.</summary>
     public async Task UntilAsync(Predicate<string> isIt)
     {
         using var patience = new CancellationTokenSource(TimeSpan.FromSeconds(20));

@@ -6,8 +6,10 @@ internal static class PassingTime
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
 
-    /// <summary>Lets time pass until a call has ended. How much that is depends on the threads: a time limit that must not be reached has to
-    /// be days.</summary>
+    /// <summary>
+    /// Advances the clock until a call completes. The amount depends on thread scheduling, so a timeout that must not expire has
+    /// to be days long.
+    /// </summary>
     public static async Task PassUntilAsync(this FakeTimeProvider time, Task call)
     {
         using var patience = new CancellationTokenSource(Patience);

@@ -6,24 +6,24 @@ namespace Orleans.Doozer.Testing;
 /// <summary>Ports on loopback for programs under test that cannot be given port 0.</summary>
 internal static class TestPorts
 {
-    // Below what the system gives to outgoing connections (32768 on Linux, more elsewhere), also 20,000 further on: doozerd derives its
-    // other ports from its first. Above the ports that programs have by default.
+    // The range stays below the ephemeral ports (32768 on Linux, higher elsewhere) even with the offset of 20,000 at which
+    // doozerd derives its other ports, and above the programs' default ports.
     private const int First = 10_000;
     private const int Count = 2_768;
 
-    // The UDP port of the same number is the lock: no other test process takes the number before this one has ended.
+    // Binding the UDP port of the same number reserves the number against other test processes until this one exits.
     private static readonly List<Socket> Locks = [];
     private static int _next = Random.Shared.Next(Count);
 
-    /// <summary>A port that no other test gets while this process lives.</summary>
+    /// <summary>Reserves a port for the lifetime of this process.</summary>
     public static int Take() => Take(1)[0];
 
-    /// <summary>Ports for the -l of so many doozerd, whose silo, register and gateway ports are free too.</summary>
+    /// <summary>Reserves -l ports for doozerd processes, such that the silo, register and gateway ports are free too.</summary>
     public static int[] TakeForDoozerd(int count) => Take(count, 10_000, 15_000, 20_000);
 
-    /// <summary>So many ports that no other test gets while this process lives.</summary>
-    /// <param name="count">How many.</param>
-    /// <param name="offsets">What is used beside each port, as the distance from it.</param>
+    /// <summary>Reserves ports for the lifetime of this process.</summary>
+    /// <param name="count">The number of ports.</param>
+    /// <param name="offsets">The offsets of additional ports used with each port.</param>
     public static int[] Take(int count, params int[] offsets)
     {
         var ports = new List<int>();
@@ -57,7 +57,7 @@ internal static class TestPorts
             locks.Add(udp);
             try
             {
-                // First the lock: even to try a port that another test has is to take it for a moment.
+                // Take the lock first, because probing a port would briefly take it from the test that owns it.
                 udp.Bind(address);
                 using var listener = new TcpListener(address);
                 listener.Start();

@@ -1,30 +1,30 @@
 namespace Orleans.Doozer.Linearizability;
 
-/// <summary>An operation that looks for its place.</summary>
+/// <summary>An operation that the search tries to linearize.</summary>
 internal sealed class Candidate(Operation operation, UInt128 mark, FileValue value, FileValue expected)
 {
     public Operation Operation { get; } = operation;
 
     public UInt128 Mark { get; } = mark;
 
-    /// <summary>What it writes, or what it read.</summary>
+    /// <summary>Gets the value written or read.</summary>
     public FileValue Value { get; } = value;
 
     public FileValue Expected { get; } = expected;
 
     public bool IsUnknown { get; } = operation.Outcome == Outcome.Unknown;
 
-    /// <summary>It does not look at what was there before.</summary>
+    /// <summary>Gets whether the operation ignores the previous value.</summary>
     public bool IsBlind { get; } = operation.Demand != Demand.Value;
 
-    /// <summary>Which list of the search it is in.</summary>
+    /// <summary>Gets the search list that holds the operation.</summary>
     public int List { get; } =
         operation.IsRead ? value.ReadsList
         : operation.Outcome == Outcome.Failed ? SearchedFile.Refusals
         : operation.Outcome == Outcome.Unknown ? SearchedFile.UnknownChanges
         : SearchedFile.Changes;
 
-    /// <summary>Whether its answer is right when the file has this value.</summary>
+    /// <summary>Returns whether the operation's result is consistent with this value.</summary>
     public bool Fits(FileValue current)
     {
         if (Operation.IsRead)
@@ -32,12 +32,12 @@ internal sealed class Candidate(Operation operation, UInt128 mark, FileValue val
             return Value == current;
         }
 
-        // Doozer's rule: a revision is expected at most, and a missing file has revision 0.
+        // Doozer's rule: the expected revision is an upper bound, and a missing file has revision 0.
         var holds = IsBlind || current.Text is null || current == Expected;
         return holds == (Operation.Outcome != Outcome.Failed);
     }
 
-    /// <summary>It has a place now (-1), or has lost it again (1).</summary>
+    /// <summary>Updates the counts when the operation is linearized (-1) or backtracked (1).</summary>
     public void Count(int change)
     {
         if (Operation.IsRead)
@@ -52,22 +52,22 @@ internal sealed class Candidate(Operation operation, UInt128 mark, FileValue val
     }
 }
 
-/// <summary>A value of the file, and what those operations do with it that have no place yet.</summary>
+/// <summary>A value of the file, with counts of the operations on it that are not yet linearized.</summary>
 internal sealed class FileValue(string? text, UInt128 mark, int readsList)
 {
     public string? Text { get; } = text;
 
     public UInt128 Mark { get; } = mark;
 
-    /// <summary>The list of those who read it.</summary>
+    /// <summary>Gets the list of the reads of this value.</summary>
     public int ReadsList { get; } = readsList;
 
-    /// <summary>So many read it.</summary>
+    /// <summary>Gets or sets the number of pending reads.</summary>
     public int Reads { get; set; }
 
-    /// <summary>So many write it, perhaps.</summary>
+    /// <summary>Gets or sets the number of pending writes, including possible ones.</summary>
     public int Writes { get; set; }
 
-    /// <summary>So many expected it and succeeded.</summary>
+    /// <summary>Gets or sets the number of pending successful writes that expected this value.</summary>
     public int Expecters { get; set; }
 }

@@ -1,9 +1,9 @@
 namespace Orleans.Doozer.Linearizability;
 
 /// <summary>
-/// The operations that have no place yet, in linked lists in order of their calls, and a list of the returns. Who looks for a read of the
-/// present value need not walk past all others, of which a slow node may leave thousands open. Taking one out and putting it back costs
-/// the same, however long the history is.
+/// The operations not yet linearized, in linked lists in call order, and a list of their returns. Separate lists find a read of
+/// the current value without scanning the others, of which a slow node may leave thousands open. Removing and restoring an
+/// operation take constant time.
 /// </summary>
 internal sealed class HistoryEvents
 {
@@ -19,7 +19,7 @@ internal sealed class HistoryEvents
 
     /// <summary>Nodes: [0, n) calls, [n, 2n) returns, then the heads of the lists.</summary>
     /// <param name="candidates">The operations.</param>
-    /// <param name="lists">How many lists they name; the first is for the returns.</param>
+    /// <param name="lists">The number of lists; the first holds the returns.</param>
     public HistoryEvents(IReadOnlyList<Candidate> candidates, int lists)
     {
         _candidates = candidates;
@@ -29,7 +29,7 @@ internal sealed class HistoryEvents
         _order = new int[_next.Length];
         Array.Fill(_next, None);
 
-        // What ends at the very moment at which another begins counts as overlapping it: the clock cannot tell.
+        // A return and a call at the same instant count as overlapping, because the clock cannot order them.
         var (moments, nodes) = (new List<long>(), new List<int>());
         for (var i = 0; i < _operations; i++)
         {
@@ -55,7 +55,7 @@ internal sealed class HistoryEvents
         }
     }
 
-    /// <summary>How many operations with a known outcome have no place yet.</summary>
+    /// <summary>Gets the number of operations with a known outcome that are not yet linearized.</summary>
     public int Open { get; private set; }
 
     public int First(int list) => _next[(2 * _operations) + list];
@@ -65,7 +65,7 @@ internal sealed class HistoryEvents
     /// <summary>Whether an operation was called before the first of the open ones returned.</summary>
     public bool IsCandidate(int call) => call != None && _order[call] < _order[First(Returns)];
 
-    /// <summary>The operation that has to come next at the latest.</summary>
+    /// <summary>Returns the open operation with the earliest return.</summary>
     public int FirstToReturn() => First(Returns) - _operations;
 
     public void Remove(int call)
@@ -78,7 +78,7 @@ internal sealed class HistoryEvents
         }
     }
 
-    /// <summary>Undoes <see cref="Remove"/>; in the opposite order.</summary>
+    /// <summary>Undoes <see cref="Remove"/>. Calls must be made in reverse order.</summary>
     public void Restore(int call)
     {
         if (!_candidates[call].IsUnknown)

@@ -1,37 +1,37 @@
 namespace Orleans.Doozer.Linearizability;
 
-/// <summary>What a check came to.</summary>
+/// <summary>The outcome of a check.</summary>
 internal enum Verdict
 {
-    /// <summary>There is an order that explains all answers.</summary>
+    /// <summary>Some order explains all results.</summary>
     Linearizable,
 
-    /// <summary>There is none.</summary>
+    /// <summary>No order explains all results.</summary>
     Violated,
 
     /// <summary>The limit was reached before an order was found or excluded.</summary>
     Undecided,
 }
 
-/// <summary>The verdict on a history, and what there is to say about it.</summary>
-/// <param name="Verdict">The worst of all files.</param>
-/// <param name="Explanation">Which file, and where no order leads on; empty when all is well.</param>
-/// <param name="Work">How many candidates were looked at.</param>
+/// <summary>The verdict on a history, with an explanation.</summary>
+/// <param name="Verdict">The worst verdict of all files.</param>
+/// <param name="Explanation">The file and the point where the search got stuck; empty on success.</param>
+/// <param name="Work">The number of candidates examined.</param>
 internal sealed record LinearizabilityResult(Verdict Verdict, string Explanation, long Work);
 
 /// <summary>
-/// Says whether what clients saw could have been seen of one register per file, each call at one moment between its call and its return
-/// (Wing and Gong 1993, with the memo of Lowe 2017). It knows nothing of revisions, slots or nodes. Linearizability is local: each file is
-/// checked alone.
+/// Checks whether a client history is linearizable, modeling each file as a register (Wing and Gong 1993, with the memoization of
+/// Lowe 2017). The checker knows nothing of revisions, slots or nodes. Linearizability is local, so each file is checked
+/// separately.
 /// </summary>
 internal static class LinearizabilityChecker
 {
-    /// <summary>About a second of work and 200 MB at the very most.</summary>
+    /// <summary>Limits a check to about one second and 200 MB.</summary>
     public const long DefaultLimit = 5_000_000;
 
     /// <summary>Checks a history.</summary>
-    /// <param name="history">All operations, in any order. At first there is no file.</param>
-    /// <param name="limit">How many candidates may be looked at for each file.</param>
+    /// <param name="history">All operations, in any order. Initially no file exists.</param>
+    /// <param name="limit">The maximum number of candidates to examine per file.</param>
     public static LinearizabilityResult Check(IEnumerable<Operation> history, long limit = DefaultLimit)
     {
         var result = new LinearizabilityResult(Verdict.Linearizable, "", 0);

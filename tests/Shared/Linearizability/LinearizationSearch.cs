@@ -1,12 +1,11 @@
 namespace Orleans.Doozer.Linearizability;
 
 /// <summary>
-/// The depth-first search for one file. A state is (the operations that have taken their place, the value). From a state, the next may be
-/// any operation that was called before the first return among those still open. Four observations keep it small, none of which excludes
-/// an order that others do not replace:
-/// a read (or refusal) that fits now may as well come now, for it changes nothing; a change of unknown outcome is worth taking only if
-/// something looks at its value before the next blind write, for otherwise it may as well never have happened; a value that somebody has
-/// yet to find and that nothing can bring back is not overwritten; a state that was left without success is not entered again.
+/// The depth-first search for one file. A state is the set of linearized operations and the current value. The next operation may
+/// be any that was called before the earliest open return. Four rules prune the search without losing solutions. A read or failed
+/// write that fits is taken immediately, because it changes nothing. A write of unknown outcome is taken only if its value is
+/// observed before the next blind write. A value that must still be observed and cannot be written again is not overwritten. A
+/// state that failed is not visited again.
 /// </summary>
 internal sealed class LinearizationSearch
 {
@@ -29,7 +28,7 @@ internal sealed class LinearizationSearch
         _events = _file.Events;
     }
 
-    /// <summary>How many candidates were looked at.</summary>
+    /// <summary>Gets the number of candidates examined.</summary>
     public long Work { get; private set; }
 
     public Verdict Run()
@@ -60,14 +59,14 @@ internal sealed class LinearizationSearch
         return Verdict.Linearizable;
     }
 
-    /// <summary>Where the longest order that was found does not lead on.</summary>
+    /// <summary>Describes where the longest order found got stuck.</summary>
     public string Explain() => _furthest.Stuck == HistoryEvents.None ? "no way back was needed" :
         $"the longest order places {_furthest.Depth} of {_file.Candidates.Count} operations; the value is then "
         + $"{Operation.Show(_furthest.Value)}, and this cannot come before its return: {_file.Candidates[_furthest.Stuck].Operation}";
 
     private int? FindObserver()
     {
-        // The reads of a value are interchangeable; of the refusals some may not fit.
+        // Reads of the same value are interchangeable, but some failed writes may not fit.
         var read = _events.First(_value.ReadsList);
         Work++;
         if (_events.IsCandidate(read))
@@ -87,7 +86,7 @@ internal sealed class LinearizationSearch
         return null;
     }
 
-    /// <summary>The changes that may come next; the likeliest is the last.</summary>
+    /// <summary>Returns the writes that may come next, with the most likely one last.</summary>
     private List<Choice> FindChanges()
     {
         var found = NoChoice;
@@ -102,7 +101,7 @@ internal sealed class LinearizationSearch
                     continue;
                 }
 
-                // One that waited for this very value; then the one that was answered first; what was never answered comes last.
+                // Prefer a write that expects the current value, then the earliest to return, and unanswered writes last.
                 var waited = !candidate.IsBlind && candidate.Expected == _value;
                 var rank = candidate.IsUnknown ? 2 : waited ? 0 : 1;
                 found = found == NoChoice ? new(2) : found;
@@ -148,7 +147,7 @@ internal sealed class LinearizationSearch
             return false;
         }
 
-        // Who expects a value finds it, or no file.
+        // A write that expects a value must find either that value or no file.
         var mine = candidate is { IsBlind: false, IsUnknown: false } && candidate.Expected == _value ? 1 : 0;
         return _value.Reads > 0 || (_value != _file.NoFile && candidate.Value != _file.NoFile
             && _file.NoFile.Writes == 0 && _value.Expecters > mine);

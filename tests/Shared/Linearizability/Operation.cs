@@ -1,42 +1,44 @@
 namespace Orleans.Doozer.Linearizability;
 
-/// <summary>How an operation ended, as its client knows it.</summary>
+/// <summary>The outcome of an operation, as seen by its client.</summary>
 internal enum Outcome
 {
-    /// <summary>It was answered: it took effect at some moment between its call and its return.</summary>
+    /// <summary>The operation took effect at some point between its call and its return.</summary>
     Ok,
 
-    /// <summary>It was refused and never takes effect. With a named expectation: because that did not hold at some moment between.</summary>
+    /// <summary>
+    /// The operation was rejected and never takes effect. If it expected a value, the expectation was false at some point during
+    /// the call.
+    /// </summary>
     Failed,
 
-    /// <summary>No answer. It may take effect at any moment after its call, also long after its client gave up, or never.</summary>
+    /// <summary>There was no reply. The operation may take effect at any time after its call, or never.</summary>
     Unknown,
 }
 
-/// <summary>What a write demands of the file before it.</summary>
+/// <summary>The precondition of a write.</summary>
 internal enum Demand
 {
-    /// <summary>Nothing: a set or delete that clobbers.</summary>
+    /// <summary>An unconditional set or delete.</summary>
     Nothing,
 
-    /// <summary>Doozer's compare-and-set: the file has <see cref="Operation.Expected"/>, or there is none.</summary>
+    /// <summary>Doozer's compare-and-set: the file holds <see cref="Operation.Expected"/> or does not exist.</summary>
     Value,
 
-    /// <summary>A revision whose value its client never saw: nothing can be concluded from how it ended.</summary>
+    /// <summary>A revision whose value the client never saw, so the outcome reveals nothing about the value.</summary>
     Unnamed,
 }
 
-/// <summary>One call of a client on one file. There are no revisions in it: values must say everything, so each write should write a
-/// value of its own.</summary>
+/// <summary>One client call on one file. It carries no revisions, so each write should use a unique value.</summary>
 /// <param name="Key">The file.</param>
-/// <param name="IsRead">A read; otherwise a write, and a delete is a write of null.</param>
-/// <param name="Value">What was written, or what was read; null for no file.</param>
-/// <param name="Demand">What a write demands.</param>
-/// <param name="Expected">With <see cref="Demand.Value"/>: the value that its client had seen; null for no file.</param>
-/// <param name="Outcome">How it ended. An unanswered read tells nothing and is ignored.</param>
-/// <param name="Called">When it began, on a clock that all clients share.</param>
-/// <param name="Returned">When it was answered; of no meaning when the outcome is unknown.</param>
-/// <param name="Client">Who made it, for messages.</param>
+/// <param name="IsRead">True for a read, false for a write. A delete is a write of null.</param>
+/// <param name="Value">The value written or read; null for a missing file.</param>
+/// <param name="Demand">The precondition of a write.</param>
+/// <param name="Expected">With <see cref="Demand.Value"/>, the value that the client had seen; null for a missing file.</param>
+/// <param name="Outcome">The outcome. An unanswered read is ignored.</param>
+/// <param name="Called">The start time, on a clock shared by all clients.</param>
+/// <param name="Returned">The reply time; meaningless if the outcome is unknown.</param>
+/// <param name="Client">The client, for diagnostics.</param>
 internal sealed record Operation(
     string Key, bool IsRead, string? Value, Demand Demand, string? Expected, Outcome Outcome, long Called, long Returned, string Client = "")
 {

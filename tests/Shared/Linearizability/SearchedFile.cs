@@ -1,9 +1,9 @@
 namespace Orleans.Doozer.Linearizability;
 
-/// <summary>The operations on one file that can matter, prepared for the search.</summary>
+/// <summary>The relevant operations on one file, prepared for the search.</summary>
 internal sealed class SearchedFile
 {
-    /// <summary>The lists that the search walks, after that of the returns; behind them one of the reads of each value.</summary>
+    /// <summary>The search lists follow the list of returns, and are followed by one list of reads per value.</summary>
     public const int Refusals = 1;
     public const int Changes = 2;
     public const int UnknownChanges = 3;
@@ -11,8 +11,8 @@ internal sealed class SearchedFile
 
     public SearchedFile(IEnumerable<Operation> history)
     {
-        // A set of operations is kept as the exclusive or of 128-bit marks that look random: two sets that the memo confuses are less likely than
-        // a fault of the machine.
+        // A set of operations is stored as the XOR of pseudorandom 128-bit marks. A collision in the memo is less likely than a
+        // hardware fault.
         var marks = 0UL;
         UInt128 Mark() => new(Mix(++marks), Mix(~marks));
 
@@ -48,7 +48,7 @@ internal sealed class SearchedFile
 
     public UInt128 UnseenMark { get; }
 
-    /// <summary>SplitMix64's finalizer: neighbours become numbers without anything in common.</summary>
+    /// <summary>Applies the SplitMix64 finalizer, which maps consecutive numbers to uncorrelated ones.</summary>
     private static ulong Mix(ulong number)
     {
         number *= 0x9E3779B97F4A7C15;

@@ -4,7 +4,7 @@ using Orleans.Doozer.Protocol.Wire;
 
 namespace Orleans.Doozer.Testing;
 
-/// <summary>A doozerd: killed for real, and started again on the same data directory.</summary>
+/// <summary>A doozerd process that can be killed and restarted on the same data directory.</summary>
 internal sealed class DoozerdProcess(string host, int port, IReadOnlyList<string> arguments) : IAsyncDisposable
 {
     private readonly StringBuilder _log = new();
@@ -21,22 +21,21 @@ internal sealed class DoozerdProcess(string host, int port, IReadOnlyList<string
 
     public ServerAddress Address => new(host, port);
 
-    /// <summary>The file to run: the one that was built, unless told otherwise.</summary>
+    /// <summary>Gets the executable to run.</summary>
     public string Program { get; init; } = Programs.Doozerd;
 
-    /// <summary>A command that runs the program, such as one that enters a network namespace and then becomes it.</summary>
+    /// <summary>Gets a wrapper command, such as one that enters a network namespace and then executes the program.</summary>
     public IReadOnlyList<string> Wrapper { get; init; } = [];
 
-    /// <summary>Where it is started.</summary>
     public string WorkingDirectory { get; init; } = Path.GetTempPath();
 
-    /// <summary>A file that its log is added to as well, if somebody may want to read it afterwards.</summary>
+    /// <summary>Gets an optional file to which the log is also appended.</summary>
     public string? LogFile { get; init; }
 
     /// <summary>The running process.</summary>
     public Process Process => _process ?? throw new InvalidOperationException($"doozerd at {Address} was not started");
 
-    /// <summary>Variables that it is started with. Networks that are made for a test have no strangers.</summary>
+    /// <summary>Gets the environment variables. Test networks are trusted, so insecure mode is the default.</summary>
     public Dictionary<string, string> Environment { get; } = new() { ["DOOZER_INSECURE"] = "true" };
 
     /// <summary>Parts of the names of types that the test sends although the node cannot read them.</summary>
@@ -46,7 +45,7 @@ internal sealed class DoozerdProcess(string host, int port, IReadOnlyList<string
 
     public string Uri => $"doozer:?ca={host}:{port}";
 
-    /// <summary>Completes with the exit code when the process has ended and all it said is in <see cref="Log"/>.</summary>
+    /// <summary>Returns the exit code after the process has exited and all its output is in <see cref="Log"/>.</summary>
     public async Task<int> EndAsync()
     {
         await _process!.WaitForExitAsync().WaitAsync(TimeSpan.FromSeconds(60));
@@ -94,7 +93,7 @@ internal sealed class DoozerdProcess(string host, int port, IReadOnlyList<string
         return WaitAsync();
     }
 
-    /// <summary>Waits until it serves clients.</summary>
+    /// <summary>Waits until the node serves clients.</summary>
     public async Task WaitAsync()
     {
         using var patience = new CancellationTokenSource(TimeSpan.FromSeconds(60));
@@ -109,14 +108,14 @@ internal sealed class DoozerdProcess(string host, int port, IReadOnlyList<string
         await patience.CancelAsync();
     }
 
-    /// <summary>kill -9: nothing is flushed, nobody is told.</summary>
+    /// <summary>Kills the process as kill -9 does, without flushing or notifying peers.</summary>
     public async Task KillAsync()
     {
         _process!.Kill();
         await _process.WaitForExitAsync();
     }
 
-    /// <summary>SIGTERM.</summary>
+    /// <summary>Stops the process with SIGTERM.</summary>
     /// <returns>The exit code.</returns>
     public async Task<int> StopAsync()
     {

@@ -4,17 +4,17 @@ using System.Text;
 
 namespace Orleans.Doozer.Testing;
 
-/// <summary>Where the programs under test are, and how a short-lived one is run.</summary>
+/// <summary>Locates the programs under test and runs short-lived ones.</summary>
 internal static class Programs
 {
-    /// <summary>How everything here was built: Release or Debug.</summary>
+    /// <summary>Gets the build configuration: Release or Debug.</summary>
     public static string Configuration { get; } =
         typeof(Programs).Assembly.GetCustomAttribute<AssemblyConfigurationAttribute>()!.Configuration;
 
     /// <summary>The server in the build output, which always runs under the JIT.</summary>
     public static string BuiltDoozerd { get; } = Find("silo", "doozerd");
 
-    /// <summary>The server: the one in the environment, as it is published, or the one that was built.</summary>
+    /// <summary>Gets the published server named in the environment, or else the one in the build output.</summary>
     public static string Doozerd { get; } = Environment.GetEnvironmentVariable("DOOZER_TEST_DOOZERD") ?? BuiltDoozerd;
 
     /// <summary>The command line client.</summary>
@@ -26,10 +26,12 @@ internal static class Programs
     /// <summary>The sample application with the store inside its silos.</summary>
     public static string Orders { get; } = Find("client/Samples/EmbeddedSilo", "orders");
 
-    /// <summary>Whether this process is a client that goes through Doozer's own port, without Orleans: half of those that a drill starts do.</summary>
+    /// <summary>
+    /// Gets whether this client process uses the TCP transport instead of Orleans. About half of a drill's clients do.
+    /// </summary>
     public static bool TakesSinglePort => Environment.ProcessId % 2 == 0;
 
-    /// <summary>Runs a program to its end.</summary>
+    /// <summary>Runs a program to completion.</summary>
     public static async Task<ProgramResult> RunAsync(
         string program, string[] arguments, string input = "", string? uri = null, IReadOnlyDictionary<string, string>? environment = null, int seconds = 60)
     {
@@ -73,7 +75,7 @@ internal static class Programs
             start.ArgumentList.Add(argument);
         }
 
-        // What this process was told is not meant for the programs that it tests.
+        // The programs under test must not inherit this process's settings.
         foreach (var name in start.Environment.Keys.Where(name => name.StartsWith("DOOZER_", StringComparison.Ordinal)).ToList())
         {
             start.Environment.Remove(name);
@@ -92,7 +94,7 @@ internal static class Programs
         return Process.Start(start) ?? throw new InvalidOperationException($"{program} did not start");
     }
 
-    /// <summary>The repository's top.</summary>
+    /// <summary>Gets the repository root.</summary>
     public static string Root { get; } = FindRoot();
 
     private static string Find(string project, string name) =>
@@ -110,5 +112,5 @@ internal static class Programs
     }
 }
 
-/// <summary>How a program ended.</summary>
+/// <summary>The exit code and output of a program.</summary>
 internal sealed record ProgramResult(int ExitCode, string Output, string Error);

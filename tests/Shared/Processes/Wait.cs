@@ -1,18 +1,18 @@
 namespace Orleans.Doozer.Testing;
 
-/// <summary>Waiting for something that other processes do.</summary>
+/// <summary>Waits for conditions in other processes.</summary>
 internal static class Wait
 {
     private static readonly TimeSpan ShortestPause = TimeSpan.FromMilliseconds(20);
     private static readonly TimeSpan LongestPause = TimeSpan.FromMilliseconds(200);
 
-    /// <summary>Asks again and again until it holds.</summary>
-    /// <param name="holds">Asks.</param>
-    /// <param name="expected">What should hold.</param>
-    /// <param name="patience">How long it may take; a minute unless told otherwise.</param>
-    /// <param name="stop">Ends the waiting.</param>
-    /// <returns>How long it took.</returns>
-    /// <exception cref="TimeoutException">It does not hold in time; the message says what was expected.</exception>
+    /// <summary>Polls until a condition holds.</summary>
+    /// <param name="holds">Evaluates the condition.</param>
+    /// <param name="expected">A description of the condition.</param>
+    /// <param name="patience">The timeout; one minute by default.</param>
+    /// <param name="stop">Cancels the wait.</param>
+    /// <returns>The elapsed time.</returns>
+    /// <exception cref="TimeoutException">The condition did not hold in time.</exception>
     public static async Task<TimeSpan> UntilAsync(
         Func<Task<bool>> holds, string expected, TimeSpan? patience = null, CancellationToken stop = default)
     {
@@ -25,7 +25,7 @@ internal static class Wait
                 throw new TimeoutException($"after {limit.TotalSeconds:0} s it still does not hold that {expected}");
             }
 
-            // Who asks with a process of its own must not take the processor from those that are waited for.
+            // A poll that starts a process must not starve the processes under test of CPU.
             var took = TimeProvider.System.GetElapsedTime(asked);
             await Task.Delay(TimeSpan.FromTicks(Math.Clamp(took.Ticks, ShortestPause.Ticks, LongestPause.Ticks)), stop);
         }
