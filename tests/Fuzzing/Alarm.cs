@@ -2,7 +2,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Orleans.Doozer.Fuzzing;
 
-/// <summary>A log that keeps the first error: nothing that comes from outside may cause one.</summary>
+/// <summary>A logger that records the first error. No external input may cause one.</summary>
 internal sealed class Alarm : ILoggerProvider, ILogger
 {
     private string? _error;
@@ -11,7 +11,7 @@ internal sealed class Alarm : ILoggerProvider, ILogger
 
     public ILoggerFactory Factory { get; }
 
-    /// <summary>The error since the last call; null when there was none.</summary>
+    /// <summary>Returns the error logged since the last call, or null.</summary>
     public string? Take() => Interlocked.Exchange(ref _error, null);
 
     public ILogger CreateLogger(string categoryName) => this;
@@ -23,7 +23,7 @@ internal sealed class Alarm : ILoggerProvider, ILogger
 
     public void Log<TState>(LogLevel logLevel, EventId eventId, TState state, Exception? exception, Func<TState, Exception?, string> formatter)
     {
-        // What is said less loudly is put together too.
+        // Messages at lower levels are formatted too.
         var line = formatter(state, exception);
         if (logLevel >= LogLevel.Error)
         {

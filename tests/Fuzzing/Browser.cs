@@ -8,12 +8,13 @@ using Microsoft.Extensions.Time.Testing;
 namespace Orleans.Doozer.Fuzzing;
 
 /// <summary>
-/// Sends requests that are written as they travel: method and target, headers, an empty line, the body. Keeps cookies and the CSRF token as the page does.
+/// Sends requests written in wire form: method and target, headers, an empty line, the body. Keeps cookies and the CSRF token as
+/// the page does.
 /// </summary>
-/// <param name="server">Where to.</param>
-/// <param name="address">Where from.</param>
-/// <param name="secret">Stands where a frame has <c>$secret</c>: nobody knows another's.</param>
-/// <param name="time">Passes while a page is open.</param>
+/// <param name="server">The server under test.</param>
+/// <param name="address">The client's address.</param>
+/// <param name="secret">Replaces <c>$secret</c> in a frame, so that no caller knows another caller's secret.</param>
+/// <param name="time">The clock, which advances while a page is open.</param>
 internal sealed class Browser(WebServer server, IPAddress address, string secret, FakeTimeProvider time)
 {
     private const string Csrf = "\"csrf\":\"";
@@ -21,9 +22,9 @@ internal sealed class Browser(WebServer server, IPAddress address, string secret
     private string _csrf = "";
 
     /// <param name="frame">The request.</param>
-    /// <param name="messages">What follows where it opens a websocket.</param>
-    /// <param name="damage">What becomes of the bytes on their way.</param>
-    /// <returns>The status, and the body or all that was sent on the socket; null for what Kestrel would have refused.</returns>
+    /// <param name="messages">The messages to send if the request opens a WebSocket.</param>
+    /// <param name="damage">Corrupts the bytes in transit.</param>
+    /// <returns>The status with the body or the WebSocket output; null if Kestrel would have rejected the request.</returns>
     public async Task<(int Status, byte[] Body)?> AskAsync(string frame, IEnumerable<string> messages, Func<byte[], byte[]> damage)
     {
         var parts = frame.Replace("$secret", secret, StringComparison.Ordinal).Replace("$csrf", _csrf, StringComparison.Ordinal).Split("\n\n", 2);

@@ -4,13 +4,13 @@ using SharpFuzz;
 
 namespace Orleans.Doozer.Fuzzing;
 
-/// <summary>Loads copies of the product's assemblies into which SharpFuzz has put its counters. The files on the disk stay as they are.</summary>
+/// <summary>Loads copies of the product's assemblies instrumented by SharpFuzz. The files on disk are not modified.</summary>
 internal sealed class CountedCode : AssemblyLoadContext
 {
     private const string Product = "Orleans.Doozer.";
     private static readonly AssemblyName Self = typeof(CountedCode).Assembly.GetName();
 
-    /// <summary>A static method of this program, which then runs on the counted code.</summary>
+    /// <summary>Finds a static method of this program in the instrumented context.</summary>
     public TDelegate Find<TDelegate>(Type type, string method)
         where TDelegate : Delegate =>
         LoadFromAssemblyName(Self).GetType(type.FullName!, throwOnError: true)!.GetMethod(method)!.CreateDelegate<TDelegate>();

@@ -3,17 +3,17 @@ using SharpFuzz.Common;
 
 namespace Orleans.Doozer.Fuzzing;
 
-/// <summary>Which ways through the product's code were taken: SharpFuzz counts each step from one branch to the next (see <see cref="CountedCode"/>).</summary>
+/// <summary>Tracks edge coverage of the product's code, as counted by SharpFuzz (see <see cref="CountedCode"/>).</summary>
 internal sealed unsafe class Coverage
 {
     private const int Size = 1 << 16;
     private static readonly byte[] Steps = GC.AllocateArray<byte>(Size, pinned: true);
     private readonly byte[] _seen = new byte[Size];
 
-    /// <summary>How many different steps were seen.</summary>
+    /// <summary>Gets the number of distinct edges seen.</summary>
     public int Edges => Size - _seen.AsSpan().Count((byte)0);
 
-    /// <summary>Tells counted code where its counters are. It cannot run before.</summary>
+    /// <summary>Attaches the counters. Instrumented code cannot run before this call.</summary>
     public static void Attach()
     {
         fixed (byte* steps = Steps)
@@ -22,7 +22,7 @@ internal sealed unsafe class Coverage
         }
     }
 
-    /// <summary>Whether since the last call a step was taken that never was before, or one much more often.</summary>
+    /// <summary>Returns whether, since the last call, a new edge was hit or a known edge was hit much more often.</summary>
     public bool FindsNew()
     {
         var isNew = false;

@@ -23,7 +23,7 @@ using Orleans.Doozer.Security;
 
 namespace Orleans.Doozer.Fuzzing;
 
-/// <summary>Doozer's port. Nobody reads or writes what he may not.</summary>
+/// <summary>Fuzzes the doozer protocol port, and checks that no caller reads or writes without permission.</summary>
 internal sealed class GatewayTarget : ITarget
 {
     private const string Hidden = "TOPSECRET";
@@ -47,11 +47,11 @@ internal sealed class GatewayTarget : ITarget
     private readonly AccessEntry _entry;
     private uint _address;
 
-    /// <summary>Makes it.</summary>
-    /// <param name="readable">What the holder of an access token may read, beside his own files.</param>
+    /// <summary>Creates the target.</summary>
+    /// <param name="readable">The glob that an access token may read, in addition to its own files.</param>
     public GatewayTarget(string readable = "/pub/**")
     {
-        // Its assembly gets its counters when it is loaded. That takes more memory than a connection may.
+        // The assembly is instrumented on load, which would exceed a connection's allocation limit.
         _ = Response.Parser;
         var token = AccessToken.Create("tok", ClusterIdentity.FromSecret(ClusterSecret.Create()));
         _certificate = ClusterIdentity.FromToken(token).ForClient("").ClientCertificateContext!.TargetCertificate;
@@ -61,7 +61,7 @@ internal sealed class GatewayTarget : ITarget
         _guards = new(new(Time), new(Open.MaxWaitingOfAddress), new(Open.MaxWaitingOfToken), new(_alarm.Factory, Time));
     }
 
-    /// <summary>Who calls: the first one where no secrets are set, the last one where the port is encrypted.</summary>
+    /// <summary>The kinds of caller. The first applies without secrets, the last when the port uses TLS.</summary>
     private enum Caller
     {
         Anybody,
@@ -102,7 +102,7 @@ internal sealed class GatewayTarget : ITarget
         await serving;
         await back.Writer.CompleteAsync();
 
-        // Wrong secrets keep a place for a second.
+        // A wrong secret occupies a throttle slot for one second.
         Time.Advance(TimeSpan.FromSeconds(1));
         var client = connection.RemoteEndPoint;
         if (!_guards.AddressWaits.TryAdd(client, Open.MaxWaitingOfAddress))
@@ -143,7 +143,7 @@ internal sealed class GatewayTarget : ITarget
             return null;
         }
 
-        // A lease belongs to whoever knows its name.
+        // Any caller that knows a lease's ID may use the lease.
         var changes = store.WatchAsync(new("/**", before.Next, TimeSpan.Zero, int.MaxValue), CancellationToken.None).Result.Events;
         return Array.Find(changes, change => caller != Caller.TokenHolder || !(change.Path.StartsWith("/own/", StringComparison.Ordinal)
             || change.Path.StartsWith("/ctl/lease/", StringComparison.Ordinal) || change.Path == "/")) is { } wrong ? $"he has changed {wrong.Path}" : null;
@@ -162,7 +162,7 @@ internal sealed class GatewayTarget : ITarget
         return store;
     }
 
-    /// <summary>A second store of the node, where no access token counts.</summary>
+    /// <summary>A second store on the node, for which no access token is valid.</summary>
     private sealed class OtherStores : IStoreNodes
     {
         private SingleNodeStore? _store;

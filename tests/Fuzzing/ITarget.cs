@@ -2,30 +2,30 @@ using Microsoft.Extensions.Time.Testing;
 
 namespace Orleans.Doozer.Fuzzing;
 
-/// <summary>A listener, and what must hold whatever it is sent.</summary>
+/// <summary>A listener and the invariants that must hold for any input.</summary>
 internal interface ITarget
 {
     /// <summary>The listener's clock.</summary>
     FakeTimeProvider Time { get; }
 
-    /// <summary>Those who may call.</summary>
+    /// <summary>Gets the kinds of caller.</summary>
     IReadOnlyList<string> Callers { get; }
 
-    /// <summary>What honest callers send.</summary>
+    /// <summary>Gets valid traffic to mutate.</summary>
     IEnumerable<Input> Seeds { get; }
 
-    /// <summary>Serves one connection from its beginning to its end.</summary>
-    /// <returns>What must not be; null when all is well. An exception must not be either.</returns>
+    /// <summary>Serves one connection to completion.</summary>
+    /// <returns>The violated invariant, or null. An exception also counts as a failure.</returns>
     Task<string?> ServeAsync(Input input);
 }
 
-/// <summary>One connection: who calls, and what he sends.</summary>
-/// <param name="Caller">His place among <see cref="ITarget.Callers"/>.</param>
-/// <param name="Frames">As text, so that a finding can be read. The target writes them as they travel.</param>
-/// <param name="Noise">0: the bytes arrive as they were sent. Any other number damages them, each in its own way.</param>
+/// <summary>One connection: the caller and the frames that it sends.</summary>
+/// <param name="Caller">An index into <see cref="ITarget.Callers"/>.</param>
+/// <param name="Frames">The frames as text, so that a finding is readable. The target encodes them.</param>
+/// <param name="Noise">The seed for corrupting the bytes; 0 leaves them intact.</param>
 internal sealed record Input(int Caller, string[] Frames, int Noise = 0)
 {
-    /// <summary>What arrives of some bytes.</summary>
+    /// <summary>Returns the bytes after corruption.</summary>
     public byte[] Damage(byte[] bytes)
     {
         if (Noise == 0 || bytes.Length == 0)

@@ -3,7 +3,9 @@ using System.Text.RegularExpressions;
 
 namespace Orleans.Doozer.Fuzzing;
 
-/// <summary>Changes text by its words, numbers and quoted parts, so that most of the results can still be read, and reach the code behind the reader.</summary>
+/// <summary>
+/// Mutates words, numbers and quoted strings, so that most results still parse and reach the code behind the parser.
+/// </summary>
 internal static partial class Mutator
 {
     private const int LongestFrame = 20_000;
@@ -14,7 +16,7 @@ internal static partial class Mutator
         "9223372036854775807", "9223372036854775806", "-9223372036854775808", "9223372036854775808", "3155378975999999999", "3155378976000000000",
     ];
 
-    /// <summary>A frame like another, with something of a third one in it perhaps.</summary>
+    /// <summary>Mutates a frame, possibly splicing in part of another.</summary>
     public static string Change(string frame, string other, Random random)
     {
         var words = Split(frame);
@@ -59,7 +61,7 @@ internal static partial class Mutator
             return random.Next(2) == 0 ? Numbers[random.Next(Numbers.Length)] : unchecked(number + random.Next(-3, 4)).ToString(CultureInfo.InvariantCulture);
         }
 
-        // Between the quotes, where there are any.
+        // Mutate inside the quotes, if there are any.
         var quoted = word.Length > 1 && word[0] == '"' ? 1 : 0;
         var at = random.Next(quoted, word.Length - quoted + 1);
         var length = Math.Min(random.Next(4), word.Length - quoted - at);

@@ -5,10 +5,10 @@ using Microsoft.Extensions.Time.Testing;
 
 namespace Orleans.Doozer.Fuzzing;
 
-/// <summary>The socket of a page that closes it after its last message.</summary>
-/// <param name="messages">What it sends.</param>
-/// <param name="received">Takes what it is sent.</param>
-/// <param name="time">A second passes before each message: then the node has something to tell, if only how it stands.</param>
+/// <summary>The WebSocket of a page, which closes after its last message.</summary>
+/// <param name="messages">The messages to send.</param>
+/// <param name="received">Receives the server's output.</param>
+/// <param name="time">Advances one second before each message, so that the node has at least a status update to send.</param>
 internal sealed class PageSocket(Queue<byte[]> messages, Stream received, FakeTimeProvider time) : WebSocket, IHttpWebSocketFeature
 {
     private static readonly TimeSpan StateInterval = TimeSpan.FromSeconds(1);

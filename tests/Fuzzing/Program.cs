@@ -3,12 +3,12 @@ using System.Globalization;
 
 namespace Orleans.Doozer.Fuzzing;
 
-/// <summary>Sends millions of changed frames to each listener: see README.md.</summary>
+/// <summary>Sends millions of mutated frames to each listener. See README.md.</summary>
 internal static class Program
 {
     private const long UsualFrames = 10_000_000;
 
-    // Caches fill in the beginning. A byte kept of each connection is more in the end.
+    // This allows for caches filling up. A leak of one byte per connection eventually exceeds it.
     private const long MostGrowth = 16 << 20;
 
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
@@ -22,7 +22,7 @@ internal static class Program
 
     public static int Main(string[] args) => new CountedCode().Find<Func<string[], int>>(typeof(Program), nameof(Run))(args);
 
-    /// <summary>As Main, on the counted code.</summary>
+    /// <summary>Runs the program in the instrumented context.</summary>
     public static int Run(string[] args)
     {
         Coverage.Attach();

@@ -6,8 +6,8 @@ using System.Text.RegularExpressions;
 namespace Orleans.Doozer.Fuzzing;
 
 /// <summary>
-/// Protobuf as text: a field's number, a colon and its value. <c>2:1 4:"/x" 5:{1:"a"} 4:#7</c> has a number, text, a message within the message, and after
-/// # a number of 64 bits. What is none of it is left out.
+/// A text form of protobuf: field number, colon, value. <c>2:1 4:"/x" 5:{1:"a"} 4:#7</c> holds a number, a string, a nested
+/// message and, after #, a 64-bit number. Anything else is ignored.
 /// </summary>
 internal static partial class ProtobufText
 {

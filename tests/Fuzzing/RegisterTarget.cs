@@ -10,7 +10,10 @@ using Orleans.Doozer.Consensus;
 
 namespace Orleans.Doozer.Fuzzing;
 
-/// <summary>The membership register's port. Whatever comes, other nodes can read the answers and go on voting with this one.</summary>
+/// <summary>
+/// Fuzzes the membership register's port. After any input, peers must be able to parse the replies and continue voting with this
+/// node.
+/// </summary>
 internal sealed class RegisterTarget : ITarget
 {
     private const string Cluster = "C";
@@ -23,7 +26,7 @@ internal sealed class RegisterTarget : ITarget
     private readonly Node?[] _nodes = new Node?[3];
     private int _connections;
 
-    /// <summary>Who calls: one of the node's cluster, one of another cluster, one who calls before the node has joined any.</summary>
+    /// <summary>The kinds of caller: a member, a node of another cluster, and a caller before the node has joined.</summary>
     private enum Caller
     {
         Member,
@@ -49,7 +52,7 @@ internal sealed class RegisterTarget : ITarget
         }
         catch (Exception exception) when (exception is InvalidDataException or RegisterUnavailableException)
         {
-            // The listener closes the connection then.
+            // The listener closes the connection in this case.
         }
 
         stream.Answers.Position = 0;
@@ -66,7 +69,7 @@ internal sealed class RegisterTarget : ITarget
             : caller == Caller.Member ? Judge(votes) : "a stranger has changed its votes");
     }
 
-    /// <summary>A node must be able to start from its votes, and take part in the next change.</summary>
+    /// <summary>Checks that a node can restart from its votes and take part in the next change.</summary>
     private static string? Judge(RegisterVotes votes)
     {
         var bytes = RegisterVotesCodec.Encode(votes);
@@ -108,7 +111,10 @@ internal sealed class RegisterTarget : ITarget
         return bytes;
     }
 
-    /// <summary>Members change a node, which soon takes no more of the honest traffic: they get a new one now and then. The others' live on.</summary>
+    /// <summary>
+    /// Returns the node for a caller. Members change their node until it rejects the seed traffic, so it is replaced
+    /// periodically. Other callers keep their nodes.
+    /// </summary>
     private async Task<Node> FindAsync(Caller caller)
     {
         if (_nodes[(int)caller] is { } old && (caller != Caller.Member || ++_connections % ConnectionsOfANode > 0))
@@ -120,7 +126,7 @@ internal sealed class RegisterTarget : ITarget
         return _nodes[(int)caller] = new(caller == Caller.TooEarly ? null : caller == Caller.Member ? Cluster : "another", _alarm.Factory, Time);
     }
 
-    /// <summary>A node that calls nobody: what it is sent may name any address of the world.</summary>
+    /// <summary>A node that makes no outgoing calls, because its input may name any address.</summary>
     private sealed class Node : IAsyncDisposable
     {
         private readonly RegisterNode _node;
@@ -159,7 +165,7 @@ internal sealed class RegisterTarget : ITarget
         private static extern ref RegisterListener? ListenerOf(RegisterNode node);
     }
 
-    /// <summary>A connection on which all has come already.</summary>
+    /// <summary>A connection whose input has already arrived in full.</summary>
     private sealed class Line(byte[] bytes) : MemoryStream(bytes)
     {
         public MemoryStream Answers { get; } = new();

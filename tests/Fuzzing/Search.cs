@@ -2,15 +2,15 @@ using System.Diagnostics;
 
 namespace Orleans.Doozer.Fuzzing;
 
-/// <summary>Sends a listener ever new changes of honest traffic. What took a new way through the code is changed further.</summary>
+/// <summary>Sends mutated traffic to a listener. Inputs that reach new code paths are mutated further.</summary>
 /// <param name="target">The listener.</param>
-/// <param name="seed">The same one makes the same inputs.</param>
+/// <param name="seed">The random seed. The same seed produces the same inputs.</param>
 internal sealed class Search(ITarget target, int seed = 1)
 {
     private const int MostFrames = 32;
     private const int Recent = 64;
 
-    // An input has some kilobytes. What costs so much more is a way to stop a node.
+    // An input is a few kilobytes. One that allocates this much could be used for denial of service.
     private const long MostBytes = 64 << 20;
     private readonly Random _random = new(seed);
     private readonly SingleThread _thread = new(target.Time);
@@ -19,23 +19,21 @@ internal sealed class Search(ITarget target, int seed = 1)
     private volatile Input? _current;
     private long _began;
 
-    /// <summary>How many frames were sent.</summary>
     public long Frames { get; private set; }
 
-    /// <summary>How many connections they came on.</summary>
     public long Connections { get; private set; }
 
-    /// <summary>How many different steps through the code were seen.</summary>
+    /// <summary>Gets the number of distinct edges seen.</summary>
     public int Edges => _coverage.Edges;
 
-    /// <summary>What was sent last, for whoever has to read it.</summary>
+    /// <summary>Gets the latest input in readable form.</summary>
     public string Current => _current is null ? "" : $"caller {target.Callers[_current.Caller]}, noise {_current.Noise}\n{string.Join('\n', _current.Frames)}";
 
-    /// <summary>How long ago.</summary>
+    /// <summary>Gets the time since the latest input was sent.</summary>
     public TimeSpan Elapsed => Stopwatch.GetElapsedTime(Volatile.Read(ref _began));
 
-    /// <summary>Sends the honest traffic itself.</summary>
-    /// <returns>What went wrong; null when all is well.</returns>
+    /// <summary>Sends the unmodified seed traffic.</summary>
+    /// <returns>The failure, or null.</returns>
     public string? SendSeeds()
     {
         foreach (var input in target.Seeds)
@@ -50,8 +48,8 @@ internal sealed class Search(ITarget target, int seed = 1)
         return null;
     }
 
-    /// <summary>Sends changes of it until so many frames were sent.</summary>
-    /// <returns>What went wrong; null when all is well.</returns>
+    /// <summary>Sends mutated traffic until the given number of frames is reached.</summary>
+    /// <returns>The failure, or null.</returns>
     public string? SendChanged(long frames)
     {
         while (Frames < frames)
@@ -66,7 +64,7 @@ internal sealed class Search(ITarget target, int seed = 1)
         return null;
     }
 
-    /// <summary>Lets go of what it has kept, so that the memory that is left is the listener's.</summary>
+    /// <summary>Releases the corpus, so that the remaining memory is the listener's.</summary>
     public void Forget() => _corpus.Clear();
 
     private string? Send(Input input)
@@ -98,7 +96,7 @@ internal sealed class Search(ITarget target, int seed = 1)
         }
     }
 
-    /// <summary>The problem with as few frames as it needs.</summary>
+    /// <summary>Describes the problem with a minimized input.</summary>
     private string Explain(string problem, Input input)
     {
         if (Serve(input) is null)

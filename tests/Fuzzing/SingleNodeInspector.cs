@@ -6,7 +6,7 @@ using Orleans.Doozer.Runtime.Requests;
 
 namespace Orleans.Doozer.Fuzzing;
 
-/// <summary>Looks at a store of one node, which has no protocol.</summary>
+/// <summary>Inspects a single-node store, which runs no consensus protocol.</summary>
 internal sealed class SingleNodeInspector(SingleNodeStore store) : IStoreInspector, IStoreInspectors
 {
     public NodeId Self => store.Self;

@@ -3,8 +3,8 @@ using Microsoft.Extensions.Time.Testing;
 
 namespace Orleans.Doozer.Fuzzing;
 
-/// <summary>Runs a call and all that it starts on the thread that waits for it, so that the same input does the same again.</summary>
-/// <param name="time">Passes when nothing else happens.</param>
+/// <summary>Runs a call and its continuations on the waiting thread, so that an input is reproducible.</summary>
+/// <param name="time">The clock, which advances when no work is queued.</param>
 internal sealed class SingleThread(FakeTimeProvider time) : SynchronizationContext
 {
     private const int MostSteps = 5000;
@@ -25,7 +25,7 @@ internal sealed class SingleThread(FakeTimeProvider time) : SynchronizationConte
 
     public override SynchronizationContext CreateCopy() => this;
 
-    /// <exception cref="TimeoutException">It waits for something that does not come.</exception>
+    /// <exception cref="TimeoutException">The call does not complete.</exception>
     public T Run<T>(Func<Task<T>> call)
     {
         var before = Current;

@@ -7,7 +7,7 @@ using Orleans.Doozer.Viewer;
 
 namespace Orleans.Doozer.Fuzzing;
 
-/// <summary>The web view without a socket: takes requests as Kestrel hands them over once it has read them.</summary>
+/// <summary>Hosts the web UI without a socket, taking requests in the form in which Kestrel passes them on.</summary>
 internal sealed class WebServer : IServer
 {
     private Func<IFeatureCollection, Task>? _serve;

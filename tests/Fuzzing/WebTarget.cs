@@ -10,8 +10,10 @@ using Orleans.Doozer.Viewer;
 
 namespace Orleans.Doozer.Fuzzing;
 
-/// <summary>The web view: requests as Kestrel hands them over, and what pages send on their socket. No request fails, and nobody reads or writes what he may
-/// not.</summary>
+/// <summary>
+/// Fuzzes the web UI with HTTP requests and WebSocket messages. No request may crash, and no caller may read or write without
+/// permission.
+/// </summary>
 internal sealed class WebTarget : ITarget
 {
     private const string Hidden = "TOPSECRET";
@@ -26,7 +28,7 @@ internal sealed class WebTarget : ITarget
     private SingleNodeStore _store = new();
     private int _connections;
 
-    /// <summary>Who calls: the first two where no secrets are set.</summary>
+    /// <summary>The kinds of caller. The first two apply when no secrets are set.</summary>
     private enum Caller
     {
         Near,
