@@ -11,7 +11,7 @@ public sealed class DoozerPathTests
     [InlineData("/../-")]
     [InlineData("/ctl/node/ABC234/addr")]
     [InlineData("/_:@+=,~%")]
-    public void Path_ByTheRules_IsValid(string path)
+    public void Path_WellFormed_IsValid(string path)
     {
         Assert.True(DoozerPath.IsValid(path));
         Assert.Null(DoozerPath.Describe(path));
@@ -35,7 +35,7 @@ public sealed class DoozerPathTests
     [InlineData("/a/ｂ", "U+FF42")]
     [InlineData("/a\\b", "U+005C")]
     [InlineData("/a#b", "U+0023")]
-    public void Path_AgainstTheRules_IsDescribed(string? path, string reason)
+    public void Path_Malformed_ReportsTheProblem(string? path, string reason)
     {
         Assert.False(DoozerPath.IsValid(path));
         Assert.Contains(reason, DoozerPath.Describe(path), StringComparison.Ordinal);
@@ -44,7 +44,7 @@ public sealed class DoozerPathTests
     }
 
     [Fact]
-    public void NameCharacters_OfAllCharacters_AreExactlyThoseOfTheRules()
+    public void NameCharacters_EveryCharacter_MatchesTheSpecification()
     {
         const string Allowed = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789.-_:@+=,~%";
         for (var character = '\0'; character < char.MaxValue; character++)

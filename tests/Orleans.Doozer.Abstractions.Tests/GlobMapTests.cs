@@ -10,7 +10,7 @@ public sealed class GlobMapTests
         .Select(names => Glob.Parse("/" + string.Join('/', names)));
 
     [Fact]
-    public void Map_AfterAnyAddsAndRemoves_FindsWhatEachGlobByItselfWouldMatch() =>
+    public void Map_AfterAnyAddsAndRemoves_AgreesWithIndividualGlobs() =>
         Gen.Select(Gen.Select(Gen.Bool, Pattern, Gen.Int[0, 2]).Array[0, 40], Path).Sample((steps, path) =>
         {
             var map = new GlobMap<int>();
@@ -34,7 +34,7 @@ public sealed class GlobMapTests
     [InlineData("/**", "/", true)]
     [InlineData("/*", "/", true)]
     [InlineData("/a", "/", false)]
-    public void Find_Root_IsAPathLikeOthers(string pattern, string path, bool isFound)
+    public void Find_Root_MatchesLikeAnyPath(string pattern, string path, bool isFound)
     {
         var map = new GlobMap<string>();
         map.Add(Glob.Parse(pattern), "it");

@@ -41,7 +41,7 @@ public sealed class GlobTests
     [InlineData("/**", "a", false)]
     [InlineData("/**", "", false)]
     [InlineData("/**", "/ä", false)]
-    public void IsMatch_OfPattern_IsDoozers(string pattern, string path, bool expected) =>
+    public void IsMatch_Pattern_MatchesLikeDoozer(string pattern, string path, bool expected) =>
         Assert.Equal(expected, Glob.Parse(pattern).IsMatch(path));
 
     [Theory]
@@ -57,7 +57,7 @@ public sealed class GlobTests
     [InlineData("/[a]")]
     [InlineData("/ä")]
     [InlineData("/a\n")]
-    public void Pattern_ThatIsNoPathWithWildcards_IsRefused(string? pattern)
+    public void Pattern_Malformed_IsRejected(string? pattern)
     {
         Assert.False(Glob.TryParse(pattern, out var glob));
         Assert.Null(glob);
@@ -65,7 +65,7 @@ public sealed class GlobTests
     }
 
     [Fact]
-    public void Pattern_AtTheLimit_IsTakenAndOneLongerIsNot()
+    public void Pattern_AtTheLimit_IsValidAndOneLongerIsNot()
     {
         Assert.True(Glob.TryParse("/" + new string('?', 1023), out _));
         Assert.False(Glob.TryParse("/" + new string('?', 1024), out _));
@@ -80,7 +80,7 @@ public sealed class GlobTests
     [InlineData("/a/b*/c", "/a", false)]
     [InlineData("/a/b/**", "/a/b", false)]
     [InlineData("/a/b/?/c", "/a/b", false)]
-    public void LiteralDirectory_OfPattern_HoldsAllThatCanMatch(string pattern, string directory, bool literal)
+    public void LiteralDirectory_OfPattern_ContainsAllMatches(string pattern, string directory, bool literal)
     {
         Assert.Equal(directory, Glob.Parse(pattern).LiteralDirectory);
         Assert.Equal(literal, Glob.Parse(pattern).IsLiteral);
@@ -137,7 +137,7 @@ public sealed class GlobTests
             Assert.False(glob.IsMatch(path));
         }
 
-        // A step is one character over 17 words; a backtracking matcher would need longer than the universe has.
+        // Each character costs one pass over 17 words; a backtracking matcher would take exponential time.
         Assert.True(watch.Elapsed < TimeSpan.FromSeconds(5), $"took {watch.Elapsed}");
         Assert.True(glob.IsMatch(path[..^1] + "b"));
     }
@@ -154,11 +154,11 @@ public sealed class GlobTests
     [InlineData("/a/**", "/a/*", false)]
     [InlineData("/a/*", "/a/b /a/c", false)]
     [InlineData("/a/*", "", false)]
-    public void IsCoveredBy_OtherPatterns_SaysWhetherTheyMatchAllOfIt(string pattern, string others, bool expected) =>
+    public void IsCoveredBy_OtherPatterns_ReportsFullCoverage(string pattern, string others, bool expected) =>
         Assert.Equal(expected, Glob.Parse(pattern).IsCoveredBy([.. others.Split(' ', StringSplitOptions.RemoveEmptyEntries).Select(Glob.Parse)]));
 
     [Fact]
-    public void IsCoveredBy_AnyPatterns_NeverForgetsAPath()
+    public void IsCoveredBy_AnyPatterns_NeverMissesAPath()
     {
         var pattern = Gen.OneOf("a", "b", "*", "**", "?", "/a", "/*", "/**").Array[1, 5].Select(parts => "/x" + string.Concat(parts));
         var path = Gen.OneOf("a", "b", "c", "/a", "/c").Array[0, 5].Select(parts => "/x" + string.Concat(parts));
@@ -172,11 +172,11 @@ public sealed class GlobTests
     }
 
     [Fact]
-    public void IsCoveredBy_AllOfADirectoryAbove_IsSoHoweverLongThePattern() =>
+    public void IsCoveredBy_AncestorWildcard_IsTrueForAnyPatternLength() =>
         Assert.True(Glob.Parse("/x/" + string.Concat(Enumerable.Range(0, 900).Select(i => (char)('a' + (i % 26)))) + "/**").IsCoveredBy([Glob.Parse("/x/**")]));
 
     [Fact]
-    public void IsCoveredBy_PatternsMadeToTakeForEver_SaysNoSoon()
+    public void IsCoveredBy_PathologicalPatterns_ReturnsFalseQuickly()
     {
         var pattern = Glob.Parse("/" + string.Concat(Enumerable.Repeat("*a?", 300)));
         var watch = Stopwatch.StartNew();
