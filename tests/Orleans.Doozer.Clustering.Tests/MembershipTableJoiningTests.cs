@@ -23,7 +23,7 @@ public sealed class MembershipTableJoiningTests
     }
 
     [Fact]
-    public async Task InsertRow_AnotherSiloIsBecomingActive_DoesNotMakeItsUpdateFail()
+    public async Task Join_AnotherSiloIsBecomingActive_WaitsBeforeItReadsTheVersionToInsertAt()
     {
         await using var cluster = await RegisterCluster.StartAsync(1);
         var (first, second, time) = (Entry("ONE"), Entry("TWO"), new PatientTime());
@@ -32,13 +32,13 @@ public sealed class MembershipTableJoiningTests
         await JoinAsync(tableOfFirst, first);
         var read = await tableOfFirst.ReadAllAsync(default);
 
-        var inserting = tableOfSecond.InsertRowAsync(second, read.Version.Next(), default);
-        await Task.WhenAny(inserting, time.FirstWait.Task);
+        var reading = tableOfSecond.ReadAllAsync(default);
+        await Task.WhenAny(reading, time.FirstWait.Task);
 
         first.Status = SiloStatus.Active;
         var etag = read.TryGet(first.SiloAddress)!.Item2;
         Assert.True(await tableOfFirst.UpdateRowAsync(first, etag, read.Version.Next(), default));
-        Assert.True(await inserting);
+        Assert.Equal(read.Version.Version + 1, (await reading).Version.Version);
     }
 
     [Fact]
@@ -50,7 +50,7 @@ public sealed class MembershipTableJoiningTests
         using var tableOfSecond = Table(cluster, second, new PatientTime());
         await JoinAsync(tableOfFirst, first);
 
-        // Both silos are joining if the wait in the second one's insert timed out, or if it runs an earlier version.
+        // Both can be joining if they read the table at the same time, or if one runs an earlier version.
         using var tableThatDoesNotWait = new DoozerMembershipTable(cluster.Nodes[0]);
         await JoinAsync(tableThatDoesNotWait, second);
 

@@ -27,8 +27,7 @@ public sealed class DoozerMembershipTable(
     private readonly TimeProvider _time = time ?? TimeProvider.System;
     private readonly CancellationTokenSource _stopping = new();
     private volatile RegisterState? _lastRead;
-    private TimeSpan _activationWaitLeft = TimeSpan.FromSeconds(1);
-    private TimeSpan _insertWaitLeft = TimeSpan.FromSeconds(1);
+    private TimeSpan _joinWaitLeft = TimeSpan.FromSeconds(1);
 
     // A stopping silo writes three statuses, each after a read. Once one call finds no majority, the rest fail without waiting.
     private volatile bool _hasLostQuorum;
@@ -96,25 +95,9 @@ public sealed class DoozerMembershipTable(
         // check is skipped for a silo's own Joining row, which affects no other row. The silo reads the table again before it
         // becomes active.
         var isOwnJoin = entry.Status == SiloStatus.Joining && entry.SiloAddress.Equals(self?.Address);
-        while (true)
-        {
-            var isBlocked = false;
-            var (_, inserted) = await register.UpdateAsync(
-                state => (isBlocked = BlocksInsert(state))
-                    ? null : MembershipRows.Insert(state, entry, isOwnJoin ? null : tableVersion, self?.Name),
-                cancellationToken);
-            if (inserted || !isBlocked)
-            {
-                return inserted;
-            }
-
-            do
-            {
-                _insertWaitLeft -= PollInterval;
-                await Task.Delay(PollInterval, _time, cancellationToken);
-            }
-            while (BlocksInsert(await register.ReadAsync(cancellationToken)));
-        }
+        var (_, inserted) = await register.UpdateAsync(
+            state => MembershipRows.Insert(state, entry, isOwnJoin ? null : tableVersion, self?.Name), cancellationToken);
+        return inserted;
     }
 
     /// <inheritdoc/>
@@ -191,24 +174,20 @@ public sealed class DoozerMembershipTable(
     }
 
     // Orleans reads the table before each change, and waits for seconds after a conflict. Delaying the read lets silos that start
-    // together become active one at a time. A silo that died while joining delays them by one second.
+    // together join one at a time. A silo that died while joining delays them by one second. The wait must not be in the insert:
+    // Orleans takes a newer table without this silo's row, seen after the version that it inserted at, as proof of its death.
     private async Task<RegisterState> ReadInTurnAsync(CancellationToken cancellationToken)
     {
         var state = await register.ReadAsync(cancellationToken);
-        while (self is not null && _activationWaitLeft > TimeSpan.Zero && MembershipRows.MustYieldToJoiningSilo(state, self.Address))
+        while (self is not null && _joinWaitLeft > TimeSpan.Zero && MembershipRows.MustYieldToJoiningSilo(state, self.Address))
         {
-            _activationWaitLeft -= PollInterval;
+            _joinWaitLeft -= PollInterval;
             await Task.Delay(PollInterval, _time, cancellationToken);
             state = await register.ReadAsync(cancellationToken);
         }
 
         return state;
     }
-
-    // A row inserted between a joining silo's read and its update makes that update fail, and Orleans retries only after
-    // 2 to 4 s. The wait is bounded, because that silo may have died.
-    private bool BlocksInsert(RegisterState state) =>
-        self is not null && _insertWaitLeft > TimeSpan.Zero && MembershipRows.IsAnotherJoining(state, self.Address);
 
     // This also shortens a call that is in flight when the silo begins to stop. Without a majority it would otherwise delay the
     // shutdown for its whole timeout.

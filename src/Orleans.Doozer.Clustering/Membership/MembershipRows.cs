@@ -46,16 +46,15 @@ internal static class MembershipRows
         return IncrementVersion(state with { Rows = state.Rows.SetItem(key, ToRow(entry, etag)) }, etag);
     }
 
-    /// <summary>Returns whether another silo has inserted its row and is about to become active.</summary>
-    public static bool IsAnotherJoining(RegisterState state, SiloAddress self) =>
-        state.Rows.Values.Any(row => row.Status == Joining && row.Silo != self.ToParsableString());
-
-    /// <summary>Returns whether a joining silo must let another joining silo become active first.</summary>
+    /// <summary>Returns whether a starting silo must let another joining silo become active first. A silo without a row yields to
+    /// all of them; silos that have inserted their rows take turns by address.</summary>
     public static bool MustYieldToJoiningSilo(RegisterState state, SiloAddress joining)
     {
         var key = joining.ToParsableString();
-        return state.Rows.TryGetValue(key, out var own) && own.Status == Joining
-            && state.Rows.Values.Any(row => row.Status == Joining && string.CompareOrdinal(row.Silo, key) < 0);
+        var others = state.Rows.Values.Where(row => row.Status == Joining && row.Silo != key);
+        return state.Rows.TryGetValue(key, out var own)
+            ? own.Status == Joining && others.Any(row => string.CompareOrdinal(row.Silo, key) < 0)
+            : others.Any();
     }
 
     /// <summary>Records a silo's shutdown status, regardless of concurrent changes.</summary>
