@@ -17,7 +17,10 @@ public sealed class BalancedPlacementPolicy : IQuorumPlacementPolicy
     {
         ArgumentNullException.ThrowIfNull(request);
         var planner = new QuorumPlanner(request.Nodes);
-        var nodes = request.Nodes.Select(node => node.Id).ToList();
+
+        // A node that reports no zone may be in any zone, so it gets no vote while enough nodes report theirs.
+        var zoned = request.Nodes.Where(node => node.Zone.Length > 0).ToList();
+        var nodes = (zoned.Count >= request.AcceptorCount ? zoned : request.Nodes).Select(node => node.Id).ToList();
         var votes = nodes.ToDictionary(node => node, _ => 0);
         var leads = nodes.ToDictionary(node => node, _ => 0);
         var placements = new List<StorePlacement>();
