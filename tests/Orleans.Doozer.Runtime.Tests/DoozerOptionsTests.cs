@@ -47,6 +47,6 @@ public sealed class DoozerOptionsTests
     [InlineData(419_430, 45, 192, true)]
     [InlineData(419_430, 45, 96, false)]
     [InlineData(1, 90, 96, false)]
-    public void DescribeLack_StoreInLittleMemory_ReportsOnlyIfTooLarge(long files, long storeMiB, long memoryMiB, bool fits) =>
+    public void DescribeShortage_StoreInLittleMemory_ReportsOnlyIfTooLarge(long files, long storeMiB, long memoryMiB, bool fits) =>
         Assert.Equal(fits, ProcessLimits.DescribeShortage(files, storeMiB << 20, memoryMiB << 20) is null);
 }
