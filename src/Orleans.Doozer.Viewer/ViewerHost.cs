@@ -172,7 +172,7 @@ public sealed class ViewerHost : IAsyncDisposable
         services.AddSingleton<FeedRoutes>().AddSingleton<LiveRoutes>();
         services.AddSingleton<EmbeddedFiles>().AddSingleton<PageRoutes>();
         services.AddHostedService<SeriesClock>();
-        HealthChecks.Add(services);
+        HealthRoutes.AddChecks(services);
     }
 
     private static void Use(WebApplication app)

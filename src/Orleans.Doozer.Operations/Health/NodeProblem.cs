@@ -13,6 +13,9 @@ internal sealed class NodeProblem
     /// <summary>Gets the state that the JSON documents report for an affected node.</summary>
     public required NodeHealth Health { get; init; }
 
+    /// <summary>Gets the checks of <c>/readyz</c> or <c>/livez</c> that fail on an affected node.</summary>
+    public HealthCheck[] Fails { get; init; } = [];
+
     /// <summary>Gets whether an affected node is unable to vote.</summary>
     public bool PreventsVoting { get; init; }
 

@@ -3,7 +3,9 @@ using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Diagnostics.HealthChecks;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;
+using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
+using Orleans.Doozer.Operations.Health;
 using Orleans.Doozer.Viewer.Access;
 
 namespace Orleans.Doozer.Viewer.Health;
@@ -11,13 +13,25 @@ namespace Orleans.Doozer.Viewer.Health;
 /// <summary>Serves <c>/livez</c> and <c>/readyz</c> in the format of the Kubernetes health endpoints.</summary>
 internal static class HealthRoutes
 {
-    public const string Live = "livez";
-    public const string Ready = "readyz";
+    /// <summary>Registers the checks that <see cref="NodeProblems"/> defines.</summary>
+    public static void AddChecks(IServiceCollection services)
+    {
+        services.AddSingleton<LocalNode>();
+        var checks = services.AddHealthChecks();
+        foreach (var check in NodeProblems.Checks)
+        {
+            checks.Add(new HealthCheckRegistration(
+                check.Name,
+                provider => new CheckAdapter(check, provider.GetRequiredService<LocalNode>()),
+                failureStatus: null,
+                tags: [check.Route]));
+        }
+    }
 
     public static void Map(IEndpointRouteBuilder routes)
     {
-        Map(routes, Live);
-        Map(routes, Ready);
+        Map(routes, HealthCheck.LiveRoute);
+        Map(routes, HealthCheck.ReadyRoute);
     }
 
     private static void Map(IEndpointRouteBuilder routes, string name) =>
@@ -49,5 +63,17 @@ internal static class HealthRoutes
 
         text.Append(name).Append(passed ? " check passed\n" : " check failed\n");
         return context.Response.WriteAsync(text.ToString(), context.RequestAborted);
+    }
+
+    private sealed class CheckAdapter(HealthCheck check, LocalNode node) : IHealthCheck
+    {
+        public async Task<HealthCheckResult> CheckHealthAsync(
+            HealthCheckContext context, CancellationToken cancellationToken = default) =>
+            await NodeProblems.CheckAsync(check, node.Observe()) switch
+            {
+                null => HealthCheckResult.Healthy(),
+                { IsWarning: true } warning => HealthCheckResult.Degraded(warning.Message),
+                var failure => HealthCheckResult.Unhealthy(failure.Message),
+            };
     }
 }
