@@ -10,37 +10,14 @@ using Orleans.Doozer.Viewer;
 
 namespace Doozer.Silo;
 
-/// <summary>The state of a doozerd process.</summary>
-internal enum NodeState
-{
-    /// <summary>The node looks for its cluster or waits for a quorum. It answers peers and status requests only.</summary>
-    Waiting,
-
-    /// <summary>The silo runs and serves clients.</summary>
-    Serving,
-
-    /// <summary>The silo has stopped, and a new one starts in the same process.</summary>
-    Restarting,
-
-    /// <summary>Another cluster has replaced this node's cluster. The process writes a marker and exits.</summary>
-    Fenced,
-
-    /// <summary>The process exits, on request or after a fault.</summary>
-    Stopped,
-}
-
 /// <summary>
-/// The state machine of the process: <c>Waiting</c>, then <c>Serving</c>, then <c>Restarting</c> (and <c>Waiting</c> again),
-/// <c>Fenced</c> or <c>Stopped</c>. It owns the listeners for users. The web UI is open in every state. The
-/// <see cref="ClientListener"/> stays open from <c>Waiting</c> through <c>Serving</c> and is closed in the other states, because
-/// every client treats a refused connection as a reason to try another node.
+/// Runs the node's silo, and starts a new one when it must restart. Owns the listeners for users. The web UI stays open for the
+/// life of the process. The <see cref="ClientListener"/> is open only while a <see cref="SiloRun"/> waits for its cluster or
+/// serves, because every client treats a refused connection as a reason to try another node.
 /// </summary>
 internal sealed class NodeLifecycle(SiloSettings settings, DoozerMetrics metrics, ViewerNode viewer)
 {
     private string? _webNotice;
-
-    /// <summary>Gets the current state.</summary>
-    public NodeState State { get; private set; }
 
     /// <summary>Restores or recovers if requested, then runs silos, one after another, until the node stops.</summary>
     /// <param name="stop">Requests a shutdown.</param>
@@ -58,7 +35,6 @@ internal sealed class NodeLifecycle(SiloSettings settings, DoozerMetrics metrics
 
         while (true)
         {
-            State = NodeState.Waiting;
             var (restarts, fault) = await RunSiloAsync(isRestored, stop);
             if (fault is RegisterConfigurationException { IsReplaced: true } fence)
             {
@@ -73,18 +49,16 @@ internal sealed class NodeLifecycle(SiloSettings settings, DoozerMetrics metrics
 
             if (!restarts)
             {
-                State = NodeState.Stopped;
                 return fault is null;
             }
 
-            Leave(NodeState.Restarting, "the node is restarting");
+            StopServing(restarts: true, "the node is restarting");
         }
     }
 
-    /// <summary>Enters <see cref="NodeState.Serving"/>.</summary>
+    /// <summary>Reports in the log and the web UI that the node serves clients.</summary>
     public void Serve(IServiceProvider silo, RegisterNode register)
     {
-        State = NodeState.Serving;
         Console.Error.WriteLine(
             $"doozerd: node {register.Self} of cluster '{register.ClusterName}' ({register.ClusterId}) "
             + $"serves on {settings.Name}; "
@@ -97,12 +71,9 @@ internal sealed class NodeLifecycle(SiloSettings settings, DoozerMetrics metrics
         viewer.Serve(silo);
     }
 
-    /// <summary>Enters a state in which the node does not serve, and shows the reason in the web UI.</summary>
-    public void Leave(NodeState state, string reason)
-    {
-        State = state;
-        viewer.Pause(state == NodeState.Restarting ? ViewerNode.Restarting : ViewerNode.Stopped, reason);
-    }
+    /// <summary>Reports in the web UI why the node no longer serves, and whether it will again.</summary>
+    public void StopServing(bool restarts, string reason) =>
+        viewer.Pause(restarts ? ViewerNode.Restarting : ViewerNode.Stopped, reason);
 
     private static void AddLogging(ILoggingBuilder logging) =>
         SiloProcess.AddLogging(logging, SiloConfiguration.AddLogging(new ConfigurationManager(), Environment.CurrentDirectory));
@@ -157,7 +128,7 @@ internal sealed class NodeLifecycle(SiloSettings settings, DoozerMetrics metrics
             return;
         }
 
-        Leave(NodeState.Fenced, fence.Message);
+        StopServing(restarts: false, fence.Message);
         throw new SettingsException(directory is null ? fence.Message : await FenceMarkers.WriteAsync(directory, fence.Message));
     }
 

@@ -73,7 +73,8 @@ internal sealed class SiloRun(
         await using var monitor = new IdentityWatch(register, fault);
         var claimed = NewCluster.AwaitClaimAsync(settings, isNew, TimeProvider.System, stop);
 
-        // The silo's generation must exceed those in the current table, and without a quorum the silo could not start anyway.
+        // The new silo's generation number must exceed every generation in the membership table, and reading the current table
+        // needs a quorum. Waiting here costs nothing, because the silo cannot start without one.
         await register.WaitForQuorumAsync(stop);
         var app = Build(builder, fault, identity, journal, register, reporter, names, join);
         await using var disposal = (IAsyncDisposable)app;
@@ -127,8 +128,8 @@ internal sealed class SiloRun(
             silo.GetRequiredService<IOptions<HostOptions>>().Value.ShutdownTimeout = FencedShutdownTimeout;
         }
 
-        lifecycle.Leave(
-            isFenced ? NodeState.Fenced : fatal.IsDeclaredDead ? NodeState.Restarting : NodeState.Stopped,
+        lifecycle.StopServing(
+            restarts: fatal.IsDeclaredDead && !isFenced,
             fault.Reason?.Message ?? (fatal.IsDeclaredDead
                 ? "the other nodes declared this node dead; restarting" : "the node is stopping"));
     }
