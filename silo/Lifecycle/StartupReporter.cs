@@ -11,7 +11,8 @@ namespace Doozer.Silo;
 /// <summary>Reports what a waiting node waits for: on the client port, in the web UI and in the log.</summary>
 internal sealed class StartupReporter : IAsyncDisposable
 {
-    // A node that starts beside running peers serves sooner than this, and its port stays closed until it does.
+    // After this delay, the client port opens for status requests even though the node cannot serve yet. A normal start is
+    // faster, so clients see a refused connection and try another node.
     private static readonly TimeSpan OpenDelay = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan UpdateInterval = TimeSpan.FromSeconds(2);
     private readonly SiloSettings _settings;

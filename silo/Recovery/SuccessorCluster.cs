@@ -70,7 +70,7 @@ internal static class SuccessorCluster
             await journal.Journal.PutRecordAsync(BackupRecord, path, cancellationToken);
         }
 
-        await journal.BootstrapAsync(clusterId, "default", state, cancellationToken);
+        await journal.BootstrapFromStateAsync(clusterId, "default", state, cancellationToken);
         if (replaced is not null)
         {
             // A restored cluster must still claim its name in the boot cluster (-b). A recovered cluster already has it.

@@ -110,7 +110,7 @@ public sealed class RecoveryTests : IDisposable
                     Set("/ctl/node/THIRD/addr", "third"), Set("/ctl/cal/2", "THIRD"),
                 ],
                 new());
-            await journal.BootstrapAsync(clusterId, "default", state.CaptureAt(Slot.Zero), default);
+            await journal.BootstrapFromStateAsync(clusterId, "default", state.CaptureAt(Slot.Zero), default);
             await journal.BootstrapAsync(join: true, default);
         }
 

@@ -60,9 +60,10 @@ internal sealed class NodeAgent(StoreHost host, StoreNode node, StoreHostService
 
     public void Start() => _loop = Task.Run(RunAsync);
 
-    /// <summary>Waits until a node that started without data has a vote, if one is free. A rolling disk replacement or deployment
-    /// of in-memory silos moves on as soon as this silo responds, and losing a second vote would stop the store
-    /// permanently.</summary>
+    /// <summary>
+    /// Delays the startup of a node without data until it has a vote, if one is available. A rolling update stops the next node
+    /// as soon as this one responds. If this node had no vote by then, the store could lose its majority permanently.
+    /// </summary>
     public async Task AwaitVoteAsync(CancellationToken cancellationToken)
     {
         using var timeout = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
@@ -217,7 +218,8 @@ internal sealed class NodeAgent(StoreHost host, StoreNode node, StoreHostService
         {
             if (host.Leader.Node.IsNone)
             {
-                // This applies to a voter too, because all the peers that it knows may have been replaced while it was down.
+                // Ask an active silo for the current state. Even a voter must ask: if all the peers that it knows were replaced
+                // while it was down, it cannot find the leader through them.
                 RequestState();
             }
 

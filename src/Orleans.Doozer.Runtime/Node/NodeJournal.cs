@@ -38,7 +38,10 @@ public sealed class NodeJournal : INodeRecords, IAsyncDisposable
     /// <summary>Bootstraps a cluster if <see cref="IdentityRules.IsBootstrapNode"/> allows it. The call is idempotent.</summary>
     /// <param name="join">Whether the node may only join.</param>
     /// <param name="cancellationToken">Cancels the write.</param>
-    /// <returns>Whether this node is the bootstrap node. No other node may create a first state despite a node list.</returns>
+    /// <returns>
+    /// Whether this node bootstrapped its cluster, now or earlier. Only that node may create a store's initial state when it is
+    /// configured to join.
+    /// </returns>
     /// <exception cref="JournalException">The node is fenced; see <see cref="FenceAsync"/>.</exception>
     public async Task<bool> BootstrapAsync(bool join, CancellationToken cancellationToken)
     {
@@ -60,7 +63,7 @@ public sealed class NodeJournal : INodeRecords, IAsyncDisposable
     }
 
     /// <summary>Records that this node bootstraps a cluster, after the membership table has accepted its row.</summary>
-    internal async Task BootstrapAsync(string clusterId, CancellationToken cancellationToken)
+    internal async Task RecordBootstrapAsync(string clusterId, CancellationToken cancellationToken)
     {
         if (_identity.ClusterId is null)
         {
@@ -75,7 +78,7 @@ public sealed class NodeJournal : INodeRecords, IAsyncDisposable
     public Task FenceAsync(string reason) => FenceMarkers.WriteAsync(Journal, reason);
 
     /// <summary>Bootstraps a cluster from a state. The record is written last, so a partial state is never used.</summary>
-    public async Task BootstrapAsync(
+    public async Task BootstrapFromStateAsync(
         string clusterId, string store, CapturedState state, CancellationToken cancellationToken)
     {
         await SaveFirstStateAsync(store, state, cancellationToken);

@@ -213,7 +213,7 @@ internal sealed class StoreHosts : IStoreNodes, IStoreInspectors, ILifecyclePart
         var isNew = saved is null && bootstraps;
         if (isNew)
         {
-            await _journal.BootstrapAsync(entry!.ClusterId, cancellationToken);
+            await _journal.RecordBootstrapAsync(entry!.ClusterId, cancellationToken);
             await _journal.SaveFirstStateAsync(store, new StateMachine(options.State).CaptureAt(Slot.Zero), cancellationToken);
             saved = _journal.Journal.LoadSnapshot(store);
             StoreLog.Founded(_logger, store, ClusterId, Self);
@@ -258,7 +258,8 @@ internal sealed class StoreHosts : IStoreNodes, IStoreInspectors, ILifecyclePart
     {
         try
         {
-            // Once the current leader is gone, no node could detect the lost votes at a later start, so fence the journal now.
+            // Only the current leader knows that this node has lost votes. Fence the journal now, so that the node cannot restart
+            // and vote under a later leader.
             await (reason is ForgottenVotesException ? _journal.FenceAsync(reason.Message) : Task.CompletedTask);
         }
         catch (JournalException exception)
