@@ -7,7 +7,17 @@ using Orleans.Doozer.Runtime.Access;
 
 namespace Orleans.Doozer.Gateway.Verbs;
 
-/// <summary>All protocol verbs. To add one, give it a number in <see cref="DoozerVerb"/> and a row here.</summary>
+/// <summary>All protocol verbs.</summary>
+/// <remarks>
+/// To add a verb:
+/// <list type="number">
+/// <item>Give it a number in <see cref="DoozerVerb"/> above <see cref="DoozerVerb.Status"/>. Lower numbers are treated as verbs
+/// of the original protocol, whose errors differ.</item>
+/// <item>Define its messages in <c>Protocol/calls.proto</c>, and add its handler and a row here.</item>
+/// <item>Call it from <c>Client/Transport/Tcp/TcpChannel.cs</c> or the CLI. Older nodes respond with UNKNOWN_VERB.</item>
+/// <item>Document it in <c>docs/reference/tcp-protocol.md</c>.</item>
+/// </list>
+/// </remarks>
 internal static class VerbTable
 {
     private static readonly FrozenDictionary<int, Verb> Verbs = new Dictionary<int, Verb>
@@ -77,7 +87,7 @@ internal static class VerbTable
         /// <summary>Gets the test for requests that need no quorum. Null means that every request needs one.</summary>
         public Func<ClientRequest, bool>? IsLocal { get; init; }
 
-        /// <summary>Gets whether the connection must stay with its current store after this verb.</summary>
+        /// <summary>Gets whether this verb uses the store, after which the connection cannot select another one.</summary>
         public bool PinsStore { get; init; } = true;
     }
 }

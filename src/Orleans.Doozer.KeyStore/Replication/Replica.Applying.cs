@@ -48,7 +48,8 @@ public sealed partial class Replica
             ReadFormat();
         }
 
-        // A store without voters could never recover, so the last voters stay in force (consensus/manager.go, addRun).
+        // Schedule a change of voters, but ignore an empty set: a store without voters could never decide another slot. The
+        // original Doozer does the same (addRun in consensus/manager.go).
         if (!_machine.Current.IsUnchanged(ControlFiles.VotersDirectory, before)
             && ControlFiles.Voters(_machine.Current) is { Count: > 0 } voters
             && _schedule!.Schedule(entry.Slot + _options.Alpha, new VotingConfiguration(voters)))
@@ -83,7 +84,7 @@ public sealed partial class Replica
             _proposer.RequestPromises(_schedule, Applied, nowMs, effects.Messages);
         }
 
-        // Only one snapshot is in progress at a time, because the next is measured from the base that this one becomes.
+        // Start a snapshot only after the previous one is saved and has become BaseSlot, because IsDue measures from BaseSlot.
         if (_snapshotRequested <= _machine!.BaseSlot && _snapshots.IsDue(_machine))
         {
             _snapshotRequested = _machine.SnapshotCandidate;
@@ -93,7 +94,7 @@ public sealed partial class Replica
             _snapshots.Begin();
         }
 
-        // The requested state is kept until it is saved, because the base moves there. The candidate may advance meanwhile.
+        // While a snapshot is being saved, keep its state even if SnapshotCandidate has moved past it: it is the next BaseSlot.
         _machine.ReleaseStatesBefore(_snapshotRequested > _machine.BaseSlot ? _snapshotRequested : _machine.SnapshotCandidate);
     }
 }

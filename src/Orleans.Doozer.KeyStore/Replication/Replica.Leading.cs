@@ -55,9 +55,10 @@ public sealed partial class Replica
 
     private void TickProposer(long nowMs, Effects effects)
     {
-        // A leader that votes in no upcoming slot steps down only after its last proposals are decided. Abandoning them would
-        // leave them to the next leader, which would abandon them too if its disk were slower than a tick. A leader without
-        // replies from a majority also steps down, because it would mislead its clients.
+        // A leader steps down in two cases:
+        // 1. It is losing its vote or may no longer lead, and its proposals are decided. If it left them undecided, the next
+        //    leader would inherit them, and with a disk slower than a tick, each leader in turn could abandon them.
+        // 2. A majority has stopped replying. Clients would otherwise keep sending it writes that it cannot commit.
         var coming = _schedule!.For(_proposer.Next);
         var done = (!coming.Contains(_self) || !MayLead) && _proposer.InFlight == 0;
         var voters = coming.Contains(_self) ? coming : _schedule.For(Applied.Next);

@@ -14,8 +14,8 @@ namespace Orleans.Doozer.KeyStore;
 /// The path of a write: <see cref="Propose"/> queues it on the leader. <c>Pump</c> puts the waiting commands into the next slot
 /// and sends Accept to the voters, including the local acceptor. Their Accepted replies arrive at <see cref="Receive"/>, and a
 /// majority decides the slot. <c>ApplyDecided</c> applies it and completes the command. Followers apply the same slots when the
-/// leader's Heartbeat arrives. <c>Replica.Messages.cs</c> handles peer messages, <c>Replica.Leading.cs</c> handles leadership,
-/// and <c>Replica.Applying.cs</c> applies decided slots.
+/// leader's next Accept or Heartbeat arrives. <c>Replica.Messages.cs</c> handles peer messages, <c>Replica.Leading.cs</c> handles
+/// leadership, and <c>Replica.Applying.cs</c> applies decided slots.
 /// </remarks>
 public sealed partial class Replica
 {

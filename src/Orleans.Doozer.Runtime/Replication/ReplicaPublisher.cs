@@ -11,7 +11,8 @@ internal sealed class ReplicaPublisher(StoreHost host, StoreHostServices service
 {
     private readonly long _created = services.Time.GetTimestamp();
 
-    // An application's own silo has no client port for 'doozer status', so its log names the voters' addresses.
+    // An embedded silo (RefuseOtherGrains is off) has no client port, so 'doozer status' cannot show the voters' addresses.
+    // Its log includes them instead.
     private readonly LeaderChangeLogger _leaderLog = new(
         host.Store,
         services.Logger,

@@ -136,7 +136,8 @@ internal sealed class StoreHost : IAsyncDisposable
             Post(inputs.AsSpan(0, admitted));
         }
 
-        // The journal thread resumes a direct await in the grain's queue. WhenAll alone would add a hop through the thread pool.
+        // Awaiting each reply directly lets the journal thread queue the continuation on the grain's scheduler. Awaiting only
+        // WhenAll would add a hop through the thread pool.
         foreach (Task reply in replies)
         {
             await reply.ConfigureAwait(ConfigureAwaitOptions.ContinueOnCapturedContext | ConfigureAwaitOptions.SuppressThrowing);
@@ -182,7 +183,7 @@ internal sealed class StoreHost : IAsyncDisposable
             return;
         }
 
-        // The tick may step down before it returns, so the role is read first.
+        // Read the role first, because Tick may make this node step down before it returns.
         var wasLeader = Leader.Node == Self;
         _isLeaving = true;
         _runner.Tick();
@@ -233,7 +234,8 @@ internal sealed class StoreHost : IAsyncDisposable
         var (share, bytes) = Peers.Enter(from, request is Accept { Entry.Batch: { } batch } ? batch.Length : 0);
         var reply = new TaskCompletionSource<Message>(TaskCreationOptions.RunContinuationsAsynchronously);
 
-        // The replica does not validate its own messages, and they never arrive here, so a peer must not use this node's id.
+        // The replica skips validation for messages from itself, but those never pass through here. A request that claims this
+        // node's id is therefore forged, and is delivered without a sender so that it is validated.
         return new MessageInput(from == Self ? NodeId.None : from, request, reply, share, bytes);
     }
 
