@@ -69,7 +69,9 @@ internal sealed class ChangeRouter(DirectoryTree tree, string path)
         return new(next.Value - 1);
     }
 
-    /// <summary>Determines whether a path is below a directory. The root contains itself, because a no-op has its path.</summary>
+    /// <summary>
+    /// Determines whether a path is below a directory. "/" counts as below the root, because it is the path of a no-op.
+    /// </summary>
     public static bool IsInSubtree(string path, string directory) => directory.Length <= 1
         || (path.Length > directory.Length && path[directory.Length] == '/'
             && path.StartsWith(directory, StringComparison.Ordinal));

@@ -67,7 +67,8 @@ internal sealed class DirectoryTree : IDisposable
             return;
         }
 
-        // The head is written before the subscriptions are read, and Subscribe does the reverse, so one sees the other.
+        // This thread writes the head and then reads the subscriptions. Subscribe adds a subscription and then reads the head.
+        // With a barrier in both, either the change is routed to the new subscription, or the watch finds it in the history.
         Interlocked.MemoryBarrier();
         while (_routed < head)
         {

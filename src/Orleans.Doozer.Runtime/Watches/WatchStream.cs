@@ -99,8 +99,9 @@ internal sealed class WatchStream(StoreHost host, TimeProvider time)
     }
 
     /// <summary>
-    /// Returns the range to read and the number of the last stream change that it covers. The lock excludes a concurrent change:
-    /// the client drops events for globs of a change that the reply does not name, and they would not be read again.
+    /// Returns the range to read, and the number of the latest change to the stream's globs. The lock keeps the two consistent.
+    /// The client ignores events for a glob that was added after the reply's change number, so a range that already included
+    /// such a glob would lose its events.
     /// </summary>
     private (UnreadRange Unread, long Changes) Take()
     {

@@ -71,7 +71,10 @@ internal sealed class WatchedDirectory(string path, DirectoryFeed feed)
     /// <summary>Binds an activation to the directory, or returns false if the directory is retired.</summary>
     /// <param name="activation">The activation.</param>
     /// <param name="isNew">Whether the activation was not bound before, and must discard its index.</param>
-    /// <param name="changed">The subscriptions that its index must add if they are missing, or else remove.</param>
+    /// <param name="changed">
+    /// The subscriptions that were added or removed since the last call, or all of them for a new activation. The caller toggles
+    /// each one: it removes those that its index has, and adds the others.
+    /// </param>
     public bool TryLoad(DirectoryActivation activation, out bool isNew, out HashSet<Subscription>? changed)
     {
         lock (_lock)
