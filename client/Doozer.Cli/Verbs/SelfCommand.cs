@@ -19,6 +19,9 @@ internal sealed class SelfCommand : Verb
     internal override async Task<int> RunAsync(VerbContext context, CancellationToken cancellationToken)
     {
         using Session session = await context.OpenSessionAsync(cancellationToken);
+
+        // A node knows its id before it joins. With several addresses, a node that serves is preferred.
+        session.Transport.AllowsUnjoinedNode = !session.Transport.CanFailOver;
         Response response = await session.ReadAsync(new Request { Verb = DoozerVerb.Self }, cancellationToken);
         context.Output.Write(response.Value.Span);
         return ExitCode.Success;

@@ -23,6 +23,9 @@ internal sealed class CompatibleConnection(WireConnection wire, TimeProvider tim
     /// <summary>Gets the underlying connection.</summary>
     public WireConnection Wire => wire;
 
+    /// <summary>Gets whether the connection stays open although the node has not joined its cluster.</summary>
+    public bool AllowsUnjoinedNode { get; init; }
+
     /// <summary>Gets the node's latest report. It is empty if the node lacks STATUS or rejects it.</summary>
     public StatusReport Report { get; private set; } = new();
 
@@ -89,7 +92,7 @@ internal sealed class CompatibleConnection(WireConnection wire, TimeProvider tim
         var status = await wire.CallAsync(request, StatusTimeout, time, cancellationToken).ConfigureAwait(false);
         var report = Parse(status);
         var problem = status.Reason == (int)DoozerErrorCode.LimitExceeded ? new NotServingException(status.ErrDetail)
-            : NotServingException.IsReportedBy(report) ? new NotServingException(report)
+            : !AllowsUnjoinedNode && NotServingException.IsReportedBy(report) ? new NotServingException(report)
             : null;
         if (problem is not null)
         {

@@ -31,6 +31,9 @@ internal sealed class TcpEndpoint(ServerAddress address, bool isSeed)
     /// <summary>Gets or sets whether the failure is a rejection, which persists until an operator changes something.</summary>
     public bool IsRefused { get; set; }
 
+    /// <summary>Gets whether the node accepted this client, but belongs to a cluster that the client must not use.</summary>
+    public bool IsOtherCluster => IsRefused && Failure is null;
+
     /// <summary>Gets whether a node answered the last failed attempt, although it cannot serve.</summary>
     public bool HasAnswered { get; private set; }
 
@@ -63,7 +66,7 @@ internal sealed class TcpEndpoint(ServerAddress address, bool isSeed)
             Failure = exception;
             var (problem, isRefused) = wire is { WasUnresponsive: true }
                 ? ("unresponsive", false)
-                : Describe(exception, uri.Identity);
+                : Describe(exception, uri.Identity, wasOpen: wire is not null);
             return new(null, problem, isRefused);
         }
 
@@ -74,9 +77,10 @@ internal sealed class TcpEndpoint(ServerAddress address, bool isSeed)
     /// <summary>Signals that an attempt has finished and its result has been recorded.</summary>
     public void MarkTried() => _tried.TrySetResult();
 
-    private (string Problem, bool IsRefused) Describe(Exception exception, ClusterIdentity? identity)
+    private (string Problem, bool IsRefused) Describe(Exception exception, ClusterIdentity? identity, bool wasOpen)
     {
-        _disconnects = exception is ConnectionLostException ? _disconnects + 1 : 0;
+        // A node rejects a certificate after the TLS handshake. An earlier close may come from a proxy whose node is down.
+        _disconnects = exception is ConnectionLostException lost && (wasOpen || lost.IsSent) ? _disconnects + 1 : 0;
         HasAnswered = exception is DoozerException;
         IsFull = exception is DoozerException { Code: DoozerErrorCode.LimitExceeded };
         return exception switch

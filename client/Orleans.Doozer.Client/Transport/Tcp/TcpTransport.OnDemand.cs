@@ -39,6 +39,9 @@ internal sealed partial class TcpTransport
     /// <summary>Gets or sets the callback that receives the node's reason whenever it denies access.</summary>
     public Action<string> Denied { get; set; } = static _ => { };
 
+    /// <summary>Gets or sets whether to use a node that has not joined its cluster yet. It can only describe itself.</summary>
+    public bool AllowsUnjoinedNode { get; set; }
+
     /// <summary>Gets the open connection, or null if there is none.</summary>
     public CompatibleConnection? Current =>
         Volatile.Read(ref _open) is [{ Wire.IsOpen: true } channel] ? channel.Compatible : null;
@@ -60,7 +63,7 @@ internal sealed partial class TcpTransport
 
     /// <summary>Returns the open connection, or tries each address once. Concurrent callers share the attempt.</summary>
     /// <exception cref="CannotConnectException">No node can serve now.</exception>
-    /// <exception cref="CommandException">A node rejects this client or is in another cluster, and no other serves.</exception>
+    /// <exception cref="CommandException">A node rejects this client and none serves, or all are in another cluster.</exception>
     public Task<CompatibleConnection> ConnectAsync(IReadOnlyCollection<ServerAddress> excluded)
     {
         lock (_lock)
@@ -109,7 +112,6 @@ internal sealed partial class TcpTransport
     {
         using var decided = CancellationTokenSource.CreateLinkedTokenSource(_stop.Token);
         var attempts = new Dictionary<Task<TcpEndpoint.Result>, TcpEndpoint>();
-        CommandException? refusal = null;
         try
         {
             for (var next = 0; next < candidates.Count || attempts.Count > 0;)
@@ -134,16 +136,10 @@ internal sealed partial class TcpTransport
                 if (channel is null)
                 {
                     Fail(endpoint, problem, isRefused);
-                    refusal ??= !isRefused ? null
-                        : endpoint.Failure as CommandException ?? new NotAdmittedException(endpoint.Address, problem);
                 }
                 else if (await TryUseAsync(endpoint, channel).ConfigureAwait(false))
                 {
                     return channel.Compatible!;
-                }
-                else if (endpoint.IsRefused)
-                {
-                    refusal ??= new CommandException(endpoint.Problem!) { IsFinal = true };
                 }
             }
         }
@@ -156,9 +152,25 @@ internal sealed partial class TcpTransport
             }
         }
 
-        throw refusal ?? new CannotConnectException(
+        throw FindFinalRefusal(candidates) ?? new CannotConnectException(
             [.. _endpoints.Intersect(candidates)
                 .Select(endpoint => new ConnectFailure(endpoint.Address, endpoint.Problem ?? "canceled"))]);
+    }
+
+    /// <summary>
+    /// Returns the error that makes retries pointless after every endpoint has failed, or null. Another cluster is such an error
+    /// only if all addresses lead to one, because the client's own cluster may be restarting at the others.
+    /// </summary>
+    private static CommandException? FindFinalRefusal(List<TcpEndpoint> failed)
+    {
+        if (failed.Find(endpoint => endpoint is { IsRefused: true, IsOtherCluster: false }) is { } rejecting)
+        {
+            return rejecting.Failure as CommandException ?? new NotAdmittedException(rejecting.Address, rejecting.Problem!);
+        }
+
+        return failed.Count > 0 && failed.TrueForAll(endpoint => endpoint.IsOtherCluster)
+            ? new CommandException(failed[0].Problem!) { IsFinal = true }
+            : null;
     }
 
     private static async Task CloseAsync(Task<TcpEndpoint.Result> attempt) =>
@@ -171,7 +183,10 @@ internal sealed partial class TcpTransport
             async (wire, openConnection, _) =>
             {
                 _accepted.TrySetResult();
-                var node = new CompatibleConnection(wire, _time, (request, response) => Observe(wire, request, response));
+                var node = new CompatibleConnection(wire, _time, (request, response) => Observe(wire, request, response))
+                {
+                    AllowsUnjoinedNode = AllowsUnjoinedNode,
+                };
                 await node.GetStatusAsync(cancellationToken).ConfigureAwait(false);
                 return new TcpChannel(wire, node.Route, openConnection) { Compatible = node };
             },

@@ -237,8 +237,8 @@ internal sealed partial class TcpTransport : IStoreTransport, IAsyncDisposable, 
         if (!_pin.HasRejected(cluster) && !(relation == ClusterRelation.Replacement && isPinnedGone))
         {
             var others = string.Join(", ", _pin.Addresses.Except([$"{endpoint.Address}"]));
-            return "the addresses lead to two clusters, and what is written to one is not in the other: "
-                + $"{endpoint.Address} to {cluster}, {others} to {_pin.Cluster}; give the addresses of one";
+            return "the addresses lead to two clusters, which do not share data: "
+                + $"{endpoint.Address} to {cluster}, {others} to {_pin.Cluster}; list the addresses of only one cluster";
         }
 
         var seen = Revision.Max(Connection.GetLatestRevision(), new(_newestRevision));
@@ -301,7 +301,7 @@ internal sealed partial class TcpTransport : IStoreTransport, IAsyncDisposable, 
 
         // A single node may have the wrong secret, so a rejection counts only when no node accepts this client.
         var reasons = string.Join("; ", seeds.Select(endpoint => $"{endpoint.Address}: {endpoint.Problem}"));
-        if (seeds.Exists(endpoint => endpoint.IsRefused))
+        if (Connection.IsOnDemand ? FindFinalRefusal(seeds) is not null : seeds.Exists(endpoint => endpoint.IsRefused))
         {
             Refuse(reasons);
             return;
