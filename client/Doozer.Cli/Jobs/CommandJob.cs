@@ -124,8 +124,9 @@ internal sealed class CommandJob(
     /// <returns>The command's exit code if it was interrupted; otherwise null.</returns>
     private async Task<int?> RunAsync(JobStep.Run step, StoreClock clock, CancellationToken interrupted)
     {
+        // A claim that is applied after an interrupt expires with its lease.
         await using JobClaim? claim = await JobClaim.TryAcquireAsync(
-            doozer, step, clock.Now, leaseTime, context.Owner, context.Console.Time, CancellationToken.None);
+            doozer, step, clock.Now, leaseTime, context.Owner, context.Console.Time, interrupted);
         if (claim is null)
         {
             return null;

@@ -20,7 +20,7 @@ internal sealed class JobStore(IDoozer doozer)
     }
 
     /// <summary>Replaces a job's state with the result of <paramref name="change"/>, or deletes it if that is null.</summary>
-    /// <remarks>After a cancellation, the outcome is unknown.</remarks>
+    /// <exception cref="OutcomeUnknownException">The call was canceled during the write.</exception>
     internal async Task ChangeAsync(
         string name, Func<JobEntry, JobState, DateTimeOffset, JobState?> change, CancellationToken cancellationToken)
     {
@@ -34,9 +34,17 @@ internal sealed class JobStore(IDoozer doozer)
                     $"there is no job {Uri.UnescapeDataString(name)}; 'doozer jobs' lists them", ExitCode.NoFile);
             }
 
-            if (await TrySaveAsync(name, job.Revision, change(job, state, now), cancellationToken))
+            cancellationToken.ThrowIfCancellationRequested();
+            try
             {
-                return;
+                if (await TrySaveAsync(name, job.Revision, change(job, state, now), cancellationToken))
+                {
+                    return;
+                }
+            }
+            catch (OperationCanceledException)
+            {
+                throw new OutcomeUnknownException("interrupted before the response arrived");
             }
         }
     }
