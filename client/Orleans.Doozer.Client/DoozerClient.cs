@@ -123,7 +123,9 @@ public sealed class DoozerClient : IDoozer, ILockStore, IAsyncDisposable, IDispo
         }
 
         var ownedResource = new DedicatedClient(uri, options, loggers, time);
-        return new DoozerClient(() => ownedResource.Grains, options, ownedResource.Connection, time, ownedResource, loggers);
+        return new DoozerClient(
+            checkedOptions => new OrleansTransport(() => ownedResource.Grains, checkedOptions, clearsContext: true),
+            options, ownedResource.Connection, time, ownedResource, loggers);
     }
 
     /// <inheritdoc/>
@@ -350,7 +352,7 @@ public sealed class DoozerClient : IDoozer, ILockStore, IAsyncDisposable, IDispo
             return change;
         }
 
-        throw new InvalidOperationException("a watch ends by cancellation or with its first event");
+        throw new InvalidOperationException("the watch completed without an event");
     }
 
     /// <inheritdoc/>

@@ -13,7 +13,7 @@ namespace Orleans.Doozer.SystemTests;
 public sealed class NativeTests(SharedCluster shared)
 {
     [Fact]
-    public async Task Call_ApplicationHasARequestContext_SendsOnlyTheTrace()
+    public async Task Call_ThroughTheApplicationsClient_SendsItsRequestContextAndTrace()
     {
         var cluster = await shared.StartAsync();
         using var listener = new ActivityListener
@@ -31,12 +31,12 @@ public sealed class NativeTests(SharedCluster shared)
         await FeatureTour.UseLibraryAsync(doozer, "/context/new", CancellationToken.None);
 
         Assert.Contains("traceparent", sent);
-        Assert.DoesNotContain("tenant", sent);
+        Assert.Contains("tenant", sent);
         Assert.Equal("acme", RequestContext.Get("tenant"));
         await host.StopAsync();
     }
 
-    /// <summary>Released clients send the application's context. A call filter restores that behavior here.</summary>
+    /// <summary>Released clients and an application's own Orleans client send the application's context.</summary>
     [Fact]
     public async Task Call_RequestContextHasUnreadableValues_Succeeds()
     {

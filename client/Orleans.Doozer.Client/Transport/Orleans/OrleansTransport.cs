@@ -7,14 +7,19 @@ namespace Orleans.Doozer;
 /// Returns the grain factory. It is called only after connecting, when Orleans knows the grain types.
 /// </param>
 /// <param name="options">Specifies the store and the number of channels.</param>
-internal sealed class OrleansTransport(Func<IGrainFactory> grains, DoozerClientOptions options) : IStoreTransport
+/// <param name="clearsContext">
+/// True to omit the application's <see cref="RequestContext"/>, which doozerd does not use and may be unable to read. In the
+/// application's own cluster, call filters may need it.
+/// </param>
+internal sealed class OrleansTransport(Func<IGrainFactory> grains, DoozerClientOptions options, bool clearsContext = false)
+    : IStoreTransport
 {
     private readonly StoreChannel?[] _channels = new StoreChannel?[options.FrontDoors];
 
     public IStoreChannel this[int index] => _channels[index] ??= CreateChannel(index);
 
     public IWatchChannel GetWatchChannel(string node) =>
-        new WatchChannel(grains().GetGrain<IWatchGrain>(NodeGrainKeys.Create(options.Store, node)));
+        new WatchChannel(grains().GetGrain<IWatchGrain>(NodeGrainKeys.Create(options.Store, node)), this);
 
     public bool HasReceivedSince(int index, long timestamp) => false;
 
@@ -24,14 +29,15 @@ internal sealed class OrleansTransport(Func<IGrainFactory> grains, DoozerClientO
     {
         try
         {
-            return new(TranslateDisposed(() => grains().GetGrain<IStoreGrain>(StoreGrainKeys.Create(options.Store, index))));
+            var key = StoreGrainKeys.Create(options.Store, index);
+            return new(TranslateDisposed(() => grains().GetGrain<IStoreGrain>(key)), this);
         }
         catch (ArgumentException exception)
         {
             // Orleans knows only the grain types of the silos that it is connected to.
             throw new DoozerException(
                 DoozerErrorCode.Other,
-                "no silo is known that has the store; wait until the application's host has started, "
+                "no known silo hosts the store; wait until the application's host has started, "
                     + $"or {StoreMissingException.Remedy}",
                 exception);
         }
@@ -51,12 +57,12 @@ internal sealed class OrleansTransport(Func<IGrainFactory> grains, DoozerClientO
     }
 
     /// <summary>
-    /// Starts a call without the application's <see cref="RequestContext"/>, which a node does not use and may be unable to
-    /// read. Outgoing call filters run afterwards, so Orleans' trace propagation still works.
+    /// Starts a call, without the application's <see cref="RequestContext"/> if this transport omits it. Outgoing call filters
+    /// run afterwards, so Orleans' trace propagation still works.
     /// </summary>
-    private static T Send<T>(Func<T> call)
+    private T Send<T>(Func<T> call)
     {
-        var context = RequestContext.Entries.ToArray();
+        var context = clearsContext ? RequestContext.Entries.ToArray() : [];
         if (context.Length == 0)
         {
             return call();
@@ -76,44 +82,44 @@ internal sealed class OrleansTransport(Func<IGrainFactory> grains, DoozerClientO
         }
     }
 
-    private sealed class StoreChannel(IStoreGrain grain) : IStoreChannel
+    private sealed class StoreChannel(IStoreGrain grain, OrleansTransport transport) : IStoreChannel
     {
         public Task<WriteReply> Write(WriteRequest request, CancellationToken cancellationToken) =>
-            TranslateDisposed(() => Send(() => grain.Write(request, cancellationToken)));
+            TranslateDisposed(() => transport.Send(() => grain.Write(request, cancellationToken)));
 
         public Task<WriteReply[]> WriteAll(WriteRequest[] requests) =>
-            TranslateDisposed(() => Send(() => grain.WriteAll(requests)));
+            TranslateDisposed(() => transport.Send(() => grain.WriteAll(requests)));
 
-        public Task<LeaseReply> Leases(LeaseRequest request) => Send(() => grain.Leases(request));
+        public Task<LeaseReply> Leases(LeaseRequest request) => transport.Send(() => grain.Leases(request));
 
         public Task<GetReply> Get(PathRequest request, CancellationToken cancellationToken) =>
-            Send(() => grain.Get(request, cancellationToken));
+            transport.Send(() => grain.Get(request, cancellationToken));
 
-        public Task<GetReply?[]> GetAll(PathRequest[] requests) => Send(() => grain.GetAll(requests));
+        public Task<GetReply?[]> GetAll(PathRequest[] requests) => transport.Send(() => grain.GetAll(requests));
 
         public Task<StatReply> Stat(PathRequest request, CancellationToken cancellationToken) =>
-            Send(() => grain.Stat(request, cancellationToken));
+            transport.Send(() => grain.Stat(request, cancellationToken));
 
         public Task<ListReply> List(PathRequest request, CancellationToken cancellationToken) =>
-            Send(() => grain.List(request, cancellationToken));
+            transport.Send(() => grain.List(request, cancellationToken));
 
         public Task<WalkReply> Walk(WalkRequest request, CancellationToken cancellationToken) =>
-            Send(() => grain.Walk(request, cancellationToken));
+            transport.Send(() => grain.Walk(request, cancellationToken));
 
         public Task<ReadStatus> Position(DoozerRead read, CancellationToken cancellationToken) =>
-            Send(() => grain.Position(read, cancellationToken));
+            transport.Send(() => grain.Position(read, cancellationToken));
 
-        public Task<RouteReply> Route() => Send(() => grain.Route());
+        public Task<RouteReply> Route() => transport.Send(() => grain.Route());
     }
 
-    private sealed class WatchChannel(IWatchGrain grain) : IWatchChannel
+    private sealed class WatchChannel(IWatchGrain grain, OrleansTransport transport) : IWatchChannel
     {
         public Task<WatchReply> Wait(WatchRequest request, CancellationToken cancellationToken) =>
-            Send(() => grain.Wait(request, cancellationToken));
+            transport.Send(() => grain.Wait(request, cancellationToken));
 
-        public Task<WatchStreamChanged> Change(WatchStreamChange change) => Send(() => grain.Change(change));
+        public Task<WatchStreamChanged> Change(WatchStreamChange change) => transport.Send(() => grain.Change(change));
 
         public Task<WatchStreamReply> Follow(WatchStreamRequest request, CancellationToken cancellationToken) =>
-            Send(() => grain.Follow(request, cancellationToken));
+            transport.Send(() => grain.Follow(request, cancellationToken));
     }
 }
