@@ -13,6 +13,13 @@ namespace Doozer.Silo.Native;
 internal sealed partial class UnreadableTypes(TypeResolver resolver, IServiceProvider services, ILogger<UnreadableTypes> logger)
     : ITypeConverter
 {
+    /// <summary>Limits the skipped types. Clients choose the names, and Orleans caches each resolved name forever.</summary>
+    internal const int MaxTypes = 256;
+
+    private const int MaxNameLength = 4096;
+    private const int MaxLoggedLength = 300;
+    private readonly HashSet<string> _skipped = new(StringComparer.Ordinal);
+
     public bool TryFormat(Type type, out string formatted)
     {
         formatted = "";
@@ -22,16 +29,28 @@ internal sealed partial class UnreadableTypes(TypeResolver resolver, IServicePro
     public bool TryParse(string formatted, out Type type)
     {
         type = typeof(UnreadableValue);
-        if (FindProblem(formatted) is not { } problem)
+        if (formatted.Length > MaxNameLength || FindProblem(formatted) is not { } problem)
         {
             // Orleans resolves the type itself, and applies its list of allowed types.
             return false;
         }
 
-        // Orleans caches the result, so each type is logged once.
-        LogSkipped(formatted, problem);
-        return true;
+        lock (_skipped)
+        {
+            if (_skipped.Count < MaxTypes && _skipped.Add(formatted))
+            {
+                LogSkipped(Truncate(formatted), Truncate(problem));
+                if (_skipped.Count == MaxTypes)
+                {
+                    LogLimitReached(MaxTypes);
+                }
+            }
+
+            return _skipped.Contains(formatted);
+        }
     }
+
+    private static string Truncate(string text) => text.Length > MaxLoggedLength ? $"{text[..MaxLoggedLength]}..." : text;
 
     private string? FindProblem(string name)
     {
@@ -63,4 +82,9 @@ internal sealed partial class UnreadableTypes(TypeResolver resolver, IServicePro
     [LoggerMessage(LogLevel.Information,
         "skipping values of type {Type}, which is harmless if a caller sent them in its RequestContext: {Problem}")]
     private partial void LogSkipped(string type, string problem);
+
+    [LoggerMessage(LogLevel.Warning,
+        "callers have sent {Count} unreadable types, which is the limit; calls with further ones fail until this node restarts. "
+        + "Remove such values from the callers' RequestContext")]
+    private partial void LogLimitReached(int count);
 }
