@@ -108,10 +108,12 @@ internal sealed class WireConnection : IDisposable
         }
         catch (StrangerException exception)
         {
+            socket.Dispose();
             throw new NotAdmittedException(address, exception.Message);
         }
         catch (IOException exception)
         {
+            socket.Dispose();
             throw new ConnectionLostException(address, exception.Message, isSent: false);
         }
         catch
