@@ -42,7 +42,7 @@ public sealed class WaitingNodeTests
         CommandResult result = await CommandRun.OfAsync(["-a", $"{one.Uri}&ca={two.Address}", .. line.Split(' ')]);
 
         Assert.Equal(
-            (2, $"Error: cannot connect: tried {one.Address} (it waits: start db2), {two.Address} (it waits: start db1)\n"), (result.ExitCode, result.Error));
+            (2, $"Error: cannot connect: tried {one.Address} (not ready: start db2), {two.Address} (not ready: start db1)\n"), (result.ExitCode, result.Error));
     }
 
     [Fact]
@@ -52,7 +52,7 @@ public sealed class WaitingNodeTests
 
         CommandResult result = await CommandRun.OfAsync("-a", only.Uri, "get", "/x");
 
-        Assert.Equal((2, $"Error: cannot connect: tried {only.Address} (it waits: start db2)\n"), (result.ExitCode, result.Error));
+        Assert.Equal((2, $"Error: cannot connect: tried {only.Address} (not ready: start db2)\n"), (result.ExitCode, result.Error));
     }
 
     [Theory]

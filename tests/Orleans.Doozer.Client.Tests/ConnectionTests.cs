@@ -134,7 +134,7 @@ public sealed class ConnectionTests
         _time.Advance(ConnectionRetry.RetryDelay);
 
         Assert.True(await again.WaitAsync(Patience));
-        Assert.Contains("db1. Start those of its nodes that are down; ", Assert.Single(log.Written), StringComparison.Ordinal);
+        Assert.Contains("db1. Start the nodes that are down; ", Assert.Single(log.Written), StringComparison.Ordinal);
     }
 
     [Fact]
@@ -147,7 +147,7 @@ public sealed class ConnectionTests
         _time.Advance(ConnectionRetry.RetryDelay);
 
         Assert.True(await again.WaitAsync(Patience));
-        Assert.Contains("this program has waited 7 s for one", Assert.Single(log.Written), StringComparison.Ordinal);
+        Assert.Contains("this program has waited 7 s for CPU time", Assert.Single(log.Written), StringComparison.Ordinal);
     }
 
     [Fact]

@@ -42,7 +42,7 @@ public sealed class ClientListenerTests
         var uri = $"doozer:?ca=127.0.0.1:{port}";
         Assert.Contains(
             ": looking for its cluster at db2:8046\nNO QUORUM: no node serves", (await Programs.RunAsync(Programs.Doozer, ["status"], uri: uri)).Output, StringComparison.Ordinal);
-        Assert.Contains("(it waits: looking for", (await Programs.RunAsync(Programs.Doozer, ["get", "/x"], uri: uri)).Error, StringComparison.Ordinal);
+        Assert.Contains("(not ready: looking for", (await Programs.RunAsync(Programs.Doozer, ["get", "/x"], uri: uri)).Error, StringComparison.Ordinal);
         await reporter.DisposeAsync();
         await clients.StopAsync(default);
         Assert.Contains("connection refused", (await Programs.RunAsync(Programs.Doozer, ["status"], uri: uri)).Error, StringComparison.Ordinal);

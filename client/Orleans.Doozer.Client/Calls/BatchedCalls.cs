@@ -66,7 +66,7 @@ internal sealed class BatchedCalls<TRequest, TReply>
                     .ConfigureAwait(false);
             if (replies.Length != calls.Count)
             {
-                throw new InvalidOperationException($"a call with {calls.Count} requests brought {replies.Length} replies");
+                throw new InvalidOperationException($"a batch of {calls.Count} requests returned {replies.Length} replies");
             }
         }
         catch (Exception exception)

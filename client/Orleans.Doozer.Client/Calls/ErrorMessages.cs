@@ -17,11 +17,11 @@ internal static class ErrorMessages
     {
         DoozerErrorCode.RevisionMismatch when expected == Revision.Missing => $"'{path}' exists already; nothing was changed",
         DoozerErrorCode.RevisionMismatch =>
-            $"'{path}' is no longer at revision {expected}, which you gave; nothing was changed; "
+            $"'{path}' is no longer at revision {expected}; nothing was changed; "
             + "read it again, then retry with its new revision",
         DoozerErrorCode.IsDirectory => $"'{path}' is a directory, not a file",
         DoozerErrorCode.NotDirectory => $"'{path}', or a part of it, is a file, not a directory",
-        DoozerErrorCode.NoEntry => $"there is nothing at '{path}'",
+        DoozerErrorCode.NoEntry => $"'{path}' does not exist",
         _ => $"'{path}': {DoozerException.From(code, null).Message}",
     };
 }

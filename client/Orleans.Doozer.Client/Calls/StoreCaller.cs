@@ -221,7 +221,7 @@ internal sealed class StoreCaller
 
             throw CreateUnavailableException(
                 deadline,
-                _connection.Opened.IsCompleted ? "a watch that was called before has not begun yet" : _connection.Problem);
+                _connection.Opened.IsCompleted ? "an earlier watch has not started yet" : _connection.Problem);
         }
     }
 

@@ -56,7 +56,7 @@ public static class DoozerClientBuilderExtensions
         return nodes.Count > 0
             ? builder.FindGateways(nodes, clusterName, identity)
             : throw new OrleansConfigurationException(
-                "UseDoozerClustering: no address is given: name at least one register, as host:port.");
+                "UseDoozerClustering: the address list is empty; specify at least one membership register as host:port.");
     }
 
     private static IClientBuilder FindGateways(

@@ -338,6 +338,6 @@ internal sealed partial class JobService(
         + "service whose StartAsync does not return.")]
     private partial void LogStartOverdue(double seconds);
 
-    [LoggerMessage(4, LogLevel.Debug, "Another process was faster to claim the job '{Job}'.")]
+    [LoggerMessage(4, LogLevel.Debug, "Another process claimed the job '{Job}' first.")]
     private partial void LogRefused(string job);
 }

@@ -13,7 +13,7 @@ internal static partial class ConnectionLog
     public static void Waiting(this ILogger logger, object nodes, bool hasNodeAnswered, string reason)
     {
         var advice = hasNodeAnswered
-            ? "Start those of its nodes that are down"
+            ? "Start the nodes that are down"
             : "Start it, or correct the address: its port is that of the node's -l, 8046 by default";
         logger.Waiting(nodes, advice, reason);
     }

@@ -35,8 +35,8 @@ internal sealed class NodePicker(IStoreTransport transport, StoreCaller caller, 
             if (cluster is not null && route.Status.Cluster is { } found && found != cluster)
             {
                 throw new DoozerTooLateException("this is another store: the cluster was bootstrapped again or restored after "
-                    + "the watch began, and the revisions of the old one mean "
-                    + "nothing here; read the current state, and watch from its revision");
+                    + "the watch began, and the old revisions no longer apply; read the current state, and watch from its "
+                    + "revision");
             }
 
             _known = new(route.Status.Cluster, route.Nodes);

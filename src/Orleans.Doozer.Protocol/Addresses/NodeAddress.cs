@@ -7,5 +7,5 @@ internal readonly record struct NodeAddress(string Name, string Register)
 {
     /// <summary>Formats the name, and adds the register's port if the user did not specify that port.</summary>
     public override string ToString() =>
-        Name == Register ? Name : $"{Name} (asked at port {Register[(Register.LastIndexOf(':') + 1)..]})";
+        Name == Register ? Name : $"{Name} (register port {Register[(Register.LastIndexOf(':') + 1)..]})";
 }

@@ -22,7 +22,7 @@ internal static class JsonText
             var reason = exception.Message.Length > MaxReasonLength
                 ? exception.Message[..MaxReasonLength] + "..."
                 : exception.Message;
-            throw new InvalidDataException($"it cannot be read: {reason}", exception);
+            throw new InvalidDataException($"the message cannot be parsed: {reason}", exception);
         }
     }
 }

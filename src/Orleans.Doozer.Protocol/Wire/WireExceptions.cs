@@ -26,9 +26,9 @@ internal sealed class NotServingException(string reason) : CommandException(Serv
 
     private static string Describe(StatusReport report) => report switch
     {
-        { Broken.Length: > 0 } => $"it is broken: {report.Broken}",
-        { Waits.Length: > 0 } => $"it waits: {report.Waits}",
-        _ => "it has not copied the data yet",
+        { Broken.Length: > 0 } => $"failed: {report.Broken}",
+        { Waits.Length: > 0 } => $"not ready: {report.Waits}",
+        _ => "not ready: still copying the data",
     };
 }
 

@@ -29,8 +29,8 @@ internal sealed class ConnectionRetry(
         }
 
         var reason = connection.StalledTime > StallThreshold
-            ? $"{cause.Message}; the processors of this machine are busy, "
-                + $"and this program has waited {connection.StalledTime.TotalSeconds:0} s for one"
+            ? $"{cause.Message}; this machine is overloaded, "
+                + $"and this program has waited {connection.StalledTime.TotalSeconds:0} s for CPU time"
             : cause.Message;
         connection.Problem = $"there is no connection to the cluster at {gateways}: {reason}";
         if (_loggedAt is not { } loggedAt || _time.GetElapsedTime(loggedAt) >= LogInterval)

@@ -102,7 +102,7 @@ internal sealed partial class GatewayFinder(
     /// <exception cref="IOException">The gateway belongs to another cluster, or no cluster is pinned yet.</exception>
     public async Task VerifyGatewayAsync(EndPoint? gateway, CancellationToken cancellationToken)
     {
-        var known = _known ?? throw new IOException("it is not known yet which cluster this is");
+        var known = _known ?? throw new IOException("the cluster has not been identified yet");
         var answers = await SurveyAsync(MaxResponseAge).WaitAsync(cancellationToken).ConfigureAwait(false);
         if (answers.Any(answer => answer.Table is null || IsOtherCluster(answer)))
         {
@@ -157,16 +157,16 @@ internal sealed partial class GatewayFinder(
             var descriptions = clusters.Select(cluster => string.Join(", ", cluster.Select(answer => answer.Node.Name))
                 + $" to '{cluster.Key.ClusterName}' ({cluster.Key.ClusterId})");
             throw new OrleansConfigurationException(
-                $"The addresses lead to {clusters.Count} clusters, and what is written to one is not in the other: "
+                $"The addresses lead to {clusters.Count} clusters, which do not share data: "
                 + string.Join("; ", descriptions)
-                + ". Give the addresses of one.");
+                + ". List the addresses of only one cluster.");
         }
 
         if (ClusterName is not null && clusters[0].Key.ClusterName != ClusterName)
         {
             throw new OrleansConfigurationException(
                 $"The cluster at {this} is called '{clusters[0].Key.ClusterName}', not '{ClusterName}'. "
-                + "Give it that name, or the address of the other cluster.");
+                + "Correct the cluster name or the address.");
         }
 
         found.ForEach(answer => Pin.Accept(answer.Node.Register, answer.Table.ClusterId));
@@ -253,7 +253,7 @@ internal sealed partial class GatewayFinder(
         if (answers.Any(answer => answer.Problem is StrangerException))
         {
             // Retries cannot succeed until the secret is changed.
-            return new OrleansConfigurationException($"The cluster does not let this program in: {text}");
+            return new OrleansConfigurationException($"The cluster rejects this client: {text}");
         }
 
         return answers.Any(answer => answer.Problem is NodeNotReadyException)
@@ -299,8 +299,8 @@ internal sealed partial class GatewayFinder(
     }
 
     [LoggerMessage(1, LogLevel.Error,
-        "{Address} belongs to another cluster, '{Other}' ({OtherId}), than this program uses, '{Known}' ({KnownId}). "
-        + "Its answers are refused. Give the addresses of one cluster, or let that node join this one.")]
+        "{Address} belongs to another cluster, '{Other}' ({OtherId}); this program uses '{Known}' ({KnownId}). "
+        + "Its responses are ignored. List the addresses of only one cluster, or join that node to this one.")]
     private partial void LogOther(string address, string other, string otherId, string known, string knownId);
 
     private sealed record Answer(NodeAddress Node, ClusterTable? Table, IOException? Problem);

@@ -62,7 +62,7 @@ internal static class MembershipRegisterClient
     private static async Task<ClusterTable> QueryAsync(Stream stream, Action onHello, CancellationToken cancellationToken)
     {
         var hello = await ExchangeAsync(stream, "hello", cancellationToken).ConfigureAwait(false)
-            ?? throw new IOException("it closed the connection without an answer; perhaps it runs another version of Doozer");
+            ?? throw new IOException("it closed the connection without responding; it may run another version of Doozer");
         if (hello.Reason == Handshake.Wanted)
         {
             throw new StrangerException(hello.Reason);
@@ -76,7 +76,7 @@ internal static class MembershipRegisterClient
         onHello();
         var answer = await ExchangeAsync(stream, "read", cancellationToken).ConfigureAwait(false)
             ?? throw new NodeNotReadyException(NodeNotReadyException.NoMajority);
-        var state = answer.State ?? throw new IOException(answer.Reason ?? "it did not tell the cluster's members");
+        var state = answer.State ?? throw new IOException(answer.Reason ?? "its response has no membership table");
         return new(
             hello.ClusterId,
             hello.ClusterName,
@@ -104,7 +104,7 @@ internal static class MembershipRegisterClient
 internal sealed class NodeNotReadyException(string reason) : IOException(reason)
 {
     /// <summary>The reason for a node that belongs to a cluster but cannot reach a majority.</summary>
-    public const string NoMajority = "it runs, but no majority of its cluster's nodes does";
+    public const string NoMajority = "the node is running, but its cluster has no quorum";
 }
 
 internal sealed record RegisterFrame(string ClusterId, string To, RegisterQuestion Request);
