@@ -19,7 +19,11 @@ public sealed record DoozerState(
         {
             if (change.Kind == DoozerEventKind.Set)
             {
-                files[change.Path] = new DoozerEntry(change.Path, change.Value, change.Revision);
+                files[change.Path] = new DoozerEntry(change.Path, change.Value, change.Revision)
+                {
+                    TimeMs = change.TimeMs,
+                    Author = change.Author,
+                };
             }
             else
             {
@@ -44,7 +48,11 @@ public sealed record DoozerState(
                 || old.Revision != file.Revision
                 || !old.Value.Span.SequenceEqual(file.Value.Span))
             .Select(file => new DoozerEvent(
-                DoozerEventKind.Set, file.Path, file.Value, file.Revision, Files.GetValueOrDefault(file.Path)));
+                DoozerEventKind.Set, file.Path, file.Value, file.Revision, Files.GetValueOrDefault(file.Path))
+            {
+                TimeMs = file.TimeMs,
+                Author = file.Author,
+            });
         return new(revision, now, [.. gone, .. changed]);
     }
 }
