@@ -9,16 +9,18 @@ namespace Orleans.Doozer;
 /// </summary>
 /// <param name="grains">The grain factory of an Orleans client or silo.</param>
 /// <param name="path">The directory.</param>
-/// <param name="from">The first revision of interest.</param>
+/// <param name="from">The first revision of interest, at most the store's next revision.</param>
 public sealed class DirectorySubscriber(IGrainFactory grains, string path, Revision from)
 {
     private static readonly TimeSpan RetryInterval = TimeSpan.FromMilliseconds(250);
     private static readonly TimeSpan HeartbeatMargin = TimeSpan.FromSeconds(1);
 
     // Nodes differ in their history and load, so a rejection is final only when every node has given it.
-    private readonly HashSet<string> _rejected = [];
+    private readonly Dictionary<string, DoozerException> _rejected = [];
     private long _cursor = from.Value;
     private string? _node;
+
+    // The cluster that the cursor belongs to, or null until the cursor has been verified.
     private string? _cluster;
     private int _isRunning;
 
@@ -85,10 +87,16 @@ public sealed class DirectorySubscriber(IGrainFactory grains, string path, Revis
                 return;
             }
 
+            if (_cluster is null
+                && await TryAsync(() => VerifyCursorAsync(cancellationToken)).ConfigureAwait(false) is (false, _))
+            {
+                return;
+            }
+
             directory = grains.GetGrain<IDirectoryGrain>(DirectoryGrainKeys.Create(Store, ChooseNode(route), path));
             var request = new SubscribeRequest(id, Cursor) { Pattern = Pattern, Heartbeat = Heartbeat };
-            var isOpen = await TryAsync(() => directory.Subscribe(request, reference)).ConfigureAwait(false) is (true, var status)
-                && Accept(status);
+            var isOpen = await TryAsync(() => SubscribeAsync(directory, request, reference)).ConfigureAwait(false)
+                is (true, var status) && Accept(status);
             var silence = (2 * SubscribeRequest.Clamp(Heartbeat)) + HeartbeatMargin;
             while (isOpen)
             {
@@ -122,6 +130,44 @@ public sealed class DirectorySubscriber(IGrainFactory grains, string path, Revis
         }
     }
 
+    /// <summary>
+    /// Checks that the store has reached the cursor, and adopts the cluster's id. A node cannot tell a cursor of a replaced
+    /// cluster from one that it lags behind, so it would skip all changes before the cursor.
+    /// </summary>
+    private async Task<string> VerifyCursorAsync(CancellationToken cancellationToken)
+    {
+        var read = DoozerRead.AtLeast(new(Math.Max(Cursor.Value, 1) - 1));
+        var status = await grains.GetGrain<IStoreGrain>(Store).Position(read, cancellationToken).ConfigureAwait(false);
+        return _cluster = status.Error == DoozerErrorCode.None
+            ? ClusterOf(status)
+            : throw DoozerException.From(status.Error, status.Detail);
+    }
+
+    /// <summary>Subscribes at a node, and checks that the node belongs to the cursor's cluster.</summary>
+    private async Task<ReadStatus> SubscribeAsync(
+        IDirectoryGrain directory, SubscribeRequest request, IDirectoryObserver observer)
+    {
+        ReadStatus status;
+        try
+        {
+            status = await directory.Subscribe(request, observer).ConfigureAwait(false);
+        }
+        catch (DoozerException exception) when (exception.Code == DoozerErrorCode.Other)
+        {
+            // The grain fails to activate on a node that does not host the store.
+            return new(exception.Code, exception.Message, default, 0);
+        }
+
+        return status.Error != DoozerErrorCode.None || ClusterOf(status) == _cluster
+            ? status
+            : throw new DoozerTooLateException(
+                $"revision {Cursor} belongs to a replaced cluster; read the directory again and continue from its revision");
+    }
+
+    private static string ClusterOf(ReadStatus status) => status.Cluster is { Length: > 0 } cluster
+        ? cluster
+        : throw new DoozerUnavailableException("the node has not joined a cluster yet; try again later");
+
     private async Task HandleAsync(DirectoryChanges batch, Func<IReadOnlyList<DoozerEvent>, Task> handler)
     {
         _rejected.Clear();
@@ -137,16 +183,11 @@ public sealed class DirectorySubscriber(IGrainFactory grains, string path, Revis
     /// <summary>Starts with the nearest node, and then tries the nodes in turn.</summary>
     private string ChooseNode(RouteReply route)
     {
-        if (route.Status.Cluster is { } cluster && cluster != (_cluster ??= cluster))
-        {
-            throw new DoozerTooLateException(
-                $"revision {Cursor} belongs to a replaced cluster; read the directory again and continue from its revision");
-        }
-
-        var nodes = Array.FindAll(route.Nodes, node => !_rejected.Contains(node));
+        var nodes = Array.FindAll(route.Nodes, node => !_rejected.ContainsKey(node));
         if (nodes.Length == 0 && LastError is DoozerException { Code: not DoozerErrorCode.Unavailable } rejection)
         {
-            throw rejection;
+            // A node that hosts the store has the more useful reason.
+            throw _rejected.Values.FirstOrDefault(reason => reason.Code != DoozerErrorCode.Other) ?? rejection;
         }
 
         return _node = _node is null || nodes.Length == 0 ? route.Node : nodes[(Array.IndexOf(nodes, _node) + 1) % nodes.Length];
@@ -160,14 +201,15 @@ public sealed class DirectorySubscriber(IGrainFactory grains, string path, Revis
             return true;
         }
 
-        LastError = DoozerException.From(status.Error, status.Detail);
-        if (status.Error is DoozerErrorCode.TooLate or DoozerErrorCode.LimitExceeded)
+        var error = DoozerException.From(status.Error, status.Detail);
+        LastError = error;
+        if (status.Error is DoozerErrorCode.TooLate or DoozerErrorCode.LimitExceeded or DoozerErrorCode.Other)
         {
-            _rejected.Add(_node!);
+            _rejected[_node!] = error;
         }
         else if (status.Error != DoozerErrorCode.Unavailable)
         {
-            throw LastError;
+            throw error;
         }
 
         return false;

@@ -16,6 +16,10 @@ internal sealed class DirectoryTree : IDisposable
 
     // Early activation speeds up a watch's first event, but an activation takes several times the memory of a watch.
     private const int EagerDirectories = 1000;
+
+    // Unwatched directories do not count toward MaxWatchers. The tree checks for this surplus each time it has created as many
+    // directories, so it holds at most twice this number beyond one for each watch.
+    private const int SpareDirectories = 5000;
     private readonly ConcurrentDictionary<string, WatchedDirectory> _directories = new(StringComparer.Ordinal);
     private readonly ConcurrentDictionary<string, WatchedDirectory>.AlternateLookup<ReadOnlySpan<char>> _byPrefix;
     private readonly StoreHostServices _services;
@@ -26,6 +30,7 @@ internal sealed class DirectoryTree : IDisposable
     private Revision _routed;
     private int _count;
     private int _directoryCount;
+    private long _created;
     private int _unreachable;
     private int _isWakeQueued;
     private volatile bool _isDisposed;
@@ -154,6 +159,12 @@ internal sealed class DirectoryTree : IDisposable
             return known;
         }
 
+        if (Interlocked.Increment(ref _created) % SpareDirectories == 0
+            && Volatile.Read(ref _directoryCount) - Count >= SpareDirectories)
+        {
+            Sweep(evenIfUsed: true);
+        }
+
         var created = new WatchedDirectory(path, new(path, this));
         var directory = _directories.GetOrAdd(path, created);
         isNew = directory == created;
@@ -189,22 +200,29 @@ internal sealed class DirectoryTree : IDisposable
     }
 
     /// <summary>Retires the directories that were unused since the previous sweep, and deactivates their grains.</summary>
-    public void Sweep()
-    {
-        foreach (var (_, directory) in _directories)
-        {
-            if (directory.TryRetire(out var activation))
-            {
-                Remove(directory);
-                activation?.Deactivate();
-            }
-        }
-    }
+    public void Sweep() => Sweep(evenIfUsed: false);
 
     public void Dispose()
     {
         _isDisposed = true;
         _sweep.Dispose();
+    }
+
+    private void Sweep(bool evenIfUsed)
+    {
+        foreach (var (_, directory) in _directories)
+        {
+            if (directory.TryRetire(evenIfUsed, out var activation))
+            {
+                Remove(directory);
+                activation?.Deactivate();
+            }
+            else if (directory.HasStaleIndex)
+            {
+                // Only a call updates the index, so a quiet directory would keep its removed subscriptions.
+                directory.Feed.Activate();
+            }
+        }
     }
 
     private void WakeSubscribers()

@@ -23,7 +23,7 @@ internal sealed class ObserverSubscriptions(StoreHost host, StoreHostServices se
         }
 
         Unsubscribe(request.Id);
-        var stream = new WatchStream(host, services.Time);
+        var stream = new WatchStream(host, services.Time, request.From);
         WatchedGlob glob = new(DoozerPath.Combine(directory, request.Pattern), request.From);
         if (stream.TryChange(new(request.Id, 1, [glob], [])) is [var refused])
         {
@@ -44,7 +44,7 @@ internal sealed class ObserverSubscriptions(StoreHost host, StoreHostServices se
             _ = Task.Run(() => PushAsync(stream, request, observer, stop));
         }
 
-        return HistoryRange.StatusOf(machine);
+        return HistoryRange.StatusOf(machine) with { Cluster = services.ClusterId };
     }
 
     public void Unsubscribe(Guid id)
@@ -73,11 +73,8 @@ internal sealed class ObserverSubscriptions(StoreHost host, StoreHostServices se
             for (var isOpen = true; isOpen;)
             {
                 var reply = await WatchStreams.FollowAsync(stream, poll, stop.Token).ConfigureAwait(false);
-
-                // A stream also reports the changes before a starting revision that is still to come.
-                var events = Array.FindAll(reply.Events, change => change.Revision >= request.From);
-                var batch = new DirectoryChanges(request.Id, reply.Status, events, Revision.Max(reply.Next, request.From));
-                services.Metrics.RecordWatchEvents(events.Length);
+                var batch = new DirectoryChanges(request.Id, reply.Status, reply.Events, Revision.Max(reply.Next, request.From));
+                services.Metrics.RecordWatchEvents(reply.Events.Length);
                 isOpen = await TryDeliverAsync(observer, batch, stop.Token).ConfigureAwait(false)
                     && reply.Status.Error == DoozerErrorCode.None;
             }

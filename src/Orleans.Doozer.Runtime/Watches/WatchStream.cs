@@ -5,7 +5,10 @@ using Orleans.Doozer.Runtime.Replication;
 namespace Orleans.Doozer.Runtime.Watches;
 
 /// <summary>All watches of one client on this node. They share one subscriber, so each change is read only once.</summary>
-internal sealed class WatchStream(StoreHost host, TimeProvider time)
+/// <param name="host">The store.</param>
+/// <param name="time">The clock.</param>
+/// <param name="start">A revision that no glob of the stream starts before. A lagging node skips the changes up to it.</param>
+internal sealed class WatchStream(StoreHost host, TimeProvider time, Revision start = default)
 {
     private const int MaxEvents = 1000;
 
@@ -14,8 +17,8 @@ internal sealed class WatchStream(StoreHost host, TimeProvider time)
     private readonly Lock _lock = new();
     private readonly Dictionary<string, Subscription> _subscriptions = new(StringComparer.Ordinal);
     private readonly GlobMap<bool> _wildcards = new();
-    private readonly Subscriber _subscriber = new(host.Machine?.History.Head.Next ?? default);
-    private bool _isClosed;
+    private readonly Subscriber _subscriber = new(Revision.Max(host.Machine?.History.Head.Next ?? default, start));
+    private volatile bool _isClosed;
     private long _changes;
     private int _requests;
     private long _lastRequest = time.GetTimestamp();
@@ -50,7 +53,7 @@ internal sealed class WatchStream(StoreHost host, TimeProvider time)
     }
 
     /// <summary>Reads the next changes, and waits if there are none.</summary>
-    /// <exception cref="DoozerUnavailableException">This node has stopped serving.</exception>
+    /// <exception cref="DoozerUnavailableException">This node has stopped serving, or the stream is closed.</exception>
     public async Task<WatchStreamReply> FollowAsync(WatchStreamRequest request, CancellationToken cancellationToken)
     {
         Interlocked.Increment(ref _requests);
@@ -67,6 +70,7 @@ internal sealed class WatchStream(StoreHost host, TimeProvider time)
                 if (unread.From <= unread.Through)
                 {
                     var reply = await ReadAsync(machine, unread, limit, changes, cancellationToken).ConfigureAwait(false);
+                    ThrowIfClosed();
                     if (reply.Events.Length > 0 || reply.Status.Error != DoozerErrorCode.None)
                     {
                         return reply;
@@ -107,7 +111,17 @@ internal sealed class WatchStream(StoreHost host, TimeProvider time)
     {
         lock (_lock)
         {
+            ThrowIfClosed();
             return (host.Watches.Take(_subscriber), _changes);
+        }
+    }
+
+    /// <summary>Fails the request, because a closed stream matches nothing and its progress would skip events.</summary>
+    private void ThrowIfClosed()
+    {
+        if (_isClosed)
+        {
+            throw new DoozerUnavailableException($"node {host.Self} has closed the watch stream; open a new one");
         }
     }
 
@@ -123,6 +137,7 @@ internal sealed class WatchStream(StoreHost host, TimeProvider time)
             }
 
             _subscriptions.Clear();
+            _subscriber.Wake();
         }
     }
 

@@ -30,6 +30,18 @@ internal sealed class WatchedDirectory(string path, DirectoryFeed feed)
     /// <summary>Gets whether a subscription is rooted here.</summary>
     public bool IsWatched => _isWatched;
 
+    /// <summary>Gets whether the directory is watched and its activation's index lacks some changes.</summary>
+    public bool HasStaleIndex
+    {
+        get
+        {
+            lock (_lock)
+            {
+                return _isWatched && _changed is { Count: > 0 };
+            }
+        }
+    }
+
     /// <summary>Adds a subscription, or returns false if the directory is retired.</summary>
     public bool TryAdd(Subscription subscription)
     {
@@ -98,12 +110,13 @@ internal sealed class WatchedDirectory(string path, DirectoryFeed feed)
     }
 
     /// <summary>Retires the directory if it is not watched and was not used since the previous call.</summary>
+    /// <param name="evenIfUsed">Whether to ignore recent use.</param>
     /// <param name="activation">The activation to deactivate, if there is one.</param>
-    public bool TryRetire(out DirectoryActivation? activation)
+    public bool TryRetire(bool evenIfUsed, out DirectoryActivation? activation)
     {
         lock (_lock)
         {
-            _isRetired |= !_isWatched && !_wasUsed && feed.Queue.TryClose();
+            _isRetired |= !_isWatched && (evenIfUsed || !_wasUsed) && feed.Queue.TryClose();
             (activation, _wasUsed) = (_activation, false);
             return _isRetired;
         }

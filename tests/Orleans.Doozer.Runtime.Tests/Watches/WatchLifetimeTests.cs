@@ -1,0 +1,132 @@
+using Microsoft.Extensions.Logging.Abstractions;
+using Microsoft.Extensions.Time.Testing;
+using Orleans.Doozer.Consensus;
+using Orleans.Doozer.Grains;
+using Orleans.Doozer.KeyStore;
+using Orleans.Doozer.Runtime.Diagnostics;
+using Orleans.Doozer.Runtime.Journal;
+using Orleans.Doozer.Runtime.Node;
+using Orleans.Doozer.Runtime.Replication;
+using Orleans.Doozer.Runtime.Watches;
+
+namespace Orleans.Doozer.Runtime.Tests.Watches;
+
+/// <summary>Where streams start, and how streams and directories are released, on a node whose clock is stopped.</summary>
+public sealed class WatchLifetimeTests : IDirectoryGrains, IDirectoryObserver, IAsyncLifetime
+{
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(10);
+    private readonly NodeIdentity _identity = NodeIdentity.Open(new DoozerOptions { InMemory = true });
+    private readonly DoozerMetrics _metrics = new();
+    private readonly MemoryJournal _journal = new();
+    private readonly TaskCompletionSource _called = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly TaskCompletionSource<DirectoryChanges> _delivered = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private StoreHost _host = null!;
+    private volatile bool _areReachable;
+
+    bool IDirectoryGrains.AreReachable => _areReachable;
+
+    private DirectoryTree Tree => _host.Watches;
+
+    public Task InitializeAsync()
+    {
+        var services = new StoreHostServices(
+            _identity, null!, null!, _journal, new(), new FakeTimeProvider(), NullLogger.Instance, _metrics, 1, null!)
+        {
+            Directories = this,
+        };
+        var voters = new ConfigurationChange(new(1), new VotingConfiguration([_identity.Self, NodeId.Parse("OTHER")]));
+        var snapshot = SnapshotCodec.Decode(SnapshotCodec.Encode(new StateMachine(new()).CaptureAt(Slot.Zero), [voters]));
+        _host = new("default", services, new() { State = new() { History = 10 } }, PersistedState.Empty, snapshot);
+        return Task.CompletedTask;
+    }
+
+    public async Task DisposeAsync()
+    {
+        await _host.DisposeAsync();
+        await _journal.DisposeAsync();
+        _metrics.Dispose();
+        _identity.Dispose();
+    }
+
+    Func<ChangeBatch, Task<Revision>> IDirectoryGrains.Connect(string path) => batch =>
+    {
+        _called.TrySetResult();
+        return Task.FromResult(batch.Through);
+    };
+
+    Task IDirectoryObserver.OnChanges(DirectoryChanges changes)
+    {
+        _delivered.TrySetResult(changes);
+        return Task.CompletedTask;
+    }
+
+    [Fact]
+    public async Task Follow_StreamIsClosedMeanwhile_IsUnavailableAtOnce()
+    {
+        var id = Guid.NewGuid();
+        _host.WatchStreams.Change(new(id, 1, [new("/a/*", new(1))], []));
+        var pending = _host.WatchStreams.FollowAsync(new(id, TimeSpan.FromSeconds(1), 1), default);
+
+        _host.WatchStreams.Remove(id);
+
+        Assert.Equal(DoozerErrorCode.Unavailable, (await pending.WaitAsync(Timeout)).Status.Error);
+    }
+
+    [Fact]
+    public async Task Observer_LaggingNodeCompactsChangesBeforeItsStart_IsNotTooLate()
+    {
+        _host.Observers.Subscribe("/a", new(Guid.NewGuid(), new(100)), this);
+
+        var command = CommandCodec.Encode(new Command(null, WriteKind.Set, "/a/x", default, Revision.Clobber));
+        _host.Machine!.Apply(_host.Machine.Applied.Next, BatchCodec.Encode([.. Enumerable.Repeat(command, 100)]));
+        Tree.Signal();
+
+        var batch = await _delivered.Task.WaitAsync(Timeout);
+        Assert.Equal(DoozerErrorCode.None, batch.Status.Error);
+        Assert.Equal(new Revision(100), Assert.Single(batch.Events).Revision);
+    }
+
+    [Fact]
+    public void Directories_WatchedBrieflyInLargeNumbers_AreBounded()
+    {
+        var kept = Subscribe("/kept/*");
+        var paths = Enumerable.Range(0, 16_000).Select(number => $"/d{number}").ToList();
+
+        paths.ForEach(path => Tree.Unsubscribe(Subscribe(path + "/*")));
+
+        Assert.InRange(paths.Count(path => Tree.Find(path) is not null), 1, 10_000);
+        Assert.Same(kept.Directory, Tree.Find("/kept"));
+    }
+
+    [Fact]
+    public void Activations_OnlyReadInLargeNumbers_AreBounded()
+    {
+        var active = 0;
+
+        for (var number = 0; number < 16_000; number++, active++)
+        {
+            new DirectoryActivation(Tree, $"/d{number}", () => active--).Load();
+        }
+
+        Assert.InRange(active, 1, 10_000);
+    }
+
+    [Fact]
+    public async Task Sweep_QuietDirectoryWithARemovedSubscription_CallsItsGrain()
+    {
+        // The directory exists before its first subscription, so subscribing causes no call.
+        var activation = new DirectoryActivation(Tree, "/a", () => { });
+        activation.Load();
+        Subscribe("/a/kept");
+        var removed = Subscribe("/a/removed");
+        activation.Load();
+        Tree.Unsubscribe(removed);
+        _areReachable = true;
+
+        Tree.Sweep();
+
+        await _called.Task.WaitAsync(Timeout);
+    }
+
+    private Subscription Subscribe(string glob) => Tree.Subscribe(new(new(1)), Glob.Parse(glob), new(1));
+}
