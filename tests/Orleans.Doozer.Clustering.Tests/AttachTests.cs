@@ -125,7 +125,7 @@ public sealed class AttachTests
         public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period)
         {
             var timer = base.CreateTimer(callback, state, dueTime, period);
-            if (dueTime == Rest)
+            if (dueTime > TimeSpan.Zero && dueTime <= Rest)
             {
                 Rests.Release();
             }
