@@ -98,7 +98,7 @@ internal sealed class BackupCommand : Verb
         {
             await writeAsync(chunk);
             bytes += chunk.Length;
-            if (context.Console.Time.GetElapsedTime(shown) >= ProgressInterval)
+            if (bytes >> 20 > 0 && context.Console.Time.GetElapsedTime(shown) >= ProgressInterval)
             {
                 shown = context.Console.Time.GetTimestamp();
                 context.Console.WriteError(
