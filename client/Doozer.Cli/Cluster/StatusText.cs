@@ -30,8 +30,8 @@ internal static class StatusText
 
         string notices = string.Concat(state.Notices.Select(notice => $"{ServerError.Printable(notice)}\n"));
         IEnumerable<string> problems = state.Nodes
-            .Where(node => node.Health is NodeHealth.Broken or NodeHealth.DiskFailing || node.Waits)
-            .GroupBy(node => node.Waits ? node.Reason : node.Id)
+            .Where(node => node.Health is NodeHealth.Broken or NodeHealth.DiskFailing || node.IsWaiting)
+            .GroupBy(node => node.IsWaiting ? node.Reason : node.Id)
             .Select(nodes => $"{string.Join(", ", nodes.Select(node => state.Short(node.Id)))}: "
                 + $"{ServerError.Printable(nodes.First().Reason)}\n");
         string remedyLine = state.Remedy is { } remedy ? remedy + "\n" : "";

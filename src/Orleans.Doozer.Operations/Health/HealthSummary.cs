@@ -64,7 +64,7 @@ internal sealed record HealthSummary(ClusterHealth Status, string Description, s
     }
 
     private static HealthSummary OfPartialView(ClusterState state) =>
-        VotersWithProblems(state).FindAll(node => node.IsRefusal) is { Count: > 0 } rejecting
+        VotersWithProblems(state).FindAll(node => node.RejectsCredentials) is { Count: > 0 } rejecting
             ? Warning(Describe(state, rejecting), FirstRemedy(state, rejecting))
             : Warning(
                 "this node cannot reach all others",
@@ -93,7 +93,7 @@ internal sealed record HealthSummary(ClusterHealth Status, string Description, s
     {
         if (state.Voters.Count == 0)
         {
-            return state.Nodes.FirstOrDefault(node => node.Waits) is { } waiting
+            return state.Nodes.FirstOrDefault(node => node.IsWaiting) is { } waiting
                 ? Stopped("the running nodes are waiting for other nodes", FirstRemedy(state, [waiting]))
                 : Stopped(
                     "this node has not found its cluster yet",

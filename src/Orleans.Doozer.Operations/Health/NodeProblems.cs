@@ -43,7 +43,7 @@ internal static class NodeProblems
 
     public static readonly NodeProblem RejectsCredentials = Add(new()
     {
-        Affects = node => node.IsRefusal,
+        Affects = node => node.RejectsCredentials,
         Health = NodeHealth.Unreachable,
         PreventsVoting = true,
         Column = UnreachableColumn,
@@ -208,7 +208,7 @@ internal static class NodeProblems
     public static async Task<HealthFinding?> CheckAsync(HealthCheck check, ILocalNode node)
     {
         List<NodeProblem> rows = All.FindAll(row => row.Fails.Contains(check));
-        if (rows.Count > 0 && node.Report is { } report && ExplainOwn(report, rows) is { } explanation)
+        if (rows.Count > 0 && node.Report is { } report && DescribeLocalProblem(report, rows) is { } explanation)
         {
             return new(explanation);
         }
@@ -224,7 +224,7 @@ internal static class NodeProblems
         return null;
     }
 
-    private static string? ExplainOwn(StatusReport report, List<NodeProblem> problems)
+    private static string? DescribeLocalProblem(StatusReport report, List<NodeProblem> problems)
     {
         var cluster = ClusterState.From(MemberFiles.None, [new(default, report, "")], reference: 0);
         NodeState self = cluster.Nodes.First(node => node.IsReachable);

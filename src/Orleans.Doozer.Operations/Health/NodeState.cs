@@ -80,13 +80,13 @@ internal sealed record NodeState(string Id, string Address)
     internal bool IsReplaced { get; init; }
 
     /// <summary>Gets whether the node is running but rejects the observer's secret or certificate.</summary>
-    internal bool IsRefusal { get; init; }
+    internal bool RejectsCredentials { get; init; }
 
     /// <summary>Gets the id of the foreign cluster whose node runs at this address, or an empty string.</summary>
     internal string OtherCluster { get; init; } = "";
 
     /// <summary>Gets whether the node is running but cannot serve until other nodes do.</summary>
-    internal bool Waits => Problem == NodeProblems.Waiting;
+    internal bool IsWaiting => Problem == NodeProblems.Waiting;
 
     /// <summary>Gets whether the store exceeds this node's size limit.</summary>
     internal bool LacksMemory => Report is { StoreFull: true };

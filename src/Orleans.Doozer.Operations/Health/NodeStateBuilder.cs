@@ -22,7 +22,7 @@ internal sealed class NodeStateBuilder(
                 Reason = DescribeUnreachable(address),
                 IsReplaced = answersAtAddress.Exists(other => other.IsReplaced
                     || (other.Report is { } successor && !voters.Contains(successor.Node))),
-                IsRefusal = answersAtAddress.Exists(other => other.IsRefusal),
+                RejectsCredentials = answersAtAddress.Exists(other => other.IsRefusal),
                 OtherCluster = answersAtAddress.Find(other => other.OtherCluster.Length > 0)?.OtherCluster ?? "",
             };
         }

@@ -12,7 +12,7 @@ internal static class StatusLine
             { IsHealthy: true, IsStoreFull: true } =>
                 $"STORE FULL: it takes only deletes; delete files, or give the nodes more memory; {voters}",
             { IsQuorumConfirmed: true } => $"{voters} from here, leader {leader}, quorum ok{state.Reserve.Text}",
-            { Voters.Count: 0 } when state.Nodes.Any(node => node.Waits) =>
+            { Voters.Count: 0 } when state.Nodes.Any(node => node.IsWaiting) =>
                 "NO QUORUM: no node serves; those that run wait for others",
             { Voters.Count: 0 } => "NO QUORUM: none of the nodes that answered has joined a cluster",
             { HasQuorum: false } => $"NO QUORUM: {voters}{DescribeUnableVoters(state)}",
