@@ -63,7 +63,7 @@ internal sealed class ClientListener(SiloSettings settings) : IAsyncDisposable
         {
             gateway.ReadWriteSecret = settings.ReadWriteSecret;
             gateway.ReadOnlySecret = settings.ReadOnlySecret;
-            gateway.Waits = () => startup.Stores is null ? startup.WaitsFor : null;
+            gateway.WaitReason = () => startup.Stores is null ? startup.WaitReason : null;
             gateway.Notices = () => _hooks?.Notices() ?? SecurityWarnings.Of(settings, TimeProvider.System)
                 .Concat(DiskWarnings.Of($"{settings.Name}", settings.DataDirectory));
             gateway.MembershipKeepers = () => _hooks?.RegisterKeepers() ?? [];

@@ -32,7 +32,7 @@ internal sealed class StartupReporter : IAsyncDisposable
     {
         (_settings, Startup, _clients, _viewer, _time, _log) = (settings, startup, clients, viewer, time, log);
         _register = register;
-        viewer.Explain(startup.WaitsFor);
+        viewer.Explain(startup.WaitReason);
         _running = Task.Run(RunAsync);
     }
 
@@ -119,7 +119,7 @@ internal sealed class StartupReporter : IAsyncDisposable
         if (register.WaitReason is { } waits)
         {
             // The register writes that into the log itself.
-            Startup.WaitsFor = waits;
+            Startup.WaitReason = waits;
         }
         else if (register.ClusterId.Length > 0)
         {
@@ -131,14 +131,14 @@ internal sealed class StartupReporter : IAsyncDisposable
                     + "give all nodes the same secret, or certificates from one CA";
             }
 
-            Startup.WaitsFor = lost ?? "the node is starting";
+            Startup.WaitReason = lost ?? "the node is starting";
             if (lost is not null)
             {
                 LogIfChanged($"this node is waiting: {lost}");
             }
         }
 
-        _viewer.Explain(Startup.WaitsFor);
+        _viewer.Explain(Startup.WaitReason);
     }
 
     private void LogIfChanged(string text)

@@ -25,7 +25,7 @@ public sealed class DoozerGatewayOptions
     public Func<IEnumerable<string>>? Notices { get; set; }
 
     /// <summary>Returns what the node waits for before it can serve, or null once it serves, for STATUS.</summary>
-    internal Func<string?>? Waits { get; set; }
+    internal Func<string?>? WaitReason { get; set; }
 
     /// <summary>Gets or sets the secret that grants full access when sent with ACCESS. If it is null or empty, every client has
     /// full access.</summary>

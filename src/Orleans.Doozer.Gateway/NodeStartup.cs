@@ -9,7 +9,7 @@ namespace Orleans.Doozer.Gateway;
 /// and refuses requests that need a store.
 /// </summary>
 /// <param name="status">Returns the status of the node while it has no stores.</param>
-/// <param name="waitsFor">The initial value of <see cref="WaitsFor"/>.</param>
+/// <param name="waitsFor">The initial value of <see cref="WaitReason"/>.</param>
 [SuppressMessage("Design", "CA1001", Justification = "Connections may still hold the token; the source holds only memory.")]
 internal sealed class NodeStartup(Func<NodeStatus> status, string waitsFor)
 {
@@ -21,7 +21,7 @@ internal sealed class NodeStartup(Func<NodeStatus> status, string waitsFor)
     public NodeStatus Status => status();
 
     /// <summary>Gets or sets what the node is waiting for.</summary>
-    public string WaitsFor
+    public string WaitReason
     {
         get => _waitsFor;
         set => _waitsFor = value;
@@ -42,5 +42,5 @@ internal sealed class NodeStartup(Func<NodeStatus> status, string waitsFor)
 
     /// <summary>Creates the error for a request that needs a store.</summary>
     public DoozerUnavailableException CreateUnavailableException() =>
-        new($"node {Status.Node} cannot serve yet, use another node; it waits: {WaitsFor}");
+        new($"node {Status.Node} cannot serve yet, use another node; it waits: {WaitReason}");
 }

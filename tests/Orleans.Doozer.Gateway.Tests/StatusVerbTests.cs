@@ -72,7 +72,7 @@ public sealed class StatusVerbTests
     [InlineData(DoozerVerb.Walk)]
     public async Task Read_NotJoined_ClosesTheConnectionAfterTheStatus(int verb)
     {
-        await using var host = await GatewayHost.StartAsync(options => options.Waits = () => "start db2");
+        await using var host = await GatewayHost.StartAsync(options => options.WaitReason = () => "start db2");
         host.Store.OnRead = (_, _) => throw new DoozerUnavailableException("use another node");
         host.Store.HasJoined = false;
         host.Store.Status = host.Store.Status with { HasJoined = false };

@@ -53,18 +53,18 @@ internal sealed class ClientRequest(Session session, IncomingRequest message, Fu
     /// <summary>Waits for the first matching change at or after a revision.</summary>
     public Task<DoozerEvent> WaitAsync(string glob, Revision from)
     {
-        Park(glob);
+        MarkWaiting(glob);
         return Session.WaitAsync(glob, from);
     }
 
     /// <summary>Marks the request as waiting for a change that matches a pattern.</summary>
-    public void Park(string glob) => Park(CostOf(glob));
+    public void MarkWaiting(string glob) => MarkWaiting(CostOf(glob));
 
     /// <summary>Returns the cost of a watched pattern toward the limits on waiting requests.</summary>
     public static int CostOf(string glob) => 1 + (glob.Length / PatternCharsPerCost);
 
     /// <summary>Marks the request as waiting for a future revision, at a cost of <paramref name="count"/>.</summary>
-    public void Park(int count)
+    public void MarkWaiting(int count)
     {
         if (WaitCost > 0)
         {

@@ -50,7 +50,7 @@ internal sealed class Session(
     public SessionWatches Watches { get; } = new(guards, client) { Store = node as IServedStore };
 
     /// <summary>Gets the additional services of a real node's store, or null for another kind of store.</summary>
-    public IServedStore? Served => Watches.Store;
+    public IServedStore? InternalNode => Watches.Store;
 
     /// <summary>Gets the stores on this node, or null if the session has only one.</summary>
     public IStoreNodes? Stores { get; init; }

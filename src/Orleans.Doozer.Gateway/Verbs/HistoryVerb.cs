@@ -36,7 +36,7 @@ internal static class HistoryVerb
         {
             Path = change.Path,
             Rev = change.Revision.Value,
-            Flags = WatchVerbs.FlagsOf(change.Kind),
+            Flags = WaitVerb.FlagsOf(change.Kind),
             Len = change.Value.Length,
         }.With(change.Time, change.Author);
 }

@@ -39,7 +39,7 @@ internal static class NodeVerbs
         report.MaxValueBytes = request.Session.Options.MaxValueBytes;
         report.Register.AddRange(request.Session.Options.MembershipKeepers?.Invoke() ?? []);
         report.Members.AddRange(AddressesOf(request.Session, status.Address));
-        if (request.Session.Options.Waits?.Invoke() is { } waits)
+        if (request.Session.Options.WaitReason?.Invoke() is { } waits)
         {
             report.Waits = waits;
         }

@@ -39,7 +39,7 @@ internal static class PageVerbs
         if (read.Consistency is ReadConsistency.At or ReadConsistency.AtLeast && read.Revision > session.Node.Current.Revision)
         {
             // If such reads kept their slots, they could block the write that they wait for.
-            request.Park(1);
+            request.MarkWaiting(1);
         }
 
         if (call.Kind is ReadKind.Names or ReadKind.Files)

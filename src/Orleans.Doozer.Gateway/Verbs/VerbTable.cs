@@ -23,9 +23,9 @@ internal static class VerbTable
     private static readonly FrozenDictionary<int, Verb> Verbs = new Dictionary<int, Verb>
     {
         [DoozerVerb.Revision] = new(VerbAccess.Anonymous, NodeVerbs.RevAsync),
-        [DoozerVerb.Self] = new(VerbAccess.Anonymous, NodeVerbs.SelfAsync) { IsLocal = Always, PinsStore = false },
-        [DoozerVerb.Access] = new(VerbAccess.Anonymous, NodeVerbs.AccessAsync) { PinsStore = false },
-        [DoozerVerb.Route] = new(VerbAccess.Read, NodeVerbs.RouteAsync) { IsLocal = Always, PinsStore = false },
+        [DoozerVerb.Self] = new(VerbAccess.Anonymous, NodeVerbs.SelfAsync) { IsLocal = Always, PreventsStoreSwitch = false },
+        [DoozerVerb.Access] = new(VerbAccess.Anonymous, NodeVerbs.AccessAsync) { PreventsStoreSwitch = false },
+        [DoozerVerb.Route] = new(VerbAccess.Read, NodeVerbs.RouteAsync) { IsLocal = Always, PreventsStoreSwitch = false },
         [DoozerVerb.Status] = new(VerbAccess.Read, NodeVerbs.StatusAsync) { IsLocal = Always },
         [DoozerVerb.Get] = new(VerbAccess.Read, ReadVerbs.GetAsync) { IsLocal = HasRevision },
         [DoozerVerb.Stat] = new(VerbAccess.Read, ReadVerbs.StatAsync) { IsLocal = HasRevision },
@@ -34,9 +34,9 @@ internal static class VerbTable
         [DoozerVerb.Snapshot] = new(VerbAccess.Read, ReadVerbs.SnapshotAsync) { IsLocal = HasRevision },
         [DoozerVerb.History] = new(VerbAccess.Read, HistoryVerb.RunAsync) { IsLocal = HasRevision },
         [DoozerVerb.Read] = new(VerbAccess.Read, PageVerbs.ReadAsync) { IsLocal = PageVerbs.IsLocal },
-        [DoozerVerb.Wait] = new(VerbAccess.Read, WatchVerbs.WaitAsync) { IsLocal = Always },
-        [DoozerVerb.Watch] = new(VerbAccess.Read, StreamVerbs.ChangeAsync) { IsLocal = Always },
-        [DoozerVerb.Follow] = new(VerbAccess.Read, StreamVerbs.FollowAsync) { IsLocal = Always },
+        [DoozerVerb.Wait] = new(VerbAccess.Read, WaitVerb.WaitAsync) { IsLocal = Always },
+        [DoozerVerb.Watch] = new(VerbAccess.Read, WatchStreamVerbs.WatchAsync) { IsLocal = Always },
+        [DoozerVerb.Follow] = new(VerbAccess.Read, WatchStreamVerbs.FollowAsync) { IsLocal = Always },
         [DoozerVerb.Lease] = new(VerbAccess.Read, TransactionVerbs.LeaseAsync),
         [DoozerVerb.Set] = new(VerbAccess.Write, WriteVerbs.SetAsync),
         [DoozerVerb.Delete] = new(VerbAccess.Write, WriteVerbs.DeleteAsync),
@@ -67,7 +67,7 @@ internal static class VerbTable
     public static Task<Response> RunAsync(ClientRequest request)
     {
         var verb = Verbs.GetValueOrDefault(request.Message.Verb);
-        request.Session.IsStorePinned |= verb is not { PinsStore: false };
+        request.Session.IsStorePinned |= verb is not { PreventsStoreSwitch: false };
         if (verb is null)
         {
             return Task.FromResult(ErrorResponses.Of(DoozerErrorCode.UnknownVerb));
@@ -88,6 +88,6 @@ internal static class VerbTable
         public Func<ClientRequest, bool>? IsLocal { get; init; }
 
         /// <summary>Gets whether this verb uses the store, after which the connection cannot select another one.</summary>
-        public bool PinsStore { get; init; } = true;
+        public bool PreventsStoreSwitch { get; init; } = true;
     }
 }

@@ -9,13 +9,13 @@ using Orleans.Doozer.Runtime.Requests;
 namespace Orleans.Doozer.Gateway.Verbs;
 
 /// <summary>Handles WATCH and FOLLOW, which multiplex a client's watches into one stream that it polls page by page.</summary>
-internal static class StreamVerbs
+internal static class WatchStreamVerbs
 {
     private const int NameBytes = 16;
     private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(5);
 
     /// <summary>Adds patterns to the connection's stream and removes others.</summary>
-    public static async Task<Response> ChangeAsync(ClientRequest request)
+    public static async Task<Response> WatchAsync(ClientRequest request)
     {
         var session = request.Session;
         if (!CallBody.TryRead(request, WatchCall.Parser, out var call, out var refusal))
@@ -23,7 +23,7 @@ internal static class StreamVerbs
             return refusal;
         }
 
-        if (session.Served?.Streams is not { } streams)
+        if (session.InternalNode?.Streams is not { } streams)
         {
             return ErrorResponses.Of(DoozerErrorCode.Unavailable, "this node does not support watch streams");
         }
@@ -88,14 +88,14 @@ internal static class StreamVerbs
         var wait = TimeSpan.FromMilliseconds(Math.Clamp(call.WaitMs, 0, MaxWait.TotalMilliseconds));
         if (call.Alone is not { } alone)
         {
-            var streams = session.Served?.Streams;
+            var streams = session.InternalNode?.Streams;
             var stream = streams is null ? Guid.Empty : session.Watches.Find(call.Stream);
             if (streams is null || stream == Guid.Empty)
             {
                 return ErrorResponses.Of(DoozerErrorCode.Unavailable, "this connection has no such watch stream; open a new one");
             }
 
-            request.Park(1);
+            request.MarkWaiting(1);
             await Task.Yield();
             var next = await streams.FollowAsync(new(stream, wait, call.Limit), session.InputClosed);
             return Answer(next.Status, next.Events, next.Next, next.Changes);
@@ -111,7 +111,7 @@ internal static class StreamVerbs
             return denied;
         }
 
-        request.Park(alone.Glob);
+        request.MarkWaiting(alone.Glob);
         await Task.Yield();
         var reply = await session.Node.WatchAsync(
             new WatchRequest(alone.Glob, new(alone.From), wait, call.Limit), session.InputClosed);

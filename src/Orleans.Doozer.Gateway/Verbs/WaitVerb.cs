@@ -6,7 +6,7 @@ using Orleans.Doozer.Protocol.Wire;
 namespace Orleans.Doozer.Gateway.Verbs;
 
 /// <summary>Handles WAIT.</summary>
-internal static class WatchVerbs
+internal static class WaitVerb
 {
     /// <summary>Waits for the first matching change at or after a revision; 0 or less means 1. The path, value, revision and
     /// flags are always set, because the original Doozer clients use them without checking for presence.</summary>
