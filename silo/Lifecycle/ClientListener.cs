@@ -66,7 +66,7 @@ internal sealed class ClientListener(SiloSettings settings) : IAsyncDisposable
             gateway.WaitReason = () => startup.Stores is null ? startup.WaitReason : null;
             gateway.Notices = () => _hooks?.Notices() ?? SecurityWarnings.Of(settings, TimeProvider.System)
                 .Concat(DiskWarnings.Of($"{settings.Name}", settings.DataDirectory));
-            gateway.MembershipKeepers = () => _hooks?.RegisterKeepers() ?? [];
+            gateway.MembershipKeepers = () => _hooks?.RegisterAcceptors() ?? [];
             gateway.ReachableNodes = () => _locator?.ActiveNodes().Select(node => node.Value) ?? [];
         });
 

@@ -114,8 +114,8 @@ public sealed class DirectoryGrainTests(SharedCluster shared)
     /// <summary>Stands in for two intervals of <see cref="DirectoryTree.SweepInterval"/>.</summary>
     private static void SweepTwice(StoreHost host)
     {
-        host.Watches.Sweep();
-        host.Watches.Sweep();
+        host.Directories.Sweep();
+        host.Directories.Sweep();
     }
 
     private async Task<List<Revision>> CollectUntilEndAsync(string glob, Revision from, CancellationToken cancellationToken) =>

@@ -138,7 +138,7 @@ public sealed class DirectoryObserverTests(SharedCluster shared) : IDisposable
     private Task<Revision> WriteAsync(string name) => shared.Client.SetAsync($"{_directory}/{name}", default, Revision.Clobber);
 
     private bool IsWatched() => Enumerable.Range(0, shared.Cluster.Size).Any(index =>
-        shared.Cluster.GetService<StoreHosts>(index).GetHost("default").Watches.Find(_directory)?.IsWatched == true);
+        shared.Cluster.GetService<StoreHosts>(index).GetHost("default").Directories.Find(_directory)?.IsWatched == true);
 
     private Task RunAsync(DirectorySubscriber subscriber, ConcurrentQueue<Revision> seen) => subscriber.RunAsync(
         changes =>

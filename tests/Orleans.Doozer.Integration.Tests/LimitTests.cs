@@ -34,7 +34,7 @@ public sealed class LimitTests
         using var stop = new CancellationTokenSource(TimeSpan.FromSeconds(20));
         var from = (await cluster.Client.RevisionAsync()).Next;
         var first = cluster.Client.WaitAsync("/a", from, stop.Token);
-        var watches = cluster.GetService<Runtime.Node.StoreHosts>(0).GetHost("default").Watches;
+        var watches = cluster.GetService<Runtime.Node.StoreHosts>(0).GetHost("default").Directories;
         await cluster.UntilAsync(() => watches.Count == 1, "nobody watches");
         var error = await Assert.ThrowsAsync<DoozerException>(() => cluster.Client.WaitAsync("/b", from, stop.Token));
         Assert.Equal(DoozerErrorCode.LimitExceeded, error.Code);

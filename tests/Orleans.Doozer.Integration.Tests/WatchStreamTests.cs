@@ -192,13 +192,13 @@ public sealed class WatchStreamTests(SharedCluster shared)
         var host = cluster.GetService<StoreHosts>(0).GetHost("default");
         var next = (await cluster.Client.RevisionAsync()).Next;
         host.WatchStreams.Change(new(_stream, 1, [new("/a", next), new("/*", next)], []));
-        Assert.Equal(2, host.Watches.Count);
+        Assert.Equal(2, host.Directories.Count);
 
         host.WatchStreams.Remove(TimeSpan.FromMinutes(1));
-        Assert.Equal(2, host.Watches.Count);
+        Assert.Equal(2, host.Directories.Count);
         host.WatchStreams.Remove(TimeSpan.FromTicks(-1));
 
-        await cluster.UntilAsync(() => host.Watches.Count == 0, "its globs are still watched");
+        await cluster.UntilAsync(() => host.Directories.Count == 0, "its globs are still watched");
         Assert.Equal(DoozerErrorCode.Unavailable, (await host.WatchStreams.FollowAsync(new(_stream, NoWait, 1), default)).Status.Error);
         Assert.Equal(DoozerErrorCode.Unavailable, host.WatchStreams.Change(new(_stream, 2, [], [])).Status.Error);
     }
@@ -208,7 +208,7 @@ public sealed class WatchStreamTests(SharedCluster shared)
 
     /// <summary>Waits until the first node's watchers have been notified up to the revision.</summary>
     private Task CaughtUpAsync(Revision revision) =>
-        shared.Cluster.UntilAsync(() => Host.Watches.Coverage.Covered >= revision, $"the node has not seen {revision}");
+        shared.Cluster.UntilAsync(() => Host.Directories.Coverage.Covered >= revision, $"the node has not seen {revision}");
 
     /// <summary>A watch and its received revisions. A slow watch queries the store after each change.</summary>
     private sealed class RunningWatch

@@ -47,10 +47,10 @@ internal sealed class Session(
     public bool HasJoined => _node is { HasJoined: true };
 
     /// <summary>Gets the connection's watch stream and its quota of waiting requests.</summary>
-    public SessionWatches Watches { get; } = new(guards, client) { Store = node as IServedStore };
+    public SessionWatches Watches { get; } = new(guards, client) { Store = node as IInternalStoreNode };
 
     /// <summary>Gets the additional services of a real node's store, or null for another kind of store.</summary>
-    public IServedStore? InternalNode => Watches.Store;
+    public IInternalStoreNode? InternalNode => Watches.Store;
 
     /// <summary>Gets the stores on this node, or null if the session has only one.</summary>
     public IStoreNodes? Stores { get; init; }
@@ -129,7 +129,7 @@ internal sealed class Session(
 
         _node = Stores.Get(store);
         _reads = new(Node, clock ?? TimeProvider.System);
-        Watches.Store = Node as IServedStore;
+        Watches.Store = Node as IInternalStoreNode;
         return null;
     }
 

@@ -18,7 +18,7 @@ internal sealed class SessionWatches(GatewayGuards guards, EndPoint? client)
     private bool _isClosed;
 
     /// <summary>Gets or sets the store, or null if it does not support watch streams.</summary>
-    public IServedStore? Store { get; set; }
+    public IInternalStoreNode? Store { get; set; }
 
     /// <summary>Gets or sets the key under which clients share a quota of waiting requests: an address group or a token name.
     /// It is null for cluster members, which are subject only to the node's limit.</summary>

@@ -95,7 +95,7 @@ internal static class Authorizer
             return (request, denial);
         }
 
-        if (node is IServedStore store && WriteLimits.MayGrowStore(request)
+        if (node is IInternalStoreNode store && WriteLimits.MayGrowStore(request)
             && !await store.HasRoomAsync(node.Current.SizeBytes * 100 / TokenQuotaPercent))
         {
             return (request, new(

@@ -4,8 +4,8 @@ namespace Orleans.Doozer.Runtime.Diagnostics;
 
 /// <summary>Callbacks through which the host supplies information that the store lacks, mostly for the node's status.</summary>
 /// <param name="Notices">Returns notices for the operator.</param>
-/// <param name="RegisterKeepers">Returns the ids of the nodes that host the membership register.</param>
-internal sealed record HostHooks(Func<IEnumerable<string>> Notices, Func<IEnumerable<string>> RegisterKeepers)
+/// <param name="RegisterAcceptors">Returns the ids of the nodes that host the membership register.</param>
+internal sealed record HostHooks(Func<IEnumerable<string>> Notices, Func<IEnumerable<string>> RegisterAcceptors)
 {
     /// <summary>Finds the member addresses at which a different node now runs because the disk was replaced.</summary>
     public Func<CancellationToken, Task<IReadOnlyList<string>>> FindReplaced { get; init; } =

@@ -61,13 +61,13 @@ internal sealed class StoreInspector(StoreHost host, StoreNode node, StoreHostSe
     public NodeStatus ReadStatus() => DiskSpace.AddTo(node.Status, services.Identity.Directory?.Path) with
     {
         Notices = hooks is null ? null : [.. hooks.Notices()],
-        RegisterKeepers = hooks is null ? null : [.. hooks.RegisterKeepers()],
+        RegisterKeepers = hooks is null ? null : [.. hooks.RegisterAcceptors()],
     };
 
     /// <summary>Returns this node's protocol events.</summary>
     public ProtocolPage ReadProtocol(long after, int limit)
     {
-        var (counts, events, last) = host.Tap.Read(after, Math.Clamp(limit, 0, MaxEvents));
+        var (counts, events, last) = host.ProtocolTap.Read(after, Math.Clamp(limit, 0, MaxEvents));
         return new(node.Status, counts, events, last);
     }
 

@@ -42,7 +42,7 @@ internal sealed class DirectoryGrain(StoreHosts stores, TimeProvider time) : Gra
         }
 
         _host = stores.GetHost(store);
-        _state = new(_host.Watches, _path, Deactivate);
+        _state = new(_host.Directories, _path, Deactivate);
         _state.Load();
         return Task.CompletedTask;
     }

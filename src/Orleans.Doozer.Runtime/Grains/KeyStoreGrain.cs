@@ -32,14 +32,14 @@ internal sealed class KeyStoreGrain(StoreHosts stores) : NodeGrain(stores), IKey
             bytes += command?.Length ?? throw Incomplete();
         }
 
-        return Host.Peers.RunAsync(from, bytes, () => Host.ProposeAsync(request));
+        return Host.PeerBacklog.RunAsync(from, bytes, () => Host.ProposeAsync(request));
     }
 
     public Task<int[]?> Leases(Envelope envelope, LeaseRequest request)
     {
         var from = RequireMember(envelope);
         return request is { Leases.Length: <= StoreBatches.MaxLeases and var count }
-            ? Host.Peers.RunAsync(from, count * sizeof(long), () => Host.RequestLeasesAsync(request))
+            ? Host.PeerBacklog.RunAsync(from, count * sizeof(long), () => Host.RequestLeasesAsync(request))
             : throw Incomplete();
     }
 

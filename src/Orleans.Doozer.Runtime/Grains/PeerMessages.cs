@@ -23,7 +23,7 @@ public sealed record ProposeReply([property: Id(0)] CommandResult[] Results);
 /// <summary>The result of one command. The store's time is in Unix milliseconds, or 0 for none.</summary>
 [GenerateSerializer, Immutable, Alias("doozer.CommandResult")]
 public readonly record struct CommandResult(
-    [property: Id(0)] CommandStatus Fate,
+    [property: Id(0)] CommandStatus Status,
     [property: Id(1)] DoozerErrorCode Error,
     [property: Id(2)] Revision Revision,
     [property: Id(3)] Slot Slot,

@@ -39,7 +39,7 @@ internal sealed class NodeAgent(StoreHost host, StoreNode node, StoreHostService
     private long _diskSince;
 
     /// <summary>Gets whether all of the store's bootstrap entries are written.</summary>
-    public bool IsBootstrapped => node.Current.Revision.Value >= Genesis().Count;
+    public bool IsBootstrapped => node.Current.Revision.Value >= BootstrapCommands().Count;
 
     private string Address => services.Options.Address;
 
@@ -47,7 +47,7 @@ internal sealed class NodeAgent(StoreHost host, StoreNode node, StoreHostService
     /// the revision shows how many exist, and a bootstrap node that crashed partway resumes from there.</summary>
     public async Task BootstrapAsync(CancellationToken cancellationToken)
     {
-        var genesis = Genesis();
+        var genesis = BootstrapCommands();
         for (var i = (int)Math.Min(node.Current.Revision.Value, genesis.Count); i < genesis.Count; i++)
         {
             var command = genesis[i];
@@ -100,7 +100,7 @@ internal sealed class NodeAgent(StoreHost host, StoreNode node, StoreHostService
             {
                 // The leader has not heard from the other node yet, or there is no leader. No error may abort the shutdown,
                 // because this node may still have to give up its leadership.
-                StoreLog.RegistrationFailed(services.Logger, host.Store, exception.Message);
+                StoreLogMessages.RegistrationFailed(services.Logger, host.Store, exception.Message);
             }
 
             await Task.Delay(VotePollInterval, services.Time, timeout.Token)
@@ -124,7 +124,7 @@ internal sealed class NodeAgent(StoreHost host, StoreNode node, StoreHostService
                 && status.Voters.Except(services.Locator.ActiveNodes()).Any());
     }
 
-    private IReadOnlyList<Command> Genesis() =>
+    private IReadOnlyList<Command> BootstrapCommands() =>
         ControlFiles.Genesis(services.Options.ClusterName, host.Self, Address, Environment.MachineName, Version);
 
     private async Task RunAsync()
@@ -167,11 +167,11 @@ internal sealed class NodeAgent(StoreHost host, StoreNode node, StoreHostService
         var problem = services.Journal.IsFull ? null : services.Journal.Problem;
         if (problem is not null && !_hasProblem)
         {
-            StoreLog.DiskFails(services.Logger, host.Store, problem);
+            StoreLogMessages.DiskFails(services.Logger, host.Store, problem);
         }
         else if (problem is null && _hasProblem)
         {
-            StoreLog.DiskIsWell(services.Logger, host.Store);
+            StoreLogMessages.DiskRecovered(services.Logger, host.Store);
         }
 
         _hasProblem = problem is not null;
@@ -183,7 +183,7 @@ internal sealed class NodeAgent(StoreHost host, StoreNode node, StoreHostService
         var isFull = size > services.Options.MaxStoreBytes;
         if (isFull && !_isFull)
         {
-            StoreLog.Full(services.Logger, host.Store, size, services.Options.MaxStoreBytes);
+            StoreLogMessages.Full(services.Logger, host.Store, size, services.Options.MaxStoreBytes);
         }
 
         _isFull = isFull;
@@ -200,7 +200,7 @@ internal sealed class NodeAgent(StoreHost host, StoreNode node, StoreHostService
         catch (Exception exception) when (exception is not OperationCanceledException || !_stop.IsCancellationRequested)
         {
             // After any failure (no leader, a lost race, a full store), the next tick starts again from the current state.
-            StoreLog.RegistrationFailed(services.Logger, host.Store, exception.Message);
+            StoreLogMessages.RegistrationFailed(services.Logger, host.Store, exception.Message);
         }
     }
 

@@ -86,7 +86,7 @@ internal sealed class StoreBootstrap(
     {
         if (silos is { Count: 1 } && !options.RefuseOtherGrains)
         {
-            StoreLog.FoundedAlone(
+            StoreLogMessages.BootstrappedAlone(
                 logger,
                 store,
                 "the list of silos names only this one",
@@ -94,7 +94,7 @@ internal sealed class StoreBootstrap(
         }
         else if (table.GetType().Name == DevelopmentTableType && !options.InMemory)
         {
-            StoreLog.FoundedAlone(
+            StoreLogMessages.BootstrappedAlone(
                 logger,
                 store,
                 "the membership table is in the memory of one silo (UseLocalhostClustering)",
@@ -121,7 +121,7 @@ internal sealed class StoreBootstrap(
             catch (Exception exception) when (exception is not OperationCanceledException)
             {
                 // The table responded a moment ago, so retry. An exception here would stop the silo.
-                StoreLog.TableSilent(logger, store, exception.Message);
+                StoreLogMessages.TableSilent(logger, store, exception.Message);
                 await Task.Delay(RetryDelay, time, cancellationToken);
             }
         }
@@ -147,7 +147,7 @@ internal sealed class StoreBootstrap(
         catch (Exception exception) when (exception is not OperationCanceledException)
         {
             // The insert may have succeeded anyway, which the next read shows.
-            StoreLog.NotEntered(logger, store, exception.Message);
+            StoreLogMessages.NotEntered(logger, store, exception.Message);
             return null;
         }
     }
@@ -174,7 +174,7 @@ internal sealed class StoreBootstrap(
         catch (Exception exception)
         {
             // The silo does not host this store, or hosts no store at all.
-            StoreLog.HasNoStore(logger, store, node, exception.Message);
+            StoreLogMessages.HasNoStore(logger, store, node, exception.Message);
             return Answer.HasNone;
         }
     }

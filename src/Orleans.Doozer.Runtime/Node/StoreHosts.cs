@@ -216,7 +216,7 @@ internal sealed class StoreHosts : IStoreNodes, IStoreInspectors, ILifecyclePart
             await _journal.RecordBootstrapAsync(entry!.ClusterId, cancellationToken);
             await _journal.SaveFirstStateAsync(store, new StateMachine(options.State).CaptureAt(Slot.Zero), cancellationToken);
             saved = _journal.Journal.LoadSnapshot(store);
-            StoreLog.Founded(_logger, store, ClusterId, Self);
+            StoreLogMessages.Bootstrapped(_logger, store, ClusterId, Self);
             _bootstrap.WarnIfAlone(store, _silos);
         }
 
@@ -224,11 +224,11 @@ internal sealed class StoreHosts : IStoreNodes, IStoreInspectors, ILifecyclePart
         var host = new StoreHost(store, services, options, persisted, snapshot);
         if (host.Machine is not { } machine)
         {
-            StoreLog.Joining(_logger, store, Self);
+            StoreLogMessages.Joining(_logger, store, Self);
         }
         else if (!isNew)
         {
-            StoreLog.Continued(_logger, store, Self, machine.Applied, machine.Current.Revision);
+            StoreLogMessages.Continued(_logger, store, Self, machine.Applied, machine.Current.Revision);
         }
 
         return (host, bootstraps);
@@ -264,7 +264,7 @@ internal sealed class StoreHosts : IStoreNodes, IStoreInspectors, ILifecyclePart
         }
         catch (JournalException exception)
         {
-            StoreLog.NotBarred(_logger, exception.Message);
+            StoreLogMessages.FenceFailed(_logger, exception.Message);
         }
         finally
         {

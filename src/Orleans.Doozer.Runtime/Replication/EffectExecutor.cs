@@ -46,9 +46,9 @@ internal sealed class EffectExecutor(StoreHost host, StoreHostServices services,
     {
         foreach (var outgoing in messages)
         {
-            if (host.Tap.IsOn)
+            if (host.ProtocolTap.IsOn)
             {
-                host.Tap.Sent(outgoing.To, outgoing.Message);
+                host.ProtocolTap.Sent(outgoing.To, outgoing.Message);
             }
 
             if (outgoing.To != host.Self)
@@ -116,9 +116,9 @@ internal sealed class EffectExecutor(StoreHost host, StoreHostServices services,
         }
         else if (reply.Caller is TaskCompletionSource<Message> caller)
         {
-            if (host.Tap.IsOn)
+            if (host.ProtocolTap.IsOn)
             {
-                host.Tap.Sent(reply.To, reply.Message);
+                host.ProtocolTap.Sent(reply.To, reply.Message);
             }
 
             caller.TrySetResult(reply.Message);
@@ -166,7 +166,7 @@ internal sealed class EffectExecutor(StoreHost host, StoreHostServices services,
         if (_invalidMessageLoggedMs is not { } loggedMs || clock.NowMs - loggedMs >= InvalidMessageLogIntervalMs)
         {
             _invalidMessageLoggedMs = clock.NowMs;
-            StoreLog.Refused(services.Logger, host.Store, reply.To, reason);
+            StoreLogMessages.Refused(services.Logger, host.Store, reply.To, reason);
         }
 
         (reply.Caller as TaskCompletionSource<Message>)?.TrySetException(

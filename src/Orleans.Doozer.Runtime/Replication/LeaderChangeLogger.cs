@@ -25,13 +25,13 @@ internal sealed class LeaderChangeLogger(string store, ILogger logger, Func<Node
             {
                 _hasWarned = false;
                 _logged = (leader, ballot);
-                StoreLog.LeaderChanged(logger, store, leader, ballot);
+                StoreLogMessages.LeaderChanged(logger, store, leader, ballot);
             }
         }
         else if (voters is not null && !_hasWarned && nowMs - (_missingSinceMs ??= nowMs) >= WarnAfterMs)
         {
             _hasWarned = true;
-            StoreLog.LeaderMissing(logger, store, voters, Advise(voters));
+            StoreLogMessages.LeaderMissing(logger, store, voters, Advise(voters));
         }
     }
 

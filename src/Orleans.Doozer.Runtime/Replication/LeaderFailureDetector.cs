@@ -41,7 +41,7 @@ internal sealed class LeaderFailureDetector(StoreHost host, StoreHostServices se
             }
             catch (Exception exception)
             {
-                StoreLog.MessageLost(services.Logger, host.Store, leader.Node, exception.Message);
+                StoreLogMessages.MessageLost(services.Logger, host.Store, leader.Node, exception.Message);
             }
         }
     }

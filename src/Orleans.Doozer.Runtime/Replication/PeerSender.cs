@@ -83,7 +83,7 @@ internal sealed class PeerSender(StoreHost host, StoreHostServices services)
         }
         catch (Exception exception)
         {
-            StoreLog.MessageLost(services.Logger, host.Store, peer.Node, exception.Message);
+            StoreLogMessages.MessageLost(services.Logger, host.Store, peer.Node, exception.Message);
         }
         finally
         {
@@ -99,7 +99,7 @@ internal sealed class PeerSender(StoreHost host, StoreHostServices services)
         }
         catch (Exception exception)
         {
-            StoreLog.MessageLost(services.Logger, host.Store, peer.Node, exception.Message);
+            StoreLogMessages.MessageLost(services.Logger, host.Store, peer.Node, exception.Message);
         }
         finally
         {

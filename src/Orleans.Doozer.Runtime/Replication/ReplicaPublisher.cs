@@ -41,10 +41,10 @@ internal sealed class ReplicaPublisher(StoreHost host, StoreHostServices service
         if (Status.Applied != replica.Applied)
         {
             Interlocked.Exchange(ref _applied, NewSignal()).TrySetResult();
-            host.Watches.Signal();
-            if (host.Tap.IsOn)
+            host.Directories.RouteAppliedChanges();
+            if (host.ProtocolTap.IsOn)
             {
-                host.Tap.Decided(replica.Applied);
+                host.ProtocolTap.Decided(replica.Applied);
             }
         }
 
@@ -65,7 +65,7 @@ internal sealed class ReplicaPublisher(StoreHost host, StoreHostServices service
         {
             SetLeader(replica.Leader, replica.Ballot);
             services.Metrics.RecordLeaderChange();
-            host.Tap.LeaderChanged(replica.Leader, replica.Ballot);
+            host.ProtocolTap.LeaderChanged(replica.Leader, replica.Ballot);
         }
 
         var nowMs = (long)services.Time.GetElapsedTime(_created).TotalMilliseconds;
@@ -84,8 +84,8 @@ internal sealed class ReplicaPublisher(StoreHost host, StoreHostServices service
         if (!Equals(_voters, replica.Voters))
         {
             _voters = replica.Voters;
-            StoreLog.VotersChanged(services.Logger, host.Store, _voters);
-            host.Tap.VotersChanged(_voters, replica.Applied.Next);
+            StoreLogMessages.VotersChanged(services.Logger, host.Store, _voters);
+            host.ProtocolTap.VotersChanged(_voters, replica.Applied.Next);
         }
     }
 

@@ -152,7 +152,7 @@ internal sealed class ReplicaRunner : IAsyncDisposable
                 break;
             case TickInput:
                 _clock.TickTaken();
-                _host.Tap.Expire();
+                _host.ProtocolTap.Expire();
                 _replica.MayLead = !_host.IsLeaving && !_services.Journal.IsFull && !_services.Journal.IsBacklogged;
                 _replica.Tick(nowMs, effects);
                 _clock.SetNextTick(_replica.NextTickMs(nowMs) - nowMs);
@@ -176,9 +176,9 @@ internal sealed class ReplicaRunner : IAsyncDisposable
                 _services.Metrics.RecordRejection();
             }
 
-            if (_host.Tap.IsOn)
+            if (_host.ProtocolTap.IsOn)
             {
-                _host.Tap.Received(input.From, input.Message);
+                _host.ProtocolTap.Received(input.From, input.Message);
             }
         }
 

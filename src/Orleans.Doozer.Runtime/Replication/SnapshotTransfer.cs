@@ -118,11 +118,11 @@ internal sealed class SnapshotTransfer(StoreHost host, StoreHostServices service
             if (exception is DoozerUnavailableException)
             {
                 // Several nodes that start together take turns.
-                StoreLog.SnapshotWaits(services.Logger, host.Store, exception.Message);
+                StoreLogMessages.SnapshotWaits(services.Logger, host.Store, exception.Message);
             }
             else if (!_stop.IsCancellationRequested)
             {
-                StoreLog.SnapshotFailed(services.Logger, host.Store, exception.Message);
+                StoreLogMessages.SnapshotFailed(services.Logger, host.Store, exception.Message);
             }
 
             host.Post(new ActionInput((replica, _, _) => failed(replica)));
@@ -133,18 +133,18 @@ internal sealed class SnapshotTransfer(StoreHost host, StoreHostServices service
     {
         var chunks = SnapshotCodec.Encode(state, configurations, ChunkBytes);
         await services.Journal.SaveSnapshotAsync(host.Store, state.Slot, chunks, _stop.Token);
-        StoreLog.SnapshotSaved(services.Logger, host.Store, state.Slot);
+        StoreLogMessages.SnapshotSaved(services.Logger, host.Store, state.Slot);
         host.Post(new ActionInput((replica, _, effects) => replica.SnapshotSaved(state.Slot, effects)));
     }
 
     private async Task FetchAsync(NodeId source)
     {
-        StoreLog.SnapshotFetching(services.Logger, host.Store, source);
+        StoreLogMessages.SnapshotFetching(services.Logger, host.Store, source);
         var (slot, clusterId, chunks) = await CopyAsync(source);
         var snapshot = await Task.Run(() => Decode(slot, chunks), _stop.Token);
         await services.Identity.AdoptClusterAsync(clusterId, _stop.Token);
         await services.Journal.SaveSnapshotAsync(host.Store, slot, chunks, _stop.Token);
-        StoreLog.SnapshotInstalled(services.Logger, host.Store, chunks.Sum(chunk => (long)chunk.Length), slot);
+        StoreLogMessages.SnapshotInstalled(services.Logger, host.Store, chunks.Sum(chunk => (long)chunk.Length), slot);
         host.Post(new ActionInput((replica, now, effects) => replica.Install(snapshot, now, effects)));
     }
 

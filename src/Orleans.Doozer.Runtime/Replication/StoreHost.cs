@@ -31,10 +31,10 @@ internal sealed class StoreHost : IAsyncDisposable
         _replica = new Replica(Self, options, persisted, snapshot, services.Seed);
         _publisher = new ReplicaPublisher(this, services, _replica);
         _runner = new ReplicaRunner(this, services, _replica, _publisher);
-        Tap = new ProtocolTap(services.Time);
+        ProtocolTap = new ProtocolTap(services.Time);
         Snapshots = new SnapshotTransfer(this, services);
         Reads = new ReadGate(this, services);
-        Watches = new DirectoryTree(store, () => Machine?.History, services);
+        Directories = new DirectoryTree(store, () => Machine?.History, services);
         Observers = new ObserverSubscriptions(this, services);
         WatchStreams = new WatchStreams(this, services);
         _publisher.Publish();
@@ -45,16 +45,16 @@ internal sealed class StoreHost : IAsyncDisposable
     public NodeId Self { get; }
 
     /// <summary>Gets the limit on each peer's queued requests.</summary>
-    public PeerQueue Peers { get; } = new();
+    public PeerQueue PeerBacklog { get; } = new();
 
     public SnapshotTransfer Snapshots { get; }
 
     public ReadGate Reads { get; }
 
     /// <summary>Gets the recent protocol events, for the web UI.</summary>
-    public ProtocolTap Tap { get; }
+    public ProtocolTap ProtocolTap { get; }
 
-    public DirectoryTree Watches { get; }
+    public DirectoryTree Directories { get; }
 
     public ObserverSubscriptions Observers { get; }
 
@@ -209,7 +209,7 @@ internal sealed class StoreHost : IAsyncDisposable
     {
         if (TryStop(exception))
         {
-            StoreLog.Faulted(_services.Logger, exception is ForgottenVotesException ? null : exception, Store, exception.Message);
+            StoreLogMessages.Faulted(_services.Logger, exception is ForgottenVotesException ? null : exception, Store, exception.Message);
             _services.OnFault(exception);
         }
     }
@@ -220,7 +220,7 @@ internal sealed class StoreHost : IAsyncDisposable
         await Snapshots.DisposeAsync();
         WatchStreams.Dispose();
         Observers.Dispose();
-        Watches.Dispose();
+        Directories.Dispose();
     }
 
     private MessageInput Admit(NodeId from, PeerRequest request)
@@ -231,7 +231,7 @@ internal sealed class StoreHost : IAsyncDisposable
             throw new DoozerUnavailableException($"node {Self} is not voting because its disk has a backlog of writes");
         }
 
-        var (share, bytes) = Peers.Enter(from, request is Accept { Entry.Batch: { } batch } ? batch.Length : 0);
+        var (share, bytes) = PeerBacklog.Enter(from, request is Accept { Entry.Batch: { } batch } ? batch.Length : 0);
         var reply = new TaskCompletionSource<Message>(TaskCreationOptions.RunContinuationsAsynchronously);
 
         // The replica skips validation for messages from itself, but those never pass through here. A request that claims this
@@ -248,7 +248,7 @@ internal sealed class StoreHost : IAsyncDisposable
 
         _runner.Close();
         _publisher.WakeWaiters();
-        Watches.WakeAll();
+        Directories.WakeAll();
         return true;
     }
 }

@@ -54,7 +54,7 @@ internal sealed class LeaseForwarder(StoreHost host, StoreHostServices services)
         }
         catch (Exception exception) when (exception is not OutOfMemoryException)
         {
-            StoreLog.MessageLost(services.Logger, host.Store, leader.Node, exception.Message);
+            StoreLogMessages.MessageLost(services.Logger, host.Store, leader.Node, exception.Message);
             return null;
         }
     }

@@ -9,7 +9,7 @@ using Orleans.Doozer.Runtime.Watches;
 namespace Orleans.Doozer.Runtime.Requests;
 
 /// <summary>The entry point for one store's requests on this node. It validates, admits and routes them.</summary>
-internal sealed class StoreNode(StoreHost host, StoreHostServices services, AuditTrail audit) : IStoreNode, IServedStore
+internal sealed class StoreNode(StoreHost host, StoreHostServices services, AuditTrail audit) : IStoreNode, IInternalStoreNode
 {
     private readonly WriteForwarder _forwarder = new(host, services);
     private readonly LeaseForwarder _leases = new(host, services);
@@ -134,7 +134,7 @@ internal sealed class StoreNode(StoreHost host, StoreHostServices services, Audi
         }
         catch (Exception exception) when (exception is not OutOfMemoryException)
         {
-            StoreLog.MessageLost(services.Logger, Store, leader.Node, exception.Message);
+            StoreLogMessages.MessageLost(services.Logger, Store, leader.Node, exception.Message);
             return long.MaxValue;
         }
     }

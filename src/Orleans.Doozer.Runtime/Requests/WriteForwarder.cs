@@ -76,7 +76,7 @@ internal sealed class WriteForwarder
         catch (Exception exception) when (exception is not OutOfMemoryException)
         {
             // The call failed or timed out, or the leader changed. The commands may or may not have been proposed.
-            StoreLog.MessageLost(_services.Logger, _host.Store, _host.Leader.Node, exception.Message);
+            StoreLogMessages.MessageLost(_services.Logger, _host.Store, _host.Leader.Node, exception.Message);
             batch.ForEach(write => write.MayBeApplied = true);
         }
 
@@ -109,7 +109,7 @@ internal sealed class WriteForwarder
         for (var i = 0; i < batch.Count; i++)
         {
             var result = reply.Results[i];
-            switch (result.Fate)
+            switch (result.Status)
             {
                 case CommandStatus.Applied:
                     batch[i].Complete(result, isLeader);
@@ -128,7 +128,7 @@ internal sealed class WriteForwarder
                         + "nothing was changed; start those nodes, or choose others with 'doozer members'");
                     break;
                 default:
-                    batch[i].MayBeApplied |= result.Fate == CommandStatus.Unknown;
+                    batch[i].MayBeApplied |= result.Status == CommandStatus.Unknown;
                     again.Add(batch[i]);
                     break;
             }

@@ -17,7 +17,7 @@ internal enum OfferResult
 /// The changes that wait for one directory, and its cursor. When the queue overflows or a batch is lost, only the cursor is kept,
 /// and the directory catches up from the history.
 /// </summary>
-internal sealed class DirectoryQueue(Coverage coverage)
+internal sealed class DirectoryQueue(CoverageWatermark coverage)
 {
     public const int Capacity = 4096;
     private readonly Lock _lock = new();

@@ -52,7 +52,7 @@ internal sealed class DirectoryTree : IDisposable
     /// <summary>Gets the number of subscriptions.</summary>
     public int Count => Volatile.Read(ref _count);
 
-    public Coverage Coverage { get; } = new();
+    public CoverageWatermark Coverage { get; } = new();
 
     public History? History => _history();
 
@@ -65,7 +65,7 @@ internal sealed class DirectoryTree : IDisposable
     public bool IsDisposed => _isDisposed;
 
     /// <summary>Queues newly applied changes for their directories. It runs in the step and waits for no grain.</summary>
-    public void Signal()
+    public void RouteAppliedChanges()
     {
         if (History is not { Head: var head } history)
         {

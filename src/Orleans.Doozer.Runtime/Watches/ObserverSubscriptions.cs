@@ -25,7 +25,7 @@ internal sealed class ObserverSubscriptions(StoreHost host, StoreHostServices se
         Unsubscribe(request.Id);
         var stream = new WatchStream(host, services.Time, request.From);
         WatchedGlob glob = new(DoozerPath.Combine(directory, request.Pattern), request.From);
-        if (stream.TryChange(new(request.Id, 1, [glob], [])) is [var refused])
+        if (stream.TryUpdateSubscriptions(new(request.Id, 1, [glob], [])) is [var refused])
         {
             return HistoryRange.StatusOf(machine, refused.Error, refused.Detail);
         }

@@ -48,7 +48,7 @@ internal sealed class Subscriber(Revision next)
     /// Returns the range that the watch must read, and moves the cursor past it. Only revisions that every directory has covered
     /// without a match are skipped, so a directory that is slow or unreachable never causes a lost event.
     /// </summary>
-    public UnreadRange Take(Coverage coverage, Func<History?> history)
+    public UnreadRange Take(CoverageWatermark coverage, Func<History?> history)
     {
         lock (_lock)
         {

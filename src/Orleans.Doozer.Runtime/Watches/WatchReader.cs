@@ -30,7 +30,7 @@ internal sealed class WatchReader(StoreHost host, TimeProvider time)
         {
             if (request.MaxWait > TimeSpan.Zero)
             {
-                subscription = host.Watches.Subscribe(subscriber, glob, from);
+                subscription = host.Directories.Subscribe(subscriber, glob, from);
             }
             else
             {
@@ -48,7 +48,7 @@ internal sealed class WatchReader(StoreHost host, TimeProvider time)
         {
             if (subscription is not null)
             {
-                host.Watches.Unsubscribe(subscription);
+                host.Directories.Unsubscribe(subscription);
             }
         }
     }
@@ -61,7 +61,7 @@ internal sealed class WatchReader(StoreHost host, TimeProvider time)
         Func<DoozerEvent, bool> matches = change => glob.IsMatch(change.Path);
         for (var isLast = request.MaxWait <= TimeSpan.Zero; ;)
         {
-            var (from, through, woken) = host.Watches.Take(subscriber);
+            var (from, through, woken) = host.Directories.Take(subscriber);
             var machine = host.RequiredMachine;
             var page = await HistoryRange.ReadAsync(machine, from, through, limit, matches, time, cancellationToken);
             if (isLast || page.TooLate || page.Events.Count > 0)

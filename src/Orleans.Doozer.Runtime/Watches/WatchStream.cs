@@ -19,7 +19,7 @@ internal sealed class WatchStream(StoreHost host, TimeProvider time, Revision st
     private readonly GlobMap<bool> _wildcards = new();
     private readonly Subscriber _subscriber = new(Revision.Max(host.Machine?.History.Head.Next ?? default, start));
     private volatile bool _isClosed;
-    private long _changes;
+    private long _subscriptionVersion;
     private int _requests;
     private long _lastRequest = time.GetTimestamp();
 
@@ -28,11 +28,11 @@ internal sealed class WatchStream(StoreHost host, TimeProvider time, Revision st
         Volatile.Read(ref _requests) > 0 ? TimeSpan.Zero : time.GetElapsedTime(Volatile.Read(ref _lastRequest));
 
     /// <summary>Adds and removes globs. Returns null if the change is out of sequence or the stream is closed.</summary>
-    public RefusedGlob[]? TryChange(WatchStreamChange change)
+    public RefusedGlob[]? TryUpdateSubscriptions(WatchStreamChange change)
     {
         lock (_lock)
         {
-            if (_isClosed || change.Number != _changes + 1)
+            if (_isClosed || change.Number != _subscriptionVersion + 1)
             {
                 return null;
             }
@@ -47,7 +47,7 @@ internal sealed class WatchStream(StoreHost host, TimeProvider time, Revision st
 
             var refused = change.Added.Select(Add).OfType<RefusedGlob>().ToArray();
 
-            _changes = change.Number;
+            _subscriptionVersion = change.Number;
             return refused;
         }
     }
@@ -112,7 +112,7 @@ internal sealed class WatchStream(StoreHost host, TimeProvider time, Revision st
         lock (_lock)
         {
             ThrowIfClosed();
-            return (host.Watches.Take(_subscriber), _changes);
+            return (host.Directories.Take(_subscriber), _subscriptionVersion);
         }
     }
 
@@ -157,13 +157,13 @@ internal sealed class WatchStream(StoreHost host, TimeProvider time, Revision st
 
         if (_subscriptions.ContainsKey(added.Glob))
         {
-            host.Watches.Rewind(_subscriber, from);
+            host.Directories.Rewind(_subscriber, from);
             return null;
         }
 
         try
         {
-            _subscriptions[added.Glob] = host.Watches.Subscribe(_subscriber, glob, from);
+            _subscriptions[added.Glob] = host.Directories.Subscribe(_subscriber, glob, from);
             if (!glob.IsLiteral)
             {
                 _wildcards.Add(glob, true);
@@ -180,7 +180,7 @@ internal sealed class WatchStream(StoreHost host, TimeProvider time, Revision st
     private void Unsubscribe(Subscription subscription)
     {
         _wildcards.Remove(subscription.Glob, true);
-        host.Watches.Unsubscribe(subscription);
+        host.Directories.Unsubscribe(subscription);
     }
 
     private bool IsWatched(DoozerEvent change)

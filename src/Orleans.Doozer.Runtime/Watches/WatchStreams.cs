@@ -56,7 +56,7 @@ internal sealed class WatchStreams : IDisposable
             stream = _streams.GetOrAdd(change.Stream, _ => new WatchStream(_host, _services.Time));
         }
 
-        var refused = stream.TryChange(change);
+        var refused = stream.TryUpdateSubscriptions(change);
         return refused is null
             ? Reject(
                 DoozerErrorCode.Unavailable,

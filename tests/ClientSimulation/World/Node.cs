@@ -54,7 +54,7 @@ internal sealed class Node(World world, NodeId id) : IPeers
         };
         var host = new StoreHost(StoreName, services, options, _disk.Load(StoreName), SnapshotCodec.Decode(world.Log.Genesis));
         var store = new StoreNode(host, services, new AuditTrail(NullLoggerFactory.Instance));
-        directories.Start(host.Watches);
+        directories.Start(host.Directories);
         Process = new(machine, host, store, new(store, machine), directories);
         host.Start();
         host.StartClock();

@@ -54,7 +54,7 @@ public sealed class ReplicaRunnerTests : IAsyncLifetime
 
         for (var i = 0; i < 20; i++)
         {
-            Assert.Equal(CommandStatus.Applied, Assert.Single((await host.ProposeAsync(new([Command]))).Results).Fate);
+            Assert.Equal(CommandStatus.Applied, Assert.Single((await host.ProposeAsync(new([Command]))).Results).Status);
         }
 
         Assert.NotEmpty(_steps.Threads);

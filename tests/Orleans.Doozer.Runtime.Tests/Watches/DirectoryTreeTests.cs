@@ -229,7 +229,7 @@ public sealed class DirectoryTreeTests : IDirectoryGrains, IDisposable
         var commands = paths.Select(
             path => CommandCodec.Encode(new Command(null, WriteKind.Set, path, default, Revision.Clobber)));
         _machine.Apply(_machine.Applied.Next, BatchCodec.Encode([.. commands]));
-        _tree.Signal();
+        _tree.RouteAppliedChanges();
     }
 
     private Task<Call> NextAsync() => _calls.Reader.ReadAsync().AsTask().WaitAsync(Timeout);

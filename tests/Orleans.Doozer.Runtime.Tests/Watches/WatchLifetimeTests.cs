@@ -25,7 +25,7 @@ public sealed class WatchLifetimeTests : IDirectoryGrains, IDirectoryObserver, I
 
     bool IDirectoryGrains.AreReachable => _areReachable;
 
-    private DirectoryTree Tree => _host.Watches;
+    private DirectoryTree Tree => _host.Directories;
 
     public Task InitializeAsync()
     {
@@ -79,7 +79,7 @@ public sealed class WatchLifetimeTests : IDirectoryGrains, IDirectoryObserver, I
 
         var command = CommandCodec.Encode(new Command(null, WriteKind.Set, "/a/x", default, Revision.Clobber));
         _host.Machine!.Apply(_host.Machine.Applied.Next, BatchCodec.Encode([.. Enumerable.Repeat(command, 100)]));
-        Tree.Signal();
+        Tree.RouteAppliedChanges();
 
         var batch = await _delivered.Task.WaitAsync(Timeout);
         Assert.Equal(DoozerErrorCode.None, batch.Status.Error);

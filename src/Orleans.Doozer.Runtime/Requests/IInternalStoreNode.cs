@@ -5,7 +5,7 @@ namespace Orleans.Doozer.Runtime.Requests;
 /// <summary>
 /// The store features that the gateway needs beyond <see cref="IStoreNode"/>, which is public and may have other implementations.
 /// </summary>
-internal interface IServedStore
+internal interface IInternalStoreNode
 {
     /// <summary>Gets the watch streams, each of which multiplexes the watches of one client.</summary>
     WatchStreams Streams { get; }

@@ -3,7 +3,7 @@ using Orleans.Doozer.Consensus;
 
 namespace Orleans.Doozer.Runtime.Replication;
 
-internal static partial class StoreLog
+internal static partial class StoreLogMessages
 {
     [LoggerMessage(1, LogLevel.Information, "Store {Store}: the leader is {Leader}, ballot {Ballot}")]
     public static partial void LeaderChanged(ILogger logger, string store, NodeId leader, Ballot ballot);
@@ -24,12 +24,12 @@ internal static partial class StoreLog
     public static partial void MessageLost(ILogger logger, string store, NodeId node, string reason);
 
     [LoggerMessage(4, LogLevel.Information, "Store {Store}: bootstrapped cluster {Cluster}; node {Node} is its first voter")]
-    public static partial void Founded(ILogger logger, string store, string? cluster, NodeId node);
+    public static partial void Bootstrapped(ILogger logger, string store, string? cluster, NodeId node);
 
     [LoggerMessage(21, LogLevel.Warning, "Store {Store}: this silo bootstrapped a new store "
         + "and cannot tell whether other silos already have one: {Reason}. "
         + "If there are other silos, {Advice}, and start this one with an empty data directory")]
-    public static partial void FoundedAlone(ILogger logger, string store, string reason, string advice);
+    public static partial void BootstrappedAlone(ILogger logger, string store, string reason, string advice);
 
     [LoggerMessage(5, LogLevel.Information, "Store {Store}: node {Node} restarted at slot {Slot}, revision {Revision}")]
     public static partial void Continued(ILogger logger, string store, NodeId node, Slot slot, Revision revision);
@@ -60,13 +60,13 @@ internal static partial class StoreLog
 
     [LoggerMessage(16, LogLevel.Error,
         "Could not mark the data directory as fenced. Do not start a node from it again: {Reason}")]
-    public static partial void NotBarred(ILogger logger, string reason);
+    public static partial void FenceFailed(ILogger logger, string reason);
 
     [LoggerMessage(17, LogLevel.Error, "Store {Store}: the disk is failing, and this node may have to stop: {Problem}")]
     public static partial void DiskFails(ILogger logger, string store, string problem);
 
     [LoggerMessage(18, LogLevel.Information, "Store {Store}: the disk has recovered")]
-    public static partial void DiskIsWell(ILogger logger, string store);
+    public static partial void DiskRecovered(ILogger logger, string store);
 
     [LoggerMessage(13, LogLevel.Warning,
         "Store {Store}: rejected an invalid message from node {Node}: {Reason}. Check whether that node is faulty or "

@@ -5,7 +5,7 @@ namespace Orleans.Doozer.Runtime.Watches;
 /// A directory with outstanding changes holds its cursor here. A parent releases its hold only after its children have taken
 /// theirs, so a change that is still on its way down is never covered.
 /// </remarks>
-internal sealed class Coverage
+internal sealed class CoverageWatermark
 {
     private readonly Lock _lock = new();
     private readonly SortedSet<(long Cursor, long Directory)> _holds = [];
