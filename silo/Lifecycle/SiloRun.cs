@@ -60,7 +60,7 @@ internal sealed class SiloRun(
         var isNew = isRestored || identity.ClusterId is null;
         var options = CreateRegisterOptions(identity, journal, names, isNew);
         await using var register = new RegisterNode(options, loggers.CreateLogger<RegisterNode>());
-        var startup = StartupReporter.Describe(settings, identity, () => journal.Journal.IsFull, DescribeSearch());
+        var startup = StartupReporter.CreateStartupState(settings, identity, () => journal.Journal.IsFull, DescribeSearch());
         await using var reporter = new StartupReporter(
             settings, startup, clients, viewer, TimeProvider.System,
             text => Console.Error.WriteLine($"doozerd: {text}"), register);
@@ -70,8 +70,8 @@ internal sealed class SiloRun(
         options.ClusterId = identity.ClusterId;
         await register.StartAsync(stop);
         await identity.AdoptClusterAsync(register.ClusterId, CancellationToken.None);
-        await using var monitor = new IdentityWatch(register, fault);
-        var claimed = NewCluster.AwaitClaimAsync(settings, isNew, TimeProvider.System, stop);
+        await using var monitor = new IdentityMonitorRunner(register, fault);
+        var claimed = NewCluster.WaitForAddressClaimAsync(settings, isNew, TimeProvider.System, stop);
 
         // The new silo's generation number must exceed every generation in the membership table, and reading the current table
         // needs a quorum. Waiting here costs nothing, because the silo cannot start without one.

@@ -27,7 +27,7 @@ public sealed class ClientListenerTests
         var thief = new TcpListener(IPAddress.Loopback, port);
         thief.Start();
         await using var clients = new ClientListener(settings);
-        var startup = StartupReporter.Describe(settings, identity, () => false, "looking for its cluster at db2:8046");
+        var startup = StartupReporter.CreateStartupState(settings, identity, () => false, "looking for its cluster at db2:8046");
         await using var reporter = new StartupReporter(settings, startup, clients, shown, time, log.Enqueue);
         await Wait.UntilAsync(
             () =>

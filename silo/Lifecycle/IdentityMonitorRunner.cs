@@ -4,12 +4,12 @@ using Orleans.Doozer.Runtime.Node;
 namespace Doozer.Silo;
 
 /// <summary>Runs the identity monitor while the node waits or serves, and stops the node at the monitor's request.</summary>
-internal sealed class IdentityWatch : IAsyncDisposable
+internal sealed class IdentityMonitorRunner : IAsyncDisposable
 {
     private readonly CancellationTokenSource _stopping = new();
     private readonly Task _running;
 
-    public IdentityWatch(RegisterNode register, NodeFault fault) => _running = RunAsync(register, fault);
+    public IdentityMonitorRunner(RegisterNode register, NodeFault fault) => _running = RunAsync(register, fault);
 
     /// <inheritdoc/>
     public async ValueTask DisposeAsync()
