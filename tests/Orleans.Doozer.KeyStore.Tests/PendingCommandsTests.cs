@@ -40,7 +40,7 @@ public sealed class PendingCommandsTests
         _pending.AbandonAll(completions);
         Assert.Equal(
             [(8, CommandStatus.NotProposed), (7, CommandStatus.Unknown)],
-            completions.Select(completion => ((int)completion.Token, completion.Fate)));
+            completions.Select(completion => ((int)completion.Token, completion.Status)));
         Assert.Equal((0, 0), (_pending.Waiting, _pending.OwnCount));
     }
 }

@@ -21,7 +21,7 @@ public sealed class ProposeTests
         Assert.True(_replica.IsLeading);
     }
 
-    private IEnumerable<(int Token, CommandStatus Fate)> Fates => _completions.Select(completion => ((int)completion.Token, completion.Fate));
+    private IEnumerable<(int Token, CommandStatus Fate)> Fates => _completions.Select(completion => ((int)completion.Token, completion.Status));
 
     [Fact]
     public void Propose_KindOfAnotherVersion_IsRefusedAndNeverInTheLog()
@@ -83,7 +83,7 @@ public sealed class ProposeTests
 
     private void Propose(long token, Command command) => Run(effects => _replica.Propose(token, CommandCodec.Encode(command), effects));
 
-    private void Pump() => Run(effects => _replica.Pump(0, effects));
+    private void Pump() => Run(effects => _replica.ProcessPending(0, effects));
 
     /// <summary>Runs one input and all messages that the node then sends to itself.</summary>
     private void Run(Action<Effects> input)

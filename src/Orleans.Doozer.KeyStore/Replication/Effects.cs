@@ -70,10 +70,10 @@ public enum CommandStatus
 
 /// <summary>The completion of one command.</summary>
 /// <param name="Token">The token with which the host submitted the command.</param>
-/// <param name="Fate">How the command completed.</param>
+/// <param name="Status">How the command completed.</param>
 /// <param name="Outcome">Its result, when applied.</param>
 /// <param name="Slot">The slot it was decided in, when applied.</param>
-public readonly record struct CommandCompletion(long Token, CommandStatus Fate, CommandOutcome Outcome, Slot Slot);
+public readonly record struct CommandCompletion(long Token, CommandStatus Status, CommandOutcome Outcome, Slot Slot);
 
 /// <summary>The reply to a lease request.</summary>
 /// <param name="Token">The token with which the host submitted the request.</param>

@@ -161,7 +161,7 @@ public sealed partial class Replica
             AppliedQuery => new AppliedReply(Applied),
             _ => OnReply(from, message, nowMs, effects),
         };
-        Pump(nowMs, effects);
+        ProcessPending(nowMs, effects);
         return reply;
     }
 
@@ -217,7 +217,7 @@ public sealed partial class Replica
     public void CancelRead(long token) => _reads.Remove(token);
 
     /// <summary>Sends the messages required by the preceding calls to <see cref="Propose"/> and <see cref="Read"/>.</summary>
-    public void Pump(long nowMs, Effects effects)
+    public void ProcessPending(long nowMs, Effects effects)
     {
         if (_schedule is null)
         {
@@ -353,7 +353,7 @@ public sealed partial class Replica
             }
         }
 
-        Pump(nowMs, effects);
+        ProcessPending(nowMs, effects);
     }
 
     /// <summary>The state as of a slot with the configurations that belong to it, to be written as the base snapshot.</summary>

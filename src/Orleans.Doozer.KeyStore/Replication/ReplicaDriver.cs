@@ -50,7 +50,7 @@ public sealed class ReplicaDriver(NodeId self, Replica replica, IReplicaHost hos
     /// <summary>Completes the step by executing all of its effects.</summary>
     public void Finish(long nowMs)
     {
-        replica.Pump(nowMs, Effects);
+        replica.ProcessPending(nowMs, Effects);
         for (var i = 0; i < Effects.Messages.Count; i++)
         {
             var own = Effects.Messages[i];

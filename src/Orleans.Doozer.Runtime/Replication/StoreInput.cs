@@ -53,7 +53,7 @@ internal sealed class ProposeInput(byte[][] commands) : StoreInput
     public void Complete(int index, CommandCompletion completion)
     {
         _results[index] = new CommandResult(
-            completion.Fate, completion.Outcome.Error, completion.Outcome.Revision, completion.Slot, completion.Outcome.TimeMs);
+            completion.Status, completion.Outcome.Error, completion.Outcome.Revision, completion.Slot, completion.Outcome.TimeMs);
         if (--_remaining == 0)
         {
             _reply.TrySetResult(new ProposeReply(_results));

@@ -117,7 +117,7 @@ internal sealed class DirectCluster
         Leader.Step((replica, effects) =>
         {
             replica.Propose(++_token, CommandCodec.Encode(command), effects);
-            replica.Pump(NowMs, effects);
+            replica.ProcessPending(NowMs, effects);
             return null;
         }, Leader.Id);
         Deliver();

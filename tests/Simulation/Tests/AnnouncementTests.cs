@@ -81,7 +81,7 @@ public class AnnouncementTests
         command ??= new Command(null, WriteKind.Nop, "/", default, Revision.Clobber);
         _slots++;
         _node.Run(effects => _node.Replica.Propose(_slots, CommandCodec.Encode(command), effects), nowMs);
-        _node.Run(effects => _node.Replica.Pump(nowMs, effects), nowMs);
+        _node.Run(effects => _node.Replica.ProcessPending(nowMs, effects), nowMs);
         if (_slots == 1)
         {
             // This is the first slot of the configuration, so the leader has asked the voters for their progress.
@@ -94,7 +94,7 @@ public class AnnouncementTests
 
     private IEnumerable<Slot> Announced(NodeId to, long nowMs)
     {
-        _node.Run(effects => _node.Replica.Pump(nowMs, effects), nowMs);
+        _node.Run(effects => _node.Replica.ProcessPending(nowMs, effects), nowMs);
         return _node.SentTo<Heartbeat>(to).Select(heartbeat => heartbeat.DecidedTo);
     }
 }

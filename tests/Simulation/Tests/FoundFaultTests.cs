@@ -24,7 +24,7 @@ public class FoundFaultTests
     {
         var node = new OneNode([Self, A, B], alpha: 1);
         node.Replica.Read(7);
-        node.Run(effects => node.Replica.Pump(0, effects));
+        node.Run(effects => node.Replica.ProcessPending(0, effects));
         Assert.Empty(node.Reads);
 
         var change = new AcceptedEntry(new(1), new(1, A), Batch(Cal(1, ""), Cal(2, "")));
@@ -80,7 +80,7 @@ public class FoundFaultTests
             var command = now switch { 1_000 => Address(A), 1_005 => Address(B), _ => load };
             node.Tick(now);
             node.Run(effects => node.Replica.Propose(now + 1, CommandCodec.Encode(command), effects), now);
-            node.Run(effects => node.Replica.Pump(now, effects), now);
+            node.Run(effects => node.Replica.ProcessPending(now, effects), now);
             if (now > 1_500)
             {
                 foreach (var follower in (NodeId[])[A, B])
@@ -119,7 +119,7 @@ public class FoundFaultTests
         var node = new OneNode([Self], others: [B]);
         node.Tick(1_000);
         node.Run(effects => node.Replica.Propose(1, KeyStore.CommandCodec.Encode(Cal(0, "B")), effects), 1_000);
-        node.Run(effects => node.Replica.Pump(1_000, effects), 1_000, ownVotes: false);
+        node.Run(effects => node.Replica.ProcessPending(1_000, effects), 1_000, ownVotes: false);
         var ballot = node.Replica.Ballot;
         node.Receive(Self, new Accepted(ballot, new(1)), 1_000, ownVotes: false);
         Assert.Equal(new Slot(1), node.Replica.Applied);

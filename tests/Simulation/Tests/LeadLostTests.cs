@@ -76,7 +76,7 @@ public class LeadLostTests
                 effects =>
                 {
                     node.Replica.Propose(1, CommandCodec.Encode(command), effects);
-                    fate = effects.Completions.Count > 0 ? effects.Completions[^1].Fate : null;
+                    fate = effects.Completions.Count > 0 ? effects.Completions[^1].Status : null;
                 },
                 3_000);
             return fate;
@@ -133,6 +133,6 @@ public class LeadLostTests
             _node.Run(effects => _node.Replica.Propose(token, command, effects), nowMs);
         }
 
-        _node.Run(effects => _node.Replica.Pump(nowMs, effects), nowMs);
+        _node.Run(effects => _node.Replica.ProcessPending(nowMs, effects), nowMs);
     }
 }

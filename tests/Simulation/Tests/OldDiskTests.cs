@@ -17,7 +17,7 @@ public class OldDiskTests
         var node = new OneNode([Self, A, B]);
         node.Lead(1_000);
         node.Run(effects => node.Replica.Propose(1, CommandCodec.Encode(Cal(3, "")), effects), 1_010);
-        node.Run(effects => node.Replica.Pump(1_010, effects), 1_010);
+        node.Run(effects => node.Replica.ProcessPending(1_010, effects), 1_010);
         node.Receive(A, new Accepted(node.Replica.Ballot, new(1)), 1_020);
         node.Tick(1_200);
 

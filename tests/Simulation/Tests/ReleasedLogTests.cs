@@ -69,7 +69,7 @@ public class ReleasedLogTests
         for (var i = 1; i <= written; i++)
         {
             node.Run(effects => node.Replica.Propose(i, CommandCodec.Encode(Cal(0, "SELF")), effects), 1_000);
-            node.Run(effects => node.Replica.Pump(1_000, effects), 1_000);
+            node.Run(effects => node.Replica.ProcessPending(1_000, effects), 1_000);
         }
 
         Assert.Equal(new Slot(written), node.Replica.Applied);

@@ -60,7 +60,7 @@ public class RestingLeaderTests
             effects =>
             {
                 _node.Replica.Propose(1, CommandCodec.Encode(new(null, WriteKind.Nop, "/", default, Revision.Clobber)), effects);
-                _node.Replica.Pump(5_001, effects);
+                _node.Replica.ProcessPending(5_001, effects);
                 wakeAtMs = effects.WakeAtMs;
             },
             5_001);

@@ -90,7 +90,7 @@ internal sealed class Call
     private void Complete(SimNode node, int attempt, RequestId id, CommandCompletion completion)
     {
         var leader = node.Replica?.Leader ?? NodeId.None;
-        if (completion.Fate == CommandStatus.Applied && _plain.Request is not null)
+        if (completion.Status == CommandStatus.Applied && _plain.Request is not null)
         {
             _world.Checker.Completed(id, completion.Outcome, completion.Slot, _floor);
         }
@@ -103,7 +103,7 @@ internal sealed class Call
 
     private void Answer(CommandCompletion completion, NodeId leader, int attempt)
     {
-        if (completion.Fate == CommandStatus.Applied)
+        if (completion.Status == CommandStatus.Applied)
         {
             Finish(completion.Outcome);
             return;
