@@ -8,7 +8,7 @@ public sealed class RequestWriterTests
     [Fact]
     public async Task Send_WhileAnotherIsWritten_IsFlushedWithTheNextWrite()
     {
-        await using var stream = new StoppedStream();
+        await using var stream = new BlockingStream();
         var writer = new RequestWriter(stream, exception => throw exception);
 
         writer.Send(new Request { Tag = 1 }, isOnlyRequest: true);
@@ -27,7 +27,7 @@ public sealed class RequestWriterTests
     {
         const int Callers = 8;
         const int Each = 500;
-        await using var stream = new StoppedStream();
+        await using var stream = new BlockingStream();
         stream.Go();
         var writer = new RequestWriter(stream, exception => throw exception);
 
@@ -50,7 +50,7 @@ public sealed class RequestWriterTests
     [Fact]
     public async Task Send_StreamBreaks_NotifiesOnceAndWritesNothingMore()
     {
-        await using var stream = new StoppedStream();
+        await using var stream = new BlockingStream();
         var failed = new TaskCompletionSource<Exception>();
         var writer = new RequestWriter(stream, failed.SetResult);
 
@@ -77,7 +77,7 @@ public sealed class RequestWriterTests
     }
 
     /// <summary>Accepts writes and delays their completion until the test releases them.</summary>
-    private sealed class StoppedStream : MemoryStream
+    private sealed class BlockingStream : MemoryStream
     {
         private readonly TaskCompletionSource _go = new();
         private readonly List<byte[]> _writes = [];
@@ -109,10 +109,10 @@ public sealed class RequestWriterTests
 
         public async Task WaitForRequestsAsync(int count)
         {
-            using var patience = new CancellationTokenSource(TimeSpan.FromSeconds(30));
+            using var timeout = new CancellationTokenSource(TimeSpan.FromSeconds(30));
             while (Tags([.. Writes.SelectMany(bytes => bytes)]).Count < count)
             {
-                await Task.Delay(10, patience.Token);
+                await Task.Delay(10, timeout.Token);
             }
         }
     }

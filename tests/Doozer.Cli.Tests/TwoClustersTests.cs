@@ -58,13 +58,13 @@ public sealed class TwoClustersTests
     {
         using var stop = new CancellationTokenSource();
         int asked = 0;
-        await using var stranger = Node("other", 7, [], _ => { }, _ => asked++);
+        await using var otherCluster = Node("other", 7, [], _ => { }, _ => asked++);
         await using var own = Node("own", 50, [], _ => { }, _ => stop.Cancel());
         await using var first = new ScriptedPeer(async connection =>
         {
             while (await connection.ReceiveAsync() is { Verb: not DoozerVerb.Follow } request)
             {
-                await connection.AnswerAsync(request, Answer(request, "own", 40, [stranger.Address, own.Address]));
+                await connection.AnswerAsync(request, Answer(request, "own", 40, [otherCluster.Address, own.Address]));
             }
         })
         {
@@ -72,9 +72,9 @@ public sealed class TwoClustersTests
         };
 
         CommandResult result = await new CommandRun().RunAsync(
-            ["-a", $"{first.Uri}&ca={stranger.Address}&ca={own.Address}", "watch", "/*"], [], stop.Token);
+            ["-a", $"{first.Uri}&ca={otherCluster.Address}&ca={own.Address}", "watch", "/*"], [], stop.Token);
 
-        Assert.Equal((0, "", 0, 1), (result.ExitCode, result.Error, asked, stranger.Connections));
+        Assert.Equal((0, "", 0, 1), (result.ExitCode, result.Error, asked, otherCluster.Connections));
     }
 
     /// <summary>Creates a node that reports its cluster, revision and members.</summary>

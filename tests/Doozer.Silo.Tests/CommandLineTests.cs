@@ -62,7 +62,7 @@ public sealed class CommandLineTests
     [Fact]
     public void Read_SecretGivenInTwoWays_NamesThemAsTheyWereGiven()
     {
-        var outside = Outside.Of(("DOOZER_SECRET", "0123456789abcdefghijklmnopqrstuvwxyz"));
+        var outside = TestSettings.Of(("DOOZER_SECRET", "0123456789abcdefghijklmnopqrstuvwxyz"));
 
         var message = Assert.Throws<SettingsException>(() => Read(outside, "--secret-file", "/etc/doozer/secret")).Message;
 
@@ -77,7 +77,7 @@ public sealed class CommandLineTests
     [Fact]
     public void Read_PortOfAKubernetesService_IsIgnoredAndLogged()
     {
-        var settings = Read(Outside.Of(("DOOZER_GATEWAY_PORT", "tcp://10.96.0.12:28046"), ("DOOZER_SILO_PORT", "18000")));
+        var settings = Read(TestSettings.Of(("DOOZER_GATEWAY_PORT", "tcp://10.96.0.12:28046"), ("DOOZER_SILO_PORT", "18000")));
 
         Assert.Equal((28_046, 18_000), (settings.GatewayPort, settings.SiloPort));
         Assert.Contains("DOOZER_GATEWAY_PORT=tcp://10.96.0.12:28046 is ignored", Assert.Single(settings.Notices), StringComparison.Ordinal);
@@ -97,8 +97,8 @@ public sealed class CommandLineTests
     [Fact]
     public void Certificate_ThatPeersWouldReject_FailsStartupWithTheReason()
     {
-        using var authority = new Authority();
-        using var issuing = new Authority(authority, "issuing");
+        using var authority = new TestCertificateAuthority();
+        using var issuing = new TestCertificateAuthority(authority, "issuing");
         issuing.Write("db1", days: 9);
         issuing.Write("db2", days: 9);
         var (root, own, other) = (authority.FilesOf("").Authority, issuing.FilesOf("db1"), issuing.FilesOf("db2"));
@@ -132,13 +132,13 @@ public sealed class CommandLineTests
         passing.Bind(new IPEndPoint(IPAddress.Loopback, 0));
         var endpoint = new IPEndPoint(IPAddress.Loopback, ((IPEndPoint)passing.LocalEndPoint!).Port);
 
-        var waiting = FreePorts.RequireAsync(endpoint, new Hurry(), default);
+        var waiting = FreePorts.RequireAsync(endpoint, new InstantTimeProvider(), default);
         passing.Dispose();
         await waiting;
 
         using var server = new TcpListener(endpoint);
         server.Start();
-        Assert.Contains("is in use; stop the process", (await Assert.ThrowsAsync<SettingsException>(() => FreePorts.RequireAsync(endpoint, new Hurry(), default))).Message, StringComparison.Ordinal);
+        Assert.Contains("is in use; stop the process", (await Assert.ThrowsAsync<SettingsException>(() => FreePorts.RequireAsync(endpoint, new InstantTimeProvider(), default))).Message, StringComparison.Ordinal);
     }
 
     /// <summary>A monitor polls the node's health every second.</summary>
@@ -158,7 +158,7 @@ public sealed class CommandLineTests
         var said = new List<string>();
         var tries = 0;
 
-        var settings = await SettingsReader.ReadAsync(() => Read("-l", ++tries < 4 ? "no-such-host.invalid" : "127.0.0.1:9000"), said.Add, new Hurry(), default);
+        var settings = await SettingsReader.ReadAsync(() => Read("-l", ++tries < 4 ? "no-such-host.invalid" : "127.0.0.1:9000"), said.Add, new InstantTimeProvider(), default);
 
         Assert.Equal(9_000, settings.Listen.Port);
         Assert.Contains("waiting: -l: the host 'no-such-host.invalid' cannot be resolved", Assert.Single(said), StringComparison.Ordinal);
@@ -178,7 +178,7 @@ public sealed class CommandLineTests
             """);
 
         var logging = SiloConfiguration.AddLogging(new ConfigurationBuilder(), directory).Build();
-        var settings = Read(Outside.In(directory));
+        var settings = Read(TestSettings.In(directory));
 
         Directory.Delete(directory, recursive: true);
         Assert.Equal(["Logging"], logging.GetChildren().Select(section => section.Key));
@@ -212,7 +212,7 @@ public sealed class CommandLineTests
         Assert.StartsWith($"no web UI: the address {taken.LocalEndpoint} is in use", web.Notice, StringComparison.Ordinal);
     }
 
-    private static SiloSettings Read(params string[] arguments) => Read(Outside.Of(), arguments);
+    private static SiloSettings Read(params string[] arguments) => Read(TestSettings.Of(), arguments);
 
     private static SiloSettings Read(ExternalSettings outside, params string[] arguments)
     {
@@ -228,7 +228,7 @@ public sealed class CommandLineTests
     }
 
     /// <summary>Completes every delay immediately.</summary>
-    private sealed class Hurry : TimeProvider
+    private sealed class InstantTimeProvider : TimeProvider
     {
         public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period) =>
             base.CreateTimer(callback, state, TimeSpan.Zero, period);

@@ -93,7 +93,7 @@ public sealed class RestorationTests : IDisposable
         var parsed = SiloCommandLine.Create().Parse(["-l", "127.0.0.1:8046", "-d", _root]);
 
         Assert.Equal(message, (await Assert.ThrowsAsync<JournalException>(() =>
-            SiloProcess.RunAsync(SiloCommandLine.Read(parsed, Outside.Of()), default))).Message);
+            SiloProcess.RunAsync(SiloCommandLine.Read(parsed, TestSettings.Of()), default))).Message);
 
         Assert.StartsWith("it is over. ", message, StringComparison.Ordinal);
         File.Delete(Assert.Single(Directory.GetFiles(_root), file => message.Contains($"delete '{file}'", StringComparison.Ordinal)));
@@ -146,7 +146,7 @@ public sealed class RestorationTests : IDisposable
 
     [Fact]
     public void Dump_HostsNoLongerResolve_FindsTheData() =>
-        Assert.Equal("doozerd-9000", SiloCommandLine.ReadData(SiloCommandLine.Create().Parse(["-l", "gone.invalid:9000", "-a", "gone.invalid", "--dump"]), Outside.Of()));
+        Assert.Equal("doozerd-9000", SiloCommandLine.ReadData(SiloCommandLine.Create().Parse(["-l", "gone.invalid:9000", "-a", "gone.invalid", "--dump"]), TestSettings.Of()));
 
     private static async Task<string> RefusalAsync(string file, params string[] arguments) =>
         (await Assert.ThrowsAsync<SettingsException>(() => RestoreAsync(file, arguments))).Message;
@@ -154,7 +154,7 @@ public sealed class RestorationTests : IDisposable
     private static async Task<string> RestoreAsync(string file, params string[] arguments)
     {
         var parsed = SiloCommandLine.Create().Parse(["-l", "127.0.0.1:8046", "--restore", file, .. arguments]);
-        var settings = SiloCommandLine.Read(parsed, Outside.Of());
+        var settings = SiloCommandLine.Read(parsed, TestSettings.Of());
         return await Restoration.RunAsync(settings.Restore!, settings, NullLoggerFactory.Instance, default);
     }
 }

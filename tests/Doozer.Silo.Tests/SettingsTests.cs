@@ -38,14 +38,14 @@ public sealed partial class SettingsTests : IDisposable
     [InlineData("DOOZER_WEB_REMOTE", "1", "DOOZER_WEB_REMOTE: write true or false, not '1'")]
     [InlineData("DOOZER_LISTEN__0", "127.0.0.1:9000", "a single value is expected")]
     public void Variable_NotUnderstood_Warns(string name, string value, string expected) =>
-        Assert.Contains(expected, Assert.Single(Read(Outside.Of((name, value))).Warnings), StringComparison.Ordinal);
+        Assert.Contains(expected, Assert.Single(Read(TestSettings.Of((name, value))).Warnings), StringComparison.Ordinal);
 
     [Fact]
     public void Option_EmptyListOrNameOfAnotherCluster_Warns()
     {
-        Assert.Contains("is set but empty", Assert.Single(Read(Outside.Of(), "-a", "").Warnings), StringComparison.Ordinal);
-        Assert.Contains("cn=east does not name", Assert.Single(Read(Outside.Of(), "-b", "doozer:?ca=db1&cn=east").Warnings), StringComparison.Ordinal);
-        Assert.Empty(Read(Outside.Of(("DOOZER_ATTACH", "")), "-b", "doozer:?ca=db1&cn=east", "-c", "east").Warnings);
+        Assert.Contains("is set but empty", Assert.Single(Read(TestSettings.Of(), "-a", "").Warnings), StringComparison.Ordinal);
+        Assert.Contains("cn=east does not name", Assert.Single(Read(TestSettings.Of(), "-b", "doozer:?ca=db1&cn=east").Warnings), StringComparison.Ordinal);
+        Assert.Empty(Read(TestSettings.Of(("DOOZER_ATTACH", "")), "-b", "doozer:?ca=db1&cn=east", "-c", "east").Warnings);
     }
 
     /// <summary>The missing setting may be the misspelled one, and a misspelled "false" is not a host name.</summary>
@@ -56,7 +56,7 @@ public sealed partial class SettingsTests : IDisposable
         Assert.StartsWith("-w: write host:port for the web UI or false for none, not 'flase'", Refuse("-w", "flase"), StringComparison.Ordinal);
 
         static string Refuse(params string[] arguments) =>
-            Assert.Throws<SettingsException>(() => Read(Outside.Of(("DOOZER_INSECURE", "treu")), arguments)).Message;
+            Assert.Throws<SettingsException>(() => Read(TestSettings.Of(("DOOZER_INSECURE", "treu")), arguments)).Message;
     }
 
     /// <summary>
@@ -83,7 +83,7 @@ public sealed partial class SettingsTests : IDisposable
     [InlineData("DOOZER_Logging__LogLevel__Orleans", "Debug")]
     public void Variable_OfAnotherProgram_DoesNotWarn(string name, string value)
     {
-        var settings = Read(Outside.Of((name, value)));
+        var settings = Read(TestSettings.Of((name, value)));
 
         Assert.Empty(settings.Warnings);
         Assert.Empty(settings.Notices);
@@ -96,7 +96,7 @@ public sealed partial class SettingsTests : IDisposable
     [InlineData("doozer_attach", "db1 db2:9000,")]
     public void List_InAnyNotation_IsRead(string name, string value)
     {
-        var settings = Read(Outside.Of((name, value)));
+        var settings = Read(TestSettings.Of((name, value)));
 
         Assert.Equal(["db1:23046", "db2:24000"], settings.Attach.Select(address => address.ToString()));
         Assert.Empty(settings.Warnings);
@@ -105,14 +105,14 @@ public sealed partial class SettingsTests : IDisposable
     [Fact]
     public void List_OfThisNodeAlone_IsRefusedUnderEachOfItsNames() =>
         Assert.Contains("this node's own address", Assert.Throws<SettingsException>(
-            () => Read(Outside.Of(("DOOZER_ATTACH", "localhost,127.0.0.1:8046")))).Message, StringComparison.Ordinal);
+            () => Read(TestSettings.Of(("DOOZER_ATTACH", "localhost,127.0.0.1:8046")))).Message, StringComparison.Ordinal);
 
     [Fact]
     public void File_ListsAndSpellings_AreUnderstood()
     {
         Write("""{ "Doozer": { "Attach": ["db1", "db2:9000"], "secret-file": "/none", "silo_port": 18000, "WebHost": "one, two", "Zone": null } }""");
 
-        var outside = Outside.In(_root);
+        var outside = TestSettings.In(_root);
 
         Assert.Equal(["db1", "db2:9000"], outside[Setting.Attach]!.Texts);
         Assert.Equal(["/none"], outside[Setting.SecretFile]!.Texts);
@@ -132,7 +132,7 @@ public sealed partial class SettingsTests : IDisposable
     {
         Write($"{{ \"Doozer\": {{ {content} }} }}");
 
-        Assert.Contains(expected, Assert.Single(Outside.In(_root).Warnings), StringComparison.Ordinal);
+        Assert.Contains(expected, Assert.Single(TestSettings.In(_root).Warnings), StringComparison.Ordinal);
     }
 
     [Theory]
@@ -154,7 +154,7 @@ public sealed partial class SettingsTests : IDisposable
     {
         File.WriteAllText(Path.Combine(_root, file), content);
 
-        Assert.Contains(expected, Assert.Single(Read(Outside.In(_root)).Warnings), StringComparison.Ordinal);
+        Assert.Contains(expected, Assert.Single(Read(TestSettings.In(_root)).Warnings), StringComparison.Ordinal);
     }
 
     [Theory]
@@ -167,7 +167,7 @@ public sealed partial class SettingsTests : IDisposable
     {
         File.WriteAllText(Path.Combine(_root, file), content);
 
-        var settings = Read(Outside.In(_root), "-d", Path.Combine(_root, "data"));
+        var settings = Read(TestSettings.In(_root), "-d", Path.Combine(_root, "data"));
 
         settings.CheckWarnings();
         Assert.Empty(settings.Warnings);
@@ -181,7 +181,7 @@ public sealed partial class SettingsTests : IDisposable
 
         var configuration = SiloConfiguration.AddLogging(new Microsoft.Extensions.Configuration.ConfigurationManager(), _root);
 
-        Assert.StartsWith("Logging:LogLevel:Orleans.Doozer: 'Warn' is not a log level; use one of Trace, ", Assert.Single(Outside.In(_root).Notices), StringComparison.Ordinal);
+        Assert.StartsWith("Logging:LogLevel:Orleans.Doozer: 'Warn' is not a log level; use one of Trace, ", Assert.Single(TestSettings.In(_root).Notices), StringComparison.Ordinal);
         Assert.Equal((null, "debug"), (configuration["Logging:LogLevel:Orleans.Doozer"], configuration["Logging:LogLevel:Doozer"]));
     }
 
@@ -195,7 +195,7 @@ public sealed partial class SettingsTests : IDisposable
             File.WriteAllText(Path.Combine(_root, copy), """{ "Doozer": { "Attach": "db1" } }""");
         }
 
-        Assert.Empty(Read(Outside.In(_root, ("DOTNET_DATA", "x"), ("DOOR_WIDTH", "1"))).Warnings);
+        Assert.Empty(Read(TestSettings.In(_root, ("DOTNET_DATA", "x"), ("DOOR_WIDTH", "1"))).Warnings);
     }
 
     [Fact]
@@ -203,7 +203,7 @@ public sealed partial class SettingsTests : IDisposable
     {
         Write("""{ "Doozer": { "Attach": [] } }""");
 
-        Assert.Contains("is set but empty", Assert.Single(Read(Outside.In(_root)).Warnings), StringComparison.Ordinal);
+        Assert.Contains("is set but empty", Assert.Single(Read(TestSettings.In(_root)).Warnings), StringComparison.Ordinal);
     }
 
     [Fact]
@@ -211,7 +211,7 @@ public sealed partial class SettingsTests : IDisposable
     {
         Write("{\n  \"Doozer\": { \"Listen\": \"db1\" \"Data\": \"x\" }\n}");
 
-        Assert.Contains("appsettings.json, line 2: ", Assert.Throws<SettingsException>(() => Outside.In(_root)).Message, StringComparison.Ordinal);
+        Assert.Contains("appsettings.json, line 2: ", Assert.Throws<SettingsException>(() => TestSettings.In(_root)).Message, StringComparison.Ordinal);
     }
 
     /// <summary>A settings file in the program's directory or the data directory would have no effect.</summary>
@@ -220,13 +220,13 @@ public sealed partial class SettingsTests : IDisposable
     {
         Write("""{ "Doozer": { "Attach": "db1,db2" } }""");
 
-        Assert.Contains($"{Path.Combine(_root, "appsettings.json")} is not read", Assert.Single(Read(Outside.Of(), "-d", _root).Warnings), StringComparison.Ordinal);
+        Assert.Contains($"{Path.Combine(_root, "appsettings.json")} is not read", Assert.Single(Read(TestSettings.Of(), "-d", _root).Warnings), StringComparison.Ordinal);
     }
 
     [Fact]
     public void Variable_OverriddenByAnOption_IsIgnoredAndReported()
     {
-        var settings = Read(Outside.Of(("DOOZER_ATTACH", "db1,db2"), ("DOOZER_CLUSTER", "east")), "-a", "db3,db4", "-c", "east");
+        var settings = Read(TestSettings.Of(("DOOZER_ATTACH", "db1,db2"), ("DOOZER_CLUSTER", "east")), "-a", "db3,db4", "-c", "east");
 
         Assert.Equal(["db3:23046", "db4:23046"], settings.Attach.Select(address => address.ToString()));
         Assert.Equal(["DOOZER_ATTACH is not used, because -a is given"], settings.Notices);
@@ -235,7 +235,7 @@ public sealed partial class SettingsTests : IDisposable
     [Fact]
     public void Secret_InQuotes_KeepsThemAndWarns()
     {
-        var outside = Outside.Of(("DOOZER_SECRET", "\"0123456789abcdefghijklmnopqrstuv\""));
+        var outside = TestSettings.Of(("DOOZER_SECRET", "\"0123456789abcdefghijklmnopqrstuv\""));
 
         Assert.StartsWith("\"", outside[Setting.Secret]!.Texts[0], StringComparison.Ordinal);
         Assert.Contains("quotes around DOOZER_SECRET are part of the secret", Assert.Single(outside.Notices), StringComparison.Ordinal);
@@ -247,9 +247,9 @@ public sealed partial class SettingsTests : IDisposable
     [InlineData("")]
     public void ClusterName_Invalid_IsRefusedBeforeAnythingIsWritten(string name)
     {
-        Assert.Contains($"the cluster name '{name}'", Refuse(Outside.Of(), "-c", name), StringComparison.Ordinal);
-        Assert.Contains($"the cluster name '{name}'", Refuse(Outside.Of(("DOOZER_CLUSTER", name)), "-b", "doozer:?ca=db1"), StringComparison.Ordinal);
-        Assert.Equal("shop", Read(Outside.Of(("DOOZER_CLUSTER", "\"shop\""))).ClusterName);
+        Assert.Contains($"the cluster name '{name}'", Refuse(TestSettings.Of(), "-c", name), StringComparison.Ordinal);
+        Assert.Contains($"the cluster name '{name}'", Refuse(TestSettings.Of(("DOOZER_CLUSTER", name)), "-b", "doozer:?ca=db1"), StringComparison.Ordinal);
+        Assert.Equal("shop", Read(TestSettings.Of(("DOOZER_CLUSTER", "\"shop\""))).ClusterName);
 
         static string Refuse(ExternalSettings outside, params string[] arguments) => Assert.Throws<SettingsException>(() => Read(outside, arguments)).Message;
     }
@@ -257,7 +257,7 @@ public sealed partial class SettingsTests : IDisposable
     [Fact]
     public async Task Node_WithConfigurationWarnings_StartsOnlyIfAlreadyAMember()
     {
-        var settings = Read(Outside.Of(("DOOZER_ATACH", "db1,db2")), "-d", Path.Combine(_root, "data"));
+        var settings = Read(TestSettings.Of(("DOOZER_ATACH", "db1,db2")), "-d", Path.Combine(_root, "data"));
 
         var refusal = Assert.Throws<SettingsException>(settings.CheckWarnings).Message;
         Assert.Contains("this node has no cluster yet and could bootstrap or join the wrong one: DOOZER_ATACH is not known", refusal, StringComparison.Ordinal);
@@ -298,7 +298,7 @@ public sealed partial class SettingsTests : IDisposable
         var named = sources.SelectMany(file => Variable().Matches(File.ReadAllText(file))).Select(match => (match.Value, "x")).Distinct().ToArray();
 
         Assert.Contains(("DOOZER_LOCK_FILE", "x"), named);
-        Assert.Empty(Outside.Of(named).Warnings);
+        Assert.Empty(TestSettings.Of(named).Warnings);
     }
 
     private static SiloSettings Read(ExternalSettings outside, params string[] arguments) => SiloCommandLine.Read(SiloCommandLine.Create().Parse(arguments), outside);

@@ -3,7 +3,7 @@ using SharpFuzz.Common;
 
 namespace Orleans.Doozer.Fuzzing;
 
-/// <summary>Tracks edge coverage of the product's code, as counted by SharpFuzz (see <see cref="CountedCode"/>).</summary>
+/// <summary>Tracks edge coverage of the product's code, as counted by SharpFuzz (see <see cref="InstrumentedCode"/>).</summary>
 internal sealed unsafe class Coverage
 {
     private const int Size = 1 << 16;

@@ -39,7 +39,7 @@ internal sealed class GatewayTarget : ITarget
         ReadOnlySecret = ReadSecret,
     };
 
-    private readonly Alarm _alarm = new();
+    private readonly ErrorRecorder _alarm = new();
     private readonly ILogger _logger;
     private readonly GatewayMetrics _metrics;
     private readonly GatewayGuards _guards;
@@ -111,7 +111,7 @@ internal sealed class GatewayTarget : ITarget
         }
 
         _guards.AddressWaits.Remove(client, Open.MaxWaitingOfAddress);
-        return _alarm.Take() ?? (back.Reader.TryRead(out var answers) ? JudgeAnswers(caller, answers.Buffer) : null) ?? JudgeStore(caller, store, before) ?? others.Judge(caller);
+        return _alarm.Take() ?? (back.Reader.TryRead(out var answers) ? JudgeAnswers(caller, answers.Buffer) : null) ?? JudgeStore(caller, store, before) ?? others.FindViolation(caller);
     }
 
     private static byte[] Encode(string frame)
@@ -177,7 +177,7 @@ internal sealed class GatewayTarget : ITarget
             return _store;
         }
 
-        public string? Judge(Caller caller) =>
+        public string? FindViolation(Caller caller) =>
             caller is Caller.Anybody || _store is null || _store.Current.Revision == _before ? null : "he has changed another store";
     }
 

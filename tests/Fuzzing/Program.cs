@@ -9,7 +9,7 @@ internal static class Program
     private const long UsualFrames = 10_000_000;
 
     // This allows for caches filling up. A leak of one byte per connection eventually exceeds it.
-    private const long MostGrowth = 16 << 20;
+    private const long MaxGrowth = 16 << 20;
 
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
 
@@ -20,7 +20,7 @@ internal static class Program
         ["web"] = () => new WebTarget(),
     };
 
-    public static int Main(string[] args) => new CountedCode().Find<Func<string[], int>>(typeof(Program), nameof(Run))(args);
+    public static int Main(string[] args) => new InstrumentedCode().Find<Func<string[], int>>(typeof(Program), nameof(Run))(args);
 
     /// <summary>Runs the program in the instrumented context.</summary>
     public static int Run(string[] args)
@@ -49,7 +49,7 @@ internal static class Program
         Tell(name, search, clock);
         search.Forget();
         var after = GC.GetTotalMemory(forceFullCollection: true);
-        problem ??= after > before + MostGrowth ? "the listener keeps something of each connection" : "no problem";
+        problem ??= after > before + MaxGrowth ? "the listener keeps something of each connection" : "no problem";
         Console.WriteLine(string.Create(
             CultureInfo.InvariantCulture, $"{name}: {before / 1e6:0.0} MB in use after a twentieth of the frames, {after / 1e6:0.0} MB at the end; {problem}"));
         return problem == "no problem";

@@ -22,7 +22,7 @@ internal sealed class RegisterTarget : ITarget
     private static readonly NodeId Self = NodeId.Parse("A");
     private static readonly NodeId Honest = NodeId.Parse("HONEST");
     private static readonly TimeSpan Patience = TimeSpan.FromMilliseconds(10);
-    private readonly Alarm _alarm = new();
+    private readonly ErrorRecorder _alarm = new();
     private readonly Node?[] _nodes = new Node?[3];
     private int _connections;
 
@@ -45,7 +45,7 @@ internal sealed class RegisterTarget : ITarget
         var caller = (Caller)input.Caller;
         var node = await FindAsync(caller);
         var before = node.Storage.Load();
-        var stream = new Line(input.Damage([.. input.Frames.SelectMany(Encode)]));
+        var stream = new BufferedConnection(input.Damage([.. input.Frames.SelectMany(Encode)]));
         try
         {
             await node.Listener.ServeAsync(stream, _ => { });
@@ -66,11 +66,11 @@ internal sealed class RegisterTarget : ITarget
 
         var votes = node.Storage.Load();
         return _alarm.Take() ?? (votes is null || ReferenceEquals(votes, before) ? null
-            : caller == Caller.Member ? Judge(votes) : "a stranger has changed its votes");
+            : caller == Caller.Member ? CheckVotes(votes) : "a stranger has changed its votes");
     }
 
     /// <summary>Checks that a node can restart from its votes and take part in the next change.</summary>
-    private static string? Judge(RegisterVotes votes)
+    private static string? CheckVotes(RegisterVotes votes)
     {
         var bytes = RegisterVotesCodec.Encode(votes);
         if (!RegisterVotesCodec.Encode(RegisterVotesCodec.Decode(bytes)).AsSpan().SequenceEqual(bytes))
@@ -166,7 +166,7 @@ internal sealed class RegisterTarget : ITarget
     }
 
     /// <summary>A connection whose input has already arrived in full.</summary>
-    private sealed class Line(byte[] bytes) : MemoryStream(bytes)
+    private sealed class BufferedConnection(byte[] bytes) : MemoryStream(bytes)
     {
         public MemoryStream Answers { get; } = new();
 

@@ -11,7 +11,7 @@ internal sealed class Search(ITarget target, int seed = 1)
     private const int Recent = 64;
 
     // An input is a few kilobytes. One that allocates this much could be used for denial of service.
-    private const long MostBytes = 64 << 20;
+    private const long MaxBytes = 64 << 20;
     private readonly Random _random = new(seed);
     private readonly SingleThread _thread = new(target.Time);
     private readonly Coverage _coverage = new();
@@ -87,7 +87,7 @@ internal sealed class Search(ITarget target, int seed = 1)
         var before = GC.GetAllocatedBytesForCurrentThread();
         try
         {
-            return _thread.Run(() => target.ServeAsync(input)) ?? (GC.GetAllocatedBytesForCurrentThread() - before is > MostBytes and var bytes
+            return _thread.Run(() => target.ServeAsync(input)) ?? (GC.GetAllocatedBytesForCurrentThread() - before is > MaxBytes and var bytes
                 ? $"it took {bytes >> 20} MiB to answer" : null);
         }
         catch (Exception exception)

@@ -14,7 +14,7 @@ internal sealed class WebServer : IServer
 
     public IFeatureCollection Features { get; } = new FeatureCollection();
 
-    public static async Task<WebServer> StartAsync(ViewerNode node, DoozerViewerOptions options, Alarm alarm, TimeProvider time)
+    public static async Task<WebServer> StartAsync(ViewerNode node, DoozerViewerOptions options, ErrorRecorder alarm, TimeProvider time)
     {
         var server = new WebServer();
         await ViewerHost.Build(

@@ -20,7 +20,7 @@ internal sealed class WebTarget : ITarget
     private const int RevisionsOfAStore = 1000;
     private static readonly DoozerViewerOptions Open = new();
     private static readonly DoozerViewerOptions Closed = new() { ReadWriteSecret = "a secret for writing", ReadOnlySecret = "a secret for reading" };
-    private readonly Alarm _alarm = new();
+    private readonly ErrorRecorder _alarm = new();
     private readonly ViewerNode _node = new();
     private readonly DoozerMetrics _metrics = new();
     private WebServer? _open;

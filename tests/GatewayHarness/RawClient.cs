@@ -9,7 +9,7 @@ namespace Orleans.Doozer.Gateway.Tests.Support;
 /// <summary>A minimal client that sends and receives raw frames.</summary>
 internal sealed class RawClient : IAsyncDisposable
 {
-    public static readonly TimeSpan Patience = TimeSpan.FromSeconds(20);
+    public static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(20);
     private readonly Socket _socket;
 
     public RawClient(Socket socket, Stream? stream = null)
@@ -44,20 +44,20 @@ internal sealed class RawClient : IAsyncDisposable
 
     public Task SendAsync(params Request[] requests) => SendBytesAsync(Frame(requests));
 
-    public Task SendBytesAsync(byte[] bytes) => Stream.WriteAsync(bytes).AsTask().WaitAsync(Patience);
+    public Task SendBytesAsync(byte[] bytes) => Stream.WriteAsync(bytes).AsTask().WaitAsync(WaitTimeout);
 
     /// <summary>Receives the next frame's payload, or null if the server has closed the connection.</summary>
     public async Task<byte[]?> ReceiveBytesAsync()
     {
-        using var patience = new CancellationTokenSource(Patience);
+        using var timeout = new CancellationTokenSource(WaitTimeout);
         var header = new byte[4];
-        if (await Stream.ReadAtLeastAsync(header, 4, throwOnEndOfStream: false, patience.Token) < 4)
+        if (await Stream.ReadAtLeastAsync(header, 4, throwOnEndOfStream: false, timeout.Token) < 4)
         {
             return null;
         }
 
         var content = new byte[BinaryPrimitives.ReadInt32BigEndian(header)];
-        await Stream.ReadExactlyAsync(content, patience.Token);
+        await Stream.ReadExactlyAsync(content, timeout.Token);
         return content;
     }
 

@@ -9,10 +9,10 @@ namespace Orleans.Doozer.Client.Tests;
 /// </summary>
 public sealed class BatchedCallsTests
 {
-    private const int ThatLeaveAlone = 8;
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(20);
+    private const int UnbatchedLimit = 8;
+    private static readonly TimeSpan TestTimeout = TimeSpan.FromSeconds(20);
     private readonly FakeTimeProvider _time = new();
-    private readonly Channel<Departure> _departures = Channel.CreateUnbounded<Departure>();
+    private readonly Channel<SentBatch> _departures = Channel.CreateUnbounded<SentBatch>();
     private readonly BatchedCalls<string, string> _calls;
 
     public BatchedCallsTests()
@@ -99,7 +99,7 @@ public sealed class BatchedCallsTests
             _ = _calls.Send("");
             sent++;
             gathered++;
-            if (gathered * ThatLeaveAlone >= sent || gathered == StoreBatches.MaxRequests)
+            if (gathered * UnbatchedLimit >= sent || gathered == StoreBatches.MaxRequests)
             {
                 Assert.Equal(gathered, (await NextAsync()).Requests.Length);
                 gathered = 0;
@@ -115,10 +115,10 @@ public sealed class BatchedCallsTests
     }
 
     /// <summary>Sends enough unanswered requests that the next one is held.</summary>
-    private async Task<List<Departure>> SendUnansweredAsync()
+    private async Task<List<SentBatch>> SendUnansweredAsync()
     {
-        var sent = new List<Departure>();
-        for (var i = 0; i < ThatLeaveAlone; i++)
+        var sent = new List<SentBatch>();
+        for (var i = 0; i < UnbatchedLimit; i++)
         {
             _ = _calls.Send($"first {i}");
             sent.Add(await NextAsync());
@@ -127,14 +127,14 @@ public sealed class BatchedCallsTests
         return sent;
     }
 
-    private async Task<Departure> NextAsync() => await _departures.Reader.ReadAsync().AsTask().WaitAsync(Patience);
+    private async Task<SentBatch> NextAsync() => await _departures.Reader.ReadAsync().AsTask().WaitAsync(TestTimeout);
 
     private Task<string?[]> Leave(params string[] requests)
     {
-        var departure = new Departure(requests, new(TaskCreationOptions.RunContinuationsAsynchronously));
+        var departure = new SentBatch(requests, new(TaskCreationOptions.RunContinuationsAsynchronously));
         Assert.True(_departures.Writer.TryWrite(departure));
         return departure.Answer.Task;
     }
 
-    private sealed record Departure(string[] Requests, TaskCompletionSource<string?[]> Answer);
+    private sealed record SentBatch(string[] Requests, TaskCompletionSource<string?[]> Answer);
 }

@@ -6,10 +6,10 @@ namespace Orleans.Doozer.Client.Tests;
 /// <summary>Tests client watches when calls are lost or rejected, or deliver duplicates.</summary>
 public sealed class ClientWatchTests
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan TestTimeout = TimeSpan.FromSeconds(30);
     private readonly FakeStore _store;
     private readonly DoozerClient _client;
-    private readonly DoozerClient _patientClient;
+    private readonly DoozerClient _noTimeoutClient;
 
     public ClientWatchTests()
     {
@@ -20,7 +20,7 @@ public sealed class ClientWatchTests
             PageSize = 10,
         });
         // The clock never advances, so no call times out.
-        _patientClient = new DoozerClient(grains, time: new FakeTimeProvider());
+        _noTimeoutClient = new DoozerClient(grains, time: new FakeTimeProvider());
     }
 
     [Fact]
@@ -28,12 +28,12 @@ public sealed class ClientWatchTests
     {
         _store.OnFollow =
         [
-            () => Told(11, 1, "/d/f@10"),
-            () => Told(14, 1),
+            () => StreamReply(11, 1, "/d/f@10"),
+            () => StreamReply(14, 1),
             () => throw new TimeoutException("the node fell"),
             () => new TaskCompletionSource<WatchStreamReply>().Task,
             () => Refused(DoozerErrorCode.Unavailable),
-            () => Told(16, 1, "/d/f@15"),
+            () => StreamReply(16, 1, "/d/f@15"),
         ];
 
         Assert.Equal(["/d/f@10", "/d/f@15"], await CollectAsync("/d/*", 10, 2));
@@ -46,14 +46,14 @@ public sealed class ClientWatchTests
     [Fact]
     public async Task Stream_SendsDuplicates_DeliversEachEventOnce()
     {
-        _store.OnFollow = [() => Told(13, 1, "/d/f@10", "/d/g@12"), () => Told(16, 1, "/d/f@10", "/d/g@12", "/d/h@15")];
+        _store.OnFollow = [() => StreamReply(13, 1, "/d/f@10", "/d/g@12"), () => StreamReply(16, 1, "/d/f@10", "/d/g@12", "/d/h@15")];
         Assert.Equal(["/d/f@10", "/d/g@12", "/d/h@15"], await CollectAsync("/d/*", 10, 3));
     }
 
     [Fact]
     public async Task Stream_GlobsOfAPendingChange_DoNotReceiveLaterRevisionsFirst()
     {
-        _store.OnFollow = [() => Told(20, 0, "/d/f@19"), () => Told(20, 1, "/d/f@12", "/d/f@19")];
+        _store.OnFollow = [() => StreamReply(20, 0, "/d/f@19"), () => StreamReply(20, 1, "/d/f@12", "/d/f@19")];
         Assert.Equal(["/d/f@12", "/d/f@19"], await CollectAsync("/d/*", 10, 2));
     }
 
@@ -62,8 +62,8 @@ public sealed class ClientWatchTests
     {
         var release = new TaskCompletionSource<WatchStreamReply>();
         _store.OnFollow = [() => release.Task];
-        var watches = Enumerable.Range(0, 100).Select(_ => CollectAsync("/d/*", 10, 1, _patientClient)).ToList();
-        release.SetResult(await Told(11, 1, "/d/f@10"));
+        var watches = Enumerable.Range(0, 100).Select(_ => CollectAsync("/d/*", 10, 1, _noTimeoutClient)).ToList();
+        release.SetResult(await StreamReply(11, 1, "/d/f@10"));
 
         foreach (var watch in watches)
         {
@@ -80,13 +80,13 @@ public sealed class ClientWatchTests
     {
         var release = new TaskCompletionSource<WatchStreamReply>();
         _store.OnFollow = [() => release.Task];
-        var watches = Enumerable.Range(0, 2500).Select(number => CollectAsync($"/d/{number}", 10, 1, _patientClient)).ToList();
+        var watches = Enumerable.Range(0, 2500).Select(number => CollectAsync($"/d/{number}", 10, 1, _noTimeoutClient)).ToList();
 
         // There are at most as many changes as watches: a sender that keeps up sends each watch separately.
-        var told = await Told(11, 2500, [.. Enumerable.Range(0, 2500).Select(number => $"/d/{number}@10")]);
+        var told = await StreamReply(11, 2500, [.. Enumerable.Range(0, 2500).Select(number => $"/d/{number}@10")]);
         await UntilAsync(() => _store.Changes.Sum(change => change.Change.Added.Length) == 2500);
         release.SetResult(told);
-        await Task.WhenAll(watches).WaitAsync(Patience);
+        await Task.WhenAll(watches).WaitAsync(TestTimeout);
 
         Assert.All(_store.Changes, change => Assert.InRange(change.Change.Added.Length, 0, WatchStreamChange.MaxGlobs));
         var opening = _store.Changes.Where(change => change.Change.Added.Length > 0).Select(change => change.Change.Number).ToList();
@@ -97,7 +97,7 @@ public sealed class ClientWatchTests
     public async Task Watch_TooSlow_ReadsTheHistoryAndMissesNothing()
     {
         // The buffer holds ten events, so the reader continues from the history where the stream stopped.
-        _store.OnFollow = [() => Told(40, 1, [.. Enumerable.Range(10, 30).Select(revision => $"/d/f@{revision}")])];
+        _store.OnFollow = [() => StreamReply(40, 1, [.. Enumerable.Range(10, 30).Select(revision => $"/d/f@{revision}")])];
         _store.OnWait = poll => poll == 0 ? Events(40, [.. Enumerable.Range(20, 20)]) : new TaskCompletionSource<WatchReply>().Task;
 
         var seen = await CollectAsync("/d/*", 10, 30);
@@ -110,10 +110,10 @@ public sealed class ClientWatchTests
     public async Task Watch_FarBehindTheStream_ReadsTheHistoryFirst()
     {
         var (told, release) = (new TaskCompletionSource(), new TaskCompletionSource<WatchStreamReply>());
-        _store.OnFollow = [() => Told(5000, 1, "/e/f@4999"), () => { told.SetResult(); return release.Task; }];
+        _store.OnFollow = [() => StreamReply(5000, 1, "/e/f@4999"), () => { told.SetResult(); return release.Task; }];
         _store.OnWait = poll => poll == 0 ? Events(5001, 10) : new TaskCompletionSource<WatchReply>().Task;
         _ = CollectAsync("/e/*", 4999, 2);
-        await told.Task.WaitAsync(Patience);
+        await told.Task.WaitAsync(TestTimeout);
 
         Assert.Equal(["/d/f@10"], await CollectAsync("/d/*", 10, 1));
 
@@ -136,7 +136,7 @@ public sealed class ClientWatchTests
     {
         _store.OnChange = RefuseAll;
         _store.OnWait = _ => Task.FromResult(new WatchReply(new ReadStatus(DoozerErrorCode.TooLate, "said so", default, 0), [], default));
-        await Assert.ThrowsAsync<DoozerTooLateException>(() => _client.WaitAsync("/d/*", new Revision(10)).WaitAsync(Patience));
+        await Assert.ThrowsAsync<DoozerTooLateException>(() => _client.WaitAsync("/d/*", new Revision(10)).WaitAsync(TestTimeout));
     }
 
     [Fact]
@@ -146,14 +146,14 @@ public sealed class ClientWatchTests
         _store.OnWait = _ => _store.Polls.Last().Key == "default/B"
             ? Events(10)
             : Task.FromResult(new WatchReply(new ReadStatus(DoozerErrorCode.TooLate, "said so", default, 0), [], default));
-        await Assert.ThrowsAsync<DoozerTooLateException>(() => _client.WaitAsync("/d/*", new Revision(10)).WaitAsync(Patience));
+        await Assert.ThrowsAsync<DoozerTooLateException>(() => _client.WaitAsync("/d/*", new Revision(10)).WaitAsync(TestTimeout));
     }
 
     [Fact]
     public async Task Watch_Ended_IsRemovedFromTheStream()
     {
         var release = new TaskCompletionSource<WatchStreamReply>();
-        _store.OnFollow = [() => Told(11, 1, "/d/f@10"), () => release.Task];
+        _store.OnFollow = [() => StreamReply(11, 1, "/d/f@10"), () => release.Task];
         Assert.Equal(["/d/f@10"], await CollectAsync("/d/*", 10, 1));
         await UntilAsync(() => _store.Changes.Any(change => change.Change.Removed.SequenceEqual(["/d/*"])));
     }
@@ -164,9 +164,9 @@ public sealed class ClientWatchTests
         var cluster = "old";
         _store.OnPosition = () => Task.FromResult(new ReadStatus(DoozerErrorCode.None, null, new(40), 50, cluster));
         _store.OnRoute = () => new RouteReply("A", ["A"], new ReadStatus(DoozerErrorCode.None, null, new(9), 12, cluster));
-        _store.OnFollow = [() => { cluster = "new"; throw new TimeoutException("the node fell"); }, () => Told(11, 1, "/d/f@10")];
+        _store.OnFollow = [() => { cluster = "new"; throw new TimeoutException("the node fell"); }, () => StreamReply(11, 1, "/d/f@10")];
 
-        var lost = await Assert.ThrowsAsync<DoozerTooLateException>(() => _client.WaitAsync("/d/*", new Revision(41)).WaitAsync(Patience));
+        var lost = await Assert.ThrowsAsync<DoozerTooLateException>(() => _client.WaitAsync("/d/*", new Revision(41)).WaitAsync(TestTimeout));
 
         Assert.StartsWith("this is another store", lost.Message, StringComparison.Ordinal);
         Assert.Equal(["/d/f@10"], await CollectAsync("/d/*", 10, 1));
@@ -177,8 +177,8 @@ public sealed class ClientWatchTests
     [Fact]
     public async Task Stream_NodeIsFrozen_FailsOverAfterTwiceTheSilenceTimeout()
     {
-        var (time, silence) = (new WaitedTime(), new DoozerClientOptions().SilenceTimeout);
-        _store.OnFollow = [() => Told(10, 1), () => new TaskCompletionSource<WatchStreamReply>().Task, () => Told(11, 1, "/d/f@10")];
+        var (time, silence) = (new TimerTrackingTime(), new DoozerClientOptions().SilenceTimeout);
+        _store.OnFollow = [() => StreamReply(10, 1), () => new TaskCompletionSource<WatchStreamReply>().Task, () => StreamReply(11, 1, "/d/f@10")];
         var watch = CollectAsync("/d/*", 10, 1, Client(time));
         await UntilAsync(() => !_store.Changes.IsEmpty);
         _store.FrozenNodes = ["default/A"];
@@ -193,7 +193,7 @@ public sealed class ClientWatchTests
     [Fact]
     public async Task Stream_NothingChanges_StaysOpenWithOneCallForAllWatches()
     {
-        var (time, silence) = (new WaitedTime(), new DoozerClientOptions().SilenceTimeout);
+        var (time, silence) = (new TimerTrackingTime(), new DoozerClientOptions().SilenceTimeout);
         var release = new TaskCompletionSource<WatchStreamReply>();
         _store.OnFollow = [() => release.Task];
         var client = Client(time);
@@ -201,18 +201,18 @@ public sealed class ClientWatchTests
         await UntilAsync(() => !_store.Changes.IsEmpty);
 
         await time.PassAsync(silence);
-        await UntilAsync(() => _store.SignsOfLife.Count == 1);
-        release.SetResult(await Told(11, 1, "/d/f@10"));
-        await Task.WhenAll(watches).WaitAsync(Patience);
+        await UntilAsync(() => _store.LivenessProbes.Count == 1);
+        release.SetResult(await StreamReply(11, 1, "/d/f@10"));
+        await Task.WhenAll(watches).WaitAsync(TestTimeout);
 
-        Assert.Equal(["default/A"], _store.SignsOfLife);
+        Assert.Equal(["default/A"], _store.LivenessProbes);
         Assert.Single(_store.Changes.Select(change => change.Change.Stream).Distinct());
     }
 
     [Fact]
     public async Task History_NodeIsFrozen_FailsOverAfterTwiceTheSilenceTimeout()
     {
-        var (time, silence) = (new WaitedTime(), new DoozerClientOptions().SilenceTimeout);
+        var (time, silence) = (new TimerTrackingTime(), new DoozerClientOptions().SilenceTimeout);
         _store.OnChange = RefuseAll;
         _store.OnWait = poll => poll == 0 ? new TaskCompletionSource<WatchReply>().Task : Events(11, 10);
         _store.OnRoute = () => new RouteReply("C", ["A", "B", "C"], new ReadStatus(DoozerErrorCode.None, null, new Revision(5), 7));
@@ -225,7 +225,7 @@ public sealed class ClientWatchTests
         await time.PassAsync(silence, 4);
         await time.PassPauseAsync();
 
-        Assert.Equal(new Revision(10), (await watch.WaitAsync(Patience)).Revision);
+        Assert.Equal(new Revision(10), (await watch.WaitAsync(TestTimeout)).Revision);
         Assert.NotEqual(_store.Polls.First().Key, _store.Polls.Last().Key);
     }
 
@@ -258,15 +258,15 @@ public sealed class ClientWatchTests
         var (time, door) = (new FakeTimeProvider(), new HeldChanges());
         var connection = new WatchConnection(new("A", () => door, new(new(), new(), time), TimeSpan.FromSeconds(1)), (_, _, _) => { });
         connection.Add("/a", new(5));
-        await connection.FollowAsync(Patience, Patience, 10).WaitAsync(Patience);
+        await connection.FollowAsync(TestTimeout, TestTimeout, 10).WaitAsync(TestTimeout);
         connection.Add("/b", new(1));
         await UntilAsync(() => door.Changes == 2);
 
-        var following = connection.FollowAsync(Patience, Patience, 10);
+        var following = connection.FollowAsync(TestTimeout, TestTimeout, 10);
 
         Assert.False(following.IsCompleted);
         door.Answer.SetResult(new(default, []));
-        Assert.NotNull(await following.WaitAsync(Patience));
+        Assert.NotNull(await following.WaitAsync(TestTimeout));
     }
 
     private DoozerClient Client(TimeProvider time) => new((IGrainFactory)(object)_store, time: time);
@@ -276,7 +276,7 @@ public sealed class ClientWatchTests
 
     internal static async Task UntilAsync(Func<bool> isSo)
     {
-        using var patience = new CancellationTokenSource(Patience);
+        using var patience = new CancellationTokenSource(TestTimeout);
         while (!isSo())
         {
             patience.Token.ThrowIfCancellationRequested();
@@ -287,7 +287,7 @@ public sealed class ClientWatchTests
     /// <summary>Collects each change as "/path@revision".</summary>
     private async Task<List<string>> CollectAsync(string glob, long from, int count, DoozerClient? client = null)
     {
-        using var patience = new CancellationTokenSource(Patience);
+        using var patience = new CancellationTokenSource(TestTimeout);
         var seen = new List<string>();
         await foreach (var change in (client ?? _client).WatchAsync(glob, new Revision(from), patience.Token))
         {
@@ -301,7 +301,7 @@ public sealed class ClientWatchTests
         return seen;
     }
 
-    private static Task<WatchStreamReply> Told(long next, long changes, params string[] events) =>
+    private static Task<WatchStreamReply> StreamReply(long next, long changes, params string[] events) =>
         Task.FromResult(new WatchStreamReply(default, [.. events.Select(Change)], new(next), changes));
 
     private static Task<WatchStreamReply> Refused(DoozerErrorCode error) =>
@@ -328,7 +328,7 @@ public sealed class ClientWatchTests
         public Task<WatchStreamChanged> Change(WatchStreamChange change) =>
             Interlocked.Increment(ref _changes) == 1 ? Task.FromResult(new WatchStreamChanged(default, [])) : Answer.Task;
 
-        public Task<WatchStreamReply> Follow(WatchStreamRequest request, CancellationToken cancellationToken) => Told(9, Changes);
+        public Task<WatchStreamReply> Follow(WatchStreamRequest request, CancellationToken cancellationToken) => StreamReply(9, Changes);
 
         public Task<WatchReply> Wait(WatchRequest request, CancellationToken cancellationToken) => throw new NotSupportedException();
     }

@@ -7,7 +7,7 @@ namespace Orleans.Doozer.Client.Tests;
 /// <summary>Tests an application that starts before its cluster.</summary>
 public sealed class ConnectionTests
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(20);
+    private static readonly TimeSpan TestTimeout = TimeSpan.FromSeconds(20);
     private readonly FakeTimeProvider _time = new();
     private readonly TaskCompletionSource _opened = new();
     private readonly ClusterConnection _connection;
@@ -27,13 +27,13 @@ public sealed class ConnectionTests
     {
         var read = _client.GetAsync("/f");
         var write = _client.NopAsync();
-        Assert.Empty(_store.RouteDoors);
+        Assert.Empty(_store.RouteChannels);
 
         _store.IsConnected = true;
         _opened.SetResult();
 
-        Assert.NotNull(await read.WaitAsync(Patience));
-        Assert.Equal(new Revision(1), await write.WaitAsync(Patience));
+        Assert.NotNull(await read.WaitAsync(TestTimeout));
+        Assert.Equal(new Revision(1), await write.WaitAsync(TestTimeout));
     }
 
     [Fact]
@@ -46,7 +46,7 @@ public sealed class ConnectionTests
 
         _time.Advance(TimeSpan.FromTicks(1));
 
-        var error = await Assert.ThrowsAsync<DoozerUnavailableException>(() => write.WaitAsync(Patience));
+        var error = await Assert.ThrowsAsync<DoozerUnavailableException>(() => write.WaitAsync(TestTimeout));
         Assert.Contains("nobody answers at db1:8046", error.Message, StringComparison.Ordinal);
     }
 
@@ -66,7 +66,7 @@ public sealed class ConnectionTests
         Assert.False(read.IsCompleted);
         _store.IsConnected = true;
         _opened.SetResult();
-        Assert.NotNull(await read.WaitAsync(Patience));
+        Assert.NotNull(await read.WaitAsync(TestTimeout));
     }
 
     [Fact]
@@ -95,7 +95,7 @@ public sealed class ConnectionTests
             _connection.Advance(ConnectionStep.Found, _time.GetTimestamp());
         }
 
-        await Assert.ThrowsAsync<DoozerUnavailableException>(() => write.WaitAsync(Patience));
+        await Assert.ThrowsAsync<DoozerUnavailableException>(() => write.WaitAsync(TestTimeout));
     }
 
     [Fact]
@@ -103,7 +103,7 @@ public sealed class ConnectionTests
     {
         var acquiring = _client.TryAcquireLockAsync("l", TimeSpan.FromSeconds(1));
         _time.Advance(TimeSpan.FromSeconds(3));
-        await Assert.ThrowsAsync<DoozerUnavailableException>(() => acquiring.WaitAsync(Patience));
+        await Assert.ThrowsAsync<DoozerUnavailableException>(() => acquiring.WaitAsync(TestTimeout));
     }
 
     [Fact]
@@ -117,7 +117,7 @@ public sealed class ConnectionTests
             var again = retry.ShouldRetryConnectionAttempt(new IOException("refused"), CancellationToken.None);
             Assert.False(again.IsCompleted);
             _time.Advance(ConnectionRetry.RetryDelay);
-            Assert.True(await again.WaitAsync(Patience));
+            Assert.True(await again.WaitAsync(TestTimeout));
         }
 
         Assert.Equal(2, log.Written.Count);
@@ -133,7 +133,7 @@ public sealed class ConnectionTests
         var again = new ConnectionRetry(_connection, new Gateways(), log, _time).ShouldRetryConnectionAttempt(new NodeNotReadyException("it waits"), CancellationToken.None);
         _time.Advance(ConnectionRetry.RetryDelay);
 
-        Assert.True(await again.WaitAsync(Patience));
+        Assert.True(await again.WaitAsync(TestTimeout));
         Assert.Contains("db1. Start the nodes that are down; ", Assert.Single(log.Written), StringComparison.Ordinal);
     }
 
@@ -146,7 +146,7 @@ public sealed class ConnectionTests
         var again = new ConnectionRetry(_connection, new Gateways(), log, _time).ShouldRetryConnectionAttempt(new IOException("no answer"), CancellationToken.None);
         _time.Advance(ConnectionRetry.RetryDelay);
 
-        Assert.True(await again.WaitAsync(Patience));
+        Assert.True(await again.WaitAsync(TestTimeout));
         Assert.Contains("this program has waited 7 s for CPU time", Assert.Single(log.Written), StringComparison.Ordinal);
     }
 
@@ -157,7 +157,7 @@ public sealed class ConnectionTests
         var retry = new ConnectionRetry(_connection, new Gateways(), new Lines(), _time);
         var again = retry.ShouldRetryConnectionAttempt(new IOException("refused"), cancel.Token);
         await cancel.CancelAsync();
-        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => again.WaitAsync(Patience));
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => again.WaitAsync(TestTimeout));
     }
 
     [Fact]
@@ -165,7 +165,7 @@ public sealed class ConnectionTests
     {
         var retry = new ConnectionRetry(_connection, new Gateways(), new Lines(), _time);
         var mistake = new OrleansConfigurationException("the cluster has another name");
-        Assert.False(await retry.ShouldRetryConnectionAttempt(mistake, CancellationToken.None).WaitAsync(Patience));
+        Assert.False(await retry.ShouldRetryConnectionAttempt(mistake, CancellationToken.None).WaitAsync(TestTimeout));
     }
 
     private sealed class Gateways : IGatewayListProvider

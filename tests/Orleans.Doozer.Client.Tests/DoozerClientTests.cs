@@ -168,7 +168,7 @@ public sealed class DoozerClientTests
     [Fact]
     public async Task Read_WaitingForARevision_RespectsTheRequestTimeout()
     {
-        var (time, limit) = (new WaitedTime(), TimeSpan.FromSeconds(0.5));
+        var (time, limit) = (new TimerTrackingTime(), TimeSpan.FromSeconds(0.5));
         _store.OnPosition = () => new TaskCompletionSource<ReadStatus>().Task;
         var read = new DoozerClient(_grains, new DoozerClientOptions { RequestTimeout = limit }, time).RevisionAsync(DoozerRead.AtLeast(new(9)));
         await time.PassAsync(limit);
@@ -179,10 +179,10 @@ public sealed class DoozerClientTests
     [Fact]
     public async Task Read_WaitingForARevision_LeavesAFrozenChannel()
     {
-        var (time, silence, asked) = (new WaitedTime(), new DoozerClientOptions().SilenceTimeout, 0);
+        var (time, silence, asked) = (new TimerTrackingTime(), new DoozerClientOptions().SilenceTimeout, 0);
         var answer = _store.OnPosition;
         _store.OnPosition = () => asked++ == 0 ? new TaskCompletionSource<ReadStatus>().Task : answer();
-        _store.FrozenDoors = [.. Enumerable.Range(0, 8).Select(door => StoreGrainKeys.Create("default", door))];
+        _store.FrozenChannels = [.. Enumerable.Range(0, 8).Select(door => StoreGrainKeys.Create("default", door))];
         var read = new DoozerClient(_grains, time: time).RevisionAsync(DoozerRead.AtLeast(new(5)));
 
         await time.PassAsync(silence);

@@ -16,22 +16,22 @@ public class FakeStore : DispatchProxy
     public ConcurrentQueue<WriteRequest> Writes { get; } = new();
 
     /// <summary>The channel key of each write.</summary>
-    public ConcurrentQueue<string> WriteDoors { get; } = new();
+    public ConcurrentQueue<string> WriteChannels { get; } = new();
 
     /// <summary>The channels that lead to the leader's node.</summary>
-    public string[] LeaderDoors { get; set; } = [];
+    public string[] LeaderChannels { get; set; } = [];
 
     /// <summary>The channels that never respond.</summary>
-    public string[] FrozenDoors { get; set; } = [];
+    public string[] FrozenChannels { get; set; } = [];
 
     /// <summary>The keys of the nodes whose watch calls never complete.</summary>
     public string[] FrozenNodes { get; set; } = [];
 
     /// <summary>The node key of each liveness probe.</summary>
-    public ConcurrentQueue<string> SignsOfLife { get; } = new();
+    public ConcurrentQueue<string> LivenessProbes { get; } = new();
 
     /// <summary>The channel key of each route query.</summary>
-    public ConcurrentQueue<string> RouteDoors { get; } = new();
+    public ConcurrentQueue<string> RouteChannels { get; } = new();
 
     public ConcurrentQueue<(string Key, WatchRequest Request)> Polls { get; } = new();
 
@@ -88,7 +88,7 @@ public class FakeStore : DispatchProxy
     {
         if (request.Stream == Guid.Empty)
         {
-            SignsOfLife.Enqueue(key);
+            LivenessProbes.Enqueue(key);
             return FrozenNodes.Contains(key)
                 ? new TaskCompletionSource<WatchStreamReply>().Task
                 : Task.FromResult(new WatchStreamReply(new(DoozerErrorCode.Unavailable, "no such stream", default, 0), [], default, 0));
@@ -131,7 +131,7 @@ public class FakeGrain : DispatchProxy
         return fake;
     }
 
-    private bool IsFrozen => _store.FrozenDoors.Contains(_key);
+    private bool IsFrozen => _store.FrozenChannels.Contains(_key);
 
     protected override object? Invoke(MethodInfo? targetMethod, object?[]? args)
     {
@@ -162,7 +162,7 @@ public class FakeGrain : DispatchProxy
             case nameof(IStoreGrain.Position):
                 return _store.OnPosition();
             case nameof(IStoreGrain.Route):
-                _store.RouteDoors.Enqueue(_key);
+                _store.RouteChannels.Enqueue(_key);
                 return IsFrozen ? new TaskCompletionSource<RouteReply>().Task : Task.FromResult(_store.OnRoute());
             default:
                 throw new NotSupportedException(targetMethod.Name);
@@ -186,13 +186,13 @@ public class FakeGrain : DispatchProxy
     private async Task<WriteReply> WriteAsync(WriteRequest request)
     {
         _store.Writes.Enqueue(request);
-        _store.WriteDoors.Enqueue(_key);
+        _store.WriteChannels.Enqueue(_key);
         if (IsFrozen)
         {
             await new TaskCompletionSource().Task;
         }
 
         await _store.Answering;
-        return await _store.OnWrite(_store.Writes.Count - 1) with { AtLeader = _store.LeaderDoors.Contains(_key) };
+        return await _store.OnWrite(_store.Writes.Count - 1) with { AtLeader = _store.LeaderChannels.Contains(_key) };
     }
 }

@@ -6,10 +6,10 @@ namespace Orleans.Doozer.Client.Tests;
 /// <summary>Tests which cluster a client uses when its addresses lead to two clusters, or the cluster is replaced.</summary>
 public sealed class GatewayFinderTests : IDisposable
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(20);
+    private static readonly TimeSpan TestTimeout = TimeSpan.FromSeconds(20);
     private readonly Dictionary<string, Func<Task<ClusterTable>>> _answers = [];
     private readonly LogLines _log = new();
-    private readonly WaitedTime _time = new();
+    private readonly TimerTrackingTime _time = new();
     private string? _greets;
 
     public void Dispose() => _log.Dispose();
@@ -35,7 +35,7 @@ public sealed class GatewayFinderTests : IDisposable
         var found = Finder("a", "b", "c").FindAsync(default);
         await _time.PassAsync(GatewayFinder.GracePeriod);
 
-        Assert.Equal("one", (await found.WaitAsync(Patience)).ClusterId);
+        Assert.Equal("one", (await found.WaitAsync(TestTimeout)).ClusterId);
     }
 
     [Fact]
@@ -131,7 +131,7 @@ public sealed class GatewayFinderTests : IDisposable
         var finder = Finder("a");
         var first = finder.FindAsync(default);
         await _time.PassAsync(TimeSpan.FromSeconds(2));
-        await Assert.ThrowsAsync<IOException>(() => first.WaitAsync(Patience));
+        await Assert.ThrowsAsync<IOException>(() => first.WaitAsync(TestTimeout));
 
         answer.SetResult(new("one", "local", [], []));
 
@@ -149,7 +149,7 @@ public sealed class GatewayFinderTests : IDisposable
         var finding = Finder("a", "b").FindAsync(default);
         await _time.PassAsync(TimeSpan.FromSeconds(2));
 
-        var error = await Assert.ThrowsAsync<NodeNotReadyException>(() => finding.WaitAsync(Patience));
+        var error = await Assert.ThrowsAsync<NodeNotReadyException>(() => finding.WaitAsync(TestTimeout));
         Assert.Equal("a: the node is running, but its cluster has no quorum; b: connection refused", error.Message);
     }
 
@@ -163,7 +163,7 @@ public sealed class GatewayFinderTests : IDisposable
         }
     }
 
-    private Task<ClusterTable> Greet(NodeAddress node, Action greeted)
+    private Task<ClusterTable> ProbeNode(NodeAddress node, Action greeted)
     {
         if (node.Name == _greets)
         {
@@ -176,7 +176,7 @@ public sealed class GatewayFinderTests : IDisposable
     private GatewayFinder Finder(params string[] nodes) => Finder(goesOn: true, nodes);
 
     private GatewayFinder Finder(bool goesOn, params string[] nodes) => new(
-        [.. nodes.Select(node => new NodeAddress(node, node))], Greet, _log.CreateLogger("finder"), _time)
+        [.. nodes.Select(node => new NodeAddress(node, node))], ProbeNode, _log.CreateLogger("finder"), _time)
     {
         ContinuesRevisions = (_, _) => Task.FromResult(goesOn),
     };

@@ -6,7 +6,7 @@ namespace Orleans.Doozer.Client.Tests;
 public sealed class GatewayLossTests
 {
     private static readonly TimeSpan Long = TimeSpan.FromDays(1);
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(20);
+    private static readonly TimeSpan TestTimeout = TimeSpan.FromSeconds(20);
     private readonly ClusterConnection _connection = new();
     private readonly FakeStore _store;
     private readonly DoozerClient _client;
@@ -27,7 +27,7 @@ public sealed class GatewayLossTests
 
         _connection.OnGatewayLost();
 
-        Assert.Equal(new Revision(9), await write.WaitAsync(Patience));
+        Assert.Equal(new Revision(9), await write.WaitAsync(TestTimeout));
         Assert.Equal(2, _store.Writes.Count);
         Assert.Single(_store.Writes.Select(request => request.Id).Distinct());
     }
@@ -37,7 +37,7 @@ public sealed class GatewayLossTests
     {
         _connection.OnGatewayLost();
         _store.OnWrite = _ => Reply(3);
-        Assert.Equal(new Revision(3), await _client.NopAsync().WaitAsync(Patience));
+        Assert.Equal(new Revision(3), await _client.NopAsync().WaitAsync(TestTimeout));
         Assert.Single(_store.Writes);
     }
 
@@ -58,11 +58,11 @@ public sealed class GatewayLossTests
             return new GetReply(new ReadStatus(DoozerErrorCode.None, null, new Revision(5), 7), new DoozerEntry(request.Path, default, new Revision(5)));
         };
         var read = _client.GetAsync("/f");
-        await asked.WaitAsync(Patience);
+        await asked.WaitAsync(TestTimeout);
 
         _connection.OnGatewayLost();
 
-        Assert.Equal(new Revision(5), (await read.WaitAsync(Patience))!.Revision);
+        Assert.Equal(new Revision(5), (await read.WaitAsync(TestTimeout))!.Revision);
         Assert.Equal(2, gets);
         release.Set();
     }
@@ -91,7 +91,7 @@ public sealed class GatewayLossTests
 
         _connection.OnGatewayLost();
 
-        Assert.True(await again.WaitAsync(Patience));
+        Assert.True(await again.WaitAsync(TestTimeout));
         await stop.CancelAsync();
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => watch);
     }

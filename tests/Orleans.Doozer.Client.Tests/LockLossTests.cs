@@ -6,7 +6,7 @@ namespace Orleans.Doozer.Client.Tests;
 /// <summary>Tests how a client detects a lost lock, and what remains in the store after a badly timed cancellation.</summary>
 public sealed class LockLossTests : IAsyncDisposable
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(20);
+    private static readonly TimeSpan TestTimeout = TimeSpan.FromSeconds(20);
 
     // The fake clock may run ahead of the test's threads, so timeouts that must not expire have to be long.
     private static readonly TimeSpan Day = TimeSpan.FromDays(1);
@@ -100,7 +100,7 @@ public sealed class LockLossTests : IAsyncDisposable
 
         async Task RequireAnswerAsync(Func<DoozerClient, Task> call, string message)
         {
-            var (time, answer) = (new WaitedTime(), _store.OnWrite);
+            var (time, answer) = (new TimerTrackingTime(), _store.OnWrite);
             var client = NewClient(time, TimeSpan.FromSeconds(10));
             await client.AcquireLockAsync("x");
             _store.OnWrite = _ => new TaskCompletionSource<WriteReply>().Task;
@@ -108,7 +108,7 @@ public sealed class LockLossTests : IAsyncDisposable
             var calling = call(client);
             await time.PassAsync(Day);
 
-            Assert.StartsWith(message, (await Assert.ThrowsAsync<DoozerUnavailableException>(() => calling.WaitAsync(Patience))).Message, StringComparison.Ordinal);
+            Assert.StartsWith(message, (await Assert.ThrowsAsync<DoozerUnavailableException>(() => calling.WaitAsync(TestTimeout))).Message, StringComparison.Ordinal);
             _store.OnWrite = answer;
         }
     }
@@ -168,7 +168,7 @@ public sealed class LockLossTests : IAsyncDisposable
 
         _time.Advance(Day / 4);
 
-        await lost.Task.WaitAsync(Patience);
+        await lost.Task.WaitAsync(TestTimeout);
     }
 
     [Fact]
@@ -217,7 +217,7 @@ public sealed class LockLossTests : IAsyncDisposable
         answering.SetResult();
 
         await disposing;
-        await _leaseIsTakenAway.Task.WaitAsync(Patience);
+        await _leaseIsTakenAway.Task.WaitAsync(TestTimeout);
         await Assert.ThrowsAsync<ObjectDisposedException>(() => taking);
     }
 
@@ -233,7 +233,7 @@ public sealed class LockLossTests : IAsyncDisposable
 
         answering.SetResult();
 
-        await _leaseIsTakenAway.Task.WaitAsync(Patience);
+        await _leaseIsTakenAway.Task.WaitAsync(TestTimeout);
     }
 
     /// <summary>The candidate has won the election but cannot publish its value.</summary>
@@ -269,7 +269,7 @@ public sealed class LockLossTests : IAsyncDisposable
         await Assert.ThrowsAnyAsync<Exception>(() => _client.CampaignAsync("x", default, stop.Token));
         published.SetResult(new(DoozerErrorCode.None, null, new Revision(3), 8));
 
-        await released.Task.WaitAsync(Patience);
+        await released.Task.WaitAsync(TestTimeout);
     }
 
     [Fact]
@@ -317,7 +317,7 @@ public sealed class LockLossTests : IAsyncDisposable
             // Only activity after the garbage collection counts.
         }
 
-        Assert.True(await renewed.WaitAsync(Patience));
+        Assert.True(await renewed.WaitAsync(TestTimeout));
         Assert.DoesNotContain(_store.Writes, request => request.Transaction.Then.Any(write => write.Kind == WriteKind.Delete));
     }
 
@@ -342,7 +342,7 @@ public sealed class LockLossTests : IAsyncDisposable
     [Fact]
     public async Task Stop_ClusterIsUnreachable_SharesOneTimeoutForAllReleases()
     {
-        var time = new WaitedTime();
+        var time = new TimerTrackingTime();
         var client = NewClient(time, Day);
         var leadership = await client.CampaignAsync("x", default);
         var held = await client.AcquireLockAsync("y");
@@ -352,7 +352,7 @@ public sealed class LockLossTests : IAsyncDisposable
         var stopping = StopAsync();
         await time.PassAsync(ReleaseTimeout.Duration);
 
-        await stopping.WaitAsync(Patience);
+        await stopping.WaitAsync(TestTimeout);
         Assert.True(lease.Lost.IsCancellationRequested);
 
         async Task StopAsync()
@@ -375,8 +375,8 @@ public sealed class LockLossTests : IAsyncDisposable
         answers[0].SetException(new DoozerUnavailableException("the first"));
         answers[1].SetException(new DoozerUnavailableException("the second"));
 
-        Assert.Equal("the first", (await Assert.ThrowsAsync<DoozerUnavailableException>(() => earlier.WaitAsync(Patience))).Message);
-        Assert.Equal("the second", (await Assert.ThrowsAsync<DoozerUnavailableException>(() => later.WaitAsync(Patience))).Message);
+        Assert.Equal("the first", (await Assert.ThrowsAsync<DoozerUnavailableException>(() => earlier.WaitAsync(TestTimeout))).Message);
+        Assert.Equal("the second", (await Assert.ThrowsAsync<DoozerUnavailableException>(() => later.WaitAsync(TestTimeout))).Message);
     }
 
     /// <summary>Another lock keeps the shared lease alive, so the files would never expire.</summary>

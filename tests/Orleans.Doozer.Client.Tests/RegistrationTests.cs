@@ -70,7 +70,7 @@ public sealed class RegistrationTests
     public async Task FeatureRegistration_WithoutAClient_NamesTheMissingCall()
     {
         await RequireAdviceAsync("AddScheduledJob", services => services.AddScheduledJob("report", "0 2 * * *", (_, _) => Task.CompletedTask));
-        await RequireAdviceAsync("AddLeaderElectedService", services => services.AddLeaderElectedService<BackgroundServiceOfNobody>("report"));
+        await RequireAdviceAsync("AddLeaderElectedService", services => services.AddLeaderElectedService<NoOpService>("report"));
         await RequireAdviceAsync("AnnounceDoozerEndpoint", services => services.AnnounceDoozerEndpoint("shop", new Uri("http://10.0.0.7")));
         await RequireAdviceAsync("AddDoozerEndpoints", services => services.AddDoozerEndpoints(), services => services.GetRequiredService<IServiceEndpointProviderFactory>());
         await RequireAdviceAsync("PersistKeysToDoozer", services => services.AddDataProtection().PersistKeysToDoozer("shop"), services => services.GetDataProtector("x").Protect([1]));
@@ -93,8 +93,8 @@ public sealed class RegistrationTests
     [Fact]
     public void Worker_DuringOpenApiDocumentGeneration_IsSkipped()
     {
-        Assert.Empty(_services.AddWorker(_ => new BackgroundServiceOfNobody(), "GetDocument.Insider"));
-        Assert.Single(_services.AddWorker(_ => new BackgroundServiceOfNobody()));
+        Assert.Empty(_services.AddWorker(_ => new NoOpService(), "GetDocument.Insider"));
+        Assert.Single(_services.AddWorker(_ => new NoOpService()));
     }
 
     private static async Task RequireAdviceAsync(string verb, Action<IServiceCollection> add, Action<IServiceProvider>? use = null)
@@ -114,7 +114,7 @@ public sealed class RegistrationTests
         Assert.Contains("AddDoozerClient(\"doozer:?ca=host:8046\")", error.Message, StringComparison.Ordinal);
     }
 
-    private sealed class BackgroundServiceOfNobody : BackgroundService
+    private sealed class NoOpService : BackgroundService
     {
         protected override Task ExecuteAsync(CancellationToken stoppingToken) => Task.CompletedTask;
     }

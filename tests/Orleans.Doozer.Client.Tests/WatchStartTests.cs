@@ -5,7 +5,7 @@ namespace Orleans.Doozer.Client.Tests;
 /// <summary>Tests where a watch without a revision starts, and which calls wait until that revision is known.</summary>
 public sealed class WatchStartTests : IDisposable
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(20);
+    private static readonly TimeSpan TestTimeout = TimeSpan.FromSeconds(20);
     private readonly List<TaskCompletionSource<ReadStatus>> _questions = [];
     private readonly SemaphoreSlim _asked = new(0);
     private readonly FakeStore _store;
@@ -32,25 +32,25 @@ public sealed class WatchStartTests : IDisposable
         _ = _client.WatchAsync("/x/**");
         var write = _client.NopAsync();
         var read = _client.GetAsync("/x/a");
-        Assert.NotNull(await _client.GetAsync("/x/a", DoozerRead.Local).WaitAsync(Patience));
-        Assert.True(await _asked.WaitAsync(Patience));
+        Assert.NotNull(await _client.GetAsync("/x/a", DoozerRead.Local).WaitAsync(TestTimeout));
+        Assert.True(await _asked.WaitAsync(TestTimeout));
         Assert.False(read.IsCompleted);
         Assert.Empty(_store.Writes);
 
         _questions[0].SetResult(new(DoozerErrorCode.None, null, new(5), 7));
 
-        await write.WaitAsync(Patience);
-        Assert.NotNull(await read.WaitAsync(Patience));
+        await write.WaitAsync(TestTimeout);
+        Assert.NotNull(await read.WaitAsync(TestTimeout));
     }
 
     [Fact]
     public async Task Watches_CalledWhileARevisionQueryIsInFlight_ShareTheNextOne()
     {
         _ = _client.WatchAsync("/x/**");
-        Assert.True(await _asked.WaitAsync(Patience));
+        Assert.True(await _asked.WaitAsync(TestTimeout));
         var later = Enumerable.Range(0, 100).Select(_ => _client.WatchAsync("/x/**")).ToList();
         _questions[0].SetResult(new(DoozerErrorCode.None, null, new(5), 7));
-        Assert.True(await _asked.WaitAsync(Patience));
+        Assert.True(await _asked.WaitAsync(TestTimeout));
         _questions[1].SetResult(new(DoozerErrorCode.None, null, new(9), 7));
 
         using var stop = new CancellationTokenSource();
@@ -73,11 +73,11 @@ public sealed class WatchStartTests : IDisposable
         try
         {
             _ = _client.WatchAsync("/x/**");
-            Assert.True(await _asked.WaitAsync(Patience));
+            Assert.True(await _asked.WaitAsync(TestTimeout));
             _questions[0].SetResult(new(DoozerErrorCode.Other, Mark, default, 0));
             _questions.Clear();
 
-            await _client.NopAsync().WaitAsync(Patience);
+            await _client.NopAsync().WaitAsync(TestTimeout);
 
             GC.Collect();
             GC.WaitForPendingFinalizers();

@@ -17,7 +17,7 @@ public sealed class AddressTests
 
         var alone = await cluster.StartNodeAsync(0, options =>
         {
-            RegisterCluster.GivesUpSoon(options);
+            RegisterCluster.UseShortTimeouts(options);
             options.ListenEndpoint = addressOfAnother;
         });
 

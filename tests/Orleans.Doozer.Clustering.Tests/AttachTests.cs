@@ -14,7 +14,7 @@ public sealed class AttachTests
     [Fact]
     public async Task Attach_NoListener_LogsImmediatelyAndThenBacksOff()
     {
-        var time = new RestingTime();
+        var time = new SleepSignalingTime();
         var lines = new Lines(time);
         await using var node = Joining(lines, time, "127.0.0.1:1");
         using var stop = new CancellationTokenSource();
@@ -22,8 +22,8 @@ public sealed class AttachTests
         while (lines.Said.Count < 7)
         {
             // The clock does not advance during an attempt, so each log line has the time at which the node decided to write it.
-            Assert.True(await time.Rests.WaitAsync(TimeSpan.FromMinutes(2)), "the node tries again and again");
-            time.Advance(RestingTime.Rest);
+            Assert.True(await time.Sleeps.WaitAsync(TimeSpan.FromMinutes(2)), "the node tries again and again");
+            time.Advance(SleepSignalingTime.Rest);
         }
 
         var said = lines.Said.Select(line => line.At).ToList();
@@ -42,7 +42,7 @@ public sealed class AttachTests
         await using var cluster = await RegisterCluster.StartAsync(1);
         using var mute = Listen();
         using var noisy = Listen();
-        _ = Task.Run(() => ShoutAsync(noisy));
+        _ = Task.Run(() => SendGarbageAsync(noisy));
         var lines = new Lines(TimeProvider.System);
         string[] wrong = [$"{noisy.LocalEndpoint}", $"{mute.LocalEndpoint}", "no-such-host.invalid:23046"];
         await using var lost = Joining(lines, TimeProvider.System, wrong);
@@ -82,7 +82,7 @@ public sealed class AttachTests
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => Task.WhenAll(starting));
     }
 
-    private static async Task ShoutAsync(TcpListener noisy)
+    private static async Task SendGarbageAsync(TcpListener noisy)
     {
         // The loop exits when the listener is closed.
         while (true)
@@ -116,18 +116,18 @@ public sealed class AttachTests
     }
 
     /// <summary>Signals when the node sleeps between two attempts.</summary>
-    private sealed class RestingTime : FakeTimeProvider
+    private sealed class SleepSignalingTime : FakeTimeProvider
     {
         public static TimeSpan Rest { get; } = TimeSpan.FromMilliseconds(250);
 
-        public SemaphoreSlim Rests { get; } = new(0);
+        public SemaphoreSlim Sleeps { get; } = new(0);
 
         public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period)
         {
             var timer = base.CreateTimer(callback, state, dueTime, period);
             if (dueTime > TimeSpan.Zero && dueTime <= Rest)
             {
-                Rests.Release();
+                Sleeps.Release();
             }
 
             return timer;

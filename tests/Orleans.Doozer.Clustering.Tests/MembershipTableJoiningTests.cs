@@ -26,7 +26,7 @@ public sealed class MembershipTableJoiningTests
     public async Task Join_AnotherSiloIsBecomingActive_WaitsBeforeItReadsTheVersionToInsertAt()
     {
         await using var cluster = await RegisterCluster.StartAsync(1);
-        var (first, second, time) = (Entry("ONE"), Entry("TWO"), new PatientTime());
+        var (first, second, time) = (Entry("ONE"), Entry("TWO"), new SlowTime());
         using var tableOfFirst = Table(cluster, first);
         using var tableOfSecond = Table(cluster, second, time);
         await JoinAsync(tableOfFirst, first);
@@ -47,7 +47,7 @@ public sealed class MembershipTableJoiningTests
         await using var cluster = await RegisterCluster.StartAsync(1);
         var (first, second) = InOrder();
         using var tableOfFirst = Table(cluster, first);
-        using var tableOfSecond = Table(cluster, second, new PatientTime());
+        using var tableOfSecond = Table(cluster, second, new SlowTime());
         await JoinAsync(tableOfFirst, first);
 
         // Both can be joining if they read the table at the same time, or if one runs an earlier version.
@@ -95,7 +95,7 @@ public sealed class MembershipTableJoiningTests
     }
 
     /// <summary>Makes timeouts 20 times as long, so that they do not expire on a busy machine.</summary>
-    private sealed class PatientTime : TimeProvider
+    private sealed class SlowTime : TimeProvider
     {
         public TaskCompletionSource FirstWait { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
 

@@ -33,7 +33,7 @@ internal sealed class RegisterCluster : IAsyncDisposable
     /// <summary>
     /// Shortens the timeouts of a node that is expected to lack a majority, so that it does not retry for seconds.
     /// </summary>
-    public static void GivesUpSoon(RegisterNodeOptions options) =>
+    public static void UseShortTimeouts(RegisterNodeOptions options) =>
         options.CallTimeout = options.OperationTimeout = TimeSpan.FromMilliseconds(300);
 
     public async Task<RegisterNode> StartNodeAsync(int index, Action<RegisterNodeOptions>? configure = null)
@@ -71,7 +71,7 @@ internal sealed class RegisterCluster : IAsyncDisposable
             await StopAsync(index);
         }
 
-        return await StartNodeAsync(0, GivesUpSoon);
+        return await StartNodeAsync(0, UseShortTimeouts);
     }
 
     public MemoryRegisterStorage Storage(int index) => _disks[index].Storage;

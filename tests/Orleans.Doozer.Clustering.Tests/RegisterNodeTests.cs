@@ -49,7 +49,7 @@ public sealed class RegisterNodeTests
     {
         await using var cluster = await RegisterCluster.StartAsync(2);
         await cluster.StopAsync(0);
-        var node = await cluster.StartNodeAsync(0, RegisterCluster.GivesUpSoon);
+        var node = await cluster.StartNodeAsync(0, RegisterCluster.UseShortTimeouts);
 
         await Assert.ThrowsAsync<RegisterUnavailableException>(() => node.AddAcceptorAsync(NodeId.Parse("NEW"), "127.0.0.1:1"));
         await Assert.ThrowsAsync<RegisterUnavailableException>(() => node.AddAcceptorAsync(NodeId.Parse("NEW"), cluster.Nodes[1].Address));
@@ -67,7 +67,7 @@ public sealed class RegisterNodeTests
             await cluster.StopAsync(i);
         }
 
-        var alone = await cluster.StartNodeAsync(2, RegisterCluster.GivesUpSoon);
+        var alone = await cluster.StartNodeAsync(2, RegisterCluster.UseShortTimeouts);
         await Assert.ThrowsAsync<RegisterUnavailableException>(() => alone.ReadAsync());
         var second = await cluster.StartNodeAsync(1);
 
@@ -291,7 +291,7 @@ public sealed class RegisterNodeTests
         var disk = new FailingStorage();
         var node = await cluster.StartNodeAsync(1, options => options.Storage = disk);
         await cluster.Nodes[0].AddAcceptorAsync(node.Self, node.Address);
-        var asking = await cluster.StartNodeAsync(2, RegisterCluster.GivesUpSoon);
+        var asking = await cluster.StartNodeAsync(2, RegisterCluster.UseShortTimeouts);
 
         disk.Fails = true;
         await Assert.ThrowsAsync<RegisterUnavailableException>(() => asking.UpdateAsync(Bump));
@@ -308,7 +308,7 @@ public sealed class RegisterNodeTests
         var disk = new FailingStorage();
         var node = await cluster.StartNodeAsync(1, options =>
         {
-            RegisterCluster.GivesUpSoon(options);
+            RegisterCluster.UseShortTimeouts(options);
             options.Storage = disk;
         });
         await cluster.Nodes[0].AddAcceptorAsync(node.Self, node.Address);

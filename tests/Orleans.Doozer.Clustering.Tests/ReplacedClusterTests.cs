@@ -112,7 +112,7 @@ public sealed class ReplacedClusterTests
         await using var serving = await StartSurvivorAsync(Restored(first, 7, []), address);
 
         var refusal = await Assert.ThrowsAsync<RegisterConfigurationException>(
-            () => StartSurvivorAsync(Restored(second, 7, []), RegisterCluster.NewAddress(), Impatient, $"{address}"));
+            () => StartSurvivorAsync(Restored(second, 7, []), RegisterCluster.NewAddress(), UseShortOperationTimeout, $"{address}"));
 
         Assert.True(refusal.IsReplaced);
         Assert.Contains($"so did the node at {address}. Use --restore on one node only", refusal.Message,
@@ -132,7 +132,7 @@ public sealed class ReplacedClusterTests
         }
 
         var refusal = await Assert.ThrowsAsync<RegisterConfigurationException>(
-            () => StartSurvivorAsync(Restored("new", 7, []), RegisterCluster.NewAddress(), Impatient, cluster.Nodes[0].Address));
+            () => StartSurvivorAsync(Restored("new", 7, []), RegisterCluster.NewAddress(), UseShortOperationTimeout, cluster.Nodes[0].Address));
 
         Assert.Equal(expected, refusal.IsReplaced);
     }
@@ -281,7 +281,7 @@ public sealed class ReplacedClusterTests
         return node;
     }
 
-    private static void Impatient(RegisterNodeOptions options) => options.OperationTimeout = options.CallTimeout;
+    private static void UseShortOperationTimeout(RegisterNodeOptions options) => options.OperationTimeout = options.CallTimeout;
 
     private static Task<RegisterNode> StartSurvivorAsync(string clusterId, IPEndPoint address, params string[] attach) => StartSurvivorAsync(clusterId, address, _ => { }, attach);
 

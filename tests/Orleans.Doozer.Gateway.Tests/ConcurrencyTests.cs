@@ -131,7 +131,7 @@ public sealed class ConcurrencyTests
     {
         var gate = new SemaphoreSlim(0);
         await using var host = await GatewayHost.StartAsync(options => options.MaxOutstanding = 2);
-        host.Store.OnWrite = async _ => { await gate.WaitAsync(RawClient.Patience); return null; };
+        host.Store.OnWrite = async _ => { await gate.WaitAsync(RawClient.WaitTimeout); return null; };
         await using var client = await host.ConnectAsync();
 
         await client.SendAsync(Set("/a", "1", tag: 1), Set("/a", "2", tag: 2), Set("/a", "3", tag: 3));

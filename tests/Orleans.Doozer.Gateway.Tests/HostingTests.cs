@@ -57,7 +57,7 @@ public sealed class HostingTests
             var expected = X509Certificate2.CreateFromPem(await File.ReadAllTextAsync(certificate)).Thumbprint;
             var stream = new SslStream(
                 new NetworkStream(socket), false, (_, offered, _, _) => ((X509Certificate2)offered!).Thumbprint == expected);
-            await stream.AuthenticateAsClientAsync("localhost").WaitAsync(RawClient.Patience);
+            await stream.AuthenticateAsClientAsync("localhost").WaitAsync(RawClient.WaitTimeout);
             await using var client = new RawClient(socket, stream);
 
             Same(Answer(value: SingleNodeStore.SelfId), await client.CallAsync(Ask(DoozerVerb.Self)));

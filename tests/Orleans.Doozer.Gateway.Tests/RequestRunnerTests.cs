@@ -31,7 +31,7 @@ public sealed class RequestRunnerTests
         var input = new Pipe();
         await input.Writer.WriteAsync(RawClient.Frame([.. Enumerable.Range(0, 100).Select(tag => Messages.Get("/f", tag: tag))]));
         await input.Writer.CompleteAsync();
-        var context = new DefaultConnectionContext("test", new Ends(input.Reader, new Pipe().Writer), new Ends(input.Reader, input.Writer));
+        var context = new DefaultConnectionContext("test", new DuplexPipe(input.Reader, new Pipe().Writer), new DuplexPipe(input.Reader, input.Writer));
         var connection = new GatewayConnection(
             context, store, new(), new(services.GetRequiredService<IMeterFactory>()), Guards(), NullLogger.Instance, TimeProvider.System);
         var running = connection.RunAsync();
@@ -71,7 +71,7 @@ public sealed class RequestRunnerTests
 
     private static GatewayGuards Guards() => new(new(TimeProvider.System), new(1), new(1), new(NullLoggerFactory.Instance));
 
-    private sealed class Ends(PipeReader input, PipeWriter output) : IDuplexPipe
+    private sealed class DuplexPipe(PipeReader input, PipeWriter output) : IDuplexPipe
     {
         public PipeReader Input => input;
 

@@ -143,9 +143,9 @@ public sealed class TransactionVerbTests
         bound.Lease = Lease.Value;
         await CommitAsync(client, new TransactionCall { Then = { Write(Set, Lease.Path, "5000 me"), bound } });
 
-        foreach (var prolong in new[] { false, true })
+        foreach (var renew in new[] { false, true })
         {
-            var call = new LeaseCall { Leases = { Lease.Value, 99 }, Prolong = prolong };
+            var call = new LeaseCall { Leases = { Lease.Value, 99 }, Prolong = renew };
             var answer = await client.CallAsync(Body(DoozerVerb.Lease, call.ToByteArray()));
             Assert.Equal([5000, -1], LeaseAnswer.Parser.ParseFrom(answer.Value).RemainingMs);
         }

@@ -18,7 +18,7 @@ namespace Orleans.Doozer.Integration.Tests;
 [Collection(ClusterTests.Name)]
 public sealed class ApplicationTests(SharedCluster shared)
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(20);
+    private static readonly TimeSpan TestTimeout = TimeSpan.FromSeconds(20);
     private readonly string _name = shared.NewDirectory();
 
     [Fact]
@@ -34,7 +34,7 @@ public sealed class ApplicationTests(SharedCluster shared)
         await first.StopAsync();
 
         await runs.NextAsync();
-        Assert.Equal(1, runs.Most);
+        Assert.Equal(1, runs.MaxConcurrent);
         await second.StopAsync();
         Assert.Equal(0, runs.Now);
     }
@@ -52,7 +52,7 @@ public sealed class ApplicationTests(SharedCluster shared)
         await shared.Client.DeleteAsync($"{directory}/{holder}", Revision.Clobber);
 
         await runs.NextAsync();
-        Assert.Equal(1, runs.Most);
+        Assert.Equal(1, runs.MaxConcurrent);
         await host.StopAsync();
     }
 
@@ -71,7 +71,7 @@ public sealed class ApplicationTests(SharedCluster shared)
 
         await shared.Cluster.UntilAsync(() => shared.Cluster.Nodes[0].Store.Current.Stat(directory).Length == 1, "it campaigns on");
         await host.StopAsync();
-        Assert.Equal(0, runs.Most);
+        Assert.Equal(0, runs.MaxConcurrent);
     }
 
     [Fact]
@@ -116,7 +116,7 @@ public sealed class ApplicationTests(SharedCluster shared)
         {
             var changed = new TaskCompletionSource();
             Assert.Single(found.Tokens).RegisterChangeCallback(_ => changed.TrySetResult(), null);
-            await changed.Task.WaitAsync(Patience);
+            await changed.Task.WaitAsync(TestTimeout);
             found = await FindAsync(known, _name);
         }
     }
@@ -186,7 +186,7 @@ public sealed class ApplicationTests(SharedCluster shared)
     public async Task LeaderElectedService_WithAllLifecycleMethods_IsCalledInOrder()
     {
         var calls = new ConcurrentQueue<string>();
-        using var host = Start(services => services.AddSingleton(calls).AddLeaderElectedService<Whole>(_name));
+        using var host = Start(services => services.AddSingleton(calls).AddLeaderElectedService<LifecycleRecorder>(_name));
         await host.StartAsync();
         await shared.Cluster.UntilAsync(() => calls.Count == 3, "it does not start");
 
@@ -206,7 +206,7 @@ public sealed class ApplicationTests(SharedCluster shared)
         var first = FindAsync(known, "example.org");
         Assert.False(first.IsCompleted);
         time.Advance(TimeSpan.FromSeconds(5));
-        Assert.Empty((await first.WaitAsync(Patience)).Endpoints);
+        Assert.Empty((await first.WaitAsync(TestTimeout)).Endpoints);
 
         Assert.True(FindAsync(known, "example.net").IsCompletedSuccessfully);
         var unknown = await Assert.ThrowsAsync<HttpRequestException>(() => FindAsync(known, "shop"));
@@ -239,7 +239,7 @@ public sealed class ApplicationTests(SharedCluster shared)
 
         static Task<HealthCheckResult> CheckAsync(IDoozer doozer)
         {
-            var check = new DoozerHealthCheck(() => doozer, Patience);
+            var check = new DoozerHealthCheck(() => doozer, TestTimeout);
             return check.CheckHealthAsync(new() { Registration = new("doozer", check, HealthStatus.Degraded, null) });
         }
     }
@@ -280,13 +280,13 @@ public sealed class ApplicationTests(SharedCluster shared)
 
         public int Now => Volatile.Read(ref _now);
 
-        public int Most { get; private set; }
+        public int MaxConcurrent { get; private set; }
 
-        public async Task NextAsync() => Assert.True(await _started.WaitAsync(Patience), "the service does not start");
+        public async Task NextAsync() => Assert.True(await _started.WaitAsync(TestTimeout), "the service does not start");
 
         public void Begin()
         {
-            Most = Math.Max(Most, Interlocked.Increment(ref _now));
+            MaxConcurrent = Math.Max(MaxConcurrent, Interlocked.Increment(ref _now));
             _started.Release();
         }
 
@@ -317,7 +317,7 @@ public sealed class ApplicationTests(SharedCluster shared)
             IsFoundAtItsEnd = (await doozer.StatAsync(ServiceFiles.DirectoryOf(name), cancellationToken: cancellationToken)).Exists;
     }
 
-    private sealed class Whole(ConcurrentQueue<string> calls) : IHostedLifecycleService, IAsyncDisposable
+    private sealed class LifecycleRecorder(ConcurrentQueue<string> calls) : IHostedLifecycleService, IAsyncDisposable
     {
         public Task StartingAsync(CancellationToken cancellationToken) => Called("starting");
 

@@ -34,7 +34,7 @@ public sealed class ConfigurationTests(SharedCluster shared) : IDisposable
 
         await shared.Client.CreateAsync($"{_directory}/Open", "yes");
         await shared.Cluster.UntilAsync(() => File.ReadAllText(_copy).Contains("yes", StringComparison.Ordinal), "the copy is old");
-        using var withoutCluster = Build(Nobody(), source => (source.LastCopy, source.Timeout) = (_copy, TimeSpan.FromMilliseconds(1)));
+        using var withoutCluster = Build(UnreachableClient(), source => (source.LastCopy, source.Timeout) = (_copy, TimeSpan.FromMilliseconds(1)));
         Assert.Equal("yes", withoutCluster["Open"]);
 
         async Task ChangeAsync(Func<Task> change)
@@ -86,11 +86,11 @@ public sealed class ConfigurationTests(SharedCluster shared) : IDisposable
     [Fact]
     public void Settings_NoClusterAndNoCache_FailWithTheRemedyOrAreSkipped()
     {
-        var error = Assert.Throws<DoozerUnavailableException>(() => Build(Nobody(), source => source.Timeout = TimeSpan.FromMilliseconds(1)));
+        var error = Assert.Throws<DoozerUnavailableException>(() => Build(UnreachableClient(), source => source.Timeout = TimeSpan.FromMilliseconds(1)));
         Assert.Contains("LastCopy", error.Message, StringComparison.Ordinal);
         Assert.Contains("127.0.0.1:1", error.Message, StringComparison.Ordinal);
 
-        using var without = Build(Nobody(), source => (source.Timeout, source.Optional) = (TimeSpan.FromMilliseconds(1), true));
+        using var without = Build(UnreachableClient(), source => (source.Timeout, source.Optional) = (TimeSpan.FromMilliseconds(1), true));
         Assert.Empty(without.AsEnumerable());
         Assert.Contains(_reports, report => report.Contains("There are no settings", StringComparison.Ordinal));
     }
@@ -113,7 +113,7 @@ public sealed class ConfigurationTests(SharedCluster shared) : IDisposable
         await shared.Cluster.UntilAsync(() => features.IsEnabledAsync("Beta").GetAwaiter().GetResult(), "the feature is still off");
     }
 
-    private static DoozerClient Nobody() => DoozerClient.Connect("doozer:?ca=127.0.0.1:1");
+    private static DoozerClient UnreachableClient() => DoozerClient.Connect("doozer:?ca=127.0.0.1:1");
 
     private ConfigurationRoot Build(IDoozer doozer, Action<DoozerConfigurationSource> configure) =>
         (ConfigurationRoot)new ConfigurationBuilder().AddDoozer(doozer, _directory, source =>

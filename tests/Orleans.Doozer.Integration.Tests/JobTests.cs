@@ -15,7 +15,7 @@ namespace Orleans.Doozer.Integration.Tests;
 public sealed class JobTests(SharedCluster shared) : IAsyncLifetime
 {
     private const string Never = "0 0 1 1 *";
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan TestTimeout = TimeSpan.FromSeconds(30);
     private readonly string _name = shared.NewDirectory()[1..];
     private readonly List<IHost> _hosts = [];
     private readonly LogLines _log = new();
@@ -49,9 +49,9 @@ public sealed class JobTests(SharedCluster shared) : IAsyncLifetime
             });
         }
 
-        var asked = await AskAsync();
+        var asked = await TriggerAsync();
 
-        Assert.True(await ran.WaitAsync(Patience));
+        Assert.True(await ran.WaitAsync(TestTimeout));
         var state = await EndAsync(asked);
         Assert.Equal((0, 1, _name), (runs.Single().Count, runs[0].Attempt, runs[0].Job));
         Assert.Null(state.Last!.Error);
@@ -84,7 +84,7 @@ public sealed class JobTests(SharedCluster shared) : IAsyncLifetime
         await shared.Client.DeleteAsync(JobFiles.ClaimOf(_name), first.Token);
         await using var second = await TakeAsync(first.Revision);
 
-        Assert.False(await first.TryCompleteAsync(new(state.Turn!, default, default, "first", null)).WaitAsync(Patience));
+        Assert.False(await first.TryCompleteAsync(new(state.Turn!, default, default, "first", null)).WaitAsync(TestTimeout));
         Assert.True(await second.TryCompleteAsync(new(state.Turn!, default, default, "second", null)));
 
         async Task<JobClaim> TakeAsync(Revision revision) => (await JobClaim.TryAcquireAsync(
@@ -97,7 +97,7 @@ public sealed class JobTests(SharedCluster shared) : IAsyncLifetime
         using var measured = Measure();
         var host = await StartAsync((_, _) => throw new InvalidOperationException("no paper"));
 
-        var state = await EndAsync(await AskAsync());
+        var state = await EndAsync(await TriggerAsync());
 
         Assert.Equal(("InvalidOperationException: no paper", null), (state.Last!.Error, state.Turn));
         await shared.Cluster.UntilAsync(() => Check(host) == $"Degraded: {_name} failed: InvalidOperationException: no paper", "the health check does not tell");
@@ -109,7 +109,7 @@ public sealed class JobTests(SharedCluster shared) : IAsyncLifetime
     {
         using var measured = Measure();
         var host = await StartAsync((_, stopping) => Task.Delay(Timeout.Infinite, stopping));
-        await AskAsync();
+        await TriggerAsync();
         var begun = await FollowAsync(state => state?.Turn?.Attempt == 1);
 
         var due = JobState.Parse(begun.Value.Span)! with { Next = DateTimeOffset.UtcNow.AddMinutes(-2) };
@@ -130,8 +130,8 @@ public sealed class JobTests(SharedCluster shared) : IAsyncLifetime
             begun.TrySetResult();
             return WaitForCancellationAsync(wrapsCancellation, stopping);
         });
-        var asked = await AskAsync();
-        await begun.Task.WaitAsync(Patience);
+        var asked = await TriggerAsync();
+        await begun.Task.WaitAsync(TestTimeout);
         var again = new TaskCompletionSource<ScheduledRun>();
         await StartAsync((run, _) =>
         {
@@ -142,7 +142,7 @@ public sealed class JobTests(SharedCluster shared) : IAsyncLifetime
         // Its lease would last for an hour.
         await first.StopAsync();
 
-        Assert.Equal(2, (await again.Task.WaitAsync(Patience)).Attempt);
+        Assert.Equal(2, (await again.Task.WaitAsync(TestTimeout)).Attempt);
         await EndAsync(asked);
     }
 
@@ -155,7 +155,7 @@ public sealed class JobTests(SharedCluster shared) : IAsyncLifetime
             (_, stopping) => WaitForCancellationAsync(wrapsCancellation, stopping),
             options => options.TimeLimit = TimeSpan.FromMilliseconds(1));
 
-        Assert.Equal("exceeded the time limit of 00:00:00.0010000", (await EndAsync(await AskAsync())).Last!.Error);
+        Assert.Equal("exceeded the time limit of 00:00:00.0010000", (await EndAsync(await TriggerAsync())).Last!.Error);
     }
 
     [Fact]
@@ -170,7 +170,7 @@ public sealed class JobTests(SharedCluster shared) : IAsyncLifetime
         await _log.UntilAsync(line => line.StartsWith($"Check the schedule of the job '{_name}'", StringComparison.Ordinal));
 
         await StartAsync((_, _) => Task.CompletedTask);
-        var state = await EndAsync(await AskAsync());
+        var state = await EndAsync(await TriggerAsync());
 
         Assert.Equal(Never, state.Plan.Cron);
         var first = await shared.Client.WaitAsync(JobFiles.StateOf(_name), before.Next);
@@ -249,7 +249,7 @@ public sealed class JobTests(SharedCluster shared) : IAsyncLifetime
         return host;
     }
 
-    private async Task<DateTimeOffset> AskAsync()
+    private async Task<DateTimeOffset> TriggerAsync()
     {
         var file = await FollowAsync(state => state is not null);
         var now = DateTimeOffset.UtcNow;
@@ -261,7 +261,7 @@ public sealed class JobTests(SharedCluster shared) : IAsyncLifetime
 
     private async Task<DoozerEntry> FollowAsync(Predicate<JobState?> isIt)
     {
-        using var patience = new CancellationTokenSource(Patience);
+        using var patience = new CancellationTokenSource(TestTimeout);
         await foreach (var files in shared.Client.FollowAsync(JobFiles.StateOf(_name), patience.Token))
         {
             if (files.Files.Values.FirstOrDefault(file => isIt(JobState.Parse(file.Value.Span))) is { } file)

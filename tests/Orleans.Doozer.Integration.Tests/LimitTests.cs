@@ -48,7 +48,7 @@ public sealed class LimitTests
     {
         await using var cluster = await StartAsync(node => node.Stores.Add("other"));
         var ports = TestPorts.Take(1);
-        await using var port = await DoorsOfNodes.StartAsync(cluster, ports, gateway => gateway.OtherStores.Add("other"));
+        await using var port = await NodeListeners.StartAsync(cluster, ports, gateway => gateway.OtherStores.Add("other"));
         await using var other = DoozerClient.Connect($"doozer:?ca=127.0.0.1:{ports[0]}", new() { Store = "other", SinglePort = true });
         await cluster.Client.CreateAsync("/f", Bytes.Of("default"));
         await other.CreateAsync("/f", Bytes.Of("other"));

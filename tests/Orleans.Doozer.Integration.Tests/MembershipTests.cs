@@ -22,7 +22,7 @@ public sealed class Greeter : Grain, IGreeter
 [Collection(ClusterTests.Name)]
 public sealed class MembershipTests(SharedCluster shared)
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan TestTimeout = TimeSpan.FromSeconds(30);
     private readonly string _cluster = shared.NewDirectory();
     private int _generation;
 
@@ -96,7 +96,7 @@ public sealed class MembershipTests(SharedCluster shared)
                 read = await table.ReadAllAsync(default);
             }
             while (!await table.UpdateRowAsync(entry, read.Members[0].Item2, read.Version.Next(), default));
-        })).WaitAsync(Patience);
+        })).WaitAsync(TestTimeout);
 
         Assert.Equal(1 + Writers, (await table.ReadAllAsync(default)).Version.Version);
     }

@@ -9,7 +9,7 @@ namespace Orleans.Doozer.Integration.Tests;
 [Collection(ClusterTests.Name)]
 public sealed class NewStoreTests : IDisposable
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan TestTimeout = TimeSpan.FromSeconds(30);
     private readonly string _root = Directory.CreateTempSubdirectory("doozer-new-store-").FullName;
     private string _data = "old";
 
@@ -45,12 +45,12 @@ public sealed class NewStoreTests : IDisposable
         await cluster.StartNodeAsync(0);
         await doozer.CreateAsync("/config/color", "blue");
 
-        var problem = await Assert.ThrowsAsync<DoozerTooLateException>(() => watched.WaitAsync(Patience));
+        var problem = await Assert.ThrowsAsync<DoozerTooLateException>(() => watched.WaitAsync(TestTimeout));
         Assert.StartsWith("this is another store", problem.Message, StringComparison.Ordinal);
         await cluster.UntilAsync(() => settings["color"] == "blue", "the settings are old");
 
         // The new store does not know the previous lock's lease, and the client may not have noticed yet.
-        await using var after = await doozer.CampaignAsync("boss", Bytes.Of("after")).WaitAsync(Patience);
+        await using var after = await doozer.CampaignAsync("boss", Bytes.Of("after")).WaitAsync(TestTimeout);
         await before.DisposeAsync();
         await UntilLeadsAsync("after");
         Assert.True((await after.Lock.Transaction().CommitAsync()).Succeeded);
@@ -59,7 +59,7 @@ public sealed class NewStoreTests : IDisposable
         {
             while (leaders.Current?.Text != leader)
             {
-                Assert.True(await leaders.MoveNextAsync().AsTask().WaitAsync(Patience));
+                Assert.True(await leaders.MoveNextAsync().AsTask().WaitAsync(TestTimeout));
             }
         }
     }

@@ -12,28 +12,28 @@ public sealed class PauseTests
     [Fact]
     public async Task Write_AfterALongPause_IsAcknowledgedOnlyIfThePeersAllowTheNodeToResume()
     {
-        var (time, mayGoOn, asked) = (new LeapingTime(), true, 0);
+        var (time, mayGoOn, asked) = (new JumpingTime(), true, 0);
         var words = new HostHooks(() => [], () => []) { MayResume = () => Task.FromResult(Interlocked.Increment(ref asked) > 0 && Volatile.Read(ref mayGoOn)) };
         await using var cluster = await DoozerTestCluster.StartAsync(
             1, options => options.ConfigureSilo = silo => silo.Services.AddSingleton<TimeProvider>(time).AddSingleton(words));
         var store = cluster.Node(0).Store;
 
-        time.Leap();
+        time.Jump();
         Assert.Equal(DoozerErrorCode.None, await WriteAsync());
         Assert.NotEqual(0, asked);
 
         Volatile.Write(ref mayGoOn, false);
-        time.Leap();
+        time.Jump();
         Assert.NotEqual(DoozerErrorCode.None, await WriteAsync());
 
         async Task<DoozerErrorCode> WriteAsync() => (await store.WriteAsync(new(store.NewRequestId(), WriteKind.Set, "/f", default, Revision.Clobber), default)).Error;
     }
 
-    private sealed class LeapingTime : TimeProvider
+    private sealed class JumpingTime : TimeProvider
     {
         private long _ahead;
 
-        public void Leap() => Interlocked.Add(ref _ahead, 6 * TimestampFrequency);
+        public void Jump() => Interlocked.Add(ref _ahead, 6 * TimestampFrequency);
 
         public override long GetTimestamp() => base.GetTimestamp() + Interlocked.Read(ref _ahead);
     }

@@ -10,7 +10,7 @@ public sealed class SharedCluster : IAsyncLifetime
 {
     private readonly int[] _ports = TestPorts.Take(3);
     private int _names;
-    private DoorsOfNodes _doors = null!;
+    private NodeListeners _listeners = null!;
 
     public DoozerTestCluster Cluster { get; private set; } = null!;
 
@@ -38,7 +38,7 @@ public sealed class SharedCluster : IAsyncLifetime
     public async Task InitializeAsync()
     {
         Cluster = await DoozerTestCluster.StartAsync(nodes: 3, options => options.ConfigureNode = (index, node) => node.Address = $"127.0.0.1:{_ports[index]}");
-        _doors = await DoorsOfNodes.StartAsync(Cluster, _ports);
+        _listeners = await NodeListeners.StartAsync(Cluster, _ports);
         Client = IsTcp ? NewClient() : Cluster.Client;
 
         // Each node publishes its own details once, possibly after it has become a voter.
@@ -56,7 +56,7 @@ public sealed class SharedCluster : IAsyncLifetime
             await ((DoozerClient)Client).DisposeAsync();
         }
 
-        await _doors.DisposeAsync();
+        await _listeners.DisposeAsync();
         await Cluster.DisposeAsync();
     }
 }

@@ -17,25 +17,25 @@ public sealed class StoreFormatTests
     public void Format_OneMemberAfterTheOtherIsUpgraded_RisesWithTheLast()
     {
         Assert.Equal(StoreFormat.First, StoreFormat.Of(_machine.Current));
-        Assert.Equal(DoozerErrorCode.None, Tell("A", Newer));
+        Assert.Equal(DoozerErrorCode.None, DeclareFormat("A", Newer));
         Assert.Equal(StoreFormat.First, StoreFormat.Of(_machine.Current));
 
-        Assert.Equal(DoozerErrorCode.None, Tell("A", StoreFormat.First));
-        Assert.Equal(DoozerErrorCode.None, Tell("A", Newer));
-        Assert.Equal(DoozerErrorCode.None, Tell("B", Newer));
+        Assert.Equal(DoozerErrorCode.None, DeclareFormat("A", StoreFormat.First));
+        Assert.Equal(DoozerErrorCode.None, DeclareFormat("A", Newer));
+        Assert.Equal(DoozerErrorCode.None, DeclareFormat("B", Newer));
         Assert.Equal(Newer, StoreFormat.Of(_machine.Current));
     }
 
     [Fact]
     public void Format_AllReadTheNewer_NoMemberMayReadLess()
     {
-        Tell("A", Newer);
-        Tell("B", Newer);
+        DeclareFormat("A", Newer);
+        DeclareFormat("B", Newer);
 
-        Assert.Equal(DoozerErrorCode.Other, Tell("B", StoreFormat.First));
+        Assert.Equal(DoozerErrorCode.Other, DeclareFormat("B", StoreFormat.First));
         Assert.Equal(DoozerErrorCode.Other, _machine.ApplyOne(Delete("/ctl/node/B/format")).Error);
         Assert.Equal(DoozerErrorCode.Other, _machine.ApplyOne(Set("/ctl/node/C/addr")).Error);
-        Assert.Equal(DoozerErrorCode.None, Tell("C", Newer));
+        Assert.Equal(DoozerErrorCode.None, DeclareFormat("C", Newer));
         Assert.Equal(DoozerErrorCode.None, _machine.ApplyOne(Set("/ctl/node/C/addr")).Error);
         Assert.Equal(Newer, StoreFormat.Of(_machine.Current));
     }
@@ -43,7 +43,7 @@ public sealed class StoreFormatTests
     [Fact]
     public void Format_AnOldMemberIsForgotten_RisesWithoutIt()
     {
-        Tell("A", Newer);
+        DeclareFormat("A", Newer);
         var forgotten = ControlFiles.Deregister(_machine.Current, NodeId.Parse("B")).ToList();
 
         Assert.All(_machine.Apply(forgotten), outcome => Assert.Equal(DoozerErrorCode.None, outcome.Error));
@@ -57,8 +57,8 @@ public sealed class StoreFormatTests
     [Fact]
     public void Replica_StoreOfANewerVersion_DoesNotStart()
     {
-        Tell("A", Newer);
-        Tell("B", Newer);
+        DeclareFormat("A", Newer);
+        DeclareFormat("B", Newer);
         ConfigurationChange[] voters = [new(new(1), new([NodeId.Parse("A")]))];
         var snapshot = SnapshotCodec.Decode(SnapshotCodec.Encode(_machine.CaptureAt(_machine.Applied), voters));
 
@@ -67,5 +67,5 @@ public sealed class StoreFormatTests
         Assert.NotNull(new Replica(NodeId.Parse("A"), new() { State = new() { Format = Newer } }, PersistedState.Empty, snapshot, 1).Machine);
     }
 
-    private DoozerErrorCode Tell(string node, int format) => _machine.ApplyOne(Set($"/ctl/node/{node}/format", $"{format}")).Error;
+    private DoozerErrorCode DeclareFormat(string node, int format) => _machine.ApplyOne(Set($"/ctl/node/{node}/format", $"{format}")).Error;
 }

@@ -11,7 +11,7 @@ namespace Orleans.Doozer.Providers.Tests;
 [Collection(ClusterTests.Name)]
 public sealed class ApplicationTests(SharedCluster shared)
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan TestTimeout = TimeSpan.FromSeconds(30);
     private readonly string _name = shared.NewName();
 
     /// <summary>The first silo gets the cluster address from code, and the next one from configuration.</summary>
@@ -106,7 +106,7 @@ public sealed class ApplicationTests(SharedCluster shared)
     /// <summary>Waits until ann has read the given number of issues, and returns her count.</summary>
     private async Task<int> UntilReadAsync(int issues)
     {
-        using var patience = new CancellationTokenSource(Patience);
+        using var patience = new CancellationTokenSource(TestTimeout);
         await foreach (var state in shared.Client.FollowAsync(new StateFiles(_name, "readers").Root + "/**", patience.Token))
         {
             var shelf = state.Files.Values.Select(file => JsonSerializer.Deserialize<Shelf>(file.Value.Span)!).SingleOrDefault();

@@ -68,21 +68,21 @@ public sealed class StoreHostTests : IDisposable
     {
         using var scratch = new Journal.ScratchDirectory();
         using var disk = new ManualResetEventSlim();
-        var options = new JournalOptions { MaxBacklogBytes = 1 << 16, Probe = _ => disk.Wait(Journal.JournalTesting.Patience) };
+        var options = new JournalOptions { MaxBacklogBytes = 1 << 16, Probe = _ => disk.Wait(Journal.JournalTesting.TestTimeout) };
         await using var open = new Journal.OpenJournal(scratch.Path, options);
         var voters = new ConfigurationChange(new(1), new VotingConfiguration([_identity.Self, Other]));
         await using var host = Start(open.Journal, SnapshotCodec.Decode(SnapshotCodec.Encode(_empty, [voters])));
         var batch = BatchCodec.Encode([CommandCodec.Encode(new(null, WriteKind.Set, "/a", new byte[1 << 16], Revision.Clobber))]);
         var (first, second) = (new AcceptedEntry(new(1), new(1, Other), batch), new AcceptedEntry(new(2), new(1, Other), batch));
         var vote = host.ReceiveAsync(Other, new Accept(first, Slot.Zero));
-        Assert.True(SpinWait.SpinUntil(() => open.Journal.IsBacklogged, Journal.JournalTesting.Patience));
+        Assert.True(SpinWait.SpinUntil(() => open.Journal.IsBacklogged, Journal.JournalTesting.TestTimeout));
 
         await Assert.ThrowsAsync<DoozerUnavailableException>(() => host.ReceiveAsync(Other, new Accept(second, Slot.Zero)));
         Assert.Equal(Slot.Zero, await FetchAsync());
 
         disk.Set();
         Assert.IsType<Accepted>(await vote);
-        Assert.True(SpinWait.SpinUntil(() => !open.Journal.IsBacklogged, Journal.JournalTesting.Patience));
+        Assert.True(SpinWait.SpinUntil(() => !open.Journal.IsBacklogged, Journal.JournalTesting.TestTimeout));
         Assert.Equal(second.Slot, await FetchAsync());
 
         Task<Slot> FetchAsync()

@@ -62,7 +62,7 @@ public sealed class HealthTests
     [Fact]
     public async Task Checks_CertificateExpired_IsNotReady()
     {
-        using var authority = new Authority();
+        using var authority = new TestCertificateAuthority();
         using var shown = new ViewerNode();
         await using var host = await ViewerHost.StartAsync(shown, new() { Address = new(IPAddress.Loopback, 0), Cluster = authority.Certify(days: -1) });
         using var prober = new HttpClient { BaseAddress = host.Address };
@@ -78,7 +78,7 @@ public sealed class HealthTests
         await using var voters = await DoozerTestCluster.StartAsync(3, options => options.ConfigureNode = (index, node) => node.MaxStoreBytes = index == 2 ? 1 : node.MaxStoreBytes);
         await using var site = await Site.StartAsync(voters.Node(0));
         Assert.Equal((HttpStatusCode.OK, "ok"), await AskAsync(site, "/readyz"));
-        await RequireOneIsCrowdedAsync(site, voters.Node(2));
+        await RequireOneNodeOverMemoryLimitAsync(site, voters.Node(2));
         await voters.StopNodeAsync(1);
         await voters.StopNodeAsync(2);
 
@@ -114,7 +114,7 @@ public sealed class HealthTests
     }
 
     /// <summary>Asserts that a store that exceeds one node's memory limit affects only that node.</summary>
-    private static async Task RequireOneIsCrowdedAsync(Site site, DoozerTestNode small)
+    private static async Task RequireOneNodeOverMemoryLimitAsync(Site site, DoozerTestNode small)
     {
         var cluster = await site.GetJsonAsync("/api/cluster");
         Assert.Equal(("warning", "The cluster can write, and one more node may fail."), (cluster.GetProperty("standing").GetString(), cluster.GetProperty("sentence").GetString()));

@@ -193,20 +193,20 @@ public sealed class LiveTests(OneNode one)
         var value = new byte[900];
         new Random(3).NextBytes(value);
         using var page = await site.ConnectAsync(receiveBuffer: 16 << 10);
-        using var patience = new CancellationTokenSource(TimeSpan.FromSeconds(60));
+        using var timeout = new CancellationTokenSource(TimeSpan.FromSeconds(60));
         await Assert.ThrowsAsync<WebSocketException>(async () =>
         {
             while (true)
             {
                 // The watch is requested in each round, because the page falls behind the retained history of a store this fast,
                 // and the server then stops sending.
-                patience.Token.ThrowIfCancellationRequested();
+                timeout.Token.ThrowIfCancellationRequested();
                 await page.SendAsync(new { type = "watch", id = "w", glob = directory + "/**", mode = "latest" });
                 await Task.WhenAll(Enumerable.Range(0, 1000).Select(i => site.SetAsync($"{directory}/{i}", value)));
             }
         });
 
-        using var second = await ConnectInItsPlaceAsync(site, patience.Token);
+        using var second = await ConnectInItsPlaceAsync(site, timeout.Token);
     }
 
     [Fact]

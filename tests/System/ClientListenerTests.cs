@@ -17,7 +17,7 @@ public sealed class ClientListenerTests
     public async Task Status_NodeWaitsForOthers_ReportsWhatItWaitsForUntilClosed()
     {
         var port = TestPorts.TakeForDoozerd(1)[0];
-        var settings = SiloCommandLine.Read(SiloCommandLine.Create().Parse(["-l", $"127.0.0.1:{port}", "--memory"]), Outside.Of());
+        var settings = SiloCommandLine.Read(SiloCommandLine.Create().Parse(["-l", $"127.0.0.1:{port}", "--memory"]), TestSettings.Of());
         using var identity = NodeIdentity.Open(new DoozerOptions { InMemory = true });
         using var shown = new ViewerNode();
         var time = new FakeTimeProvider();
@@ -37,7 +37,7 @@ public sealed class ClientListenerTests
             },
             "the door says that it cannot open");
         thief.Dispose();
-        await Wait.UntilAsync(() => ComeAsync(port, time), "the door is open");
+        await Wait.UntilAsync(() => SendForeignProtocolAsync(port, time), "the door is open");
 
         var uri = $"doozer:?ca=127.0.0.1:{port}";
         Assert.Contains(
@@ -50,7 +50,7 @@ public sealed class ClientListenerTests
     }
 
     /// <summary>Sends bytes of another protocol and expects to be disconnected.</summary>
-    private static async Task<bool> ComeAsync(int port, FakeTimeProvider time)
+    private static async Task<bool> SendForeignProtocolAsync(int port, FakeTimeProvider time)
     {
         time.Advance(TimeSpan.FromSeconds(2));
         using var stranger = new TcpClient();

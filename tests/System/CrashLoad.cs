@@ -9,8 +9,8 @@ namespace Orleans.Doozer.SystemTests;
 /// </summary>
 /// <param name="nodes">The nodes to send requests to.</param>
 /// <param name="pause">The delay after each response, which keeps a long script from filling the store.</param>
-/// <param name="patience">The request timeout.</param>
-internal sealed class CrashLoad(IReadOnlyList<ServerAddress> nodes, TimeSpan pause = default, TimeSpan? patience = null) : IAsyncDisposable
+/// <param name="timeout">The request timeout.</param>
+internal sealed class CrashLoad(IReadOnlyList<ServerAddress> nodes, TimeSpan pause = default, TimeSpan? timeout = null) : IAsyncDisposable
 {
     private static int _loads;
     private readonly string _directory = $"/load/{Interlocked.Increment(ref _loads)}";
@@ -78,7 +78,7 @@ internal sealed class CrashLoad(IReadOnlyList<ServerAddress> nodes, TimeSpan pau
 
     private async Task WriteAsync(ServerAddress node, string name)
     {
-        using var client = new NodeClient(node, patience);
+        using var client = new NodeClient(node, timeout);
         for (var number = 0; !_stop.IsCancellationRequested; number++)
         {
             var path = $"{_directory}/{name}/{number}";
@@ -112,7 +112,7 @@ internal sealed class CrashLoad(IReadOnlyList<ServerAddress> nodes, TimeSpan pau
     /// <summary>Increments a monotonic counter through any node that responds.</summary>
     private async Task AdvanceAsync()
     {
-        var clients = nodes.Select(node => new NodeClient(node, patience)).ToList();
+        var clients = nodes.Select(node => new NodeClient(node, timeout)).ToList();
         for (var number = 1; !_stop.IsCancellationRequested; number++)
         {
             var (outcome, revision) = await clients[number % clients.Count].SetAsync($"{_directory}/counter", $"{number}");
@@ -132,7 +132,7 @@ internal sealed class CrashLoad(IReadOnlyList<ServerAddress> nodes, TimeSpan pau
 
     private async Task ReadAsync(ServerAddress node)
     {
-        using var client = new NodeClient(node, patience);
+        using var client = new NodeClient(node, timeout);
         while (!_stop.IsCancellationRequested)
         {
             var acknowledged = Interlocked.Read(ref _counterRevision);

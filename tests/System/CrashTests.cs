@@ -71,7 +71,7 @@ public sealed class CrashTests(SharedCluster shared, ITestOutputHelper output)
     public async Task Node_DownWhileMoreIsWrittenThanStaysInMemory_CatchesUpFromTheJournals()
     {
         var cluster = await shared.StartAsync();
-        using var board = new StatusBoard([.. cluster.Nodes.Select(node => node.Address)]);
+        using var board = new StatusPoller([.. cluster.Nodes.Select(node => node.Address)]);
         using var client = new NodeClient(cluster.Nodes[0].Address);
         var away = cluster.Nodes[2];
         var copies = Copies();

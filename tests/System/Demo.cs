@@ -24,36 +24,36 @@ internal sealed class Demo(TextWriter output, CancellationToken stop)
 
     private async Task RunAsync(DoozerdCluster cluster)
     {
-        Say("Three shops start. They are one application, client/Samples/Shop, and share nothing but the cluster.");
+        Print("Three shops start. They are one application, client/Samples/Shop, and share nothing but the cluster.");
         _shops.AddRange(Enumerable.Range(0, 3).Select(_ => new ShopProcess(cluster.Uri)));
         await Task.WhenAll(_shops.Select(shop => shop.WaitAsync(stop)));
 
-        Say("Configuration: somebody sets a price, and every shop has it.");
+        Print("Configuration: somebody sets a price, and every shop has it.");
         await ChangePriceAsync(cluster, "9.90");
 
-        Say("Discovery: shop 1 asks http://shop, whichever that is, for the price.");
+        Print("Discovery: shop 1 asks http://shop, whichever that is, for the price.");
         Tell($"it hears {await _shops[0].GetAsync("price/elsewhere", stop)}");
 
-        Say("Files: one book is left, and shops 1 and 2 sell it at the same time. One does.");
+        Print("Files: one book is left, and shops 1 and 2 sell it at the same time. One does.");
         await RunAsync(cluster, "set", "/shop/stock/book", "-1", "1");
         var sales = await Task.WhenAll(_shops.Take(2).Select(shop => shop.PostAsync("sell/book", stop)));
         Tell($"shop 1: {sales[0]}; shop 2: {sales[1]}");
 
-        Say("Locks: shops 1 and 2 want to import at the same time. One may.");
+        Print("Locks: shops 1 and 2 want to import at the same time. One may.");
         var imports = await Task.WhenAll(_shops.Take(2).Select(shop => shop.PostAsync("import", stop)));
         Tell($"shop 1: {imports[0]}; shop 2: {imports[1]}");
 
-        Say("Jobs: one shop writes the nightly report at two. You want it now. The shop that begins is killed with kill -9 in the middle of it.");
+        Print("Jobs: one shop writes the nightly report at two. You want it now. The shop that begins is killed with kill -9 in the middle of it.");
         await RunAsync(cluster, "jobs", "run", "nightly-report");
         var writer = await FindWriterAsync("one shop");
         _shops[writer].Kill();
         var next = await FindWriterAsync("another shop", writer);
         Tell($"shop {writer + 1} began; shop {next + 1} writes it now, since the dead one's lease has ended, after 10 s at most");
 
-        Say("The node that leads the cluster is killed with kill -9 too. The others go on.");
+        Print("The node that leads the cluster is killed with kill -9 too. The others go on.");
         await cluster.Nodes[cluster.FindLeader()].KillAsync();
         await ChangePriceAsync(cluster, "7.50");
-        Say("Done. The nodes and shops are stopped, and their data is removed.");
+        Print("Done. The nodes and shops are stopped, and their data is removed.");
     }
 
     private async Task ChangePriceAsync(DoozerdCluster cluster, string price)
@@ -90,7 +90,7 @@ internal sealed class Demo(TextWriter output, CancellationToken stop)
         return writer;
     }
 
-    private void Say(string text) => output.WriteLine($"\n{text}");
+    private void Print(string text) => output.WriteLine($"\n{text}");
 
     private void Tell(string text) => output.WriteLine($"  {text}");
 }

@@ -135,7 +135,7 @@ internal sealed class DoozerdCluster : IAsyncDisposable
     /// </summary>
     public static async Task WaitForVotersAsync(IEnumerable<DoozerdProcess> nodes)
     {
-        using var board = new StatusBoard([.. nodes.Select(node => node.Address)]);
+        using var board = new StatusPoller([.. nodes.Select(node => node.Address)]);
         await board.WaitUntilAgreedAsync(TimeSpan.FromSeconds(60), default);
     }
 

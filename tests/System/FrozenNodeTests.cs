@@ -6,23 +6,23 @@ namespace Orleans.Doozer.SystemTests;
 [Collection(ClusterTests.Name)]
 public sealed class FrozenNodeTests(SharedCluster shared)
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(20);
+    private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(20);
 
     [UnixFact("SIGSTOP")]
     public async Task Node_FrozenUntilItIsDeclaredDead_ServesAgainInSecondsInTheSameProcessWithTheSameId()
     {
         var cluster = await shared.StartAsync();
         await using var load = new CrashLoad([.. cluster.Nodes.Select(node => node.Address)], pause: TimeSpan.FromMilliseconds(5));
-        using var board = new StatusBoard([.. cluster.Nodes.Select(node => node.Address)]);
+        using var board = new StatusPoller([.. cluster.Nodes.Select(node => node.Address)]);
         using var membership = new MembershipView();
-        var before = (await board.WaitUntilAgreedAsync(Patience, default)).Reports;
+        var before = (await board.WaitUntilAgreedAsync(MaxWait, default)).Reports;
         load.Start(writersPerNode: 4);
         await load.WaitForWritesAsync(200);
         var frozen = cluster.Nodes[2];
         var lives = CountLives();
 
         frozen.Signal("STOP");
-        await membership.WaitUntilDeadAsync(before[2].Node, cluster.Nodes[0].Address, Patience, default);
+        await membership.WaitUntilDeadAsync(before[2].Node, cluster.Nodes[0].Address, MaxWait, default);
         await load.WaitForWritesAsync(200);
         frozen.Signal("CONT");
 
@@ -30,7 +30,7 @@ public sealed class FrozenNodeTests(SharedCluster shared)
         await Wait.UntilAsync(
             () => Task.FromResult(frozen.Log.Contains("The other nodes declared this node dead", StringComparison.Ordinal)), "it learns that it is dead");
         var took = await Wait.UntilAsync(() => Task.FromResult(CountLives() > lives), "it serves again");
-        var (_, after) = await board.WaitUntilAgreedAsync(Patience, default);
+        var (_, after) = await board.WaitUntilAgreedAsync(MaxWait, default);
         await load.StopAsync();
 
         // In-flight calls take up to 30 s.

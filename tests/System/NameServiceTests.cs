@@ -32,20 +32,20 @@ public sealed class NameServiceTests(SharedNode boot) : IClassFixture<SharedNode
         nodes.ForEach(node => node.Start());
         await Task.WhenAll(nodes.Select(node => node.WaitAsync()));
 
-        Assert.Single(nodes, HasFounded);
+        Assert.Single(nodes, HasBootstrapped);
         Assert.Single(nodes.Select(ClusterOf).Distinct());
         await WaitForEntriesAsync(nodes.Select(node => $"127.0.0.1:{node.Port}"));
-        Assert.Equal(IdOf(nodes.Single(HasFounded)), (await BootAsync("", "get", $"/ctl/boot/{_name}")).Output);
+        Assert.Equal(IdOf(nodes.Single(HasBootstrapped)), (await BootAsync("", "get", $"/ctl/boot/{_name}")).Output);
         var added = await Programs.RunAsync(Programs.Doozer, ["-b", BootUri, "-a", $"doozer:?cn={_name}", "add", "/by/name"], "x");
         Assert.True(added.ExitCode == 0, added.Error);
 
         // The first node loses its directory and rejoins the same cluster as a new node.
-        var first = nodes.Single(HasFounded);
+        var first = nodes.Single(HasBootstrapped);
         await first.KillAsync();
         var reborn = Node(nodes.IndexOf(first) + 1, "reborn");
         reborn.Start();
         await reborn.WaitAsync();
-        Assert.False(HasFounded(reborn));
+        Assert.False(HasBootstrapped(reborn));
         Assert.Equal(ClusterOf(first), ClusterOf(reborn));
         await RequireReadAsync(reborn, "/by/name");
 
@@ -77,8 +77,8 @@ public sealed class NameServiceTests(SharedNode boot) : IClassFixture<SharedNode
         first.Start();
         await Task.WhenAll(first.WaitAsync(), second.WaitAsync());
 
-        Assert.True(HasFounded(first));
-        Assert.False(HasFounded(second));
+        Assert.True(HasBootstrapped(first));
+        Assert.False(HasBootstrapped(second));
         Assert.Equal(ClusterOf(first), ClusterOf(second));
     }
 
@@ -97,7 +97,7 @@ public sealed class NameServiceTests(SharedNode boot) : IClassFixture<SharedNode
         await _boot.StartAsync();
         await node.WaitAsync();
 
-        Assert.True(HasFounded(node));
+        Assert.True(HasBootstrapped(node));
         await WaitForEntriesAsync([$"127.0.0.1:{node.Port}"]);
     }
 
@@ -152,7 +152,7 @@ public sealed class NameServiceTests(SharedNode boot) : IClassFixture<SharedNode
     private static async Task RequireReadAsync(DoozerdProcess node, string path) => await Wait.UntilAsync(
         async () => (await Programs.RunAsync(Programs.Doozer, ["get", path], uri: node.Uri)).Output == "x", $"{path} is read at {node.Uri}");
 
-    private static bool HasFounded(DoozerdProcess node) => node.Log.Contains("Bootstrapped cluster", StringComparison.Ordinal);
+    private static bool HasBootstrapped(DoozerdProcess node) => node.Log.Contains("Bootstrapped cluster", StringComparison.Ordinal);
 
     /// <summary>Parses the cluster ID from the log line "node ID of cluster 'NAME' (CLUSTER) serves on".</summary>
     private string ClusterOf(DoozerdProcess node) => Between(node.Log, $"of cluster '{_name}' (", ")");

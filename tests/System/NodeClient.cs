@@ -19,12 +19,12 @@ internal enum Outcome
 }
 
 /// <summary>A client of one node that reconnects when its connection fails.</summary>
-internal sealed class NodeClient(ServerAddress address, TimeSpan? patience = null) : IDisposable
+internal sealed class NodeClient(ServerAddress address, TimeSpan? timeout = null) : IDisposable
 {
     // With DOOZER_SECRET set, every script and test runs encrypted, because the started nodes inherit the variable.
     private static readonly ClusterIdentity? Identity = IdentitySettings.FromEnvironment().Open();
 
-    private readonly TimeSpan _patience = patience ?? TimeSpan.FromSeconds(15);
+    private readonly TimeSpan _timeout = timeout ?? TimeSpan.FromSeconds(15);
     private WireConnection? _connection;
 
     public ServerAddress Address => address;
@@ -83,17 +83,17 @@ internal sealed class NodeClient(ServerAddress address, TimeSpan? patience = nul
 
     private async Task<Response?> CallAsync(Request request)
     {
-        using var patience = new CancellationTokenSource(_patience);
+        using var timeout = new CancellationTokenSource(_timeout);
         try
         {
             if (_connection is not { IsOpen: true })
             {
                 _connection?.Dispose();
                 _connection = null;
-                _connection = await WireConnection.OpenAsync(address, patience.Token, Identity);
+                _connection = await WireConnection.OpenAsync(address, timeout.Token, Identity);
             }
 
-            return await _connection.CallAsync(request, patience.Token);
+            return await _connection.CallAsync(request, timeout.Token);
         }
         catch (Exception exception) when (exception is SocketException or ConnectionLostException or CommandException or OperationCanceledException)
         {

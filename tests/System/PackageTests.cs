@@ -41,7 +41,7 @@ public sealed class PackageTests(SharedNode shared, PackageFolder folder) : ICla
         }
         """;
 
-    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan MaxWait = TimeSpan.FromMinutes(1);
 
     [Fact]
     [Trait("Category", "Drill")]
@@ -118,7 +118,7 @@ public sealed class PackageTests(SharedNode shared, PackageFolder folder) : ICla
         Skip.IfNot((Environment.GetEnvironmentVariable("PATH") ?? "").Split(':').Any(directory => File.Exists(Path.Combine(directory, "clang"))), "there is no clang");
         var (program, warnings) = await folder.CompileAsync("try.cs");
         using var native = Programs.Start(program, [], Path.GetTempPath());
-        Assert.Equal("hello", (await native.StandardOutput.ReadToEndAsync().WaitAsync(Patience)).Trim());
+        Assert.Equal("hello", (await native.StandardOutput.ReadToEndAsync().WaitAsync(MaxWait)).Trim());
         Assert.Empty(warnings);
     }
 
@@ -143,14 +143,14 @@ public sealed class PackageTests(SharedNode shared, PackageFolder folder) : ICla
                 var said = "";
                 while (!said.Contains(expected, StringComparison.Ordinal))
                 {
-                    said += await silos.StandardOutput.ReadLineAsync().WaitAsync(2 * Patience) ?? throw new InvalidOperationException($"the silos ended: {said}");
+                    said += await silos.StandardOutput.ReadLineAsync().WaitAsync(2 * MaxWait) ?? throw new InvalidOperationException($"the silos ended: {said}");
                 }
             }
             finally
             {
                 // The stop is graceful, because Orleans takes 30 s to detect killed silos.
                 using var stop = Process.Start("kill", $"{silos.Id}");
-                await silos.WaitForExitAsync().WaitAsync(2 * Patience);
+                await silos.WaitForExitAsync().WaitAsync(2 * MaxWait);
             }
         }
     }
@@ -171,12 +171,12 @@ public sealed class PackageTests(SharedNode shared, PackageFolder folder) : ICla
             var said = "";
             while (!said.Contains("Waiting for the cluster at", StringComparison.Ordinal))
             {
-                said += await worker.StandardOutput.ReadLineAsync().WaitAsync(Patience) ?? throw new InvalidOperationException($"the worker ended: {said}");
+                said += await worker.StandardOutput.ReadLineAsync().WaitAsync(MaxWait) ?? throw new InvalidOperationException($"the worker ended: {said}");
             }
 
             await cluster.StartNodesAsync();
 
-            Assert.Contains("painted blue", await worker.StandardOutput.ReadToEndAsync().WaitAsync(Patience), StringComparison.Ordinal);
+            Assert.Contains("painted blue", await worker.StandardOutput.ReadToEndAsync().WaitAsync(MaxWait), StringComparison.Ordinal);
         }
         finally
         {

@@ -9,8 +9,8 @@ namespace Orleans.Doozer.SystemTests;
 /// that <see cref="LinearizabilityChecker"/> checks.
 /// </summary>
 /// <param name="nodes">The nodes to send requests to.</param>
-/// <param name="patience">The request timeout.</param>
-internal sealed class RegisterLoad(IReadOnlyList<ServerAddress> nodes, TimeSpan? patience = null) : IAsyncDisposable
+/// <param name="timeout">The request timeout.</param>
+internal sealed class RegisterLoad(IReadOnlyList<ServerAddress> nodes, TimeSpan? timeout = null) : IAsyncDisposable
 {
     private const int Files = 3;
     private static int _loads;
@@ -60,7 +60,7 @@ internal sealed class RegisterLoad(IReadOnlyList<ServerAddress> nodes, TimeSpan?
 
     private async Task RunAsync(ServerAddress node, string name, Func<NodeClient, string, int, Task<bool>> act)
     {
-        using var client = new NodeClient(node, patience);
+        using var client = new NodeClient(node, timeout);
         for (var number = 0; !_stop.IsCancellationRequested; number++)
         {
             // The longer delay backs off from a node that may be down. The shorter one keeps the history small enough to check.

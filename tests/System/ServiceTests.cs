@@ -20,7 +20,7 @@ public sealed partial class ServiceTests
         var result = SiloCommandLine.Create().Parse(words[1..]);
 
         Assert.Empty(result.Errors);
-        Assert.Equal($"/var/lib/{Value("StateDirectory")}", SiloCommandLine.Read(result, Outside.Of()).DataDirectory);
+        Assert.Equal($"/var/lib/{Value("StateDirectory")}", SiloCommandLine.Read(result, TestSettings.Of()).DataDirectory);
         Assert.Equal($"/var/lib/{Value("StateDirectory")} /var/lib/private/{Value("StateDirectory")}", Value("RequiresMountsFor"));
     }
 
@@ -43,7 +43,7 @@ public sealed partial class ServiceTests
     {
         var shown = Unit.Select(line => line.TrimStart('#', ' ').Split('=', 2)).Where(setting => setting[0].StartsWith("DOOZER_", StringComparison.Ordinal) && setting.Length == 2);
 
-        var outside = Outside.Of([.. shown.Where(setting => setting[0] != "DOOZER_SECRET").Select(setting => (setting[0], $"{quote}{setting[1]}{quote}"))]);
+        var outside = TestSettings.Of([.. shown.Where(setting => setting[0] != "DOOZER_SECRET").Select(setting => (setting[0], $"{quote}{setting[1]}{quote}"))]);
 
         Assert.Equal((0, 0), (outside.Warnings.Count, outside.Notices.Count));
         Assert.Equal(("db2:8046", "db1:8046,db2:8046,db3:8046"), (outside[Setting.Listen]?.Texts[0], outside[Setting.Attach]?.Texts[0]));

@@ -15,7 +15,7 @@ internal static class PageCommand
 {
     private const string ClusterName = "local";
     private static readonly TimeSpan Settle = TimeSpan.FromSeconds(3);
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(20);
+    private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(20);
     private static readonly Option<string> Pages = new("--pages")
     {
         Description = "Paths of the web UI, each open in a browser of its own",
@@ -86,11 +86,11 @@ internal static class PageCommand
     /// <summary>Waits until each browser has connected and has had time to render the page.</summary>
     private static async Task WaitUntilConnectedAsync(int web, int pages, CancellationToken cancellationToken)
     {
-        using var patience = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        patience.CancelAfter(Patience);
+        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        timeout.CancelAfter(MaxWait);
         while (CountConnections(web) < pages)
         {
-            await Task.Delay(100, patience.Token);
+            await Task.Delay(100, timeout.Token);
         }
 
         await Task.Delay(Settle, cancellationToken);

@@ -34,7 +34,7 @@ internal sealed class HeldLeases(OrleansSession session)
         var lost = 0;
         while (!cancellationToken.IsCancellationRequested)
         {
-            lost = await ProlongAsync(leases);
+            lost = await RenewAsync(leases);
             await Task.Delay(Time / 4, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
 
@@ -43,7 +43,7 @@ internal sealed class HeldLeases(OrleansSession session)
 
     /// <summary>Renews the leases once.</summary>
     /// <returns>The number of leases that no longer exist.</returns>
-    public async Task<int> ProlongAsync(LeaseId[] leases)
+    public async Task<int> RenewAsync(LeaseId[] leases)
     {
         var lost = 0;
         foreach (var part in leases.Chunk(StoreBatches.MaxLeases))

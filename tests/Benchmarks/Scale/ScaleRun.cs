@@ -57,7 +57,7 @@ internal sealed class ScaleRun(ClusterSettings settings, TimeSpan warmUp, TimeSp
 
         await stopSome.CancelAsync();
         var lost = await keepingSome;
-        await held.ProlongAsync(some);
+        await held.RenewAsync(some);
 
         // The leases would expire before the load's own warm-up finished.
         var load = Load(Clients, FewKeys, Comparison.ValueSize) with { Rate = RateBesideEnds, WarmUp = TimeSpan.Zero, Duration = 2 * HeldLeases.Time };
@@ -65,7 +65,7 @@ internal sealed class ScaleRun(ClusterSettings settings, TimeSpan warmUp, TimeSp
         var writes = await new LoadRun(load, sessions, Meter(cluster), new SilentView()).PutAsync(cancellationToken);
         Show($"{EndingLeases} of them end in one moment", writes, $", slowest {writes.Latency.Max:0} ms");
         await stopOthers.CancelAsync();
-        Show($"{lost + await keepingOthers} were lost before; {await held.ProlongAsync(some)} have ended");
+        Show($"{lost + await keepingOthers} were lost before; {await held.RenewAsync(some)} have ended");
     }
 
     public async Task MeasureJoinAsync(CancellationToken cancellationToken)

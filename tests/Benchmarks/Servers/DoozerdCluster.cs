@@ -27,7 +27,7 @@ internal sealed record ClusterSettings(string Doozerd, string Root)
 /// <summary>A cluster of doozerd voters on loopback, each with its own data directory.</summary>
 internal sealed class DoozerdCluster : IAsyncDisposable
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(60);
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(10);
     private readonly ClusterSettings _settings;
     private readonly List<ServerProcess> _processes = [];
@@ -139,7 +139,7 @@ internal sealed class DoozerdCluster : IAsyncDisposable
     private async Task PollAsync(int node, Func<TcpSession, Task<bool>> probeAsync, CancellationToken cancellationToken)
     {
         using var timeout = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        timeout.CancelAfter(Patience);
+        timeout.CancelAfter(MaxWait);
         while (!await TryAsync(node, probeAsync, timeout.Token))
         {
             var process = _processes[node];

@@ -45,7 +45,7 @@ public sealed class StatusCommandTests
     [Fact]
     public async Task Status_ClientCertificateExpired_ReportsTheSameErrorAsGet()
     {
-        using var authority = new Authority();
+        using var authority = new TestCertificateAuthority();
         await using GatewayHost host = await GatewayHost.StartAsync(listen: options => options.UseTls(authority.Certify()));
         authority.Write("old", days: -1);
         IdentitySettings files = authority.FilesOf("old");

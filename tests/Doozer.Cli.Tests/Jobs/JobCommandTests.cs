@@ -121,10 +121,10 @@ public sealed class JobCommandTests : IAsyncLifetime
     /// <summary>Waits until the job's line contains <paramref name="text"/>, and returns the line.</summary>
     private async Task<string> WaitAsync(string text)
     {
-        using var patience = new CancellationTokenSource(TimeSpan.FromSeconds(30));
+        using var timeout = new CancellationTokenSource(TimeSpan.FromSeconds(30));
         while (true)
         {
-            patience.Token.ThrowIfCancellationRequested();
+            timeout.Token.ThrowIfCancellationRequested();
             if ((await RunAsync("jobs")).Output.Split('\n').FirstOrDefault(line => line.Contains(text, StringComparison.Ordinal)) is { } found)
             {
                 return found;

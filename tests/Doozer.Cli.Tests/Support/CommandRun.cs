@@ -13,7 +13,7 @@ internal sealed class CommandRun
     internal Stream Output { get; init; } = new MemoryStream();
 
     /// <summary>Gets the clock, which advances only when the command sleeps, so that a delay takes no real time.</summary>
-    internal FakeTimeProvider Time { get; init; } = new StandingTime();
+    internal FakeTimeProvider Time { get; init; } = new ManualTime();
 
     internal List<TimeSpan> Pauses { get; } = [];
 
@@ -49,7 +49,7 @@ internal sealed class CommandRun
     }
 
     /// <summary>Fires timers of up to 100 ms in real time, because a lock is held for that long before it is monitored.</summary>
-    private sealed class StandingTime : FakeTimeProvider
+    private sealed class ManualTime : FakeTimeProvider
     {
         private static readonly TimeSpan Moment = TimeSpan.FromMilliseconds(100);
 

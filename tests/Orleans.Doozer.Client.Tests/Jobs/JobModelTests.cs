@@ -70,7 +70,7 @@ public sealed class JobModelTests
             Restart(i);
         }
 
-        store.Changed = () => Array.ForEach(processes, process => process.TellLater());
+        store.Changed = () => Array.ForEach(processes, process => process.ScheduleDelivery());
         for (var next = start + world.Draw(unit); next < start + length; next += world.Draw(unit * 2))
         {
             world.At(next, Disturb);
@@ -90,7 +90,7 @@ public sealed class JobModelTests
             switch (world.Random.Next(5))
             {
                 case 0:
-                    store.GoAway(world.Draw(unit));
+                    store.BeginOutage(world.Draw(unit));
                     break;
                 case 1 or 2 when processes[i].IsAlive:
                     processes[i].Kill();
@@ -114,7 +114,7 @@ public sealed class JobModelTests
         int count, ModelWorld world, ModelStore store, ModelJournal journal, Dictionary<string, JobPlan> plans, Func<string, TimeSpan> work)
     {
         var processes = Enumerable.Range(0, count).Select(_ => new ModelProcess(world, store, journal, plans, work)).ToArray();
-        store.Changed = () => Array.ForEach(processes, process => process.TellLater());
+        store.Changed = () => Array.ForEach(processes, process => process.ScheduleDelivery());
         return processes;
     }
 }

@@ -16,7 +16,7 @@ internal sealed class ModelProcess
     private readonly JobScheduler _board;
     private readonly Func<string, TimeSpan> _work;
     private readonly int _places;
-    private int _heard;
+    private int _delivered;
     private int _running;
     private int _rest;
     private bool _isBusy;
@@ -30,7 +30,7 @@ internal sealed class ModelProcess
         _machine = new(world, TimeSpan.FromDays(world.Random.Next(-1, 2)), 1 + ((world.Random.NextDouble() - 0.5) / 2000));
         _clock = new(_ => throw new NotSupportedException(), _machine);
         _board = new(plans, world.Random);
-        Hear(store.Log.Count);
+        DeliverChanges(store.Log.Count);
     }
 
     public bool IsAlive { get; private set; } = true;
@@ -47,17 +47,17 @@ internal sealed class ModelProcess
     public bool HadTroubleSince(DateTimeOffset time) => !IsAlive || _lastTrouble >= time;
 
     /// <summary>Schedules the in-order delivery of some of the store's changes.</summary>
-    public void TellLater()
+    public void ScheduleDelivery()
     {
         var until = _store.Log.Count;
-        _world.At((_store.IsAway ? _store.AwayUntil : _world.Now) + _world.Draw(Latency), () => Do(() => Hear(until)));
+        _world.At((_store.IsUnreachable ? _store.UnreachableUntil : _world.Now) + _world.Draw(Latency), () => Do(() => DeliverChanges(until)));
     }
 
-    private void Hear(int until)
+    private void DeliverChanges(int until)
     {
-        for (; _heard < until; _heard++)
+        for (; _delivered < until; _delivered++)
         {
-            var (path, content, revision) = _store.Log[_heard];
+            var (path, content, revision) = _store.Log[_delivered];
             if (content is null)
             {
                 _board.ApplyDelete(path, revision);
@@ -85,14 +85,14 @@ internal sealed class ModelProcess
     }
 
     /// <summary>Sends a request. A request without a reply may still have been applied.</summary>
-    private void Ask<T>(Func<T> request, Action<T> answer, Action noAnswer)
+    private void SendRequest<T>(Func<T> request, Action<T> answer, Action noAnswer)
     {
         var isLost = _store.LosesAnswers && _world.Random.Next(200) == 0;
         _world.After(_world.Draw(Latency), () =>
         {
-            if (_store.IsAway)
+            if (_store.IsUnreachable)
             {
-                _lastTrouble = _store.AwayUntil;
+                _lastTrouble = _store.UnreachableUntil;
                 _world.After(RequestTimeout, () => Do(noAnswer));
                 return;
             }
@@ -156,7 +156,7 @@ internal sealed class ModelProcess
     private void Wait<T>(Func<T> request, Action<T> answer)
     {
         _isBusy = true;
-        Ask(request, result => Go(() => answer(result)), () => Go(() => { }));
+        SendRequest(request, result => Go(() => answer(result)), () => Go(() => { }));
 
         void Go(Action then)
         {
@@ -207,7 +207,7 @@ internal sealed class ModelProcess
             }
 
             var sent = _world.Now;
-            Ask(() => _store.Prolong(run.Lease), isThere => run.Confirmed = isThere ? sent : default, () => { });
+            SendRequest(() => _store.RenewLease(run.Lease), isThere => run.Confirmed = isThere ? sent : default, () => { });
             Renew(run);
         }));
         var confirmed = run.Confirmed;
@@ -230,7 +230,7 @@ internal sealed class ModelProcess
         }
 
         var end = new JobEnd(run.State.Turn!, default, _clock.Now, "", null);
-        Ask(
+        SendRequest(
             () => _journal.End(run.Name, run.Lease, run.Revision, JobRules.Complete(run.State, end)),
             revision =>
             {

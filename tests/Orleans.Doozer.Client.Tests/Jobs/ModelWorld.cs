@@ -45,9 +45,9 @@ internal sealed class ModelStore(ModelWorld world)
     public Action Changed { get; set; } = () => { };
 
     /// <summary>The store is unreachable until this time.</summary>
-    public DateTimeOffset AwayUntil { get; private set; }
+    public DateTimeOffset UnreachableUntil { get; private set; }
 
-    public bool IsAway => world.Now < AwayUntil;
+    public bool IsUnreachable => world.Now < UnreachableUntil;
 
     /// <summary>Whether some requests are applied but never answered.</summary>
     public bool LosesAnswers { get; init; }
@@ -73,7 +73,7 @@ internal sealed class ModelStore(ModelWorld world)
         }
 
         var lease = ++_lastLease;
-        Prolong(lease, isNew: true);
+        RenewLease(lease, isNew: true);
         Set(JobFiles.ClaimOf(step.Name), [], lease);
         return (Set(JobFiles.StateOf(step.Name), step.State.Format()), lease);
     }
@@ -84,7 +84,7 @@ internal sealed class ModelStore(ModelWorld world)
         return Delete(JobFiles.ClaimOf(name));
     }
 
-    public bool Prolong(int lease, bool isNew = false)
+    public bool RenewLease(int lease, bool isNew = false)
     {
         if (!isNew && !_leases.ContainsKey(lease))
         {
@@ -106,20 +106,20 @@ internal sealed class ModelStore(ModelWorld world)
         }
     }
 
-    public void GoAway(TimeSpan time)
+    public void BeginOutage(TimeSpan time)
     {
-        AwayUntil = world.Now + time;
-        world.At(AwayUntil, () =>
+        UnreachableUntil = world.Now + time;
+        world.At(UnreachableUntil, () =>
         {
             // A new leader resets each lease to its full TTL.
-            _leases.Keys.ToList().ForEach(lease => Prolong(lease));
+            _leases.Keys.ToList().ForEach(lease => RenewLease(lease));
             Changed();
         });
     }
 
     private void Expire(int lease, DateTimeOffset end)
     {
-        if (!IsAway && _leases.TryGetValue(lease, out var last) && last == end)
+        if (!IsUnreachable && _leases.TryGetValue(lease, out var last) && last == end)
         {
             EndLease(lease);
         }

@@ -11,7 +11,7 @@ public sealed class ClusterIdentityTests : IDisposable
 {
     private static readonly string Old = ClusterSecret.Create();
     private static readonly string New = ClusterSecret.Create();
-    private readonly Authority _authority = new();
+    private readonly TestCertificateAuthority _authority = new();
     private readonly string _file = Path.GetTempFileName();
 
     public void Dispose()
@@ -22,12 +22,12 @@ public sealed class ClusterIdentityTests : IDisposable
 
     [Fact]
     public async Task Secret_Matching_Authenticates() =>
-        Assert.True((await Meeting.OfAsync(ClusterIdentity.FromSecret(Old), ClusterIdentity.FromSecret(Old))).Succeeded);
+        Assert.True((await HandshakeResult.OfAsync(ClusterIdentity.FromSecret(Old), ClusterIdentity.FromSecret(Old))).Succeeded);
 
     [Fact]
     public async Task Secret_Mismatched_IsReportedOnBothSides()
     {
-        var meeting = await Meeting.OfAsync(ClusterIdentity.FromSecret(Old), ClusterIdentity.FromSecret(New));
+        var meeting = await HandshakeResult.OfAsync(ClusterIdentity.FromSecret(Old), ClusterIdentity.FromSecret(New));
 
         Assert.Contains("another secret", meeting.Client, StringComparison.Ordinal);
         Assert.NotNull(meeting.Server);
@@ -36,8 +36,8 @@ public sealed class ClusterIdentityTests : IDisposable
     [Fact]
     public async Task Secret_OnOneSideOnly_IsReported()
     {
-        Assert.Equal("plain", (await Meeting.OfAsync(null, ClusterIdentity.FromSecret(Old))).Server);
-        Assert.Contains("does not encrypt", (await Meeting.OfAsync(ClusterIdentity.FromSecret(Old), null)).Client, StringComparison.Ordinal);
+        Assert.Equal("plain", (await HandshakeResult.OfAsync(null, ClusterIdentity.FromSecret(Old))).Server);
+        Assert.Contains("does not encrypt", (await HandshakeResult.OfAsync(ClusterIdentity.FromSecret(Old), null)).Client, StringComparison.Ordinal);
     }
 
     /// <summary>
@@ -68,8 +68,8 @@ public sealed class ClusterIdentityTests : IDisposable
     {
         var (earlier, later) = (ClusterIdentity.FromSecret(Secrets(before)), ClusterIdentity.FromSecret(Secrets(after)));
 
-        Assert.True((await Meeting.OfAsync(earlier, later)).Succeeded);
-        Assert.True((await Meeting.OfAsync(later, earlier)).Succeeded);
+        Assert.True((await HandshakeResult.OfAsync(earlier, later)).Succeeded);
+        Assert.True((await HandshakeResult.OfAsync(later, earlier)).Succeeded);
 
         static string Secrets(string letters) => letters.Replace("O", Old, StringComparison.Ordinal).Replace("N", New, StringComparison.Ordinal);
     }
@@ -90,13 +90,13 @@ public sealed class ClusterIdentityTests : IDisposable
 
         File.WriteAllText(_file, "nonsense");
         time.Advance(TimeSpan.FromSeconds(1));
-        Assert.True((await Meeting.OfAsync(ClusterIdentity.FromSecret(Old), identity)).Succeeded);
+        Assert.True((await HandshakeResult.OfAsync(ClusterIdentity.FromSecret(Old), identity)).Succeeded);
         Assert.Contains("too weak", identity.Problem, StringComparison.Ordinal);
 
         File.WriteAllText(_file, New + "\n");
         time.Advance(TimeSpan.FromSeconds(1));
-        Assert.True((await Meeting.OfAsync(ClusterIdentity.FromSecret(New), identity)).Succeeded);
-        Assert.False((await Meeting.OfAsync(ClusterIdentity.FromSecret(Old), identity)).Succeeded);
+        Assert.True((await HandshakeResult.OfAsync(ClusterIdentity.FromSecret(New), identity)).Succeeded);
+        Assert.False((await HandshakeResult.OfAsync(ClusterIdentity.FromSecret(Old), identity)).Succeeded);
         Assert.Null(identity.Problem);
     }
 
@@ -112,7 +112,7 @@ public sealed class ClusterIdentityTests : IDisposable
         var session = 0;
         using var signedIn = server.WhileSecret(Old, () => session++);
 
-        await using var call = await Call.OpenAsync(ClusterIdentity.FromSecret($"{Old},{New}"), server);
+        await using var call = await ConnectionPair.OpenAsync(ClusterIdentity.FromSecret($"{Old},{New}"), server);
         foreach (var step in new[] { $"{Old}\n{New}", $"{New}\n{Old}" })
         {
             File.WriteAllText(_file, step);
@@ -132,9 +132,9 @@ public sealed class ClusterIdentityTests : IDisposable
     public async Task Ca_Replaced_ClosesItsConnectionsButARenewedCertificateDoesNot()
     {
         var time = new FakeTimeProvider();
-        using var other = new Authority();
+        using var other = new TestCertificateAuthority();
         var server = _authority.Certify(host: "server", time: time);
-        await using var call = await Call.OpenAsync(_authority.Certify(host: "client"), server);
+        await using var call = await ConnectionPair.OpenAsync(_authority.Certify(host: "client"), server);
 
         _authority.Write("server", days: 30);
         time.Advance(TimeSpan.FromSeconds(1));
@@ -148,31 +148,31 @@ public sealed class ClusterIdentityTests : IDisposable
 
     [Fact]
     public async Task Certificates_FromTheSameCa_Authenticate() =>
-        Assert.True((await Meeting.OfAsync(_authority.Certify(host: "client"), _authority.Certify(wanted: "client"))).Succeeded);
+        Assert.True((await HandshakeResult.OfAsync(_authority.Certify(host: "client"), _authority.Certify(wanted: "client"))).Succeeded);
 
     [Fact]
     public async Task Certificates_WrongNameExpiredOrMissing_AreRejected()
     {
-        using var other = new Authority();
+        using var other = new TestCertificateAuthority();
         var server = _authority.Certify(wanted: "client");
 
-        Assert.False((await Meeting.OfAsync(_authority.Certify(host: "somebody"), server)).Succeeded);
-        Assert.False((await Meeting.OfAsync(_authority.Certify(days: -1, host: "client"), server)).Succeeded);
-        Assert.False((await Meeting.OfAsync(other.Certify(host: "client"), server)).Succeeded);
-        Assert.False((await Meeting.OfAsync(ClusterIdentity.FromSecret(Old), server)).Succeeded);
+        Assert.False((await HandshakeResult.OfAsync(_authority.Certify(host: "somebody"), server)).Succeeded);
+        Assert.False((await HandshakeResult.OfAsync(_authority.Certify(days: -1, host: "client"), server)).Succeeded);
+        Assert.False((await HandshakeResult.OfAsync(other.Certify(host: "client"), server)).Succeeded);
+        Assert.False((await HandshakeResult.OfAsync(ClusterIdentity.FromSecret(Old), server)).Succeeded);
     }
 
     [Fact]
     public async Task Certificates_Rejected_ReportTheReasonOnBothSides()
     {
-        var stranger = await Meeting.OfAsync(_authority.Certify(host: "somebody"), _authority.Certify(wanted: "client"));
+        var stranger = await HandshakeResult.OfAsync(_authority.Certify(host: "somebody"), _authority.Certify(wanted: "client"));
         Assert.Contains("'somebody' does not contain the name 'client'", stranger.Server, StringComparison.Ordinal);
 
-        var late = await Meeting.OfAsync(_authority.Certify(), _authority.Certify(days: -1, host: "late"));
+        var late = await HandshakeResult.OfAsync(_authority.Certify(), _authority.Certify(days: -1, host: "late"));
         Assert.Contains("its certificate is not accepted here: 'late' expired on ", late.Client, StringComparison.Ordinal);
 
         var ended = _authority.Certify(days: -1, host: "ended");
-        Assert.Contains("'ended' expired on ", (await Meeting.OfAsync(ended, _authority.Certify())).Server, StringComparison.Ordinal);
+        Assert.Contains("'ended' expired on ", (await HandshakeResult.OfAsync(ended, _authority.Certify())).Server, StringComparison.Ordinal);
         Assert.Contains("'ended' expired on ", ended.OwnProblem, StringComparison.Ordinal);
     }
 
@@ -182,7 +182,7 @@ public sealed class ClusterIdentityTests : IDisposable
     [InlineData("authority", "another CA named 'CN=authority' issued 'db1'")]
     public void Certificate_FromAnotherCa_ReportsTheIssuer(string name, string expected)
     {
-        using var other = new Authority(name: name);
+        using var other = new TestCertificateAuthority(name: name);
         other.Write("db1", days: 9);
         var own = other.FilesOf("db1");
 
@@ -193,7 +193,7 @@ public sealed class ClusterIdentityTests : IDisposable
     [Fact]
     public void Certificate_WithoutItsIssuers_ReportsWhichOneIsMissing()
     {
-        using var issuing = new Authority(_authority, "issuing");
+        using var issuing = new TestCertificateAuthority(_authority, "issuing");
         issuing.Write("node", days: 9);
         var (root, own) = (_authority.FilesOf("").Authority, issuing.FilesOf("node"));
 
@@ -259,12 +259,12 @@ public sealed class ClusterIdentityTests : IDisposable
         var time = new FakeTimeProvider();
         var server = _authority.Certify(days: -1, host: "server", time: time);
         var client = _authority.Certify(host: "client");
-        Assert.False((await Meeting.OfAsync(client, server)).Succeeded);
+        Assert.False((await HandshakeResult.OfAsync(client, server)).Succeeded);
 
         _authority.Write("server", days: 90);
         time.Advance(TimeSpan.FromSeconds(1));
 
-        Assert.True((await Meeting.OfAsync(client, server)).Succeeded);
+        Assert.True((await HandshakeResult.OfAsync(client, server)).Succeeded);
         Assert.InRange(server.Expires!.Value - DateTimeOffset.UtcNow, TimeSpan.FromDays(89), TimeSpan.FromDays(91));
     }
 }

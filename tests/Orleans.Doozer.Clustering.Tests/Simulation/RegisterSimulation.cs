@@ -17,7 +17,7 @@ internal sealed record Variant
     public bool AnswerWaitsForDisk { get; init; } = true;
 
     /// <summary>Gets whether an impossible request is rejected.</summary>
-    public bool RefusesLies { get; init; } = true;
+    public bool RejectsForgedRequests { get; init; } = true;
 }
 
 /// <summary>
@@ -77,7 +77,7 @@ internal sealed class RegisterSimulation
             At(_lies.Between(300, 9_000), () =>
             {
                 var to = _lies.Between(0, NodeCount - 1);
-                _nodes[to].HearLie(_nodes[(to + _lies.Between(1, NodeCount - 1)) % NodeCount], _lies);
+                _nodes[to].ReceiveForgedRequest(_nodes[(to + _lies.Between(1, NodeCount - 1)) % NodeCount], _lies);
             });
         }
 
@@ -185,7 +185,7 @@ internal sealed class RegisterSimulation
         /// Receives a message that a faulty or compromised member could send. Some use the ballot that this node accepted last,
         /// whose value must not change.
         /// </summary>
-        public void HearLie(SimNode inNameOf, DeterministicRandom random)
+        public void ReceiveForgedRequest(SimNode inNameOf, DeterministicRandom random)
         {
             var far = new Ballot(-random.Between(1, 3), inNameOf.Peer.Node);
             var state = _votes.Accepted ?? RegisterState.Genesis(inNameOf.Peer);
@@ -222,7 +222,7 @@ internal sealed class RegisterSimulation
 
         private void Vote(RegisterRequest request, SimNode from)
         {
-            var decision = world._variant.RefusesLies && from != this && PeerRules.Validate(request, _votes.Promised) is { } flaw
+            var decision = world._variant.RejectsForgedRequests && from != this && PeerRules.Validate(request, _votes.Promised) is { } flaw
                 ? new RegisterDecision(new RejectedReply(flaw), _votes)
                 : RegisterAcceptor.Decide(_votes, Cluster, request);
             var reply = () => world.Carry(() => from.Answer(peer.Node, decision.Reply));

@@ -46,7 +46,7 @@ public sealed class RegisterSimulationTests(ITestOutputHelper output)
     public void InjectedBug_ReplyBeforeSync_IsCaught() => Caught(Variant.Shipping with { AnswerWaitsForDisk = false });
 
     [Fact]
-    public void InjectedBug_ForgedRequestsAccepted_IsCaught() => Caught(Variant.Shipping with { RefusesLies = false });
+    public void InjectedBug_ForgedRequestsAccepted_IsCaught() => Caught(Variant.Shipping with { RejectsForgedRequests = false });
 
     [Fact]
     public void InjectedBug_QuorumOneShort_IsCaught() => Caught(Variant.Shipping with { Proposer = self => new OneShort(self) });

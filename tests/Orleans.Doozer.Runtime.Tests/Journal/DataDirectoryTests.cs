@@ -98,7 +98,7 @@ public sealed class DataDirectoryTests : IDisposable
         await using (var open = new OpenJournal(_scratch.Path))
         {
             using var go = new ManualResetEventSlim();
-            open.Journal.Append("a", [Accept(1)], _ => go.Wait(Patience));
+            open.Journal.Append("a", [Accept(1)], _ => go.Wait(TestTimeout));
 
             var first = open.Directory.AdoptClusterAsync("c1", default);
             var second = open.Directory.AdoptClusterAsync("c2", default);
@@ -106,9 +106,9 @@ public sealed class DataDirectoryTests : IDisposable
             Assert.Null(open.Directory.ClusterId);
 
             go.Set();
-            await first.WaitAsync(Patience);
+            await first.WaitAsync(TestTimeout);
             Assert.Equal("c1", open.Directory.ClusterId);
-            await Assert.ThrowsAsync<JournalException>(() => second.WaitAsync(Patience));
+            await Assert.ThrowsAsync<JournalException>(() => second.WaitAsync(TestTimeout));
         }
 
         Assert.Equal(1, Sql(_scratch.Path, "SELECT count(*) FROM identity WHERE name = 'cluster' AND value = 'c1'"));

@@ -146,7 +146,7 @@ public abstract class JournalContractTests : IAsyncLifetime
             }
         }));
         await Task.WhenAll(threads);
-        Assert.True(all.Wait(Patience));
+        Assert.True(all.Wait(TestTimeout));
 
         Assert.All(
             completions.GroupBy(done => done.Thread),
@@ -169,7 +169,7 @@ public abstract class JournalContractTests : IAsyncLifetime
             });
             names.Add("after the inner append");
         });
-        await done.Task.WaitAsync(Patience);
+        await done.Task.WaitAsync(TestTimeout);
 
         Assert.Equal(["doozer-journal", "after the inner append", "doozer-journal"], names);
     }
@@ -183,7 +183,7 @@ public abstract class JournalContractTests : IAsyncLifetime
             thrown.SetResult();
             throw new InvalidOperationException("a bug");
         });
-        await thrown.Task.WaitAsync(Patience);
+        await thrown.Task.WaitAsync(TestTimeout);
 
         var error = await Assert.ThrowsAsync<JournalException>(() => Journal.AppendAsync("a", Accept(2)));
         Assert.Contains("a bug", error.Message, StringComparison.Ordinal);
@@ -268,9 +268,9 @@ public abstract class JournalContractTests : IAsyncLifetime
                     Journal.Append("a", [Accept(1)], _ =>
                     {
                         blocked.Set();
-                        release.Wait(Patience);
+                        release.Wait(TestTimeout);
                     });
-                    Assert.True(blocked.Wait(Patience));
+                    Assert.True(blocked.Wait(TestTimeout));
                 }
 
                 tooMany |= i > 1 && !release.IsSet;
@@ -280,10 +280,10 @@ public abstract class JournalContractTests : IAsyncLifetime
         }
 
         var saved = Journal.SaveSnapshotAsync("a", new Slot(6), Chunks(), default);
-        Assert.True(await progress.WaitAsync(Patience));
-        Assert.True(await progress.WaitAsync(Patience));
+        Assert.True(await progress.WaitAsync(TestTimeout));
+        Assert.True(await progress.WaitAsync(TestTimeout));
         release.Set();
-        await saved.WaitAsync(Patience);
+        await saved.WaitAsync(TestTimeout);
 
         Assert.False(tooMany, "a third chunk was made while the first was not written");
         Assert.Equal(20, Journal.Snapshot("a")!.Length);
@@ -307,15 +307,15 @@ public abstract class JournalContractTests : IAsyncLifetime
     {
         var completed = new TaskCompletionSource<JournalException?>();
         Journal.Append("a", [Accept(1)], completed.SetResult);
-        await Journal.DisposeAsync().AsTask().WaitAsync(Patience);
-        Assert.Null(await completed.Task.WaitAsync(Patience));
+        await Journal.DisposeAsync().AsTask().WaitAsync(TestTimeout);
+        Assert.Null(await completed.Task.WaitAsync(TestTimeout));
 
         Assert.Throws<JournalException>(() => Journal.Append("a", [Accept(2)], null));
-        await Assert.ThrowsAsync<JournalException>(() => Journal.PutRecordAsync("x", [1], default).WaitAsync(Patience));
-        await Assert.ThrowsAsync<JournalException>(() => Journal.SaveSnapshotAsync("a", new Slot(1), [[1]], default).WaitAsync(Patience));
+        await Assert.ThrowsAsync<JournalException>(() => Journal.PutRecordAsync("x", [1], default).WaitAsync(TestTimeout));
+        await Assert.ThrowsAsync<JournalException>(() => Journal.SaveSnapshotAsync("a", new Slot(1), [[1]], default).WaitAsync(TestTimeout));
         Assert.Throws<JournalException>(() => Journal.Load("a"));
         Assert.Throws<JournalException>(() => Journal.GetRecord("x"));
-        await Journal.DisposeAsync().AsTask().WaitAsync(Patience);
+        await Journal.DisposeAsync().AsTask().WaitAsync(TestTimeout);
     }
 
     protected abstract IJournal Open();

@@ -47,7 +47,7 @@ internal sealed class OpenJournal : IAsyncDisposable
 
 internal static class JournalTesting
 {
-    public static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+    public static readonly TimeSpan TestTimeout = TimeSpan.FromSeconds(30);
 
     public static NodeId NodeA { get; } = NodeId.Parse("NODEA");
 
@@ -77,7 +77,7 @@ internal static class JournalTesting
                 done.SetException(error);
             }
         });
-        await done.Task.WaitAsync(Patience);
+        await done.Task.WaitAsync(TestTimeout);
     }
 
     public static long[] Slots(this PersistedState state) => [.. state.Entries.Select(entry => entry.Slot.Value)];

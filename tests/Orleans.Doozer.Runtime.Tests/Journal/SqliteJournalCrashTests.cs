@@ -27,7 +27,7 @@ public sealed class SqliteJournalCrashTests : IDisposable
             CopyDatabase(Node, _scratch.Below("copy"));
             done.SetResult();
         });
-        await done.Task.WaitAsync(Patience);
+        await done.Task.WaitAsync(TestTimeout);
 
         await using var copy = new OpenJournal(_scratch.Below("copy"));
         Assert.Equal([1, 2], copy.Journal.Load("a").Slots());
@@ -109,7 +109,7 @@ public sealed class SqliteJournalCrashTests : IDisposable
                 synced.Add(new FileInfo(wal).Length);
                 done.SetResult();
             });
-            await done.Task.WaitAsync(Patience);
+            await done.Task.WaitAsync(TestTimeout);
         }
 
         for (var cut = 3; cut < 11; cut++)
@@ -157,7 +157,7 @@ public sealed class SqliteJournalCrashTests : IDisposable
             await open.Journal.SaveSnapshotAsync("a", new Slot(1), old, default);
             armed = true;
             await open.Journal.SaveSnapshotAsync("a", new Slot(2), next, default);
-            await removed.Task.WaitAsync(Patience);
+            await removed.Task.WaitAsync(TestTimeout);
         }
 
         var seen = new List<long>();
@@ -195,7 +195,7 @@ public sealed class SqliteJournalCrashTests : IDisposable
         await using var copy = new OpenJournal(
             _scratch.Below("copy"), new JournalOptions { Probe = _ => cleaned.TrySetResult() });
         Assert.Null(copy.Journal.LoadSnapshot("a"));
-        await cleaned.Task.WaitAsync(Patience);
+        await cleaned.Task.WaitAsync(TestTimeout);
         Assert.Equal(0, Sql(_scratch.Below("copy"), "SELECT count(*) FROM snapshot"));
         await copy.Journal.SaveSnapshotAsync("a", new Slot(1), [[4]], default);
         Assert.Equal([4], copy.Journal.Snapshot("a"));

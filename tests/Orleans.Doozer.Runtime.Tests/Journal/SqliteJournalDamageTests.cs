@@ -160,7 +160,7 @@ public sealed class SqliteJournalDamageTests : IDisposable
         room = SpaceLevel.Enough;
 
         await Task.WhenAll(writes);
-        Assert.True(SpinWait.SpinUntil(() => !open.Journal.IsBacklogged, Patience));
+        Assert.True(SpinWait.SpinUntil(() => !open.Journal.IsBacklogged, TestTimeout));
         Assert.Equal(20, open.Journal.Load("a").Entries.Count);
     }
 
@@ -172,7 +172,7 @@ public sealed class SqliteJournalDamageTests : IDisposable
 
         open.Journal.Append("a", [Accept(1, batch: new byte[2 << 20])], null);
 
-        Assert.True(SpinWait.SpinUntil(() => !open.Journal.IsBacklogged, Patience));
+        Assert.True(SpinWait.SpinUntil(() => !open.Journal.IsBacklogged, TestTimeout));
         Assert.Single(open.Journal.Load("a").Entries);
     }
 

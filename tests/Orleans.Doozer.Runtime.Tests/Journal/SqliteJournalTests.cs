@@ -49,9 +49,9 @@ public sealed class SqliteJournalTests : IDisposable
         open.Journal.Append("a", [Accept(1)], _ =>
         {
             busy.Set();
-            go.Wait(Patience);
+            go.Wait(TestTimeout);
         });
-        Assert.True(busy.Wait(Patience));
+        Assert.True(busy.Wait(TestTimeout));
 
         var appends = Enumerable.Range(2, 50).Select(slot => open.Journal.AppendAsync("a", Accept(slot))).ToArray();
         go.Set();
@@ -85,7 +85,7 @@ public sealed class SqliteJournalTests : IDisposable
 
         open.Journal.Append("a", [Decided(1)], null);
 
-        await committed.Task.WaitAsync(Patience);
+        await committed.Task.WaitAsync(TestTimeout);
     }
 
     [Fact]
@@ -170,7 +170,7 @@ public sealed class SqliteJournalTests : IDisposable
         await open.Journal.AppendAsync("a", Truncate(28));
         Assert.Equal(7, open.Journal.Load("a").Entries.Count);
 
-        await cleaned.Task.WaitAsync(Patience);
+        await cleaned.Task.WaitAsync(TestTimeout);
         Assert.Equal([25, 15, 7], left);
     }
 
@@ -201,7 +201,7 @@ public sealed class SqliteJournalTests : IDisposable
         await using var again = new OpenJournal(
             copy, new JournalOptions { Probe = step => cleaned.TrySetResult() });
         Assert.Equal([31, 32, 33, 34, 35], again.Journal.Load("a").Slots());
-        await cleaned.Task.WaitAsync(Patience);
+        await cleaned.Task.WaitAsync(TestTimeout);
         Assert.Equal(5, Sql(copy, "SELECT count(*) FROM log"));
     }
 
@@ -234,7 +234,7 @@ public sealed class SqliteJournalTests : IDisposable
             Assert.False(reader.MoveNext());
         }
 
-        Assert.True(await removed.WaitAsync(Patience));
+        Assert.True(await removed.WaitAsync(TestTimeout));
         Assert.Equal(1, Sql(_scratch.Path, "SELECT count(*) FROM snapshot"));
         Assert.Throws<InvalidOperationException>(() => late.First());
         Assert.Equal([4], open.Journal.Snapshot("a"));
@@ -253,10 +253,10 @@ public sealed class SqliteJournalTests : IDisposable
             open.Journal.Append("a", [Accept(1)], _ =>
             {
                 busy.Set();
-                go.Wait(Patience);
+                go.Wait(TestTimeout);
                 steps.Clear();
             });
-            Assert.True(busy.Wait(Patience));
+            Assert.True(busy.Wait(TestTimeout));
             yield return [1];
 
             // The thread is blocked and the first chunk is queued when the vote arrives.
@@ -265,7 +265,7 @@ public sealed class SqliteJournalTests : IDisposable
             yield return [2];
         }
 
-        await open.Journal.SaveSnapshotAsync("a", new Slot(1), Chunks(), default).WaitAsync(Patience);
+        await open.Journal.SaveSnapshotAsync("a", new Slot(1), Chunks(), default).WaitAsync(TestTimeout);
         await vote;
 
         Assert.Equal(

@@ -7,7 +7,7 @@ namespace Orleans.Doozer.Viewer.Tests.Support;
 internal sealed class PageSocket(ClientWebSocket socket) : IDisposable
 {
     // One timeout covers all waits. Some frames arrive every second, so a test that missed a frame would otherwise hang.
-    private readonly CancellationTokenSource _patience = new(TimeSpan.FromMinutes(1));
+    private readonly CancellationTokenSource _timeout = new(TimeSpan.FromMinutes(1));
 
     /// <summary>The server's close code, or null while the socket is open.</summary>
     public int? CloseCode => (int?)socket.CloseStatus;
@@ -23,7 +23,7 @@ internal sealed class PageSocket(ClientWebSocket socket) : IDisposable
         var length = 0;
         while (true)
         {
-            var part = await socket.ReceiveAsync(buffer.AsMemory(length), _patience.Token);
+            var part = await socket.ReceiveAsync(buffer.AsMemory(length), _timeout.Token);
             if (part.MessageType == WebSocketMessageType.Close)
             {
                 return null;
@@ -64,7 +64,7 @@ internal sealed class PageSocket(ClientWebSocket socket) : IDisposable
 
     public void Dispose()
     {
-        _patience.Dispose();
+        _timeout.Dispose();
         socket.Dispose();
     }
 }

@@ -96,7 +96,7 @@ internal sealed class Site : IAsyncDisposable
     }
 
     /// <summary>Requests the session, as the page does on load, and stores the CSRF token.</summary>
-    public async Task<JsonElement> GetSessionAsync() => Learn(await GetJsonAsync("/api/session"));
+    public async Task<JsonElement> GetSessionAsync() => SaveCsrfToken(await GetJsonAsync("/api/session"));
 
     /// <summary>Signs in and returns the HTTP status.</summary>
     public async Task<HttpStatusCode> SignInAsync(string secret)
@@ -105,7 +105,7 @@ internal sealed class Site : IAsyncDisposable
         using var response = await SendAsync(HttpMethod.Post, "/api/session", new { secret });
         if (response.IsSuccessStatusCode)
         {
-            Learn(Json(await response.Content.ReadAsStringAsync()));
+            SaveCsrfToken(Json(await response.Content.ReadAsStringAsync()));
         }
 
         return response.StatusCode;
@@ -172,7 +172,7 @@ internal sealed class Site : IAsyncDisposable
         return reply.Revision.Value;
     }
 
-    private JsonElement Learn(JsonElement session)
+    private JsonElement SaveCsrfToken(JsonElement session)
     {
         _csrf = session.GetProperty("csrf").GetString()!;
         return session;

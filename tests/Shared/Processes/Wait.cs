@@ -9,14 +9,14 @@ internal static class Wait
     /// <summary>Polls until a condition holds.</summary>
     /// <param name="holds">Evaluates the condition.</param>
     /// <param name="expected">A description of the condition.</param>
-    /// <param name="patience">The timeout; one minute by default.</param>
+    /// <param name="timeout">The timeout; one minute by default.</param>
     /// <param name="stop">Cancels the wait.</param>
     /// <returns>The elapsed time.</returns>
     /// <exception cref="TimeoutException">The condition did not hold in time.</exception>
     public static async Task<TimeSpan> UntilAsync(
-        Func<Task<bool>> holds, string expected, TimeSpan? patience = null, CancellationToken stop = default)
+        Func<Task<bool>> holds, string expected, TimeSpan? timeout = null, CancellationToken stop = default)
     {
-        var limit = patience ?? TimeSpan.FromSeconds(60);
+        var limit = timeout ?? TimeSpan.FromSeconds(60);
         var start = TimeProvider.System.GetTimestamp();
         for (var asked = start; !await holds(); asked = TimeProvider.System.GetTimestamp())
         {

@@ -31,7 +31,7 @@ internal sealed class Checker
 
     public Model Model { get; }
 
-    public Loyalty Loyalty { get; }
+    public LeaderStickiness Loyalty { get; }
 
     public Rebalancing Rebalancing { get; }
 

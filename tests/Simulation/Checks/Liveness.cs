@@ -105,7 +105,7 @@ internal sealed class Liveness(World world, Operator @operator)
 
     private void EndLeases(long boundUs)
     {
-        world.Holders.WatchEnds();
+        world.Holders.WatchExpirations();
         world.Holders.Processes.ForEach(process => process.Die());
         Await(boundUs, "the leases have ended", () => !world.Holders.IsAnyLeft);
         world.Holders.RequireNothingLeft();

@@ -142,7 +142,7 @@ internal sealed class Model
             }
 
             var path = write.Kind == WriteKind.Append ? $"{write.Path}/{Revision + changes.Count + 1:d16}" : write.Path;
-            var error = tree.Judge(write, path, byNode: isOwn);
+            var error = tree.Validate(write, path, byNode: isOwn);
             if (error != DoozerErrorCode.None)
             {
                 return new(error, new(Revision), false);

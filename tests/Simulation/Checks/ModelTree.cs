@@ -98,7 +98,7 @@ internal sealed class ModelTree
     }
 
     /// <summary>Validates a write against the current state.</summary>
-    public DoozerErrorCode Judge(DoozerWrite write, string path, bool byNode)
+    public DoozerErrorCode Validate(DoozerWrite write, string path, bool byNode)
     {
         if (write.Kind == WriteKind.Nop)
         {
@@ -116,14 +116,14 @@ internal sealed class ModelTree
         }
 
         return write.Kind == WriteKind.Delete || write.Lease.IsNone || _files.ContainsKey(write.Lease.Path)
-            ? JudgeControl(write, path, byNode)
+            ? ValidateControl(write, path, byNode)
             : DoozerErrorCode.LeaseEnded;
     }
 
     /// <summary>
     /// Validates a control write. Only nodes that registered themselves can vote, and a vote is removed by emptying its file.
     /// </summary>
-    private DoozerErrorCode JudgeControl(DoozerWrite write, string path, bool byNode)
+    private DoozerErrorCode ValidateControl(DoozerWrite write, string path, bool byNode)
     {
         var isDelete = write.Kind == WriteKind.Delete;
         if (IsVote(path))

@@ -74,7 +74,7 @@ internal sealed class DirectCluster
     /// <returns>The number of ticks.</returns>
     public int CatchUp(DirectNode node)
     {
-        node.IsCutOff = false;
+        node.IsPartitioned = false;
         for (var ticks = 1; ticks < 1000; ticks++)
         {
             if (node.Replica.Machine is null)
@@ -132,7 +132,7 @@ internal sealed class DirectCluster
         NowMs += 15;
         foreach (var node in _nodes.Values)
         {
-            if (!node.IsCutOff)
+            if (!node.IsPartitioned)
             {
                 node.Step((replica, effects) =>
                 {
@@ -152,7 +152,7 @@ internal sealed class DirectCluster
             var (from, to, message) = sent;
             if (from != to)
             {
-                if (_nodes[to].IsCutOff || _nodes[from].IsCutOff)
+                if (_nodes[to].IsPartitioned || _nodes[from].IsPartitioned)
                 {
                     continue;
                 }

@@ -26,7 +26,7 @@ internal sealed class DirectNode
     public Replica Replica { get; }
 
     /// <summary>Gets or sets whether messages to the node are dropped.</summary>
-    public bool IsCutOff { get; set; }
+    public bool IsPartitioned { get; set; }
 
     /// <summary>Gets the peak number of entries in the journal.</summary>
     public long PeakEntries { get; private set; }

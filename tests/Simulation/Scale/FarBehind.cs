@@ -25,9 +25,9 @@ internal static class FarBehind
         var away = cluster.AddFollower("B");
         var shortly = cluster.AddFollower("C");
         cluster.Write(1_000);
-        away.IsCutOff = true;
+        away.IsPartitioned = true;
         cluster.Write(slots - (state.History / 2));
-        shortly.IsCutOff = true;
+        shortly.IsPartitioned = true;
         cluster.Write(state.History / 2);
         var writeSeconds = clock.Elapsed.TotalSeconds;
         return (cluster, writeSeconds,

@@ -25,12 +25,12 @@ internal sealed class Call
     private bool _over;
     private NodeId _hint;
 
-    public Call(World world, DeterministicRandom random, Command command, long patienceUs, Action<CommandOutcome?> done, bool isNewer = false)
+    public Call(World world, DeterministicRandom random, Command command, long timeoutUs, Action<CommandOutcome?> done, bool isNewer = false)
     {
         (_world, _random, _done, _isNewer) = (world, random, done, isNewer);
         _seen = world.History.Begin(command);
         _floor = world.Checker.Acknowledged;
-        _deadlineUs = world.Queue.NowUs + patienceUs;
+        _deadlineUs = world.Queue.NowUs + timeoutUs;
 
         // Use the position of any replica, since the first attempt comes later.
         var door = random.Pick(world.Nodes);

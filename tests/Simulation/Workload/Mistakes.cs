@@ -30,7 +30,7 @@ internal sealed class Mistakes
     {
         if (!Stopped)
         {
-            if (!_operator.IsMourning)
+            if (!_operator.HasRecentLoss)
             {
                 _world.Trace.Add("mistake", 0);
                 _operator.Mistaken++;

@@ -26,7 +26,7 @@ internal sealed class Nemesis
         Enable(options.SlowDisks, SlowDisk);
         Enable(options.FullDisks, node => node.Disk.Full = true);
         Enable(options.ClockStalls, node => node.StallClock(_random.Between(ShortestStallUs, LongestStallUs)));
-        Enable(options.Retreats, Retreat);
+        Enable(options.Retreats, SuspendEligibility);
         Enable(options.Wipes, Wipe);
         Enable(options.FlippedBits, FlipBit);
         Enable(options.Upgrades, Upgrade);
@@ -127,7 +127,7 @@ internal sealed class Nemesis
     }
 
     /// <summary>Makes a node temporarily ineligible to lead, as a full disk or a shutdown does.</summary>
-    private void Retreat(SimNode node)
+    private void SuspendEligibility(SimNode node)
     {
         _world.Trace.Add("retreat", node.Index);
         node.MayLead = false;

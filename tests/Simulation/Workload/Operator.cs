@@ -46,7 +46,7 @@ internal sealed class Operator
     public bool IsQuiet => IsIdle && Mistaken == 0;
 
     /// <summary>Gets whether a node was lost too recently for the leader to know, or a lost node is still a voter.</summary>
-    public bool IsMourning => _world.Queue.NowUs - _lostUs < _lostPauseUs || Votes().Exists(vote => vote.Voter is { Gone: true });
+    public bool HasRecentLoss => _world.Queue.NowUs - _lostUs < _lostPauseUs || Votes().Exists(vote => vote.Voter is { Gone: true });
 
     /// <summary>
     /// Returns whether current and pending configurations keep a majority without this node. Configurations before the last

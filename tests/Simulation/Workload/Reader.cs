@@ -76,11 +76,11 @@ internal sealed class Reader
 
         var node = _random.Pick(_world.Nodes);
         var path = $"/k/{_random.Between(1, _world.Options.Keys)}";
-        var patienceUs = _random.Between(10_000, 4_000_000);
+        var timeoutUs = _random.Between(10_000, 4_000_000);
         node.Run(() =>
         {
             var reader = Read(_world, node, path, () => { });
-            node.RunLater(patienceUs, () => node.StopReading(reader));
+            node.RunLater(timeoutUs, () => node.StopReading(reader));
         });
         _world.Queue.After(_random.Between(1_000, Math.Max(5 * _world.Options.ThinkUs, 30_000)), Next);
     }

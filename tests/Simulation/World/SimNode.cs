@@ -233,7 +233,7 @@ internal sealed partial class SimNode
     }
 
     /// <summary>Reports that a peer is unreachable, as if its process had exited.</summary>
-    public void HearEnd(SimNode ended)
+    public void NotifyPeerExit(SimNode ended)
     {
         if (ended.Id == Replica!.Leader)
         {
@@ -267,7 +267,7 @@ internal sealed partial class SimNode
     }
 
     /// <summary>Delivers an impossible message, which must be rejected. With the injected bug, the node trusts it.</summary>
-    public void HearLie(SimNode from, Message message)
+    public void ReceiveImpossible(SimNode from, Message message)
     {
         _world.Trace.Add("lie", from.Index, Index, message.GetType().Name);
         if (_world.Sabotage == Sabotage.LiesAreBelieved)

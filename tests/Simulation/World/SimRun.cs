@@ -99,7 +99,7 @@ internal static class SimRun
         var @operator = new Operator(world, world.Fork());
         var nemesis = new Nemesis(world, world.Fork(), @operator);
         var mistakes = world.Options.Mistakes ? new Mistakes(world, world.Fork(), @operator) : null;
-        var liar = world.Options.Liar ? new Liar(world, world.Fork()) : null;
+        var liar = world.Options.Liar ? new FaultyMember(world, world.Fork()) : null;
         world.Queue.RunUntil(world.Options.DurationUs);
         world.Trace.Add("heal", 0);
         nemesis.Heal();

@@ -24,8 +24,8 @@ internal sealed class World
         History = new ClientHistory(Queue);
         Network = new Network(this, _random.Fork());
         Mangler = new Mangler(this);
-        HangUps = new HangUps(this);
-        Holders = new Holders(this);
+        HangUps = new Disconnects(this);
+        Holders = new LeaseChecker(this);
         var genesis = CreateNodes();
         Checker = new Checker(this, genesis);
         Start(genesis);
@@ -45,12 +45,12 @@ internal sealed class World
 
     public Mangler Mangler { get; }
 
-    public HangUps HangUps { get; }
+    public Disconnects HangUps { get; }
 
     public Checker Checker { get; }
 
     /// <summary>Gets the checker of the clients' view of their leases.</summary>
-    public Holders Holders { get; }
+    public LeaseChecker Holders { get; }
 
     /// <summary>Gets the history that the clients observed.</summary>
     public ClientHistory History { get; }

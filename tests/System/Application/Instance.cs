@@ -31,21 +31,21 @@ internal static class Instance
         builder.Services.AddHostedService<Finding>();
         using var host = builder.Build();
         var settings = host.Services.GetRequiredService<IConfiguration>();
-        using var telling = ChangeToken.OnChange(settings.GetReloadToken, () => Say("set", settings[Setting]));
-        Say("set", settings[Setting]);
+        using var telling = ChangeToken.OnChange(settings.GetReloadToken, () => Print("set", settings[Setting]));
+        Print("set", settings[Setting]);
         await host.RunAsync(stop);
         return 0;
     }
 
-    private static void Say(string what, object? value) => Console.WriteLine($"{what} {TimeProvider.System.GetTimestamp()} {value}");
+    private static void Print(string what, object? value) => Console.WriteLine($"{what} {TimeProvider.System.GetTimestamp()} {value}");
 
     private sealed class Leading(Leadership leadership) : BackgroundService
     {
         protected override async Task ExecuteAsync(CancellationToken stoppingToken)
         {
-            Say("lead", leadership.Lock.Token);
+            Print("lead", leadership.Lock.Token);
             await Task.Delay(Timeout.Infinite, stoppingToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            Say("-lead", leadership.Lock.Token);
+            Print("-lead", leadership.Lock.Token);
         }
     }
 
@@ -61,11 +61,11 @@ internal static class Instance
                 try
                 {
                     await using var held = await doozer.AcquireLockAsync(Name, stoppingToken);
-                    Say("lock", held.Token);
+                    Print("lock", held.Token);
                     await Task.Delay(Moment, held.Lost).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
 
                     // This is printed before the release, so no other process can acquire the lock earlier.
-                    Say("-lock", held.Token);
+                    Print("-lock", held.Token);
                 }
                 catch (Exception exception) when (exception is DoozerException or OperationCanceledException)
                 {
@@ -79,13 +79,13 @@ internal static class Instance
     private sealed class Finding(ServiceEndpointResolver resolver) : BackgroundService
     {
         private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(100);
-        private static readonly TimeSpan Patience = TimeSpan.FromSeconds(1);
+        private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(1);
 
         protected override async Task ExecuteAsync(CancellationToken stoppingToken)
         {
             for (var last = ""; !stoppingToken.IsCancellationRequested; await Task.Delay(Pause, stoppingToken))
             {
-                using var late = new CancellationTokenSource(Patience);
+                using var late = new CancellationTokenSource(MaxWait);
                 string found;
                 try
                 {
@@ -99,7 +99,7 @@ internal static class Instance
 
                 if (found != last)
                 {
-                    Say("find", last = found);
+                    Print("find", last = found);
                 }
             }
         }

@@ -60,7 +60,7 @@ public sealed class PromiseTests(SharedCluster shared, ITestOutputHelper output)
     /// Checks that one process leads, all see the latest price and exactly the live processes, and the lock keeps changing
     /// holders.
     /// </summary>
-    private async Task RequireAllWellAsync(string when, TimeSpan patience)
+    private async Task RequireAllWellAsync(string when, TimeSpan timeout)
     {
         var living = string.Join(' ', Living.Select(instance => instance.Address).Order(StringComparer.Ordinal));
         var held = Turns("lock").Count;
@@ -71,7 +71,7 @@ public sealed class PromiseTests(SharedCluster shared, ITestOutputHelper output)
             UntilAsync(() => Turns("lock").Count > held + 3, "the lock goes from hand to hand"));
         output.WriteLine($"{when}: settings after {took[0]:s\\.ff} s, discovery {took[1]:s\\.ff} s, leader {took[2]:s\\.ff} s, lock {took[3]:s\\.ff} s");
 
-        Task<TimeSpan> UntilAsync(Func<bool> holds, string expected) => Wait.UntilAsync(() => Task.FromResult(holds()), $"{expected} {when}", patience);
+        Task<TimeSpan> UntilAsync(Func<bool> holds, string expected) => Wait.UntilAsync(() => Task.FromResult(holds()), $"{expected} {when}", timeout);
     }
 
     private static bool FoundNothing(InstanceProcess.Line line) => line.Value.StartsWith("nothing", StringComparison.Ordinal);

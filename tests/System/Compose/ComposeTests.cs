@@ -108,6 +108,6 @@ public sealed class ComposeTests
     {
         var result = SiloCommandLine.Create().Parse(Map(command, data));
         Assert.True(result.Errors.Count == 0, $"{name}: {string.Join(' ', result.Errors.Select(error => error.Message))}");
-        return SiloCommandLine.Read(result, Outside.Of());
+        return SiloCommandLine.Read(result, TestSettings.Of());
     }
 }

@@ -23,7 +23,7 @@ public sealed class KubernetesTests
         var args = ((YamlSequenceNode)Node(container, "args")).Select(arg => $"{arg}".Replace("$(NAME)", $"{name}-1", StringComparison.Ordinal)).ToArray();
         var result = SiloCommandLine.Create().Parse(args);
         Assert.Empty(result.Errors);
-        var given = new GivenSettings(result, Outside.Of());
+        var given = new GivenSettings(result, TestSettings.Of());
         var own = given.Text(AddressCommandLine.Advertise, Setting.Advertise)!;
         var nodes = given.GetList(AddressCommandLine.Attach, Setting.Attach)!;
         Assert.Equal(Enumerable.Range(0, replicas).Select(number => $"{name}-{number}.{Text(service, "metadata", "name")}"), nodes);

@@ -11,7 +11,7 @@ internal sealed class Cuts(ScriptRun run, DoozerdCluster cluster, NetworkLab lab
     private const int Nodes = 5;
 
     /// <summary>A short timeout, so that unresponsive nodes keep receiving new requests.</summary>
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(2);
 
     /// <summary>Gets the partition names that <c>--only</c> accepts.</summary>
     public static IReadOnlyList<string> Names { get; } =
@@ -39,45 +39,45 @@ internal sealed class Cuts(ScriptRun run, DoozerdCluster cluster, NetworkLab lab
         new(lab.Addresses) { Wrapper = lab.Wrapper, Options = ["--voters", $"{lab.Addresses.Count}"] };
 
     /// <summary>Creates a load with a short request timeout.</summary>
-    public static ScriptLoad CreateLoad(NetworkLab lab) => new(lab.Addresses, Patience);
+    public static ScriptLoad CreateLoad(NetworkLab lab) => new(lab.Addresses, MaxWait);
 
     private async Task<string> RunAsync(TimeSpan hold, IReadOnlyList<string> names)
     {
         await using var load = CreateLoad(lab);
-        using var board = new StatusBoard(load.Nodes);
+        using var board = new StatusPoller(load.Nodes);
         load.Start();
-        var results = new List<CutResult>();
-        var trial = new CutTrial(lab, cluster, load);
+        var results = new List<PartitionResult>();
+        var trial = new PartitionTrial(lab, cluster, load);
         foreach (var name in names)
         {
-            var cut = Choose(name, StatusBoard.FindLeader(await board.AskAsync()));
+            var cut = Choose(name, StatusPoller.FindLeader(await board.QueryAsync()));
             var result = await trial.RunAsync(cut, hold, run.Stop);
             results.Add(result);
-            run.Say($"{cut.Name}: {Describe(result)}; {await load.RequireKeptAsync()}");
+            run.Print($"{cut.Name}: {Describe(result)}; {await load.RequireKeptAsync()}");
         }
 
         return $"{results.Count} cuts of at least {hold.TotalSeconds:0} s; cut node dead for Orleans: {Summary(result => result.Dead)}; "
             + $"first write of the majority: {Summary(result => result.FirstWrite)}; after the heal all serve: {Summary(result => result.Serving)}, "
-            + $"all agree: {Summary(result => result.Agreed)}; {CountRestarts()} silos started again by themselves; {await load.JudgeAsync()}";
+            + $"all agree: {Summary(result => result.Agreed)}; {CountRestarts()} silos started again by themselves; {await load.StopAndCheckAsync()}";
 
-        string Summary(Func<CutResult, TimeSpan?> what) => ScriptRun.Summary([.. results.Select(what).OfType<TimeSpan>()]);
+        string Summary(Func<PartitionResult, TimeSpan?> what) => ScriptRun.Summary([.. results.Select(what).OfType<TimeSpan>()]);
     }
 
-    private Cut Choose(string name, int leader) => name switch
+    private Partition Choose(string name, int leader) => name switch
     {
-        "follower-off" => Cut.Off("a follower off", Another(leader), Nodes),
-        "leader-off" => Cut.Off("the leader off", leader, Nodes),
-        "leader-deaf" => Cut.Deaf("the leader hears nobody", leader, Nodes),
-        "leader-mute" => Cut.Mute("nobody hears the leader", leader, Nodes),
-        "follower-deaf" => Cut.Deaf("a follower hears nobody", Another(leader), Nodes),
-        "follower-mute" => Cut.Mute("nobody hears a follower", Another(leader), Nodes),
+        "follower-off" => Partition.Off("a follower off", Another(leader), Nodes),
+        "leader-off" => Partition.Off("the leader off", leader, Nodes),
+        "leader-deaf" => Partition.Deaf("the leader hears nobody", leader, Nodes),
+        "leader-mute" => Partition.Mute("nobody hears the leader", leader, Nodes),
+        "follower-deaf" => Partition.Deaf("a follower hears nobody", Another(leader), Nodes),
+        "follower-mute" => Partition.Mute("nobody hears a follower", Another(leader), Nodes),
         _ => Split(),
     };
 
-    private Cut Split()
+    private Partition Split()
     {
         var order = run.Shuffle(Enumerable.Range(0, Nodes));
-        return Cut.Split("2-2-1", order[..2], order[2..4], order[4..]);
+        return Partition.Split("2-2-1", order[..2], order[2..4], order[4..]);
     }
 
     private int Another(int leader) => (leader + 1 + run.Random.Next(Nodes - 1)) % Nodes;
@@ -85,7 +85,7 @@ internal sealed class Cuts(ScriptRun run, DoozerdCluster cluster, NetworkLab lab
     private int CountRestarts() => cluster.Nodes.Sum(
         node => node.Log.Split('\n').Count(line => line.Contains("The other nodes declared this node dead", StringComparison.Ordinal)));
 
-    private static string Describe(CutResult result) =>
+    private static string Describe(PartitionResult result) =>
         (result.FirstWrite is { } first ? $"majority's first write after {ScriptRun.Seconds(first)}, " : "no side writes, ")
         + (result.Dead is { } dead ? $"dead for Orleans after {ScriptRun.Seconds(dead)}, " : "")
         + $"minority asked {result.Asked} times and silent; after the heal all serve in {ScriptRun.Seconds(result.Serving)}, agree in "

@@ -31,7 +31,7 @@ internal sealed class FeatureSoak(ScriptRun run, DoozerdCluster cluster, string[
         await using var overOrleans = DoozerClient.Connect(cluster.Uri);
         await using var overTcp = DoozerClient.Connect(cluster.Uri, new DoozerClientOptions { SinglePort = true });
         await using var load = new ScriptLoad([.. cluster.Nodes.Select(node => node.Address)]);
-        using var board = new StatusBoard(load.Nodes);
+        using var board = new StatusPoller(load.Nodes);
 
         // A wiped node must receive these in a snapshot of many chunks.
         var large = new byte[LargeBytes];
@@ -59,11 +59,11 @@ internal sealed class FeatureSoak(ScriptRun run, DoozerdCluster cluster, string[
             await FeatureTour.UseCliAsync(cluster.Nodes[index].Uri, Path.Combine(cluster.Root, "backup"));
             await FeatureTour.UseHttpAsync(web, run.Stop);
             cluster.Nodes.ForEach(node => NativeCode.RequireComplete(node.Log, []));
-            run.Say($"round {round + 1}: {fault} node {index}; RSS {string.Join(' ', cluster.Nodes.Select(RssMib))} MiB");
+            run.Print($"round {round + 1}: {fault} node {index}; RSS {string.Join(' ', cluster.Nodes.Select(RssMib))} MiB");
             await Task.Delay(duration == TimeSpan.Zero ? TimeSpan.Zero : Pause, run.Stop);
         }
 
-        return $"{round} rounds; {await load.JudgeAsync()}";
+        return $"{round} rounds; {await load.StopAndCheckAsync()}";
     }
 
     private async Task RestartAsync(int index, Fault fault)

@@ -37,11 +37,11 @@ internal static class JobRunner
 
     private static async Task WorkAsync(ScheduledRun run, CancellationToken stopping)
     {
-        Say("began");
+        Print("began");
         await Task.Delay(LongestWork * Random.Shared.NextDouble(), stopping);
-        Say("ended");
+        Print("ended");
 
-        void Say(string what) => Console.WriteLine(
+        void Print(string what) => Console.WriteLine(
             $"{what} {run.Token} {run.FirstDue.ToUnixTimeSeconds()} {run.Due.ToUnixTimeSeconds()} {run.Count} {run.Attempt} {TimeProvider.System.GetTimestamp()}");
     }
 }

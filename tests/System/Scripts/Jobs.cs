@@ -21,7 +21,7 @@ internal sealed class Jobs(ScriptRun run, DoozerdCluster cluster)
 
     private async Task<string> RunAsync(TimeSpan time)
     {
-        using var victims = new Victims(["runner", "--uri", cluster.Uri], Read);
+        using var victims = new FaultTargets(["runner", "--uri", cluster.Uri], Read);
         for (var i = 0; i < Processes; i++)
         {
             victims.Start();
@@ -35,13 +35,13 @@ internal sealed class Jobs(ScriptRun run, DoozerdCluster cluster)
             var what = await DisturbAsync(victims, round);
             var before = _runs.Count;
             await Wait.UntilAsync(() => Task.FromResult(_runs.Count > before), $"nobody runs the job after: {what}", TimeSpan.FromSeconds(60));
-            run.Say($"{what}; {Check(victims)}");
+            run.Print($"{what}; {Check(victims)}");
         }
 
         return Check(victims);
     }
 
-    private async Task<string> DisturbAsync(Victims victims, int round)
+    private async Task<string> DisturbAsync(FaultTargets victims, int round)
     {
         var (victim, node, since) = (round % Processes, cluster.Nodes[round / 4 % cluster.Nodes.Count], Stopwatch.GetTimestamp());
         switch (round % 4)
@@ -67,7 +67,7 @@ internal sealed class Jobs(ScriptRun run, DoozerdCluster cluster)
     }
 
     /// <summary>Checks all runs except the latest, which may not have been reported yet.</summary>
-    private string Check(Victims victims)
+    private string Check(FaultTargets victims)
     {
         var runs = _runs.OrderBy(each => each.Key).Select(each => each.Value).SkipLast(Processes).ToList();
         var (repeated, counted) = (0, 0L);
@@ -78,7 +78,7 @@ internal sealed class Jobs(ScriptRun run, DoozerdCluster cluster)
             {
                 repeated++;
                 var until = next.Began;
-                if (next.Attempt <= last.Attempt || !(victims.HadTrouble(last.By, last.Began, until) || _outages.Exists(outage => outage.Since <= until && outage.Until >= last.Began)))
+                if (next.Attempt <= last.Attempt || !(victims.HadFault(last.By, last.Began, until) || _outages.Exists(outage => outage.Since <= until && outage.Until >= last.Began)))
                 {
                     throw new ScriptFailure($"the run of {next.Due} was done again, and nobody had disturbed the first: {last}, {next}");
                 }

@@ -9,7 +9,7 @@ namespace Orleans.Doozer.SystemTests.Scripts;
 internal sealed class Join(ScriptRun run, string program, string folder)
 {
     private static readonly TimeSpan VotesLimit = TimeSpan.FromSeconds(10);
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(60);
     private readonly List<ServerAddress> _addresses = [.. TestPorts.TakeForDoozerd(4).Select(port => new ServerAddress("127.0.0.1", port))];
     private readonly List<DoozerdProcess> _nodes = [];
 
@@ -29,14 +29,14 @@ internal sealed class Join(ScriptRun run, string program, string folder)
         catch (Exception)
         {
             await join.EndAsync();
-            run.Say($"the nodes' logs and data are kept in {folder}");
+            run.Print($"the nodes' logs and data are kept in {folder}");
             throw;
         }
     }, stop);
 
     private async Task<string> RunAsync()
     {
-        run.Say($"{folder}: {string.Join(' ', Directory.GetFileSystemEntries(folder).Select(Path.GetFileName))}");
+        run.Print($"{folder}: {string.Join(' ', Directory.GetFileSystemEntries(folder).Select(Path.GetFileName))}");
         var first = Start([]);
         await first.WaitAsync();
         var start = TimeProvider.System.GetTimestamp();
@@ -44,7 +44,7 @@ internal sealed class Join(ScriptRun run, string program, string folder)
         Start([_addresses[0]]);
         await AgreeAsync([0, 1, 2]);
         var votes = TimeProvider.System.GetElapsedTime(start);
-        run.Say($"all three vote {ScriptRun.Seconds(votes)} after the second and third were started");
+        run.Print($"all three vote {ScriptRun.Seconds(votes)} after the second and third were started");
         if (votes > VotesLimit)
         {
             throw new ScriptFailure($"it took {ScriptRun.Seconds(votes)} until all three voted; {ScriptRun.Seconds(VotesLimit)} were allowed");
@@ -52,13 +52,13 @@ internal sealed class Join(ScriptRun run, string program, string folder)
 
         await first.KillAsync();
         var goesOn = await WriteAsync(_addresses[1], "/after-the-first");
-        run.Say($"the first killed with kill -9; the second acknowledges a write {ScriptRun.Seconds(goesOn)} later");
+        run.Print($"the first killed with kill -9; the second acknowledges a write {ScriptRun.Seconds(goesOn)} later");
 
         start = TimeProvider.System.GetTimestamp();
         Start([_addresses[1]]);
         await AgreeAsync([1, 2, 3]);
         var replaced = TimeProvider.System.GetElapsedTime(start);
-        run.Say($"the fourth votes in its place {ScriptRun.Seconds(replaced)} after it was started");
+        run.Print($"the fourth votes in its place {ScriptRun.Seconds(replaced)} after it was started");
         using var reader = new NodeClient(_addresses[3]);
         return await reader.GetAsync("/after-the-first") is ("x", > 0)
             ? $"three votes after {ScriptRun.Seconds(votes)}, a write after the kill in {ScriptRun.Seconds(goesOn)}, replaced after {ScriptRun.Seconds(replaced)}"
@@ -70,7 +70,7 @@ internal sealed class Join(ScriptRun run, string program, string folder)
         // The node uses the default data directory, which is next to the executable and named after the port.
         var address = _addresses[_nodes.Count];
         string[] arguments = ["-l", $"{address}", "-w", "false", .. attach.SelectMany(other => new[] { "-a", $"{other}" }), "--timeout", "5"];
-        run.Say($"$ ./doozerd {string.Join(' ', arguments)}");
+        run.Print($"$ ./doozerd {string.Join(' ', arguments)}");
         var node = new DoozerdProcess(address.Host, address.Port, arguments)
         {
             Program = program,
@@ -84,15 +84,15 @@ internal sealed class Join(ScriptRun run, string program, string folder)
 
     private async Task AgreeAsync(int[] nodes)
     {
-        using var board = new StatusBoard([.. nodes.Select(index => _addresses[index])]);
-        await board.WaitUntilAgreedAsync(Patience, run.Stop);
+        using var board = new StatusPoller([.. nodes.Select(index => _addresses[index])]);
+        await board.WaitUntilAgreedAsync(MaxWait, run.Stop);
     }
 
     private async Task<TimeSpan> WriteAsync(ServerAddress node, string path)
     {
         using var client = new NodeClient(node, TimeSpan.FromSeconds(2));
         return await Wait.UntilAsync(
-            async () => (await client.SetAsync(path, "x")).Outcome == Outcome.Ok, $"{node} acknowledges a write", Patience, run.Stop);
+            async () => (await client.SetAsync(path, "x")).Outcome == Outcome.Ok, $"{node} acknowledges a write", MaxWait, run.Stop);
     }
 
     private async Task EndAsync()

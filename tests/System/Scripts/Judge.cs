@@ -9,7 +9,7 @@ internal static class Judge
 {
     private const int ReadersPerNode = 8;
     private const int Named = 5;
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(30);
 
     /// <summary>Reads the acknowledged writes back from each node's local state.</summary>
     /// <exception cref="ScriptFailure">A write is missing or has the wrong value or revision.</exception>
@@ -62,7 +62,7 @@ internal static class Judge
         var revision = 0L;
         await Wait.UntilAsync(
             async () => await client.GetAsync("/ctl/name") is not null && (revision = (await client.StatusAsync())?.Revision ?? 0) > 0,
-            $"{node} answers a linearizable read", Patience);
+            $"{node} answers a linearizable read", MaxWait);
         return revision;
     }
 
@@ -73,7 +73,7 @@ internal static class Judge
         while (left.TryDequeue(out var write))
         {
             (string Value, long Revision)? read = null;
-            await Wait.UntilAsync(async () => (read = await client.GetAsync(write.Key, revision)) is not null, $"{node} reads {write.Key}", Patience);
+            await Wait.UntilAsync(async () => (read = await client.GetAsync(write.Key, revision)) is not null, $"{node} reads {write.Key}", MaxWait);
             if (read != write.Value)
             {
                 lost.Enqueue($"{write.Key} was acknowledged as {write.Value}, and is {read} at {node}");

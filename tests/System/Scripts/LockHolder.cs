@@ -14,7 +14,7 @@ internal static class LockHolder
     {
         await using var doozer = DoozerClient.Connect(uri, new DoozerClientOptions { LeaseTime = lease, SinglePort = Programs.TakesSinglePort });
         await doozer.RevisionAsync(cancellationToken: stop);
-        Say("ready", default);
+        Print("ready", default);
         while (!stop.IsCancellationRequested)
         {
             try
@@ -33,14 +33,14 @@ internal static class LockHolder
     private static async Task HoldAsync(DoozerClient doozer, CancellationToken stop)
     {
         await using var held = await doozer.AcquireLockAsync(Lock, stop);
-        Say("held", held.Token);
-        await using var lost = held.Lost.Register(() => Say("lost", held.Token));
+        Print("held", held.Token);
+        await using var lost = held.Lost.Register(() => Print("lost", held.Token));
         await Task.Delay(LongestHold * Random.Shared.NextDouble(), stop);
         await held.Transaction().Set(Written, BitConverter.GetBytes(held.Token.Value)).CommitAsync(stop);
 
         // This is printed before the release, so no other process can acquire the lock earlier.
-        Say("released", held.Token);
+        Print("released", held.Token);
     }
 
-    private static void Say(string what, Revision token) => Console.WriteLine($"{what} {token} {TimeProvider.System.GetTimestamp()}");
+    private static void Print(string what, Revision token) => Console.WriteLine($"{what} {token} {TimeProvider.System.GetTimestamp()}");
 }

@@ -12,7 +12,7 @@ internal sealed class LockHolders : IDisposable
     public LockHolders(string uri, TimeSpan lease) =>
         Victims = new(["holder", "--uri", uri, "--lease", lease.TotalSeconds.ToString(CultureInfo.InvariantCulture)], Read);
 
-    public Victims Victims { get; }
+    public FaultTargets Victims { get; }
 
     /// <summary>Gets the number of acquisitions.</summary>
     public int Count => _held.Count;
@@ -27,7 +27,7 @@ internal sealed class LockHolders : IDisposable
         for (var i = 1; i < held.Count; i++)
         {
             var (first, next) = (held[i - 1].Value, held[i].Value);
-            if (first.Until is not { } until || next.Since is not { } since || Victims.HadTrouble(first.By, first.Since, until))
+            if (first.Until is not { } until || next.Since is not { } since || Victims.HadFault(first.By, first.Since, until))
             {
                 continue;
             }

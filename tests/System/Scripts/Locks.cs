@@ -8,7 +8,7 @@ internal sealed class Locks(ScriptRun run, DoozerdCluster cluster, TimeSpan leas
 {
     private const int Holders = 6;
     private static readonly TimeSpan PauseMax = TimeSpan.FromSeconds(2);
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(60);
     private long _written;
 
     public static Task<int> RunAsync(ClusterPlan plan, int handovers, TimeSpan lease, int? seed, CancellationToken stop) => ScriptRun.RunAsync(
@@ -32,13 +32,13 @@ internal sealed class Locks(ScriptRun run, DoozerdCluster cluster, TimeSpan leas
             var what = await DisturbAsync(holders);
             done[what] = done.GetValueOrDefault(what) + 1;
             var before = holders.Count;
-            await Wait.UntilAsync(() => Task.FromResult(holders.Count > before || watching.IsCompleted), $"nobody gets the lock after: {what}", Patience);
+            await Wait.UntilAsync(() => Task.FromResult(holders.Count > before || watching.IsCompleted), $"nobody gets the lock after: {what}", MaxWait);
             if (watching.IsCompleted)
             {
                 break;
             }
 
-            run.Say($"{what}; {holders.Count} holders so far, {holders.RequireOneAtATime()} hand-overs in order");
+            run.Print($"{what}; {holders.Count} holders so far, {holders.RequireOneAtATime()} hand-overs in order");
         }
 
         await end.CancelAsync();

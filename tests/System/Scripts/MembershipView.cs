@@ -24,8 +24,8 @@ internal sealed class MembershipView : IDisposable
 
     /// <summary>Waits until a node's latest silo is declared dead.</summary>
     /// <returns>The elapsed time.</returns>
-    public Task<TimeSpan> WaitUntilDeadAsync(string node, ServerAddress at, TimeSpan patience, CancellationToken stop) => Wait.UntilAsync(
-        async () => await ReadAsync(at) is { } state && StatusOf(state, node) == SiloStatus.Dead, $"{node} is dead in Orleans' membership", patience, stop);
+    public Task<TimeSpan> WaitUntilDeadAsync(string node, ServerAddress at, TimeSpan timeout, CancellationToken stop) => Wait.UntilAsync(
+        async () => await ReadAsync(at) is { } state && StatusOf(state, node) == SiloStatus.Dead, $"{node} is dead in Orleans' membership", timeout, stop);
 
     /// <summary>Checks whether the latest silo of each given node is active.</summary>
     public async Task<bool> AreActiveAsync(IEnumerable<string> nodes, ServerAddress at) =>

@@ -23,13 +23,13 @@ internal sealed class Midnight(ScriptRun run, DoozerdCluster cluster, int jobs)
     {
         var midnight = DateTimeOffset.UtcNow + Start + TimeSpan.FromMinutes(1);
         midnight = midnight.AddTicks(-(midnight.Ticks % TimeSpan.TicksPerMinute));
-        using var processes = new Victims(["runner", "--uri", cluster.Uri, "--jobs", $"{jobs}", "--cron", ScriptRun.Text($"{midnight.Minute} {midnight.Hour} * * *")], Read);
+        using var processes = new FaultTargets(["runner", "--uri", cluster.Uri, "--jobs", $"{jobs}", "--cron", ScriptRun.Text($"{midnight.Minute} {midnight.Hour} * * *")], Read);
         for (var i = 0; i < Processes; i++)
         {
             processes.Start();
         }
 
-        run.Say(ScriptRun.Text($"{jobs} jobs are due at {midnight:T}"));
+        run.Print(ScriptRun.Text($"{jobs} jobs are due at {midnight:T}"));
         await Wait.UntilAsync(() => Task.FromResult(_runs.Count >= jobs), "all jobs have run", TimeSpan.FromMinutes(4), run.Stop);
 
         // A duplicate run would start within this delay.

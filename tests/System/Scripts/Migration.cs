@@ -20,7 +20,7 @@ internal static class Migration
             var addresses = ClusterPlan.OnLoopback(3).Addresses;
             var root = Directory.CreateTempSubdirectory("doozer-migration-").FullName;
             var nodes = new List<DoozerdProcess>();
-            run.Say($"logs and data are in {root} until the script succeeds");
+            run.Print($"logs and data are in {root} until the script succeeds");
             string summary;
             try
             {
@@ -66,17 +66,17 @@ internal static class Migration
         foreach (var version in (string[])["old", "new"])
         {
             await Task.WhenAll(nodes.Select(node => node.KillAsync()));
-            run.Say(
+            run.Print(
                 ScriptRun.Text($"killed all nodes of the {version} version after {load.AcknowledgedCount} acknowledged writes"));
             load.BeginEpoch();
             var start = TimeProvider.System.GetTimestamp();
             nodes = [.. Enumerable.Range(0, count).Select(index => create(index, next))];
             await Task.WhenAll(nodes.Select(node => node.StartAsync()));
             await DoozerdCluster.WaitForVotersAsync(nodes);
-            run.Say($"all nodes vote after {ScriptRun.Since(start)}");
+            run.Print($"all nodes vote after {ScriptRun.Since(start)}");
             await load.WaitForWritesAsync(WritesPerWait, run.Stop);
         }
 
-        return await load.JudgeAsync();
+        return await load.StopAndCheckAsync();
     }
 }

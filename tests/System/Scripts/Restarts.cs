@@ -23,7 +23,7 @@ internal sealed class Restarts(ScriptRun run, DoozerdCluster cluster, ScriptLoad
 
     private async Task<string> RunAsync(int rounds)
     {
-        using var board = new StatusBoard(load.Nodes);
+        using var board = new StatusPoller(load.Nodes);
         var before = (await board.WaitUntilAgreedAsync(AgreedLimit, run.Stop)).Reports;
         load.Start();
         for (var round = 1; round <= rounds; round++)
@@ -35,10 +35,10 @@ internal sealed class Restarts(ScriptRun run, DoozerdCluster cluster, ScriptLoad
             var (agreed, after) = await board.WaitUntilAgreedAsync(AgreedLimit, run.Stop);
             RequireSame(before.Select(report => (report.ClusterId, report.Node)), after.Select(report => (report.ClusterId, report.Node)));
             var kept = await load.RequireKeptAsync();
-            run.Say($"round {round}: {line}; all agreed {ScriptRun.Seconds(agreed)} later; {kept}");
+            run.Print($"round {round}: {line}; all agreed {ScriptRun.Seconds(agreed)} later; {kept}");
         }
 
-        return $"{rounds} rounds; from the last start to the first acknowledged write: {ScriptRun.Summary(_serving)}; {await load.JudgeAsync()}";
+        return $"{rounds} rounds; from the last start to the first acknowledged write: {ScriptRun.Summary(_serving)}; {await load.StopAndCheckAsync()}";
     }
 
     private async Task<string> RestartAsync()

@@ -6,12 +6,12 @@ namespace Orleans.Doozer.SystemTests.Scripts;
 /// The scripts' continuous load on every node. It has writers of distinct values, readers that detect stale reads, and clients
 /// whose history is checked for linearizability. It is paced so that a long script does not fill the store.
 /// </summary>
-internal sealed class ScriptLoad(IReadOnlyList<ServerAddress> nodes, TimeSpan? patience = null) : IAsyncDisposable
+internal sealed class ScriptLoad(IReadOnlyList<ServerAddress> nodes, TimeSpan? timeout = null) : IAsyncDisposable
 {
     private const int WritersPerNode = 2;
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(25);
-    private readonly CrashLoad _files = new(nodes, Pause, patience);
-    private readonly RegisterLoad _registers = new(nodes, patience);
+    private readonly CrashLoad _files = new(nodes, Pause, timeout);
+    private readonly RegisterLoad _registers = new(nodes, timeout);
 
     public IReadOnlyList<ServerAddress> Nodes => nodes;
 
@@ -44,7 +44,7 @@ internal sealed class ScriptLoad(IReadOnlyList<ServerAddress> nodes, TimeSpan? p
 
     /// <summary>Stops the load and runs all checks.</summary>
     /// <returns>A summary of the checks.</returns>
-    public async Task<string> JudgeAsync()
+    public async Task<string> StopAndCheckAsync()
     {
         await _files.StopAsync();
         await _registers.StopAsync();

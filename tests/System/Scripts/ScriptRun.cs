@@ -35,7 +35,7 @@ internal sealed class ScriptRun
     {
         var drawn = seed ?? Random.Shared.Next();
         var run = new ScriptRun(drawn, stop);
-        run.Say(Text($"the same order again: --seed {drawn}"));
+        run.Print(Text($"the same order again: --seed {drawn}"));
         return run.GuardAsync(act);
     }
 
@@ -53,18 +53,18 @@ internal sealed class ScriptRun
         {
             var start = TimeProvider.System.GetTimestamp();
             await cluster.StartNodesAsync();
-            Say(Text($"{plan.Addresses.Count} nodes vote, {Since(start)} after the first was started; logs in {cluster.Root}"));
+            Print(Text($"{plan.Addresses.Count} nodes vote, {Since(start)} after the first was started; logs in {cluster.Root}"));
             return await act(cluster);
         }
         catch (Exception) when (!Stop.IsCancellationRequested)
         {
             cluster.IsKept = true;
-            Say($"the nodes' logs and data are kept in {cluster.Root}");
+            Print($"the nodes' logs and data are kept in {cluster.Root}");
             throw;
         }
     }
 
-    public void Say(string line) =>
+    public void Print(string line) =>
         Console.WriteLine(Text($"{TimeProvider.System.GetElapsedTime(_start).TotalSeconds,7:0.0} s  {line}"));
 
     /// <summary>Returns a random duration up to a limit.</summary>
@@ -93,17 +93,17 @@ internal sealed class ScriptRun
     {
         try
         {
-            Say($"OK: {await act(this)}");
+            Print($"OK: {await act(this)}");
             return 0;
         }
         catch (OperationCanceledException) when (Stop.IsCancellationRequested)
         {
-            Say("interrupted");
+            Print("interrupted");
             return Interrupted;
         }
         catch (Exception exception) when (exception is ScriptFailure or TimeoutException or MissingNativeCodeException)
         {
-            Say($"FAILED: {exception.Message}");
+            Print($"FAILED: {exception.Message}");
             return Failed;
         }
     }

@@ -144,7 +144,7 @@ internal sealed class Silos : IDisposable
             throw new ScriptFailure($"{string.Join("; ", _wrong.Take(3))}; the data is kept in {_root}");
         }
 
-        _run.Say($"{what}: {Interlocked.Read(ref _orders)} orders");
+        _run.Print($"{what}: {Interlocked.Read(ref _orders)} orders");
     }
 
     private async Task StartAsync(IEnumerable<int> silos)

@@ -12,12 +12,12 @@ internal sealed class Soak(ScriptRun run, DoozerdCluster cluster)
 
     private async Task<string> RunAsync(int minutes, int callers)
     {
-        using var watch = new DeathWatch(cluster);
+        using var watch = new FalseDeathMonitor(cluster);
         await watch.BeginAsync(run.Stop);
         var first = watch.Ballot;
         await using var load = new SoakLoad(cluster.Uri);
         load.Start(callers);
-        run.Say($"{callers} callers through an Orleans client, one in two writes 128 bytes, the others read linearizably");
+        run.Print($"{callers} callers through an Orleans client, one in two writes 128 bytes, the others read linearizably");
 
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(run.Stop);
         var watching = watch.RunAsync(ended.Token);
@@ -31,7 +31,7 @@ internal sealed class Soak(ScriptRun run, DoozerdCluster cluster)
             (writes, reads, errors, worst) = (writes + figures.Writes.Length, reads + figures.Reads.Length, errors + figures.Errors, Math.Max(worst, p99));
             var memory = cluster.Nodes.Select(node => OwnMemoryMb(node.Process.Id)).ToArray();
             chart.Add(memory, figures.Writes.Length / Line.TotalSeconds);
-            run.Say($"minute {minute}: {Describe(figures)}; memory {string.Join(' ', memory)} MiB; {Describe(watch, first)}");
+            run.Print($"minute {minute}: {Describe(figures)}; memory {string.Join(' ', memory)} MiB; {Describe(watch, first)}");
             if (figures.Writes.Length == 0 || figures.Reads.Length == 0)
             {
                 throw new ScriptFailure($"in minute {minute} no write or no read was answered");
@@ -40,7 +40,7 @@ internal sealed class Soak(ScriptRun run, DoozerdCluster cluster)
 
         await ended.CancelAsync();
         await watching;
-        run.Say(chart.ToString());
+        run.Print(chart.ToString());
         var rate = ScriptRun.Text($"{writes / (60.0 * minutes):0} writes/s and {reads / (60.0 * minutes):0} reads/s, worst minute's p99 of writes {worst:0} ms");
         return watch.Deaths.Count == 0
             ? $"{minutes} minutes at {rate}, {errors} errors; {Describe(watch, first)}"
@@ -60,6 +60,6 @@ internal sealed class Soak(ScriptRun run, DoozerdCluster cluster)
         + ScriptRun.Text(
         $"{figures.Reads.Length / Line.TotalSeconds:0} reads/s p50 {SoakFigures.Percentile(figures.Reads, 0.5):0.0} p99 {SoakFigures.Percentile(figures.Reads, 0.99):0.0} ms, {figures.Errors} errors");
 
-    private static string Describe(DeathWatch watch, long first) =>
+    private static string Describe(FalseDeathMonitor watch, long first) =>
         $"{watch.Deaths.Count} deaths, {watch.Suspicions} suspicions, {watch.Ballot - first} leader changes, {watch.Unanswered} questions unanswered";
 }

@@ -42,7 +42,7 @@ internal sealed class States(ScriptRun run, DoozerdCluster cluster, int rate)
             var node = cluster.Nodes[round % cluster.Nodes.Count];
             await node.KillAsync();
             await node.StartAsync();
-            run.Say(Describe(start));
+            run.Print(Describe(start));
         }
 
         await end.CancelAsync();

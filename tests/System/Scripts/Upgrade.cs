@@ -22,7 +22,7 @@ internal sealed class Upgrade(ScriptRun run, DoozerdCluster cluster, ScriptLoad 
 
     private async Task<string> RunAsync(string last, string next)
     {
-        using var board = new StatusBoard(load.Nodes);
+        using var board = new StatusPoller(load.Nodes);
         await using var applications = new SoakLoad(cluster.Uri);
         applications.Start(Callers);
         load.Start();
@@ -38,7 +38,7 @@ internal sealed class Upgrade(ScriptRun run, DoozerdCluster cluster, ScriptLoad 
                 throw new ScriptFailure($"the store has the time {early:O} while a node is old");
             }
 
-            var what = StatusBoard.FindLeader(await board.AskAsync()) == node ? $"node {node}, the leader," : $"node {node}";
+            var what = StatusPoller.FindLeader(await board.QueryAsync()) == node ? $"node {node}, the leader," : $"node {node}";
             var start = TimeProvider.System.GetTimestamp();
             await cluster.Nodes[node].StopAsync();
             cluster.Upgrade(node, program);
@@ -46,12 +46,12 @@ internal sealed class Upgrade(ScriptRun run, DoozerdCluster cluster, ScriptLoad 
             var (_, reports) = await board.WaitUntilAgreedAsync(AgreedLimit, run.Stop);
             var took = ScriptRun.Since(start);
             var figures = RequireNoneRefused(applications, $"while node {node} was replaced");
-            run.Say($"{what} has version {reports[node].Version} and votes {took} after its end was asked for; meanwhile {figures}");
+            run.Print($"{what} has version {reports[node].Version} and votes {took} after its end was asked for; meanwhile {figures}");
         }
 
         await Wait.UntilAsync(async () => await GetTimeAsync(client) is not null, "the store keeps times", stop: run.Stop);
         await load.WaitForWritesAsync(100, run.Stop);
-        return $"no write was refused; {await load.JudgeAsync()}";
+        return $"no write was refused; {await load.StopAndCheckAsync()}";
     }
 
     /// <summary>Returns the store's time, or null while some node cannot read timestamps.</summary>

@@ -23,7 +23,7 @@ internal sealed class Wipes(ScriptRun run, DoozerdCluster cluster)
     private async Task<string> RunAsync(int rounds)
     {
         await using var load = new ScriptLoad([.. cluster.Nodes.Select(node => node.Address)]);
-        using var board = new StatusBoard(load.Nodes);
+        using var board = new StatusPoller(load.Nodes);
         using var membership = new MembershipView();
         var before = (await board.WaitUntilAgreedAsync(AgreedLimit, run.Stop)).Reports;
         load.Start();
@@ -35,24 +35,24 @@ internal sealed class Wipes(ScriptRun run, DoozerdCluster cluster)
 
             // The bootstrap node goes first, because it is the one that might bootstrap again.
             var index = round == 1 ? 0 : run.Random.Next(cluster.Nodes.Count);
-            var what = index == StatusBoard.FindLeader(before) ? "the leader" : "a follower";
+            var what = index == StatusPoller.FindLeader(before) ? "the leader" : "a follower";
             var line = await WipeAsync(index, before[index].Node, membership);
             var start = TimeProvider.System.GetTimestamp();
             var after = (await board.WaitUntilAgreedAsync(AgreedLimit, run.Stop)).Reports;
             _voting.Add(TimeProvider.System.GetElapsedTime(start));
             RequireOneNewNode(before, after, index);
-            run.Say($"round {round}: node {index}, {what}: {line}, votes {ScriptRun.Since(start)} after it serves; {await load.RequireKeptAsync()}");
+            run.Print($"round {round}: node {index}, {what}: {line}, votes {ScriptRun.Since(start)} after it serves; {await load.RequireKeptAsync()}");
             before = after;
         }
 
         return $"{rounds} rounds; killed silo dead after: {ScriptRun.Summary(_dead)}; from serving to voting: {ScriptRun.Summary(_voting)}; "
-            + await load.JudgeAsync();
+            + await load.StopAndCheckAsync();
     }
 
     private async Task<string> WipeAsync(int index, string node, MembershipView membership)
     {
         await cluster.Nodes[index].KillAsync();
-        var line = await StayAwayAsync(index, node, membership);
+        var line = await KeepDownAsync(index, node, membership);
         cluster.Wipe(index);
         cluster.Nodes[index].Start();
         if (run.Random.Next(4) == 0)
@@ -72,7 +72,7 @@ internal sealed class Wipes(ScriptRun run, DoozerdCluster cluster)
     }
 
     /// <summary>Keeps the node down briefly, or occasionally until Orleans has declared it dead.</summary>
-    private async Task<string> StayAwayAsync(int index, string node, MembershipView membership)
+    private async Task<string> KeepDownAsync(int index, string node, MembershipView membership)
     {
         if (run.Random.Next(2) == 0)
         {

@@ -3,7 +3,7 @@ namespace Orleans.Doozer.SystemTests;
 /// <summary>A node that accepts any client with a certificate from its CA.</summary>
 public sealed class CertifiedNode : IAsyncLifetime
 {
-    internal Authority Authority { get; } = new();
+    internal TestCertificateAuthority Authority { get; } = new();
 
     internal DoozerdProcess Node { get; private set; } = null!;
 
@@ -28,30 +28,30 @@ public sealed class CertifiedNode : IAsyncLifetime
 public sealed class CertificateTests(CertifiedNode shared) : IClassFixture<CertifiedNode>
 {
     [Theory]
-    [InlineData(Stranger.Doozer)]
-    [InlineData(Stranger.Silo)]
-    [InlineData(Stranger.Register)]
-    [InlineData(Stranger.Gateway)]
+    [InlineData(PortProbe.Doozer)]
+    [InlineData(PortProbe.Silo)]
+    [InlineData(PortProbe.Register)]
+    [InlineData(PortProbe.Gateway)]
     public async Task Port_CertificateThatExpired_GetsNothing(int offset) =>
-        Assert.Empty(await Stranger.AskAsync(shared.Node, offset, shared.Authority.Certify(days: -1, host: $"late-{offset}")));
+        Assert.Empty(await PortProbe.ProbeAsync(shared.Node, offset, shared.Authority.Certify(days: -1, host: $"late-{offset}")));
 
     [Theory]
-    [InlineData(Stranger.Doozer)]
-    [InlineData(Stranger.Silo)]
-    [InlineData(Stranger.Register)]
-    [InlineData(Stranger.Gateway)]
+    [InlineData(PortProbe.Doozer)]
+    [InlineData(PortProbe.Silo)]
+    [InlineData(PortProbe.Register)]
+    [InlineData(PortProbe.Gateway)]
     public async Task Port_CertificateFromAnotherCa_GetsNothing(int offset)
     {
-        using var other = new Authority();
+        using var other = new TestCertificateAuthority();
 
-        Assert.Empty(await Stranger.AskAsync(shared.Node, offset, other.Certify()));
+        Assert.Empty(await PortProbe.ProbeAsync(shared.Node, offset, other.Certify()));
     }
 
     [Theory]
-    [InlineData(Stranger.Doozer)]
-    [InlineData(Stranger.Register)]
+    [InlineData(PortProbe.Doozer)]
+    [InlineData(PortProbe.Register)]
     public async Task Port_ValidCertificate_GetsAResponse(int offset) =>
-        Assert.NotEmpty(await Stranger.AskAsync(shared.Node, offset, shared.Authority.Certify(host: $"good-{offset}")));
+        Assert.NotEmpty(await PortProbe.ProbeAsync(shared.Node, offset, shared.Authority.Certify(host: $"good-{offset}")));
 
     [Fact]
     public async Task Client_ValidCertificate_ReadsAndWrites()

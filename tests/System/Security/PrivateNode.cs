@@ -37,11 +37,11 @@ public sealed class PrivateNode : IAsyncLifetime
 
         // A caller that presents the last secret first is accepted only after the node has loaded that secret too.
         var caller = string.Join('\n', Enumerable.Reverse(secrets));
-        await Wait.UntilAsync(async () => await IsLetInAsync(Node, caller) && (secrets.Contains(Secret) || !await IsLetInAsync(Node, Secret)), "the changed file counts");
+        await Wait.UntilAsync(async () => await IsAcceptedAsync(Node, caller) && (secrets.Contains(Secret) || !await IsAcceptedAsync(Node, Secret)), "the changed file counts");
     }
 
     /// <summary>Checks whether a node accepts a client with these secrets.</summary>
-    internal static async Task<bool> IsLetInAsync(DoozerdProcess node, string secrets)
+    internal static async Task<bool> IsAcceptedAsync(DoozerdProcess node, string secrets)
     {
         try
         {

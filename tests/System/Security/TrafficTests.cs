@@ -27,7 +27,7 @@ public sealed class TrafficTests
         var ports = TestPorts.TakeForDoozerd(2);
         await using var first = new DoozerdProcess(ports[0], null, Path.Combine(data.FullName, "0"));
         await using var second = new DoozerdProcess(ports[1], ports[0], Path.Combine(data.FullName, "1"));
-        await using var tap = new Wiretap(Encoding.ASCII.GetBytes(Marker));
+        await using var tap = new PacketCapture(Encoding.ASCII.GetBytes(Marker));
         foreach (var node in new[] { first, second })
         {
             node.Environment["DOOZER_SECRET"] = secret ?? "";
@@ -35,7 +35,7 @@ public sealed class TrafficTests
         }
 
         await UseAsync(first, second, secret);
-        var heard = (await tap.EndAsync()).Intersect(ports.SelectMany(port => new[] { port, port + Stranger.Silo, port + Stranger.Gateway })).Order();
+        var heard = (await tap.EndAsync()).Intersect(ports.SelectMany(port => new[] { port, port + PortProbe.Silo, port + PortProbe.Gateway })).Order();
 
         Assert.True(tap.Packets > 100);
         if (hasSecret)

@@ -89,7 +89,7 @@ internal sealed class ClientLease
         if (IsLost)
         {
             Forget();
-            TakeAway();
+            RevokeLostLease();
             return;
         }
 
@@ -110,14 +110,14 @@ internal sealed class ClientLease
     });
 
     /// <summary>Revokes a lease lost while the store was unreachable, so that others need not wait for it to expire.</summary>
-    private void TakeAway()
+    private void RevokeLostLease()
     {
         var end = DoozerTransaction.OfOne(new(WriteKind.Delete, Id.Path), _granted, CompareKind.At);
         Commit(_world, _process, _random, end, outcome =>
         {
             if (outcome is null or { Error: DoozerErrorCode.OutcomeUnknown })
             {
-                _process.After(500_000, TakeAway);
+                _process.After(500_000, RevokeLostLease);
             }
         });
     }

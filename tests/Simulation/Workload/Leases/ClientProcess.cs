@@ -15,7 +15,7 @@ internal sealed class ClientProcess
     private readonly List<Action> _backlog = [];
     private int _life;
     private bool _isFrozen;
-    private SimNode _door;
+    private SimNode _connectedNode;
 
     /// <param name="world">The run.</param>
     /// <param name="random">The source of random faults.</param>
@@ -26,7 +26,7 @@ internal sealed class ClientProcess
         world.Holders.Processes.Add(this);
         _clockPermille = random.Between(world.Options.SlowestClockPermille, world.Options.FastestClockPermille);
         _gapUs = random.Of(300_000, 1_000_000, 5_000_000);
-        _door = random.Pick(world.Nodes);
+        _connectedNode = random.Pick(world.Nodes);
         DistanceUs = random.Of(0, 1_000, 250_000, 750_000);
         world.Queue.After(random.Between(0, 1_000_000), Here(started));
         if (world.Options.ClientFaults)
@@ -39,7 +39,7 @@ internal sealed class ClientProcess
     public long ClockUs => _world.Queue.NowUs * _clockPermille / 1000;
 
     /// <summary>Gets the node that the process is connected to, which rarely changes.</summary>
-    public SimNode Door => _door = _door.IsUp && _random.Chance(970) ? _door : _random.Pick(_world.Nodes);
+    public SimNode ConnectedNode => _connectedNode = _connectedNode.IsUp && _random.Chance(970) ? _connectedNode : _random.Pick(_world.Nodes);
 
     /// <summary>Gets whether the process is running, rather than paused or crashed.</summary>
     public bool IsUp { get; private set; } = true;
@@ -48,7 +48,7 @@ internal sealed class ClientProcess
     public long DistanceUs { get; }
 
     /// <summary>Gets whether renewal requests and their replies are dropped.</summary>
-    public bool IsCutOff { get; private set; }
+    public bool IsPartitioned { get; private set; }
 
     /// <summary>Called synchronously when the process crashes.</summary>
     public Action? Died { get; set; }
@@ -105,7 +105,7 @@ internal sealed class ClientProcess
         var fault = _random.Between(0, 9);
         if (fault < 4)
         {
-            IsCutOff = true;
+            IsPartitioned = true;
             _world.Queue.After(_random.Between(100_000, 4_000_000), Reconnect);
         }
         else if (fault < 8)
@@ -122,7 +122,7 @@ internal sealed class ClientProcess
 
     private void Reconnect()
     {
-        IsCutOff = false;
+        IsPartitioned = false;
         Suffer();
     }
 

@@ -24,14 +24,14 @@ internal sealed class LeaseCall
     /// <param name="process">The client's process.</param>
     /// <param name="random">The source of random routing and delays.</param>
     /// <param name="lease">The lease.</param>
-    /// <param name="patienceUs">The client's timeout.</param>
+    /// <param name="timeoutUs">The client's timeout.</param>
     /// <param name="done">Receives the remaining milliseconds, -1 if the lease has expired, or null if there is no reply.</param>
-    public LeaseCall(World world, ClientProcess process, DeterministicRandom random, LeaseId lease, long patienceUs, Action<int?> done)
+    public LeaseCall(World world, ClientProcess process, DeterministicRandom random, LeaseId lease, long timeoutUs, Action<int?> done)
     {
         (_world, _process, _random, _lease, _done) = (world, process, random, lease, process.Here(done));
         _deadlineUs = world.Queue.NowUs + FrontDoorUs;
-        world.Queue.After(patienceUs, () => Finish(null));
-        if (!process.IsCutOff)
+        world.Queue.After(timeoutUs, () => Finish(null));
+        if (!process.IsPartitioned)
         {
             Attempt();
         }
@@ -46,7 +46,7 @@ internal sealed class LeaseCall
 
         var attempt = ++_attempt;
         _world.Queue.After(_random.Between(600_000, 2_000_000), () => Retry(attempt, 0));
-        var door = _process.Door;
+        var door = _process.ConnectedNode;
         if (door.Replica is not { Leader: var leading } || _world.Find(leading) is not { } leader)
         {
             Retry(attempt, _random.Between(1_000, 60_000));
@@ -66,7 +66,7 @@ internal sealed class LeaseCall
         {
             if (remaining is [>= 0])
             {
-                _world.Holders.Prolonged(_lease, arrivedUs);
+                _world.Holders.Renewed(_lease, arrivedUs);
             }
 
             if (!IsLost())
@@ -81,7 +81,7 @@ internal sealed class LeaseCall
         if (remaining is not null)
         {
             _isAnswered = true;
-            if (!_process.IsCutOff)
+            if (!_process.IsPartitioned)
             {
                 // The reply travels back to the client.
                 _world.Queue.After(_random.Between(0, _process.DistanceUs), () => Finish(remaining[0]));

@@ -67,20 +67,20 @@ internal sealed class Tenant
         else
         {
             lease.Forget();
-            Pester(lease.Id, (int)_random.Between(0, 6));
+            RenewAtRandom(lease.Id, (int)_random.Between(0, 6));
             _process.After(_random.Between(0, 3_000_000), Begin);
         }
     }
 
     /// <summary>Renews the lease at random times, often just as it expires.</summary>
-    private void Pester(LeaseId lease, int times)
+    private void RenewAtRandom(LeaseId lease, int times)
     {
         if (times > 0 && !_world.Network.Calm)
         {
             _process.After(_random.Between(300_000, 1_300_000), () =>
             {
                 _ = new LeaseCall(_world, _process, _random, lease, 250_000, _ => { });
-                Pester(lease, times - 1);
+                RenewAtRandom(lease, times - 1);
             });
         }
     }

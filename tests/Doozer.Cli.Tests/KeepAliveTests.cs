@@ -1,0 +1,144 @@
+using Doozer.Cli.Tests.Support;
+using Google.Protobuf;
+using Microsoft.Extensions.Time.Testing;
+using Orleans.Doozer.Protocol;
+using Orleans.Doozer.Protocol.Wire;
+
+namespace Doozer.Cli.Tests;
+
+/// <summary>
+/// Tests a paused node (<c>kill -STOP</c>): its kernel accepts connections and data, but the node never responds.
+/// </summary>
+public sealed class KeepAliveTests
+{
+    [Theory]
+    [InlineData(false, 1, true)]
+    [InlineData(true, 4, false)]
+    public void Node_LeavesARequestUnanswered_IsAbandonedIfTheKeepAliveAlsoFails(bool isAlive, int asked, bool isGivenUp)
+    {
+        var time = new FakeTimeProvider();
+        (int questions, bool isOver, long bytes) = (0, false, 0);
+        using var pulse = new KeepAlive(time, () => (true, false, bytes), Ask, () => isOver = true);
+        pulse.Start();
+
+        for (int look = 0; look < 2 * KeepAlive.MaxSilentChecks; look++)
+        {
+            time.Advance(KeepAlive.Interval);
+        }
+
+        Assert.Equal((asked, isGivenUp), (questions, isOver));
+
+        void Ask()
+        {
+            questions++;
+            bytes += isAlive ? 1 : 0;
+        }
+    }
+
+    [Theory]
+    [InlineData("get /x")]
+    [InlineData("stat /x")]
+    [InlineData("rev")]
+    [InlineData("self")]
+    [InlineData("wait -r 1 /*")]
+    [InlineData("-r 1 get /x")]
+    [InlineData("set /x 0 v")]
+    [InlineData("del /x 3")]
+    [InlineData("-r 1 dump /x")]
+    [InlineData("leader x")]
+    public async Task Command_NodeIsPaused_FailsOverWithinASecond(string line)
+    {
+        var asked = new TaskCompletionSource();
+        await using var still = new ScriptedPeer(async connection =>
+        {
+            await connection.ReceiveAsync();
+            asked.SetResult();
+            await connection.WaitForClientToLeaveAsync();
+        })
+        {
+            IsOld = false,
+        };
+        await using var other = ScriptedPeer.Answering(request => request.Verb == DoozerVerb.Snapshot
+            ? new Response { ErrCode = ServerError.UnknownVerb }
+            : new Response { Path = "/x", Rev = 3, Flags = DoozerFlag.Set, Value = ByteString.CopyFromUtf8("v") });
+        var run = new CommandRun();
+
+        Task<CommandResult> command = run.RunAsync(["-a", $"{still.Uri}&ca={other.Address}", .. line.Split(' ')], []);
+        await asked.Task.WaitAsync(TimeSpan.FromSeconds(60));
+        for (int look = 0; look < KeepAlive.MaxSilentChecks; look++)
+        {
+            run.Time.Advance(KeepAlive.Interval);
+        }
+
+        CommandResult result = await command;
+
+        Assert.Equal(line.Contains("dump", StringComparison.Ordinal) ? 2 : 0, result.ExitCode);
+        Assert.Equal((1, 1), (still.Connections, other.Connections));
+    }
+
+    [Fact]
+    public async Task Connect_NodeIsUnresponsive_TriesTheNextInParallel()
+    {
+        var asked = new TaskCompletionSource();
+        await using var still = new ScriptedPeer(async connection =>
+        {
+            await connection.ExpectAsync(DoozerVerb.Access);
+            asked.SetResult();
+            await connection.WaitForClientToLeaveAsync();
+        });
+        await using var other = ScriptedPeer.Answering(_ => new Response { Rev = 3 });
+        var run = new CommandRun();
+
+        Task<CommandResult> command = run.RunAsync(["-a", $"{still.Uri}&ca={other.Address}&sk=s", "rev"], []);
+        await asked.Task.WaitAsync(TimeSpan.FromSeconds(60));
+        run.Time.Advance(TimeSpan.FromSeconds(0.5));
+
+        Assert.Equal((0, "3\n"), ((await command).ExitCode, (await command).Output));
+    }
+
+    [Fact]
+    public async Task Write_LargeAndSlow_ContinuesWhileKeepAlivesSucceedOnAnotherConnection()
+    {
+        (var written, var alive) = (new TaskCompletionSource(), new TaskCompletionSource());
+        await using var peer = new ScriptedPeer(
+            async connection =>
+            {
+                Request set = await connection.ExpectAsync(DoozerVerb.Set);
+                written.SetResult();
+                await alive.Task;
+                await connection.AnswerAsync(set, new Response { Rev = 7 });
+            },
+            async connection =>
+            {
+                await connection.AnswerAsync(await connection.ExpectAsync(DoozerVerb.Self), new Response());
+                await connection.WaitForClientToLeaveAsync();
+                alive.SetResult();
+            });
+        var run = new CommandRun();
+
+        Task<CommandResult> command = run.RunAsync(["-a", peer.Uri, "set", "/x", "-1"], new byte[100_000]);
+        await written.Task.WaitAsync(TimeSpan.FromSeconds(60));
+        for (int look = 0; look < 2 * KeepAlive.MaxSilentChecks; look++)
+        {
+            run.Time.Advance(KeepAlive.Interval);
+        }
+
+        Assert.Equal((0, "7\n"), ((await command).ExitCode, (await command).Output));
+    }
+
+    [Theory]
+    [InlineData("get -t 50ms /x", "Error: no response within the timeout (-t)\n")]
+    [InlineData("set -t 500ms /x 0 v", "Error: outcome unknown: no response within the timeout (-t); the change may or may not have happened, read the file before you try again\n")]
+    public async Task Command_WithATimeout_ExitsWithinIt(string line, string error)
+    {
+        await using var peer = new ScriptedPeer(async connection =>
+        {
+            await connection.ReceiveAsync();
+            await connection.WaitForClientToLeaveAsync();
+        });
+
+        CommandResult result = await CommandRun.OfAsync(["-a", peer.Uri, .. line.Split(' ')]);
+
+        Assert.Equal((2, "", error), (result.ExitCode, result.Output, result.Error));
+    }
+}

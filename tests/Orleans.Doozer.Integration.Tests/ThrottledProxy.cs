@@ -1,0 +1,78 @@
+using System.Net;
+using System.Net.Sockets;
+
+namespace Orleans.Doozer.Integration.Tests;
+
+/// <summary>A proxy to a local port that limits the combined bandwidth of all its connections.</summary>
+internal sealed class ThrottledProxy : IAsyncDisposable
+{
+    private const int Piece = 16 * 1024;
+    private readonly TcpListener _listener;
+    private readonly int _to;
+    private readonly TimeSpan _time;
+    private readonly SemaphoreSlim _line = new(1);
+    private readonly CancellationTokenSource _stop = new();
+    private readonly Task _serving;
+
+    public ThrottledProxy(int from, int to, int bytesPerSecond)
+    {
+        (_listener, _to, _time) = (new(IPAddress.Loopback, from), to, TimeSpan.FromSeconds((double)Piece / bytesPerSecond));
+        _listener.Start();
+        _serving = ServeAsync();
+    }
+
+    /// <summary>
+    /// The number of further bytes, in either direction, after which the connection breaks once; null for never.
+    /// </summary>
+    public int? BreaksAfter { get; set; }
+
+    public async ValueTask DisposeAsync()
+    {
+        await _stop.CancelAsync();
+        _listener.Stop();
+        await _serving.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+    }
+
+    private async Task ServeAsync()
+    {
+        while (true)
+        {
+            _ = CarryAsync(await _listener.AcceptTcpClientAsync(_stop.Token));
+        }
+    }
+
+    private async Task CarryAsync(TcpClient client)
+    {
+        // Otherwise the socket buffer would absorb most of the data immediately.
+        client.ReceiveBufferSize = Piece;
+        using var near = client;
+        using var far = new TcpClient();
+        await far.ConnectAsync(IPAddress.Loopback, _to, _stop.Token);
+        await Task.WhenAny(CarryAsync(near.GetStream(), far.GetStream()), CarryAsync(far.GetStream(), near.GetStream()));
+    }
+
+    private async Task CarryAsync(NetworkStream from, NetworkStream to)
+    {
+        var piece = new byte[Piece];
+        while (await from.ReadAsync(piece, _stop.Token) is > 0 and var count)
+        {
+            await _line.WaitAsync(_stop.Token);
+            try
+            {
+                await Task.Delay(_time * ((double)count / Piece), _stop.Token);
+            }
+            finally
+            {
+                _line.Release();
+            }
+
+            if (BreaksAfter is { } left && (BreaksAfter = left > count ? left - count : null) is null)
+            {
+                await to.WriteAsync(piece.AsMemory(0, left), _stop.Token);
+                return;
+            }
+
+            await to.WriteAsync(piece.AsMemory(0, count), _stop.Token);
+        }
+    }
+}

@@ -1,0 +1,98 @@
+using System.Reflection;
+using Microsoft.AspNetCore.Connections;
+using Microsoft.Extensions.Logging.Abstractions;
+using Orleans.Configuration;
+using Orleans.Doozer.Consensus;
+using Orleans.Doozer.Grains;
+using Orleans.Doozer.KeyStore;
+using Orleans.Doozer.Runtime.Diagnostics;
+using Orleans.Doozer.Runtime.Grains;
+using Orleans.Doozer.Runtime.Journal;
+using Orleans.Doozer.Runtime.Node;
+using Orleans.Doozer.Runtime.Placement;
+using Orleans.Doozer.Runtime.Replication;
+
+namespace Orleans.Doozer.Runtime.Tests;
+
+/// <summary>Tests a follower whose connection to a silo has closed.</summary>
+public sealed class LeaderFailureDetectorTests : IDisposable
+{
+    private static readonly NodeId Leader = NodeId.Parse("LEADER");
+    private readonly NodeIdentity _identity = NodeIdentity.Open(new DoozerOptions { InMemory = true });
+    private readonly DoozerMetrics _metrics = new();
+
+    public void Dispose()
+    {
+        _identity.Dispose();
+        _metrics.Dispose();
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task Connection_Closed_SuspectsTheLeaderOnlyIfItIsUnreachable(bool isReached)
+    {
+        await using var journal = new MemoryJournal();
+        var machine = new StateMachine(new StateMachineOptions());
+        var voters = new ConfigurationChange(new(1), new VotingConfiguration([_identity.Self, Leader]));
+        var services = new StoreHostServices(
+            _identity, DispatchProxy.Create<IGrainFactory, StoreHostTests.Slow>(),
+            new NodeLocator(DispatchProxy.Create<IClusterMembershipService, StoreHostTests.Slow>()), journal, new(), TimeProvider.System, NullLogger.Instance,
+            _metrics, 1, error => Assert.Fail(error.ToString()))
+        { Peers = new Peers(isReached) };
+        await using var host = new StoreHost(
+            "default", services, new ReplicaOptions(), PersistedState.Empty, SnapshotCodec.Decode(SnapshotCodec.Encode(machine.CaptureAt(Slot.Zero), [voters])));
+        host.Start();
+        await host.ReceiveAsync(Leader, new Heartbeat(new(1, Leader), Slot.Zero, new(1), machine.ChainHash, 0));
+        await FollowsAsync();
+        var connections = new SiloConnections();
+        connections.Closed += new LeaderFailureDetector(host, services).Probe;
+
+        await CloseAsync(connections);
+
+        var asks = new TaskCompletionSource<bool>();
+        host.Post(new ActionInput((replica, nowMs, effects) =>
+        {
+            replica.Tick(nowMs + 50, effects);
+            asks.SetResult(effects.Messages.Exists(outgoing => outgoing.Message is PreVote));
+        }));
+        Assert.Equal(!isReached, await asks.Task);
+        Assert.Equal(Leader, host.Leader.Node);
+
+        async Task FollowsAsync()
+        {
+            while (host.Leader is var now && now.Node != Leader)
+            {
+                await Task.Delay(Timeout.Infinite, now.Changed).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            }
+        }
+    }
+
+    /// <summary>Closes a connection that this silo accepted.</summary>
+    private static async Task CloseAsync(SiloConnections connections)
+    {
+        var options = new SiloConnectionOptions();
+        connections.Watch(options);
+        var builder = new ConnectionBuilder(DispatchProxy.Create<IServiceProvider, StoreHostTests.Slow>());
+        ((SiloConnectionOptions.ISiloConnectionBuilderOptions)options).ConfigureSiloInboundBuilder(builder);
+        builder.Run(_ => Task.CompletedTask);
+        using var closed = new CancellationTokenSource();
+        await builder.Build()(new DefaultConnectionContext { ConnectionClosed = closed.Token });
+        await closed.CancelAsync();
+    }
+
+    private sealed class Peers(bool isReached) : IPeers, IPeer
+    {
+        public IPeer Find(string store, NodeId node) => this;
+
+        public Task<Message> SendAsync(Envelope envelope, Message request) => isReached
+            ? Task.FromResult<Message>(new HighestAccepted(0, Slot.Zero))
+            : Task.FromException<Message>(new SiloUnavailableException("it has ended"));
+
+        public Task<Message[]> AcceptAsync(Envelope envelope, Accept[] accepts) => throw new NotSupportedException();
+
+        public Task<ProposeReply> ProposeAsync(Envelope envelope, ProposeRequest request) => throw new NotSupportedException();
+
+        public Task<int[]?> RequestLeasesAsync(Envelope envelope, LeaseRequest request) => throw new NotSupportedException();
+    }
+}
