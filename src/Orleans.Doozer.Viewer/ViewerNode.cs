@@ -25,9 +25,9 @@ public sealed class ViewerNode : IDisposable
     public const string Stopped = "stopped";
 
     private readonly Lock _lock = new();
-    private volatile NodeState _state = new(Starting, "the node is starting", null);
+    private volatile ViewerState _state = new(Starting, "the node is starting", null);
 
-    internal NodeState State => _state;
+    internal ViewerState State => _state;
 
     /// <summary>Marks the node as serving a store.</summary>
     /// <param name="silo">The silo's services, including those that <c>AddDoozer()</c> registers.</param>
@@ -73,7 +73,7 @@ public sealed class ViewerNode : IDisposable
             $"node {serving.Store.Self} has no data yet: it is looking for a node to copy it from");
     }
 
-    private void Change(NodeState state)
+    private void Change(ViewerState state)
     {
         ServingNode? previous;
         lock (_lock)
@@ -87,7 +87,7 @@ public sealed class ViewerNode : IDisposable
 }
 
 /// <summary>The node's lifecycle state.</summary>
-internal sealed record NodeState(string Name, string? Reason, ServingNode? Serving);
+internal sealed record ViewerState(string Name, string? Reason, ServingNode? Serving);
 
 /// <summary>The services of a node that is serving.</summary>
 [SuppressMessage("Design", "CA1001", Justification = "Pages may still hold the token; without a timer it holds only memory.")]

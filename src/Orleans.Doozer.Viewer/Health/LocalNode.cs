@@ -50,7 +50,7 @@ internal sealed class LocalNode(ViewerNode node, DoozerViewerOptions options, Ti
         }
     });
 
-    private sealed class Facts(LocalNode owner, NodeState state, DoozerViewerOptions options, TimeProvider time) : ILocalNode
+    private sealed class Facts(LocalNode owner, ViewerState state, DoozerViewerOptions options, TimeProvider time) : ILocalNode
     {
         public bool IsServing => state.Serving is not null;
 
