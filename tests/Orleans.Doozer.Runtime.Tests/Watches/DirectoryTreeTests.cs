@@ -269,6 +269,7 @@ public sealed class DirectoryTreeTests : IDirectoryGrains, IDisposable
     private sealed class NoSweeps : TimeProvider
     {
         public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period) =>
-            base.CreateTimer(period > TimeSpan.Zero ? _ => { } : callback, state, dueTime, period);
+            base.CreateTimer(period > TimeSpan.Zero ? _ => { }
+        : callback, state, dueTime, period);
     }
 }
