@@ -43,9 +43,11 @@ internal sealed partial class ErrorWriter(RequestDelegate next, ILogger<ErrorWri
             new(error, current, directory), ViewerJson.Shapes.ErrorReply, cancellationToken: context.RequestAborted);
     }
 
-    /// <summary>Describes the errors that ASP.NET Core reports for a download with a status code alone.</summary>
+    /// <summary>Describes the errors that ASP.NET Core reports with a status code alone.</summary>
     private static ViewerException? DescribeEmptyResponse(int status) => status switch
     {
+        StatusCodes.Status400BadRequest =>
+            new(status, "badRequest", "a query parameter has a value of the wrong type; see the HTTP API reference"),
         StatusCodes.Status412PreconditionFailed =>
             new(status, "conflict", "the ETag does not match If-Match; read the file again"),
         StatusCodes.Status416RangeNotSatisfiable => new(status, "badRequest", "the range starts beyond the end of the value"),
