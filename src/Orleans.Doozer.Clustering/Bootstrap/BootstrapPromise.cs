@@ -1,4 +1,5 @@
 using Orleans.Doozer.Consensus;
+using Orleans.Doozer.Consensus.Identity;
 
 namespace Orleans.Doozer.Clustering;
 
@@ -38,7 +39,7 @@ internal sealed class BootstrapPromise
     {
         lock (_lock)
         {
-            if (_candidate is { } other && other.Node != candidate.Node)
+            if (!IdentityRules.MaySupport(_candidate?.Node, candidate.Node))
             {
                 return false;
             }
@@ -56,8 +57,11 @@ internal sealed class BootstrapPromise
     {
         lock (_lock)
         {
-            if (_candidate is { } candidate && _requestedInRound < _round && answers.TryGetValue(candidate.Address, out var answer)
-                && !(answer.Node == candidate.Node && answer.KnownAcceptors.Any(peer => peer.Node == candidate.Node)))
+            if (_candidate is { } candidate && answers.TryGetValue(candidate.Address, out var answer)
+                && IdentityRules.ReleasesPromise(
+                    probedAfterRequest: _requestedInRound < _round,
+                    isSameNode: answer.Node == candidate.Node,
+                    isStillCandidate: answer.KnownAcceptors.Any(peer => peer.Node == candidate.Node)))
             {
                 _candidate = null;
             }

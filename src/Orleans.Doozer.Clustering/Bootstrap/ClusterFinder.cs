@@ -241,14 +241,14 @@ internal sealed class ClusterFinder(
 
     private void RequireConfiguredCluster(string address, WelcomeReply welcome)
     {
-        if (!string.IsNullOrEmpty(options.ClusterId) && welcome.ClusterId != options.ClusterId)
+        if (!IdentityRules.MayAdopt(options.ClusterId, welcome.ClusterId))
         {
             throw new RegisterConfigurationException(
                 $"The node at {address} belongs to cluster {welcome.ClusterId}; "
                 + $"this node is configured to join {options.ClusterId}.");
         }
 
-        if (welcome.ClusterName != options.ClusterName)
+        if (!IdentityRules.MayAdopt(options.ClusterName, welcome.ClusterName))
         {
             throw new RegisterConfigurationException(
                 $"The node at {address} belongs to the cluster named '{welcome.ClusterName}'; "

@@ -38,8 +38,7 @@ internal sealed class IdentityMonitor(
 
     private string ClusterId => acceptor.Votes.ClusterId;
 
-    /// <summary>The time that another cluster gets to notice a conflict and stop.</summary>
-    private TimeSpan GracePeriod => options.OperationTimeout * 2;
+    private TimeSpan GracePeriod => IdentityRules.GracePeriod(options.OperationTimeout);
 
     /// <summary>Queries a node that has answered a hello for its cluster's quorum and members.</summary>
     public static async Task<PeerFacts> InspectAsync(
@@ -103,7 +102,7 @@ internal sealed class IdentityMonitor(
         var (self, address) = peers.Self;
         var listed = peers.Acceptors.FirstOrDefault(peer => peer.Node == self).Address;
         return listed is not null && listed != address && await finder.ProbeAsync(listed, cancellationToken) is { } welcome
-            && welcome.Node == self && welcome.Instance != finder.Instance ? listed : null;
+            && IdentityRules.IsDuplicate(self, finder.Instance, welcome.Node, welcome.Instance) ? listed : null;
     }
 
     /// <summary>Records that a node sent a hello that did not name this cluster.</summary>
@@ -182,16 +181,15 @@ internal sealed class IdentityMonitor(
 
     private List<PeerFacts> MarkStalemates(NodeFacts self, PeerFacts[] facts)
     {
-        var contested = facts.Where(peer => self.Cluster.HasQuorum && peer is { ProbesThisNode: true, Cluster.HasQuorum: true })
+        var contested = facts.Where(peer => IdentityRules.IsContested(self, peer))
             .Select(peer => peer.Cluster.Id.Text).ToHashSet(StringComparer.Ordinal);
         foreach (var settled in _contestedSince.Keys.Except(contested))
         {
             _contestedSince.TryRemove(settled, out _);
         }
 
-        // A cluster that believes it ranks lower stops after one grace period, well before this.
-        bool IsStalemate(string id) =>
-            contested.Contains(id) && time.GetElapsedTime(_contestedSince.GetOrAdd(id, time.GetTimestamp())) >= GracePeriod * 3;
+        bool IsStalemate(string id) => contested.Contains(id)
+            && IdentityRules.IsStalemate(time.GetElapsedTime(_contestedSince.GetOrAdd(id, time.GetTimestamp())), GracePeriod);
         return [.. facts.Select(peer => peer with { IsStalemate = IsStalemate(peer.Cluster.Id.Text) })];
     }
 

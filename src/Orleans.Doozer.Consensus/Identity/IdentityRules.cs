@@ -17,6 +17,10 @@ internal static class IdentityRules
     /// <summary>Orleans declares a silo dead within 30 s, and a live one sends a heartbeat every 30 s.</summary>
     private static readonly TimeSpan SilenceTimeout = TimeSpan.FromSeconds(45);
 
+    /// <summary>Determines whether a node may take on an identity: a node ID, a cluster ID or a cluster name.</summary>
+    /// <remarks>Once stored or configured, none of them changes. Null or empty means that the node has none yet.</remarks>
+    public static bool MayAdopt(string? own, string offered) => string.IsNullOrEmpty(own) || own == offered;
+
     // ----- A node without a cluster -----
 
     /// <summary>Determines whether a node starts despite a misspelled setting or an unmounted disk.</summary>
@@ -51,6 +55,14 @@ internal static class IdentityRules
     /// <summary>Determines whether an empty node may promise to support a bootstrap candidate, or be one.</summary>
     /// <remarks>A cluster that expects a member here shows that the disk was replaced, and must not be abandoned.</remarks>
     public static bool MayPromise(string? claimant) => claimant is null;
+
+    /// <summary>Determines whether a node may support a candidate. It supports only one at a time.</summary>
+    public static bool MaySupport(NodeId? promisedTo, NodeId candidate) => promisedTo is null || promisedTo == candidate;
+
+    /// <summary>Determines whether an answer from the candidate's address releases the promise given to that candidate.</summary>
+    /// <remarks>An answer to a probe that was sent before the candidate's request may predate its candidacy.</remarks>
+    public static bool ReleasesPromise(bool probedAfterRequest, bool isSameNode, bool isStillCandidate) =>
+        probedAfterRequest && !(isSameNode && isStillCandidate);
 
     /// <summary>Decides whether an empty node with a node list joins, bootstraps or waits, and on which addresses.</summary>
     public static (BootstrapStep Step, IReadOnlyList<string> About) Bootstrap(IReadOnlyList<string> list, BootstrapFacts facts)
@@ -158,6 +170,20 @@ internal static class IdentityRules
     /// refuses to start. If the heartbeat does not advance, that silo was an earlier run of this node.
     /// </summary>
     public static bool IsDuplicate(long firstHeartbeat, long laterHeartbeat) => laterHeartbeat > firstHeartbeat;
+
+    /// <summary>Determines whether the process that answers at this node's listed address runs on a copy of its data.</summary>
+    public static bool IsDuplicate(NodeId self, long ownProcess, NodeId other, long otherProcess) =>
+        other == self && otherProcess != ownProcess;
+
+    /// <summary>Returns the time that another cluster gets to notice a conflict and stop: 10 s by default.</summary>
+    public static TimeSpan GracePeriod(TimeSpan operationTimeout) => operationTimeout * 2;
+
+    /// <summary>Determines whether both clusters have a quorum and claim each other's addresses.</summary>
+    public static bool IsContested(NodeFacts self, PeerFacts peer) =>
+        self.Cluster.HasQuorum && peer is { ProbesThisNode: true, Cluster.HasQuorum: true };
+
+    /// <summary>Determines whether neither side will yield. The lower-ranked one stops within a grace period.</summary>
+    public static bool IsStalemate(TimeSpan contestedFor, TimeSpan gracePeriod) => contestedFor >= gracePeriod * 3;
 
     /// <summary>Selects the peers that are told that this cluster expects a member at their address.</summary>
     /// <remarks>

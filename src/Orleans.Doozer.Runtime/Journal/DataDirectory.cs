@@ -2,6 +2,7 @@ using System.Security.Cryptography;
 using System.Text;
 using Microsoft.Data.Sqlite;
 using Orleans.Doozer.Consensus;
+using Orleans.Doozer.Consensus.Identity;
 
 namespace Orleans.Doozer.Runtime.Journal;
 
@@ -104,7 +105,7 @@ public sealed class DataDirectory : IDisposable
         }
 
         var cluster = await adoption.WaitAsync(cancellationToken);
-        if (cluster != clusterId)
+        if (!IdentityRules.MayAdopt(cluster, clusterId))
         {
             throw new JournalException(
                 $"This data directory belongs to cluster {cluster}, not to {clusterId}: '{Path}'. "

@@ -1,5 +1,6 @@
 using System.Security.Cryptography;
 using Orleans.Doozer.Consensus;
+using Orleans.Doozer.Consensus.Identity;
 using Orleans.Doozer.Runtime.Journal;
 
 namespace Orleans.Doozer.Runtime.Node;
@@ -52,7 +53,7 @@ public sealed class NodeIdentity : IDisposable
         }
 
         var previous = Interlocked.CompareExchange(ref _memoryCluster, clusterId, null);
-        if (previous is not null && previous != clusterId)
+        if (!IdentityRules.MayAdopt(previous, clusterId))
         {
             throw new JournalException($"This node belongs to cluster {previous}, not to {clusterId}.");
         }

@@ -350,19 +350,19 @@ public sealed class RegisterNode : ISiloList, IAsyncDisposable
 
     private void RequireOwnVotes(RegisterVotes stored)
     {
-        if (stored.Node != Self)
+        if (!IdentityRules.MayAdopt(Self.Value, stored.Node.Value))
         {
             throw new RegisterConfigurationException(
                 $"The stored votes are those of node {stored.Node}, not of {Self}: one node's data was given to another.");
         }
 
-        if (stored.ClusterId.Length > 0 && !string.IsNullOrEmpty(_options.ClusterId) && stored.ClusterId != _options.ClusterId)
+        if (stored.ClusterId.Length > 0 && !IdentityRules.MayAdopt(_options.ClusterId, stored.ClusterId))
         {
             throw new RegisterConfigurationException(
                 $"This node belongs to cluster {stored.ClusterId}; it cannot start in cluster {_options.ClusterId}.");
         }
 
-        if (stored.ClusterId.Length > 0 && stored.ClusterName != ClusterName)
+        if (stored.ClusterId.Length > 0 && !IdentityRules.MayAdopt(ClusterName, stored.ClusterName))
         {
             throw new RegisterConfigurationException(
                 $"This node belongs to the cluster named '{stored.ClusterName}'; it cannot start in '{ClusterName}'.");
