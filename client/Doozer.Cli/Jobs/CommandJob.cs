@@ -15,6 +15,7 @@ internal sealed class CommandJob(
     // This bounds how long it takes to notice that the machine was suspended.
     private static readonly TimeSpan MaxIdleTime = TimeSpan.FromSeconds(30);
     private static readonly TimeSpan TimerMargin = TimeSpan.FromMilliseconds(1);
+    private static readonly TimeSpan ClaimGracePeriod = TimeSpan.FromSeconds(2);
     private const string Application = "doozer job";
     private readonly DoozerClient doozer = locks.Client;
     private readonly JobStore store = new(locks.Client);
@@ -124,9 +125,11 @@ internal sealed class CommandJob(
     /// <returns>The command's exit code if it was interrupted; otherwise null.</returns>
     private async Task<int?> RunAsync(JobStep.Run step, StoreClock clock, CancellationToken interrupted)
     {
-        // A claim that is applied after an interrupt expires with its lease.
+        // After an interrupt, a healthy cluster still answers, so the claim can be released. Otherwise it expires with its lease.
+        using var abandoned = new CancellationTokenSource();
+        await using var abandoning = interrupted.Register(() => abandoned.CancelAfter(ClaimGracePeriod));
         await using JobClaim? claim = await JobClaim.TryAcquireAsync(
-            doozer, step, clock.Now, leaseTime, context.Owner, context.Console.Time, interrupted);
+            doozer, step, clock.Now, leaseTime, context.Owner, context.Console.Time, abandoned.Token);
         if (claim is null)
         {
             return null;
