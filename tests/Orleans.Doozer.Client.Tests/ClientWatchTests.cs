@@ -255,17 +255,17 @@ public sealed class ClientWatchTests
     [Fact]
     public async Task Stream_ReplyOvertakesAChangeAcknowledgement_WaitsForTheAcknowledgement()
     {
-        var (time, door) = (new FakeTimeProvider(), new HeldChanges());
-        var connection = new WatchConnection(new("A", () => door, new(new(), new(), time), TimeSpan.FromSeconds(1)), (_, _, _) => { });
+        var (time, channel) = (new FakeTimeProvider(), new HeldChanges());
+        var connection = new WatchConnection(new("A", () => channel, new(new(), new(), time), TimeSpan.FromSeconds(1)), (_, _, _) => { });
         connection.Add("/a", new(5));
         await connection.FollowAsync(TestTimeout, TestTimeout, 10).WaitAsync(TestTimeout);
         connection.Add("/b", new(1));
-        await UntilAsync(() => door.Changes == 2);
+        await UntilAsync(() => channel.Changes == 2);
 
         var following = connection.FollowAsync(TestTimeout, TestTimeout, 10);
 
         Assert.False(following.IsCompleted);
-        door.Answer.SetResult(new(default, []));
+        channel.Answer.SetResult(new(default, []));
         Assert.NotNull(await following.WaitAsync(TestTimeout));
     }
 

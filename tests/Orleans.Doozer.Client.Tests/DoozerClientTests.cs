@@ -182,7 +182,7 @@ public sealed class DoozerClientTests
         var (time, silence, asked) = (new TimerTrackingTime(), new DoozerClientOptions().SilenceTimeout, 0);
         var answer = _store.OnPosition;
         _store.OnPosition = () => asked++ == 0 ? new TaskCompletionSource<ReadStatus>().Task : answer();
-        _store.FrozenChannels = [.. Enumerable.Range(0, 8).Select(door => StoreGrainKeys.Create("default", door))];
+        _store.FrozenChannels = [.. Enumerable.Range(0, 8).Select(channel => StoreGrainKeys.Create("default", channel))];
         var read = new DoozerClient(_grains, time: time).RevisionAsync(DoozerRead.AtLeast(new(5)));
 
         await time.PassAsync(silence);

@@ -99,25 +99,25 @@ public sealed class LeaderChannelTests
 
     private static string[] ChannelKeys(params int[] numbers) => Array.ConvertAll(numbers, number => StoreGrainKeys.Create("default", number));
 
-    private int CountFrom(int start, string[] doors) => _store.WriteChannels.Skip(start).Count(doors.Contains);
+    private int CountFrom(int start, string[] channels) => _store.WriteChannels.Skip(start).Count(channels.Contains);
 
     /// <summary>
     /// Writes until the client converges on the channels. The time this takes depends on the machine's speed relative to the fake
     /// clock.
     /// </summary>
-    private async Task WriteUntilNearlyAllGoThroughAsync(string[] doors)
+    private async Task WriteUntilNearlyAllGoThroughAsync(string[] channels)
     {
         for (var i = 0; i < 20; i++)
         {
             var start = _store.WriteChannels.Count;
             await WriteAsync(Round);
-            if (CountFrom(start, doors) >= Round * 9 / 10)
+            if (CountFrom(start, channels) >= Round * 9 / 10)
             {
                 return;
             }
         }
 
-        Assert.Fail($"writes still do not go through {string.Join(", ", doors)}");
+        Assert.Fail($"writes still do not go through {string.Join(", ", channels)}");
     }
 
     /// <summary>Writes sequentially, advancing the clock between writes and while a write is unanswered.</summary>

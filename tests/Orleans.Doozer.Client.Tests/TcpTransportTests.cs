@@ -122,9 +122,9 @@ public sealed class TcpTransportTests
         for (var i = 0; i < 100; i++)
         {
             var wire = await WireConnection.OpenAsync(address, CancellationToken.None);
-            using var door = new TcpChannel(wire, new() { FrameBytes = 1000 }, _ => throw new NotSupportedException());
+            using var channel = new TcpChannel(wire, new() { FrameBytes = 1000 }, _ => throw new NotSupportedException());
 
-            var failure = await Record.ExceptionAsync(() => door.Write(request, CancellationToken.None).WaitAsync(TestTimeout));
+            var failure = await Record.ExceptionAsync(() => channel.Write(request, CancellationToken.None).WaitAsync(TestTimeout));
 
             Assert.True(failure is (IOException or ConnectionLostException) and not NotSentException, $"{failure}");
         }

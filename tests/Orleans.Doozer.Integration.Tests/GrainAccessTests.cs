@@ -42,17 +42,17 @@ public sealed class GrainAccessTests(SharedCluster shared)
     [Fact]
     public async Task Store_SeveralWritesInACall_EachIsValidatedSeparately()
     {
-        await shared.Client.SetAsync("/doors/there", default, Revision.Clobber);
-        var door = External.GetGrain<IStoreGrain>("default");
-        var since = (await door.Route()).Status.Position;
+        await shared.Client.SetAsync("/batch/there", default, Revision.Clobber);
+        var store = External.GetGrain<IStoreGrain>("default");
+        var since = (await store.Route()).Status.Position;
         var client = Guid.NewGuid();
         WriteRequest Set(long number, string path, Revision expected) =>
             new(new RequestId(client, number, since), WriteKind.Set, path, new byte[] { 1 }, expected);
 
         // This write is sent first, because the writes in one call are unordered.
-        var first = await door.Write(Set(1, "/doors/a", Revision.Clobber), CancellationToken.None);
-        var replies = await door.WriteAll(
-            [Set(2, "/doors/b", Revision.Clobber), Set(3, "no path", Revision.Clobber), Set(4, "/doors/a", Revision.Missing), Set(1, "/doors/a", Revision.Clobber)]);
+        var first = await store.Write(Set(1, "/batch/a", Revision.Clobber), CancellationToken.None);
+        var replies = await store.WriteAll(
+            [Set(2, "/batch/b", Revision.Clobber), Set(3, "no path", Revision.Clobber), Set(4, "/batch/a", Revision.Missing), Set(1, "/batch/a", Revision.Clobber)]);
         Assert.Equal(
             [DoozerErrorCode.None, DoozerErrorCode.BadPath, DoozerErrorCode.RevisionMismatch, DoozerErrorCode.None],
             replies.Select(reply => reply.Error));
@@ -65,26 +65,26 @@ public sealed class GrainAccessTests(SharedCluster shared)
         var large = new byte[700_000];
         for (var i = 0; i < 3; i++)
         {
-            await shared.Client.SetAsync($"/doors/large/{i}", large, Revision.Clobber);
+            await shared.Client.SetAsync($"/batch/large/{i}", large, Revision.Clobber);
         }
 
         var replies = await External.GetGrain<IStoreGrain>("default").GetAll(
-            [Get("/doors/none"), Get("no path"), Get("/doors/large/0"), Get("/doors/large/1"), Get("/doors/large/2")]);
+            [Get("/batch/none"), Get("no path"), Get("/batch/large/0"), Get("/batch/large/1"), Get("/batch/large/2")]);
         Assert.Equal([DoozerErrorCode.None, DoozerErrorCode.BadPath], replies.Take(2).Select(reply => reply!.Status.Error));
         Assert.Null(replies[0]!.Entry);
         Assert.Equal([700_000, 700_000, null], replies.Skip(2).Select(reply => reply?.Entry?.Value.Length));
-        var read = await Task.WhenAll(Enumerable.Range(0, 30).Select(number => shared.Client.GetAsync($"/doors/large/{number % 3}")));
+        var read = await Task.WhenAll(Enumerable.Range(0, 30).Select(number => shared.Client.GetAsync($"/batch/large/{number % 3}")));
         Assert.All(read, entry => Assert.Equal(large.Length, entry!.Value.Length));
     }
 
     [Fact]
     public async Task Store_BatchOverTheLimit_IsRefused()
     {
-        var door = External.GetGrain<IStoreGrain>("default");
+        var store = External.GetGrain<IStoreGrain>("default");
         var write = new WriteRequest(new RequestId(Guid.NewGuid(), 1, 0), WriteKind.Nop, "/", default, Revision.Clobber);
-        var written = await door.WriteAll([.. Enumerable.Repeat(write, StoreBatches.MaxRequests + 1)]);
+        var written = await store.WriteAll([.. Enumerable.Repeat(write, StoreBatches.MaxRequests + 1)]);
         Assert.All(written, reply => Assert.Equal(DoozerErrorCode.LimitExceeded, reply.Error));
-        var read = await door.GetAll([.. Enumerable.Repeat(Get("/a"), StoreBatches.MaxRequests + 1)]);
+        var read = await store.GetAll([.. Enumerable.Repeat(Get("/a"), StoreBatches.MaxRequests + 1)]);
         Assert.All(read, reply => Assert.Equal(DoozerErrorCode.LimitExceeded, reply!.Status.Error));
     }
 

@@ -11,7 +11,7 @@ namespace Orleans.Doozer.Integration.Tests;
 /// <summary>Serves the client port of each node of an in-process cluster, as <c>doozerd -l</c> does.</summary>
 internal sealed class NodeListeners : IAsyncDisposable
 {
-    private readonly List<WebApplication> _doors = [];
+    private readonly List<WebApplication> _listeners = [];
 
     public static async Task<NodeListeners> StartAsync(DoozerTestCluster cluster, int[] ports, Action<DoozerGatewayOptions>? configure = null)
     {
@@ -22,8 +22,8 @@ internal sealed class NodeListeners : IAsyncDisposable
             builder.Logging.ClearProviders();
             builder.Services.AddSingleton(node.Services.GetRequiredService<IStoreNodes>()).AddDoozerGateway(configure);
             builder.WebHost.UseKestrel(kestrel => kestrel.Listen(IPAddress.Loopback, ports[node.Index], listen => listen.UseDoozerGateway()));
-            started._doors.Add(builder.Build());
-            await started._doors[^1].StartAsync();
+            started._listeners.Add(builder.Build());
+            await started._listeners[^1].StartAsync();
         }
 
         return started;
@@ -31,9 +31,9 @@ internal sealed class NodeListeners : IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
-        foreach (var door in _doors)
+        foreach (var listener in _listeners)
         {
-            await door.DisposeAsync();
+            await listener.DisposeAsync();
         }
     }
 }

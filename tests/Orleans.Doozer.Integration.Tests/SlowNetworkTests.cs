@@ -46,7 +46,7 @@ public sealed class SlowNetworkTests
     {
         var ports = TestPorts.Take(2);
         await using var cluster = await DoozerTestCluster.StartAsync(nodes: 1, settings => settings.ConfigureNode = (_, node) => node.Address = $"127.0.0.1:{ports[0]}");
-        await using var door = await NodeListeners.StartAsync(cluster, [ports[1]]);
+        await using var listener = await NodeListeners.StartAsync(cluster, [ports[1]]);
         await using var line = new ThrottledProxy(ports[0], ports[1], bytesPerSecond);
         options.SinglePort = true;
         await using var client = DoozerClient.Connect($"doozer:?ca=127.0.0.1:{ports[0]}", options);

@@ -156,8 +156,8 @@ public sealed class WriteTests(SharedCluster shared)
         var answers = new List<WriteReply>();
         for (var node = 0; node < 3; node++)
         {
-            var door = shared.Cluster.GetService<IGrainFactory>(node).GetGrain<IStoreGrain>("default");
-            answers.Add(await door.Write(request, CancellationToken.None));
+            var store = shared.Cluster.GetService<IGrainFactory>(node).GetGrain<IStoreGrain>("default");
+            answers.Add(await store.Write(request, CancellationToken.None));
         }
 
         Assert.All(answers, answer => Assert.Equal((DoozerErrorCode.None, before.Next), (answer.Error, answer.Revision)));
@@ -167,14 +167,14 @@ public sealed class WriteTests(SharedCluster shared)
     [Fact]
     public async Task Write_RefusedRequestTwice_IsRefusedAgainAlthoughItWouldSucceedNow()
     {
-        var door = shared.Cluster.ClusterClient.GetGrain<IStoreGrain>("default");
+        var store = shared.Cluster.ClusterClient.GetGrain<IStoreGrain>("default");
         var created = await Client.CreateAsync(File, default);
-        var route = await door.Route();
+        var route = await store.Route();
         var request = new WriteRequest(
             new RequestId(Guid.NewGuid(), 1, route.Status.Position), WriteKind.Set, File, default, Revision.Missing);
-        Assert.Equal(DoozerErrorCode.RevisionMismatch, (await door.Write(request, CancellationToken.None)).Error);
+        Assert.Equal(DoozerErrorCode.RevisionMismatch, (await store.Write(request, CancellationToken.None)).Error);
         await Client.DeleteAsync(File, created);
-        Assert.Equal(DoozerErrorCode.RevisionMismatch, (await door.Write(request, CancellationToken.None)).Error);
+        Assert.Equal(DoozerErrorCode.RevisionMismatch, (await store.Write(request, CancellationToken.None)).Error);
         Assert.Null(await Client.GetAsync(File));
     }
 

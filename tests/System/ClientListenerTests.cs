@@ -35,9 +35,9 @@ public sealed class ClientListenerTests
                 time.Advance(TimeSpan.FromSeconds(5));
                 return Task.FromResult(!log.IsEmpty);
             },
-            "the door says that it cannot open");
+            "the node reports that it cannot listen");
         thief.Dispose();
-        await Wait.UntilAsync(() => SendForeignProtocolAsync(port, time), "the door is open");
+        await Wait.UntilAsync(() => SendForeignProtocolAsync(port, time), "the listener is open");
 
         var uri = $"doozer:?ca=127.0.0.1:{port}";
         Assert.Contains(

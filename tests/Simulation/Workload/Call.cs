@@ -33,10 +33,10 @@ internal sealed class Call
         _deadlineUs = world.Queue.NowUs + timeoutUs;
 
         // Use the position of any replica, since the first attempt comes later.
-        var door = random.Pick(world.Nodes);
+        var entryNode = random.Pick(world.Nodes);
         // This mirrors the runtime's request handling.
-        var author = command.Request is { } named && door.Replica?.Format >= StoreFormat.Stamps ? $"{named.Client:N}"[..4] : null;
-        (_plain, _id) = (command with { Author = author }, (command.Request ?? default) with { Since = door.Replica?.Applied.Value ?? 0 });
+        var author = command.Request is { } named && entryNode.Replica?.Format >= StoreFormat.Stamps ? $"{named.Client:N}"[..4] : null;
+        (_plain, _id) = (command with { Author = author }, (command.Request ?? default) with { Since = entryNode.Replica?.Applied.Value ?? 0 });
         Encode();
         Attempt();
     }

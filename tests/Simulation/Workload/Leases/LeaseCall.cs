@@ -46,12 +46,12 @@ internal sealed class LeaseCall
 
         var attempt = ++_attempt;
         _world.Queue.After(_random.Between(600_000, 2_000_000), () => Retry(attempt, 0));
-        var door = _process.ConnectedNode;
-        if (door.Replica is not { Leader: var leading } || _world.Find(leading) is not { } leader)
+        var entryNode = _process.ConnectedNode;
+        if (entryNode.Replica is not { Leader: var leading } || _world.Find(leading) is not { } leader)
         {
             Retry(attempt, _random.Between(1_000, 60_000));
         }
-        else if (!IsLost() && !_world.Network.IsCut(door.Index, leader.Index) && !_world.Network.IsCut(leader.Index, door.Index))
+        else if (!IsLost() && !_world.Network.IsCut(entryNode.Index, leader.Index) && !_world.Network.IsCut(leader.Index, entryNode.Index))
         {
             _world.Queue.After(_random.Between(100, 5_000), () => leader.Run(() => Arrive(leader, attempt)));
         }
