@@ -38,6 +38,17 @@ public sealed class ConnectionLimitsTests
     }
 
     [Fact]
+    public void Activity_OfAnEvictedConnection_ClosesNoOther()
+    {
+        var (limits, all) = (new ConnectionLimits(unknown: 1, peers: 1), Enumerable.Range(0, 2).Select(_ => new Connection()).ToList());
+        var entries = all.Select(limits.Enter).ToList();
+
+        limits.MarkActive(entries[0], isPeer: false);
+
+        Assert.Equal([true, false], all.Select(connection => connection.IsEnded));
+    }
+
+    [Fact]
     public async Task Listener_FloodOfSilentConnections_StillServesItsPeers()
     {
         await using var cluster = await RegisterCluster.StartAsync(3);

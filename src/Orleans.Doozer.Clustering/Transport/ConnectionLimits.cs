@@ -17,7 +17,12 @@ internal sealed class ConnectionLimits(int unknown, int peers)
     public LinkedListNode<IDisposable> Enter(IDisposable connection)
     {
         var entry = new LinkedListNode<IDisposable>(connection);
-        Put(entry, _unknown, unknown);
+        lock (_gate)
+        {
+            _unknown.AddLast(entry);
+        }
+
+        MarkActive(entry, isPeer: false);
         return entry;
     }
 
@@ -27,31 +32,17 @@ internal sealed class ConnectionLimits(int unknown, int peers)
     /// </summary>
     public void MarkActive(LinkedListNode<IDisposable> entry, bool isPeer)
     {
-        if (isPeer)
-        {
-            Put(entry, _peers, peers);
-        }
-        else
-        {
-            Put(entry, _unknown, unknown);
-        }
-    }
-
-    /// <summary>Removes a closed connection.</summary>
-    public void Leave(LinkedListNode<IDisposable> entry)
-    {
-        lock (_gate)
-        {
-            entry.List?.Remove(entry);
-        }
-    }
-
-    private void Put(LinkedListNode<IDisposable> entry, LinkedList<IDisposable> list, int limit)
-    {
+        var (list, limit) = isPeer ? (_peers, peers) : (_unknown, unknown);
         IDisposable? evicted = null;
         lock (_gate)
         {
-            entry.List?.Remove(entry);
+            // A connection can be evicted after its request was read. It must not displace an open one.
+            if (entry.List is null)
+            {
+                return;
+            }
+
+            entry.List.Remove(entry);
             list.AddLast(entry);
             if (list.Count > limit)
             {
@@ -61,5 +52,14 @@ internal sealed class ConnectionLimits(int unknown, int peers)
         }
 
         evicted?.Dispose();
+    }
+
+    /// <summary>Removes a closed connection.</summary>
+    public void Leave(LinkedListNode<IDisposable> entry)
+    {
+        lock (_gate)
+        {
+            entry.List?.Remove(entry);
+        }
     }
 }
