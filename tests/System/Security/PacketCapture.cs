@@ -10,10 +10,15 @@ internal sealed class PacketCapture : IAsyncDisposable
     private const ushort EveryProtocol = 3;
     private const int EthernetHeader = 14;
     private const int LargestFrame = 1 << 17;
-    private const int Room = 1 << 26;
+    private const int BufferBytes = 1 << 28;
+
+    // SO_RCVBUFFORCE exceeds the system's limit of a few megabytes, above which the traffic of other tests would displace packets.
+    private const int SocketLevel = 1;
+    private const int ForceReceiveBuffer = 33;
 
     private readonly Socket _socket;
     private readonly byte[] _wanted;
+    private readonly byte[] _endMarker = Guid.NewGuid().ToByteArray();
     private readonly HashSet<int> _ports = [];
     private readonly Task _listening;
 
@@ -22,7 +27,8 @@ internal sealed class PacketCapture : IAsyncDisposable
     public PacketCapture(ReadOnlySpan<byte> wanted)
     {
         _wanted = wanted.ToArray();
-        _socket = new(AddressFamily.Packet, SocketType.Raw, (ProtocolType)(ushort)IPAddress.HostToNetworkOrder((short)EveryProtocol)) { ReceiveBufferSize = Room };
+        _socket = new(AddressFamily.Packet, SocketType.Raw, (ProtocolType)(ushort)IPAddress.HostToNetworkOrder((short)EveryProtocol));
+        _socket.SetRawSocketOption(SocketLevel, ForceReceiveBuffer, BitConverter.GetBytes(BufferBytes));
         _listening = Task.Factory.StartNew(Listen, TaskCreationOptions.LongRunning);
     }
 
@@ -32,7 +38,10 @@ internal sealed class PacketCapture : IAsyncDisposable
     /// <summary>Stops the capture and returns the ports between which the bytes were seen.</summary>
     public async Task<IReadOnlySet<int>> EndAsync()
     {
-        await DisposeAsync();
+        // The listener may lag. It has read all earlier packets when it reaches this one.
+        using var loopback = new UdpClient(new IPEndPoint(IPAddress.Loopback, 0));
+        await loopback.SendAsync(_endMarker, (IPEndPoint)loopback.Client.LocalEndPoint!);
+        await _listening.WaitAsync(TimeSpan.FromSeconds(30));
         return _ports;
     }
 
@@ -50,6 +59,11 @@ internal sealed class PacketCapture : IAsyncDisposable
             while (true)
             {
                 var length = _socket.Receive(frame);
+                if (frame.AsSpan(0, length).EndsWith(_endMarker))
+                {
+                    return;
+                }
+
                 Packets++;
                 if (frame.AsSpan(0, length).IndexOf(_wanted) < 0)
                 {
