@@ -1,4 +1,5 @@
 using Doozer.Silo.Boot;
+using Doozer.Silo.Threading;
 using Doozer.Silo.Web;
 using Orleans.Doozer;
 using Orleans.Doozer.Clustering;
@@ -15,7 +16,7 @@ namespace Doozer.Silo;
 /// life of the process. The <see cref="ClientListener"/> is open only while a <see cref="SiloRun"/> waits for its cluster or
 /// serves, because every client treats a refused connection as a reason to try another node.
 /// </summary>
-internal sealed class NodeLifecycle(SiloSettings settings, DoozerMetrics metrics, ViewerNode viewer)
+internal sealed class NodeLifecycle(SiloSettings settings, DoozerMetrics metrics, ViewerNode viewer, ThreadPoolSizer threads)
 {
     private string? _webNotice;
 
@@ -56,7 +57,7 @@ internal sealed class NodeLifecycle(SiloSettings settings, DoozerMetrics metrics
         }
     }
 
-    /// <summary>Reports in the log and the web UI that the node serves clients.</summary>
+    /// <summary>Reports in the log and the web UI that the node serves clients, and starts sizing the thread pool.</summary>
     public void Serve(IServiceProvider silo, RegisterNode register)
     {
         Console.Error.WriteLine(
@@ -69,6 +70,7 @@ internal sealed class NodeLifecycle(SiloSettings settings, DoozerMetrics metrics
         }
 
         viewer.Serve(silo);
+        threads.Start();
     }
 
     /// <summary>Reports in the web UI why the node no longer serves, and whether it will again.</summary>

@@ -1,3 +1,4 @@
+using Doozer.Silo.Threading;
 using Orleans.Doozer;
 using Orleans.Doozer.Runtime.Diagnostics;
 using Orleans.Doozer.Runtime.Node;
@@ -8,8 +9,6 @@ namespace Doozer.Silo;
 /// <summary>Sets up a doozerd process and runs its <see cref="NodeLifecycle"/>.</summary>
 internal static class SiloProcess
 {
-    private const int MinThreads = 4;
-
     /// <summary>
     /// Log categories that print stack traces when a peer restarts or this node stops during startup. Callers receive those
     /// errors anyway, and doozerd reports fatal ones itself. The last two categories log every probe or browser request.
@@ -29,9 +28,7 @@ internal static class SiloProcess
     /// <returns>True if the node stopped on request, false after a fault.</returns>
     public static async Task<bool> RunAsync(SiloSettings settings, CancellationToken stop)
     {
-        // Probes and heartbeats need a thread while others are blocked on a lock. A higher minimum would hurt: idle threads
-        // take CPU time from busy ones and, on a small machine, from other nodes.
-        ThreadPool.SetMinThreads(Math.Max(MinThreads, Environment.ProcessorCount), MinThreads);
+        var threads = new ThreadPoolSizer(new SystemWorkerPool(), Environment.ProcessorCount);
         FenceMarkers.RequireNone(settings.DataDirectory, settings.Restore is not null);
         settings.CheckWarnings();
         foreach (var port in new[] { settings.Listen.Port, settings.SiloPort, settings.GatewayPort, settings.RegisterPort })
@@ -51,7 +48,7 @@ internal static class SiloProcess
 
         using var metrics = new DoozerMetrics { ExpectedStores = new DoozerOptions().Stores };
         using var viewer = new ViewerNode();
-        return await new NodeLifecycle(settings, metrics, viewer).RunAsync(stop);
+        return await new NodeLifecycle(settings, metrics, viewer, threads).RunAsync(stop);
     }
 
     /// <summary>Configures the default logging, which the "Logging" section can override.</summary>
