@@ -26,7 +26,7 @@ public interface IJournal : IAsyncDisposable
     PersistedState Load(string store);
 
     /// <summary>Reads consecutive decided entries of a store's log from disk, as of one point in time. An entry is returned only
-    /// if both it and the <see cref="DecidedWrite"/> that covers it are durable.</summary>
+    /// if both it and the <see cref="DecidedWrite"/> that covers it are committed.</summary>
     /// <param name="store">The store's name.</param>
     /// <param name="from">The first slot to read.</param>
     /// <param name="to">The highest slot to read.</param>

@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Text;
 using Microsoft.Data.Sqlite;
+using Microsoft.Win32.SafeHandles;
 
 namespace Orleans.Doozer.Runtime.Journal;
 
@@ -64,8 +65,8 @@ internal static class JournalDatabase
                     $"The file system of '{directory}' does not support a write-ahead log. Use a local disk.");
             }
 
-            // FULL syncs the WAL at every commit; NORMAL would lose promises in a power failure. The next two pragmas are for
-            // macOS, where fsync alone leaves the data in the drive's cache.
+            // FULL syncs the WAL at every commit; NORMAL would lose promises in a power failure, unless a WalSyncer takes
+            // over. The next two pragmas are for macOS, where fsync alone leaves the data in the drive's cache.
             Pragma(connection, "synchronous=FULL");
             Pragma(connection, "fullfsync=1");
             Pragma(connection, "checkpoint_fullfsync=1");
@@ -116,14 +117,17 @@ internal static class JournalDatabase
     /// <param name="pages">The number of pages after which the WAL is checkpointed and restarts.</param>
     public static void PreallocateWal(string directory, int pages)
     {
-        using var log = File.OpenHandle(
-            Path.Combine(directory, FileName + "-wal"), FileMode.Open, FileAccess.Write, FileShare.ReadWrite);
+        using var log = OpenWal(directory);
         var zeros = new byte[WalFrameBytes * 64];
         for (var (at, end) = (RandomAccess.GetLength(log), (long)WalFrameBytes * pages); at < end; at += zeros.Length)
         {
             RandomAccess.Write(log, zeros, at);
         }
     }
+
+    /// <summary>Opens the WAL file of an open database for writing.</summary>
+    public static SafeFileHandle OpenWal(string directory) =>
+        File.OpenHandle(Path.Combine(directory, FileName + "-wal"), FileMode.Open, FileAccess.Write, FileShare.ReadWrite);
 
     /// <summary>Sets or queries a pragma, and returns its first value as text.</summary>
     public static string Pragma(SqliteConnection connection, string pragma)

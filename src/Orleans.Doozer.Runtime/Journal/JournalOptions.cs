@@ -1,3 +1,5 @@
+using Microsoft.Win32.SafeHandles;
+
 namespace Orleans.Doozer.Runtime.Journal;
 
 /// <summary>The journal's tuning constants and test hooks.</summary>
@@ -25,6 +27,9 @@ internal sealed record JournalOptions
 
     /// <summary>How often a journal with a full disk checks for free space.</summary>
     public TimeSpan SpacePollInterval { get; init; } = TimeSpan.FromMilliseconds(500);
+
+    /// <summary>Replaces <c>fdatasync</c> on Linux, and returns its error number or 0. Tests simulate a bad disk with it.</summary>
+    public Func<SafeFileHandle, int>? SyncData { get; init; }
 
     /// <summary>Called on the journal's thread with the duration of each sync. It must return quickly.</summary>
     public Action<TimeSpan>? Synced { get; init; }

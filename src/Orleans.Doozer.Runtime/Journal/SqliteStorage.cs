@@ -13,6 +13,7 @@ internal sealed partial class SqliteStorage : IJournalStorage
     private readonly SqliteConnection _connection;
     private readonly JournalOptions _options;
     private readonly WalCheckpointer _checkpointer;
+    private readonly WalSyncer? _syncer;
     private readonly SnapshotPins _pins;
     private readonly RecordHash _hash = new();
     private readonly Dictionary<string, Store> _stores = new(StringComparer.Ordinal);
@@ -48,6 +49,7 @@ internal sealed partial class SqliteStorage : IJournalStorage
         _record = new SqliteStatement(connection, JournalRecords.Put);
         PrepareSnapshots(connection);
         ReadStores(new SqliteReader(connection, path));
+        _syncer = WalSyncer.TakeOver(connection, path, options);
     }
 
     public string? Problem => _checkpointer.Problem;
@@ -84,6 +86,7 @@ internal sealed partial class SqliteStorage : IJournalStorage
         {
             _commit.Execute();
             _inTransaction = false;
+            _syncer?.Sync();
             _checkpointer.CheckpointIfDue();
         }
     }
@@ -102,6 +105,7 @@ internal sealed partial class SqliteStorage : IJournalStorage
             statement.Dispose();
         }
 
+        _syncer?.Dispose();
         _connection.Dispose();
     }
 
