@@ -49,7 +49,9 @@ public sealed class DoozerClientTests
         var answer = _store.OnGet;
         _store.OnGet = request => ++asked == new DoozerClientOptions().FrontDoors && lastHasIt ? answer(request) : throw new StoreMissingException("call AddDoozer");
 
-        var read = InTimeAsync(_client.GetAsync("/f"));
+        // An attempt that timed out would hide its reply from the client and change the count.
+        var options = new DoozerClientOptions { SilenceTimeout = Limit, AttemptTimeout = Limit, RequestTimeout = Limit };
+        var read = InTimeAsync(new DoozerClient(_grains, options, _time).GetAsync("/f"));
 
         if (lastHasIt)
         {
@@ -225,6 +227,21 @@ public sealed class DoozerClientTests
         Assert.Equal(new Revision(3), await write.WaitAsync(TimeSpan.FromSeconds(10)));
     }
 
+    [Fact]
+    public async Task Write_ReplyArrivesAsAnAttemptShorterThanTheSilenceTimeoutExpires_ReturnsTheReply()
+    {
+        var late = new TaskCompletionSource<WriteReply>();
+        _store.OnWrite = _ => late.Task;
+        var time = new ExpiringTime(() => late.TrySetResult(new(DoozerErrorCode.None, null, new Revision(3), 8)));
+        var client = new DoozerClient(_grains, new DoozerClientOptions { AttemptTimeout = TimeSpan.FromSeconds(0.1) }, time);
+
+        // Without a synchronization context, the reply reaches the attempt before the client handles the timeout.
+        var write = Task.Run(() => client.NopAsync());
+
+        Assert.Equal(new Revision(3), await write.WaitAsync(TimeSpan.FromSeconds(20)));
+        Assert.Single(_store.Writes);
+    }
+
     /// <summary>The TTL counts from before the request, so the first lease after an outage has little time left.</summary>
     [Fact]
     public async Task Lease_GrantWasSlow_IsRenewedImmediately()
@@ -374,6 +391,17 @@ public sealed class DoozerClientTests
 
     private static Task<WriteReply> Reply(DoozerErrorCode error, long revision) =>
         Task.FromResult(new WriteReply(error, error == DoozerErrorCode.None ? null : "said so", new Revision(revision), 8));
+
+    /// <summary>A clock that fires each timer as it is created, and then runs an action.</summary>
+    private sealed class ExpiringTime(Action afterExpiry) : FakeTimeProvider
+    {
+        public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period)
+        {
+            callback(state);
+            afterExpiry();
+            return base.CreateTimer(callback, state, Timeout.InfiniteTimeSpan, period);
+        }
+    }
 
     /// <summary>The lifecycle of a host that has not been stopped.</summary>
     private sealed class RunningLifecycle : IServiceLifecycle, IServiceLifecycleStage

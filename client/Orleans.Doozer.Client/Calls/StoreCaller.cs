@@ -402,7 +402,8 @@ internal sealed class StoreCaller
         catch (TimeoutException) when (!waits
             && (call.IsCompletedSuccessfully || (silence < timeout && _channels.HasAnsweredSince(attempt.Channel, started))))
         {
-            reply = await _retryPolicy.WaitAsync(call, timeout - silence, cancellationToken).ConfigureAwait(false);
+            // The silence timeout exceeds the attempt's timeout after several retries and near the call's deadline.
+            reply = await _retryPolicy.WaitAsync(call, timeout - Min(silence, timeout), cancellationToken).ConfigureAwait(false);
         }
         catch (Exception) when (!call.IsCompleted)
         {
