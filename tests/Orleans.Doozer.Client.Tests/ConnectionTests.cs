@@ -1,5 +1,4 @@
 using Microsoft.Extensions.Logging;
-using Microsoft.Extensions.Time.Testing;
 using Orleans.Messaging;
 
 namespace Orleans.Doozer.Client.Tests;
@@ -8,7 +7,7 @@ namespace Orleans.Doozer.Client.Tests;
 public sealed class ConnectionTests
 {
     private static readonly TimeSpan TestTimeout = TimeSpan.FromSeconds(20);
-    private readonly FakeTimeProvider _time = new();
+    private readonly TimerTrackingTime _time = new();
     private readonly TaskCompletionSource _opened = new();
     private readonly ClusterConnection _connection;
     private readonly FakeStore _store;
@@ -78,10 +77,12 @@ public sealed class ConnectionTests
         _time.Advance(limit);
         Assert.False(write.IsCompleted);
 
-        await _time.PassUntilAsync(write);
+        // The write and its request for a log position each wait once for the timeout and once for the extension.
+        await _time.PassAsync(limit, 4);
 
         // The message reports the elapsed time, not the timeout.
-        Assert.Matches("did not answer within 3[0-9]", (await Assert.ThrowsAsync<DoozerUnavailableException>(() => write)).Message);
+        var error = await Assert.ThrowsAsync<DoozerUnavailableException>(() => write.WaitAsync(TestTimeout));
+        Assert.Contains("did not answer within 30 s", error.Message, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -8,6 +8,7 @@ namespace Orleans.Doozer.Client.Tests;
 public class FakeStore : DispatchProxy
 {
     private readonly ConcurrentDictionary<string, object> _grains = new();
+    private readonly Lock _writeLock = new();
     private int _follows;
 
     /// <summary>Whether the factory can resolve grains, as an Orleans client can once it is connected.</summary>
@@ -84,6 +85,17 @@ public class FakeStore : DispatchProxy
     /// <summary>The store's revision.</summary>
     public Func<Task<ReadStatus>> OnPosition { get; set; } = () => Task.FromResult(new ReadStatus(DoozerErrorCode.None, null, new Revision(5), 7));
 
+    /// <summary>Records a write attempt and returns its zero-based index, which is unique among concurrent attempts.</summary>
+    public int RecordWrite(string key, WriteRequest request)
+    {
+        lock (_writeLock)
+        {
+            Writes.Enqueue(request);
+            WriteChannels.Enqueue(key);
+            return Writes.Count - 1;
+        }
+    }
+
     public Task<WatchStreamReply> Follow(string key, WatchStreamRequest request)
     {
         if (request.Stream == Guid.Empty)
@@ -153,8 +165,10 @@ public class FakeGrain : DispatchProxy
                 _store.Polls.Enqueue((_key, (WatchRequest)args![0]!));
                 return _store.OnWait(_store.Polls.Count - 1);
             case nameof(IWatchGrain.Change):
+                // A test may freeze the node as soon as it sees this change, which must still be answered.
+                var isNodeFrozen = _store.FrozenNodes.Contains(_key);
                 _store.Changes.Enqueue((_key, (WatchStreamChange)args![0]!));
-                return _store.FrozenNodes.Contains(_key) ? new TaskCompletionSource<WatchStreamChanged>().Task : Task.FromResult(_store.OnChange((WatchStreamChange)args[0]!));
+                return isNodeFrozen ? new TaskCompletionSource<WatchStreamChanged>().Task : Task.FromResult(_store.OnChange((WatchStreamChange)args[0]!));
             case nameof(IWatchGrain.Follow):
                 return _store.Follow(_key, (WatchStreamRequest)args![0]!);
             case nameof(IStoreGrain.Leases):
@@ -185,14 +199,13 @@ public class FakeGrain : DispatchProxy
 
     private async Task<WriteReply> WriteAsync(WriteRequest request)
     {
-        _store.Writes.Enqueue(request);
-        _store.WriteChannels.Enqueue(_key);
+        var number = _store.RecordWrite(_key, request);
         if (IsFrozen)
         {
             await new TaskCompletionSource().Task;
         }
 
         await _store.Answering;
-        return await _store.OnWrite(_store.Writes.Count - 1) with { AtLeader = _store.LeaderChannels.Contains(_key) };
+        return await _store.OnWrite(number) with { AtLeader = _store.LeaderChannels.Contains(_key) };
     }
 }

@@ -77,10 +77,13 @@ public sealed class LockLossTests : IAsyncDisposable
     public async Task TryAcquire_EarlierCallLostItsLeaseAndLeftAQueueEntry_RemovesTheEntryFirst()
     {
         var held = await _client.AcquireLockAsync("x");
-        var (lost, renewal) = (new TaskCompletionSource(), _store.OnLeases);
+        var (lost, renewal) = (new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously), _store.OnLeases);
         await using var registration = held.Lost.Register(lost.SetResult);
         _store.OnLeases = _ => Task.FromResult(new LeaseReply(Status, [-1]));
-        await _time.PassUntilAsync(lost.Task);
+
+        // The first renewal is six hours away, which is too far to reach in steps of a millisecond.
+        _time.Advance(Day / 4);
+        await lost.Task.WaitAsync(TestTimeout);
         await held.DisposeAsync();
         (_store.OnLeases, var before) = (renewal, _store.Writes.Count);
 

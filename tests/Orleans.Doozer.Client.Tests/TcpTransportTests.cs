@@ -40,7 +40,8 @@ public sealed class TcpTransportTests
             Assert.Equal(new Revision(7), await client.RevisionAsync().WaitAsync(TestTimeout));
         }
 
-        Assert.All(old.Requests, request => Assert.Equal(DoozerVerb.Route, request.Verb));
+        // The keepalive pings a node that is slow to answer the handshake.
+        Assert.All(old.Requests.Where(request => request.Verb != DoozerVerb.Self), request => Assert.Equal(DoozerVerb.Route, request.Verb));
     }
 
     [Fact]
@@ -132,8 +133,11 @@ public sealed class TcpTransportTests
 
     private static DoozerClient Connect(params ScriptedNode[] nodes) => Connect(TimeProvider.System, nodes);
 
+    // The long timeouts ensure that a slow reply does not cause an extra attempt.
     private static DoozerClient Connect(TimeProvider time, params ScriptedNode[] nodes) => DoozerClient.Connect(
-        $"doozer:?{string.Join('&', nodes.Select(node => $"ca={node.Address}"))}", new() { SinglePort = true, Identity = new IdentitySettings() }, time: time);
+        $"doozer:?{string.Join('&', nodes.Select(node => $"ca={node.Address}"))}",
+        new() { SinglePort = true, Identity = new IdentitySettings(), SilenceTimeout = TestTimeout, AttemptTimeout = TestTimeout },
+        time: time);
 
     private static Func<Request, Response?> Answer(string cluster) => request => new()
     {
