@@ -12,7 +12,7 @@ internal static class NodeSockets
     public static async Task ConnectToNodeAsync(this Socket socket, string host, int port, CancellationToken cancellationToken)
     {
         var addresses = IPAddress.TryParse(host, out var address)
-            ? [address] : await Dns.GetHostAddressesAsync(host, cancellationToken).ConfigureAwait(false);
+            ? [address] : await NameLookups.Shared.ResolveAsync(host).WaitAsync(cancellationToken).ConfigureAwait(false);
         await socket.ConnectToNodeAsync(addresses, port, cancellationToken).ConfigureAwait(false);
     }
 
