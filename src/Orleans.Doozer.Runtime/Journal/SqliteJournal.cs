@@ -31,11 +31,13 @@ public sealed class SqliteJournal : IJournal
         _directory = directory;
         options = options with { GetSpaceLevel = options.GetSpaceLevel ?? new DiskReserve(directory.Path).GetLevel };
         SqliteConnection? connection = null;
+        SqliteStorage? storage = null;
         try
         {
             connection = JournalDatabase.OpenWriter(directory.Path, out _);
-            _writer = new JournalWriter(
-                new SqliteStorage(connection, directory.Path, options, _pins), directory.Path, options, logger, faulted);
+            storage = new SqliteStorage(connection, directory.Path, options, _pins);
+            storage.SyncEarlierCommits();
+            _writer = new JournalWriter(storage, directory.Path, options, logger, faulted);
             if (options.GetSpaceLevel() == SpaceLevel.Enough)
             {
                 JournalDatabase.PreallocateWal(directory.Path, options.CheckpointPages);
@@ -54,6 +56,7 @@ public sealed class SqliteJournal : IJournal
         }
         catch (Exception error)
         {
+            storage?.Dispose();
             connection?.Dispose();
             if (error is SqliteException or IOException)
             {

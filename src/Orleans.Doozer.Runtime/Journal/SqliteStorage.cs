@@ -54,6 +54,9 @@ internal sealed partial class SqliteStorage : IJournalStorage
 
     public string? Problem => _checkpointer.Problem;
 
+    /// <summary>Syncs the commits that a killed process left in the page cache, before any reply depends on them.</summary>
+    public void SyncEarlierCommits() => _syncer?.Sync();
+
     public void Write(string store, IReadOnlyList<JournalWrite> writes)
     {
         var target = Get(store);

@@ -43,13 +43,14 @@ public sealed class WalSyncerTests : IDisposable
     {
         Skip.IfNot(OperatingSystem.IsLinux());
         var syncs = 0;
-        await using var open = new OpenJournal(_scratch.Path, new JournalOptions { SyncData = _ => ++syncs == 2 ? IoError : 0 });
+        await using var open = new OpenJournal(_scratch.Path, new JournalOptions { SyncData = _ => ++syncs == 3 ? IoError : 0 });
+        Assert.Equal(1, syncs);
         await open.Journal.AppendAsync("a", Accept(1));
 
         var failure = await Assert.ThrowsAsync<JournalException>(() => open.Journal.AppendAsync("a", Accept(2)));
 
         Assert.Contains("the disk reports an I/O error", failure.Message, StringComparison.Ordinal);
         await Assert.ThrowsAsync<JournalException>(() => open.Journal.AppendAsync("a", Accept(3)));
-        Assert.Equal(2, syncs);
+        Assert.Equal(3, syncs);
     }
 }
