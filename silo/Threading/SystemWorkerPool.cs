@@ -43,6 +43,6 @@ internal sealed class SystemWorkerPool : IWorkerPool
     public void Expand(int threads)
     {
         ThreadPool.SetMaxThreads(_maxWorkers, _maxIo);
-        ThreadPool.SetMinThreads(threads, _minIo);
+        ThreadPool.SetMinThreads(Math.Min(threads, _maxWorkers), _minIo);
     }
 }

@@ -64,7 +64,14 @@ internal sealed class ThreadPoolSizer
         while (true)
         {
             Thread.Sleep(CheckInterval);
-            Check();
+            try
+            {
+                Check();
+            }
+            catch (OutOfMemoryException)
+            {
+                // The node's own work reports the shortage with a remedy. An exception here would abort the process first.
+            }
         }
     }
 }

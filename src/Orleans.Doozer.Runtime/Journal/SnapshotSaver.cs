@@ -48,6 +48,9 @@ internal sealed class SnapshotSaver(JournalWriter writer)
                 cancellationToken.ThrowIfCancellationRequested();
                 var number = count++;
                 written = writer.WritePieceAsync(storage => storage.WriteChunk(store, generation, number, slot, chunk));
+
+                // If the disk is faster than the encoder, nothing else makes this loop release its thread.
+                await Task.Yield();
             }
 
             await written;
