@@ -22,6 +22,24 @@ public sealed class MembershipTableJoiningTests
         Assert.Equal(2, (await table.ReadAllAsync(default)).Members.Count);
     }
 
+    /// <summary>After a successful insert, Orleans would take the refreshed table as proof that the silo is dead.</summary>
+    [Fact]
+    public async Task InsertRow_OwnJoiningRowAfterARefreshSawANewerTable_ReportsAConflict()
+    {
+        await using var cluster = await RegisterCluster.StartAsync(1);
+        var (own, other) = (Entry("ONE"), Entry("TWO"));
+        using var table = Table(cluster, own);
+        using var tableOfOther = Table(cluster, other);
+        var before = await table.ReadAllAsync(default);
+        await JoinAsync(tableOfOther, other);
+        await BecomeActiveAsync(tableOfOther, other);
+        var refreshed = await table.ReadAllAsync(default);
+
+        Assert.False(await table.InsertRowAsync(own, before.Version.Next(), default));
+
+        Assert.True(await table.InsertRowAsync(own, refreshed.Version.Next(), default));
+    }
+
     [Fact]
     public async Task Join_AnotherSiloIsBecomingActive_WaitsBeforeItReadsTheVersionToInsertAt()
     {

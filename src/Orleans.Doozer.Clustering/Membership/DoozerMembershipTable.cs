@@ -26,6 +26,7 @@ public sealed class DoozerMembershipTable(
     private readonly ILogger _logger = logger ?? NullLogger<DoozerMembershipTable>.Instance;
     private readonly TimeProvider _time = time ?? TimeProvider.System;
     private readonly CancellationTokenSource _stopping = new();
+    private readonly JoinGate _joinGate = new(register, self);
     private volatile RegisterState? _lastRead;
     private TimeSpan _joinWaitLeft = TimeSpan.FromSeconds(1);
 
@@ -91,12 +92,13 @@ public sealed class DoozerMembershipTable(
     /// <inheritdoc/>
     public async Task<bool> InsertRowAsync(MembershipEntry entry, TableVersion tableVersion, CancellationToken cancellationToken)
     {
-        // Silos that start together change the table concurrently, and Orleans retries a conflict only after seconds. The version
-        // check is skipped for a silo's own Joining row, which affects no other row. The silo reads the table again before it
-        // becomes active.
-        var isOwnJoin = entry.Status == SiloStatus.Joining && entry.SiloAddress.Equals(self?.Address);
+        if (entry.Status == SiloStatus.Joining && entry.SiloAddress.Equals(self?.Address))
+        {
+            return await _joinGate.InsertAsync(entry, tableVersion, cancellationToken);
+        }
+
         var (_, inserted) = await register.UpdateAsync(
-            state => MembershipRows.Insert(state, entry, isOwnJoin ? null : tableVersion, self?.Name), cancellationToken);
+            state => MembershipRows.Insert(state, entry, tableVersion, self?.Name), cancellationToken);
         return inserted;
     }
 
@@ -174,16 +176,16 @@ public sealed class DoozerMembershipTable(
     }
 
     // Orleans reads the table before each change, and waits for seconds after a conflict. Delaying the read lets silos that start
-    // together join one at a time. A silo that died while joining delays them by one second. The wait must not be in the insert:
-    // Orleans takes a newer table without this silo's row, seen after the version that it inserted at, as proof of its death.
+    // together join one at a time. A silo that died while joining delays them by one second. The wait must not be in the insert,
+    // whose version would become outdated; see JoinGate.
     private async Task<RegisterState> ReadInTurnAsync(CancellationToken cancellationToken)
     {
-        var state = await register.ReadAsync(cancellationToken);
+        var state = await _joinGate.ReadAsync(cancellationToken);
         while (self is not null && _joinWaitLeft > TimeSpan.Zero && MembershipRows.MustYieldToJoiningSilo(state, self.Address))
         {
             _joinWaitLeft -= PollInterval;
             await Task.Delay(PollInterval, _time, cancellationToken);
-            state = await register.ReadAsync(cancellationToken);
+            state = await _joinGate.ReadAsync(cancellationToken);
         }
 
         return state;

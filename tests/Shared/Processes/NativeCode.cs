@@ -8,6 +8,9 @@ internal static class NativeCode
 {
     private const string Skipped = "skipping values of type";
 
+    // A message that reaches a silo after it has stopped cannot be read either.
+    private const string StoppedSilo = nameof(ObjectDisposedException);
+
     private static readonly string[] Symptoms =
     [
         "missing native code", "missing metadata", "Native code to support", nameof(TypeLoadException),
@@ -20,6 +23,7 @@ internal static class NativeCode
     public static void RequireComplete(string log, IReadOnlyList<string> skippedTypes)
     {
         var found = log.Split('\n').FirstOrDefault(line => Symptoms.Any(line.Contains)
+            && !line.Contains(StoppedSilo, StringComparison.Ordinal)
             && !(line.Contains(Skipped, StringComparison.Ordinal) && skippedTypes.Any(line.Contains)));
         if (found is not null)
         {
