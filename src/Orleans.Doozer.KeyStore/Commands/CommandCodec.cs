@@ -115,11 +115,25 @@ public static class CommandCodec
 
     private static bool IsKnown(CommandMessage message) =>
         (message.Author.Length == 0 || (message.Version >= StoreFormat.Stamps && AuthorName.IsValidInLog(message.Author)))
-        && message.Compares.All(compare => (uint)compare.Kind <= (uint)CompareKind.Lease)
-        && message.Then.All(IsKnown)
-        && message.Otherwise.All(IsKnown);
+        && All(message.Compares, static compare => (uint)compare.Kind <= (uint)CompareKind.Lease)
+        && All(message.Then, IsKnown)
+        && All(message.Otherwise, IsKnown);
 
     private static bool IsKnown(WriteMessage write) => (uint)write.Kind <= (uint)WriteKind.Append;
+
+    // LINQ would allocate an iterator for each field of each command on each node.
+    private static bool All<T>(RepeatedField<T> items, Func<T, bool> holds)
+    {
+        for (var i = 0; i < items.Count; i++)
+        {
+            if (!holds(items[i]))
+            {
+                return false;
+            }
+        }
+
+        return true;
+    }
 
     private static DoozerTransaction ToTransaction(CommandMessage message)
     {
