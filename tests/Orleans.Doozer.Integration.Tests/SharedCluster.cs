@@ -15,14 +15,14 @@ public sealed class SharedCluster : IAsyncLifetime
     public DoozerTestCluster Cluster { get; private set; } = null!;
 
     /// <summary>
-    /// A client that uses Orleans, or TCP with <c>DOOZER_TEST_DOOR=tcp</c>, like the clients from <see cref="NewClient"/>.
+    /// A client that uses Orleans, or TCP with <c>DOOZER_TEST_TRANSPORT=tcp</c>, like the clients from <see cref="NewClient"/>.
     /// </summary>
     public IDoozer Client { get; private set; } = null!;
 
     /// <summary>The URI that lists the client port of each node.</summary>
     public string Uri => $"doozer:?{string.Join('&', _ports.Select(port => $"ca=127.0.0.1:{port}"))}";
 
-    private static bool IsTcp => Environment.GetEnvironmentVariable("DOOZER_TEST_DOOR") == "tcp";
+    private static bool IsTcp => Environment.GetEnvironmentVariable("DOOZER_TEST_TRANSPORT") == "tcp";
 
     /// <summary>Creates a separate client that uses the transport under test.</summary>
     public DoozerClient NewClient(DoozerClientOptions? options = null, bool? isTcp = null)

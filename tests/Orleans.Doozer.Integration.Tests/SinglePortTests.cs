@@ -3,7 +3,7 @@ using System.Text;
 namespace Orleans.Doozer.Integration.Tests;
 
 /// <summary>
-/// Tests behavior specific to the TCP transport. With <c>DOOZER_TEST_DOOR=tcp</c>, the other tests also run the shared code over
+/// Tests behavior specific to the TCP transport. With <c>DOOZER_TEST_TRANSPORT=tcp</c>, the other tests also run the shared code over
 /// TCP.
 /// </summary>
 [Collection(ClusterTests.Name)]
