@@ -141,6 +141,7 @@ internal sealed class SiloRun(
         builder.Services.AddSingleton(fault).AddSingleton(identity).AddSingleton(journal).AddSingleton(metrics);
         builder.Services.AddSingleton<FatalErrorHandler>().AddSingleton<IFatalErrorHandler>(services =>
             services.GetRequiredService<FatalErrorHandler>());
+        builder.Services.AddSingleton<IHostLifetime, PassiveLifetime>();
         builder.Services.Configure<HostOptions>(host => host.ShutdownTimeout = TimeSpan.FromSeconds(10));
         builder.UseOrleans(silo => silo
             .UseDoozerClustering(register)
