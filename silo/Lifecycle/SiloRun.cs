@@ -86,9 +86,13 @@ internal sealed class SiloRun(
         IHost app, RegisterNode register, NodeFault fault, CancellationToken stop)
     {
         var fatal = app.Services.GetRequiredService<FatalErrorHandler>();
+        var lifetime = app.Services.GetRequiredService<IHostApplicationLifetime>();
+
+        // This also cancels the startup. If the token did so directly, the host would log its canceled services as failed.
+        using var stopping = stop.Register(lifetime.StopApplication);
         try
         {
-            await app.StartAsync(stop);
+            await app.StartAsync(CancellationToken.None);
         }
         catch (Exception error) when (error is OperationCanceledException or OrleansLifecycleCanceledException
             && fatal.IsDeclaredDead && !stop.IsCancellationRequested)
@@ -105,9 +109,7 @@ internal sealed class SiloRun(
 
         _store = app.Services.GetRequiredService<IStoreNodes>().Get("default");
         lifecycle.Serve(app.Services, register);
-        var lifetime = app.Services.GetRequiredService<IHostApplicationLifetime>();
         using (lifetime.ApplicationStopping.Register(() => OnStopping(app.Services, fatal, fault)))
-        using (stop.Register(lifetime.StopApplication))
         {
             await app.WaitForShutdownAsync(CancellationToken.None);
         }
