@@ -8,7 +8,7 @@ namespace Doozer.Silo.Threading;
 /// <remarks>
 /// A message passes through about six work items. Queuing one wakes a spare thread, although the current thread is about to
 /// become free, and that wake-up costs more than the work item. The other processors serve the journal, the sockets and the
-/// kernel. However, a name lookup or a slow disk can block a pool thread, and .NET would add a thread only after 500 ms or more,
+/// kernel. However, a read from a slow disk can block a pool thread, and .NET would add a thread only after 500 ms or more,
 /// which exceeds the election timeout.
 /// </remarks>
 internal sealed class ThreadPoolSizer

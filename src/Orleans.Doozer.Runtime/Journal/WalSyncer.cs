@@ -7,7 +7,7 @@ namespace Orleans.Doozer.Runtime.Journal;
 
 /// <summary>
 /// Makes commits durable with <c>fdatasync</c> on Linux. The bundled SQLite would call <c>fsync</c>, which also persists the
-/// file's modification time. On ext4 that commits the file system's own journal, and more than doubles the time of a sync.
+/// file's modification time. If ext4 has a journal, that commits it too, and doubles the time of an infrequent sync.
 /// </summary>
 /// <remarks>SQLite still syncs whatever its consistency depends on: a new WAL with its directory, and each checkpoint.</remarks>
 internal sealed class WalSyncer : IDisposable

@@ -3,7 +3,7 @@ namespace Orleans.Doozer.Runtime.Requests;
 /// <summary>
 /// Divides potentially slow client requests, such as a walk or a history scan, into short time slices. The first slice runs
 /// immediately. Later slices need a permit, and there are half as many permits as processors. Consensus therefore gets a thread
-/// within one slice, regardless of the requests and the number of clients.
+/// in time, regardless of the requests and the number of clients.
 /// </summary>
 /// <remarks>Not thread-safe. Dispose it as soon as the work is done, and never wait for a client before that.</remarks>
 public sealed class SlowWorkLimiter : IDisposable

@@ -9,7 +9,7 @@ internal static class NativeCode
     private const string Skipped = "skipping values of type";
 
     // A message that reaches a silo after it has stopped cannot be read either.
-    private const string StoppedSilo = nameof(ObjectDisposedException);
+    private const string StoppedSilo = "disposed object. Object name: 'IServiceProvider'";
 
     private static readonly string[] Symptoms =
     [
