@@ -24,7 +24,7 @@ public sealed class LockTests(Browser browser, SharedNode node, SharedWritableNo
         await Assertions.Expect(job.Locator("[data-state=holds]")).ToContainTextAsync("<img src=x>U+202Ewww");
         await Assertions.Expect(name).ToBeFocusedAsync();
         await page.Keyboard.PressAsync("Enter");
-        await page.WaitForURLAsync("**/tree/lock/job");
+        await Assertions.Expect(page).ToHaveURLAsync(site.Address + "/tree/lock/job");
         Assert.Empty(site.Faults);
     }
 

@@ -33,7 +33,7 @@ public class SharedNode : IAsyncLifetime
     }
 }
 
-/// <summary>A shared node that requires sign-in and allows ten attempts a minute.</summary>
+/// <summary>A shared node that requires sign-in.</summary>
 public sealed class SharedWritableNode : SharedNode
 {
     protected override string? ReadWrite => Site.ReadWrite;

@@ -66,7 +66,9 @@ internal sealed class Site : IAsyncDisposable
         var page = await OpenAsync("/signin");
         await page.GetByTestId("secret").FillAsync(secret);
         await page.GetByTestId("secret").PressAsync("Enter");
-        await page.WaitForURLAsync(url => !url.EndsWith("/signin", StringComparison.Ordinal));
+
+        // WaitForURLAsync can miss a navigation that happens while it subscribes (microsoft/playwright-dotnet#3364).
+        await Assertions.Expect(page).Not.ToHaveURLAsync(Address + "/signin");
         await GoLiveAsync(page, path);
         return page;
     }
