@@ -17,13 +17,8 @@ public sealed class Acceptor
         _log.Truncate(state.TruncatedTo);
         foreach (var entry in state.Entries)
         {
-            if (entry.Slot > state.TruncatedTo)
-            {
-                _log.Put(entry);
-            }
+            Restore(entry);
         }
-
-        _voted = _log.Highest.Value;
     }
 
     /// <summary>Gets the promised ballot. Lower ballots are rejected. It never decreases, even across restarts.</summary>
@@ -31,6 +26,16 @@ public sealed class Acceptor
 
     /// <summary>What was accepted, per slot.</summary>
     public AcceptedLog Log => _log;
+
+    /// <summary>Adds the next entry of the journal's log. All entries must be restored before the first message.</summary>
+    public void Restore(AcceptedEntry entry)
+    {
+        if (entry.Slot > _log.TruncatedTo)
+        {
+            _log.Put(entry);
+            _voted = _log.Highest.Value;
+        }
+    }
 
     /// <summary>Handles phase 1: promises the ballot and reports the accepted entries.</summary>
     public Message Receive(Prepare prepare, List<JournalWrite> writes)

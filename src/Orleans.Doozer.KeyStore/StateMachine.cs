@@ -186,11 +186,11 @@ public sealed class StateMachine
     }
 
     /// <summary>
-    /// Releases the states before <paramref name="slot"/> or <see cref="SnapshotCandidate"/>, whichever is earlier, so they can
-    /// no longer be captured. An old state keeps alive every value replaced since, and a restart needs only the log after
-    /// <see cref="BaseSlot"/>.
+    /// Releases the states before <see cref="SnapshotCandidate"/>, so they can no longer be captured. An old state keeps alive
+    /// every value replaced since, and a restart needs only the log after <see cref="BaseSlot"/>.
     /// </summary>
-    public void ReleaseStatesBefore(Slot slot) => _slots.Release(slot < SnapshotCandidate ? slot : SnapshotCandidate);
+    /// <param name="except">A slot whose state stays, because its snapshot is being saved.</param>
+    public void ReleaseOldStates(Slot? except = null) => _slots.Release(SnapshotCandidate, except);
 
     private CommandOutcome[] ApplyCommands(Slot slot, ReadOnlyMemory<byte> batch, Command[]? commands = null)
     {

@@ -85,7 +85,7 @@ public sealed class HistoryBytesTests
     {
         var machine = NewMachine(historyBytes: 10_000, wholeStates: 1000);
         var values = Enumerable.Range(0, 100).Select(_ => SetAndRefer(machine)).ToList();
-        machine.ReleaseStatesBefore(machine.SnapshotCandidate);
+        machine.ReleaseOldStates();
 
         GC.Collect();
 

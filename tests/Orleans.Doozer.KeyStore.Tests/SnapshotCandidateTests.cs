@@ -127,7 +127,7 @@ public sealed class SnapshotCandidateTests
     }
 
     [Fact]
-    public void ReleaseStatesBefore_ACapturedSlot_KeepsTheBaseAndWhatFollows()
+    public void ReleaseOldStates_ExceptACapturedSlot_KeepsOnlyThatStateBeforeTheCandidate()
     {
         var machine = NewMachine(history: 10);
         for (var slot = 1; slot <= 50; slot++)
@@ -135,16 +135,18 @@ public sealed class SnapshotCandidateTests
             machine.Apply(Set("/f", $"{slot}"));
         }
 
-        machine.ReleaseStatesBefore(new(20));
+        machine.ReleaseOldStates(except: new(20));
         Assert.Equal((0, 40, 40), (machine.BaseSlot.Value, machine.SnapshotCandidate.Value, machine.RevisionsToFree));
         Assert.Throws<InvariantViolationException>(() => machine.CaptureAt(Slot.Zero));
         Assert.Throws<InvariantViolationException>(() => machine.CaptureAt(new(19)));
+        Assert.Throws<InvariantViolationException>(() => machine.CaptureAt(new(21)));
+        Assert.Throws<InvariantViolationException>(() => machine.CaptureAt(new(39)));
         Assert.Equal("20", machine.CaptureAt(new(20)).View.Get("/f").Value.Text());
 
         machine.ForgetBelow(new(20));
         Assert.Equal((20, 20), (machine.BaseSlot.Value, machine.RevisionsToFree));
 
-        machine.ReleaseStatesBefore(machine.Applied);
+        machine.ReleaseOldStates();
         Assert.Equal("40", machine.CaptureAt(machine.SnapshotCandidate).View.Get("/f").Value.Text());
         machine.ForgetBelow(new(30));
         Assert.Equal((20, 40), (machine.BaseSlot.Value, machine.SnapshotCandidate.Value));

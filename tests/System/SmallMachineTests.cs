@@ -10,13 +10,16 @@ public sealed class SmallMachineTests
 {
     private const string FullLine = "Free disk space; the node resumes automatically\n";
 
-    [Fact]
+    /// <summary>With 4 GiB, the first process keeps all writes in its log, which then exceeds the memory of the second.</summary>
+    [Theory]
+    [InlineData(160)]
+    [InlineData(4096)]
     [Trait("Category", "Drill")]
-    public async Task Doozerd_MuchMoreIsWrittenThanItHasMemory_KeepsServingAndRestarts()
+    public async Task Doozerd_MuchMoreIsWrittenThanItHasMemory_KeepsServingAndRestarts(long firstHeapMiB)
     {
         await using var cluster = new DoozerdCluster(ClusterPlan.OnLoopback(1));
         var node = cluster.Nodes[0];
-        node.Environment["DOTNET_GCHeapHardLimit"] = "0xA000000";    // 160 MiB
+        node.Environment["DOTNET_GCHeapHardLimit"] = $"0x{firstHeapMiB << 20:X}";
         await node.StartAsync();
         await using var doozer = DoozerClient.Connect(cluster.Uri);
         var value = new byte[1_000_000];
@@ -27,6 +30,7 @@ public sealed class SmallMachineTests
         }
 
         await node.KillAsync();
+        node.Environment["DOTNET_GCHeapHardLimit"] = "0xA000000";    // 160 MiB
         await node.StartAsync();
 
         Assert.Equal(value, (await doozer.GetAsync("/big/4"))!.Value.ToArray());

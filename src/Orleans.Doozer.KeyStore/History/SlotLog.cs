@@ -98,10 +98,20 @@ internal sealed class SlotLog
         }
     }
 
-    /// <summary>Releases the states before the newest one up to <paramref name="slot"/>. The base does not move.</summary>
-    public void Release(Slot slot)
+    /// <summary>
+    /// Releases the states before the newest one up to <paramref name="slot"/>, but not the state after
+    /// <paramref name="except"/>. The base does not move.
+    /// </summary>
+    public void Release(Slot slot, Slot? except = null)
     {
-        _states.RemoveRange(0, Math.Max(FindUpTo(slot), 0));
+        for (var i = FindUpTo(slot) - 1; i >= 0; i--)
+        {
+            if (_states[i].Slot != except)
+            {
+                _states.RemoveAt(i);
+            }
+        }
+
         _newestIsKept |= _states.Count == 1;
     }
 

@@ -25,11 +25,17 @@ public sealed partial class Replica
         StoreFormat.RequireReadable(_format, _options.State.Format);
     }
 
-    private void Replay(Slot decidedTo)
+    /// <summary>Restores the votes and applies the decided ones, with no more memory than a running node needs.</summary>
+    private void Replay(PersistedState persisted)
     {
-        while (Applied < decidedTo && _acceptor.Log[Applied.Next] is { } entry)
+        foreach (var entry in persisted.Entries)
         {
-            Apply(entry);
+            _acceptor.Restore(entry);
+            if (_machine is not null && entry.Slot == Applied.Next && entry.Slot <= persisted.DecidedTo)
+            {
+                Apply(entry);
+                ReleaseMemory();
+            }
         }
     }
 
@@ -78,7 +84,6 @@ public sealed partial class Replica
         _leases.OnApplied(Applied, _machine!.Leases, nowMs);
         _pacer.OnApplied(Applied, _commands.Waiting, nowMs);
         effects.Writes.Add(new DecidedWrite(Applied));
-        _acceptor.Release(Applied, _options.LogMemoryBytes);
         if (!ReferenceEquals(scheduled, _schedule.Latest))
         {
             _proposer.RequestPromises(_schedule, Applied, nowMs, effects.Messages);
@@ -94,7 +99,14 @@ public sealed partial class Replica
             _snapshots.Begin();
         }
 
+        ReleaseMemory();
+    }
+
+    private void ReleaseMemory()
+    {
+        _acceptor.Release(Applied, _options.LogMemoryBytes);
+
         // While a snapshot is being saved, keep its state even if SnapshotCandidate has moved past it: it is the next BaseSlot.
-        _machine.ReleaseStatesBefore(_snapshotRequested > _machine.BaseSlot ? _snapshotRequested : _machine.SnapshotCandidate);
+        _machine!.ReleaseOldStates(except: _snapshotRequested > _machine.BaseSlot ? _snapshotRequested : null);
     }
 }

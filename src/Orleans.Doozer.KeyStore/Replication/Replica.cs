@@ -57,7 +57,8 @@ public sealed partial class Replica
 
         // If the node crashed after installing a fetched snapshot but before truncating its log, the log may have losing
         // entries and holes below the snapshot. Peers must not fetch those as decided.
-        _acceptor = new Acceptor(persisted with { TruncatedTo = Slot.Max(persisted.TruncatedTo, snapshot?.Slot ?? Slot.Zero) });
+        var truncatedTo = Slot.Max(persisted.TruncatedTo, snapshot?.Slot ?? Slot.Zero);
+        _acceptor = new Acceptor(persisted with { TruncatedTo = truncatedTo, Entries = [] });
         _proposer = new Proposer(self, options.Times, options.Alpha);
         _election = new Election(options.Times, new DeterministicRandom(seed));
         _leadership = new Leadership(options.Times);
@@ -79,8 +80,9 @@ public sealed partial class Replica
         if (snapshot is not null)
         {
             Restore(snapshot);
-            Replay(persisted.DecidedTo);
         }
+
+        Replay(persisted);
     }
 
     /// <summary>The applied state; null until this node has joined.</summary>

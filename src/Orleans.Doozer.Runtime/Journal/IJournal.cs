@@ -20,9 +20,10 @@ public interface IJournal : IAsyncDisposable
     /// <summary>Gets a description of a disk problem that does not yet prevent writes, or null if none is known.</summary>
     string? Problem => null;
 
-    /// <summary>Loads a store's persisted state, which is empty if the store was never written. Call it once for each store,
-    /// before the store's first write.</summary>
-    /// <exception cref="JournalException">A record is damaged; the message names it and the remedy.</exception>
+    /// <summary>Loads a store's persisted state, which is empty if the store was never written. The entries are read lazily,
+    /// and must be enumerated before the next <see cref="Append"/> to the store.</summary>
+    /// <exception cref="JournalException">A record is damaged; the message names it and the remedy. The enumeration throws it for
+    /// an entry.</exception>
     PersistedState Load(string store);
 
     /// <summary>Reads consecutive decided entries of a store's log from disk, as of one point in time. An entry is returned only

@@ -10,6 +10,7 @@ namespace Orleans.Doozer.Runtime.Journal;
 /// </summary>
 public sealed class SqliteJournal : IJournal
 {
+    private const int PageBytes = 1 << 20;
     private readonly DataDirectory _directory;
     private readonly JournalWriter _writer;
     private readonly SnapshotSaver _saver;
@@ -77,7 +78,9 @@ public sealed class SqliteJournal : IJournal
     public string? Problem => _writer.Problem;
 
     /// <inheritdoc/>
-    public PersistedState Load(string store) => Read(reader => reader.Load(store));
+    public PersistedState Load(string store) => Read(reader => reader.Marks(store)) is { Marks: var marks } acceptor
+        ? new(marks.Promised, marks.TruncatedTo, marks.DecidedTo, ReadEntries(acceptor))
+        : PersistedState.Empty;
 
     /// <inheritdoc/>
     public IReadOnlyList<AcceptedEntry> ReadDecided(string store, Slot from, Slot to, int maxBytes) =>
@@ -136,6 +139,20 @@ public sealed class SqliteJournal : IJournal
         catch (SqliteException error)
         {
             throw JournalErrors.From(error, _directory.Path);
+        }
+    }
+
+    // The store is not written meanwhile, so the pages need no common transaction.
+    private IEnumerable<AcceptedEntry> ReadEntries(AcceptorRow store)
+    {
+        var from = store.Marks.TruncatedTo.Next;
+        while (Read(reader => reader.Entries(store, from, PageBytes)) is [.., var last] page)
+        {
+            from = last.Slot.Next;
+            foreach (var entry in page)
+            {
+                yield return entry;
+            }
         }
     }
 

@@ -9,18 +9,28 @@ internal sealed class SqliteReader(SqliteConnection connection, string path)
 {
     private readonly RecordHash _hash = new();
 
-    /// <summary>Reads a store's log and marks as of one point in time.</summary>
-    public PersistedState Load(string store)
+    /// <summary>Reads a store's marks as of one point in time, or returns null if the store was never written.</summary>
+    public AcceptorRow? Marks(string store)
     {
         using var transaction = connection.BeginTransaction(deferred: true);
-        if (Acceptor(store) is not { } acceptor)
+        return Acceptor(store);
+    }
+
+    /// <summary>Reads the entries from a slot on, until they reach <paramref name="maxBytes"/>.</summary>
+    public List<AcceptedEntry> Entries(AcceptorRow store, Slot from, int maxBytes)
+    {
+        var (page, bytes) = (new List<AcceptedEntry>(), 0L);
+        foreach (var (entry, _) in Log(store, from, LogKey.LastSlot))
         {
-            return PersistedState.Empty;
+            page.Add(entry);
+            bytes += entry.Batch.Length;
+            if (bytes >= maxBytes)
+            {
+                break;
+            }
         }
 
-        var (promised, truncated, decided) = acceptor.Marks;
-        return new PersistedState(
-            promised, truncated, decided, [.. Log(acceptor, truncated.Next, LogKey.LastSlot).Select(row => row.Entry)]);
+        return page;
     }
 
     /// <summary>Implements <see cref="IJournal.ReadDecided"/>.</summary>

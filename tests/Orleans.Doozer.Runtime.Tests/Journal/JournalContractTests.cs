@@ -33,10 +33,20 @@ public abstract class JournalContractTests : IAsyncLifetime
         Assert.Equal(new Slot(3), state.DecidedTo);
         Assert.Equal(Slot.Zero, state.TruncatedTo);
         Assert.Equal([1, 3, 7], state.Slots());
-        Assert.Equal([1, 1, 2, 3], state.Entries[0].Batch);
-        Assert.Empty(state.Entries[2].Batch);
-        Assert.Equal(new Ballot(1, NodeA), state.Entries[0].Ballot);
+        Assert.Equal([1, 1, 2, 3], state.Entries.First().Batch);
+        Assert.Empty(state.Entries.ElementAt(2).Batch);
+        Assert.Equal(new Ballot(1, NodeA), state.Entries.First().Ballot);
         Assert.Equal([9], Assert.Single(Journal.Load("b").Entries).Batch);
+    }
+
+    [Fact]
+    public async Task Load_LogOfSeveralMegabytesWithHoles_HasEveryEntryOnce()
+    {
+        long[] slots = [1, 2, 3, 5, 6, 9, 10, 20];
+        await Journal.AppendAsync("a", [.. slots.Select(slot => Accept(slot, batch: new byte[400_000]))]);
+        await Journal.AppendAsync("b", Accept(21));
+
+        Assert.Equal(slots, Journal.Load("a").Slots());
     }
 
     [Fact]
@@ -63,12 +73,12 @@ public abstract class JournalContractTests : IAsyncLifetime
     {
         await Journal.AppendAsync("a", [.. Enumerable.Range(1, 2_500).Select(slot => Accept(slot))]);
         await Journal.AppendAsync("a", Truncate(2_400));
-        Assert.Equal(2_401, Journal.Load("a").Entries[0].Slot.Value);
+        Assert.Equal(2_401, Journal.Load("a").Entries.First().Slot.Value);
 
         await Journal.AppendAsync("a", Accept(5));
 
         var state = Journal.Load("a");
-        Assert.Equal(100, state.Entries.Count);
+        Assert.Equal(100, state.Slots().Length);
         Assert.Equal(new Slot(2_400), state.TruncatedTo);
     }
 
@@ -151,7 +161,7 @@ public abstract class JournalContractTests : IAsyncLifetime
         Assert.All(
             completions.GroupBy(done => done.Thread),
             group => Assert.Equal(Enumerable.Range(0, 200), group.Select(done => done.Number)));
-        Assert.Equal(1_600, Journal.Load("a").Entries.Count);
+        Assert.Equal(1_600, Journal.Load("a").Slots().Length);
     }
 
     [Fact]

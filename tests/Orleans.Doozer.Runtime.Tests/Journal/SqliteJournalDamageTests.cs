@@ -98,12 +98,12 @@ public sealed class SqliteJournalDamageTests : IDisposable
 
         room = SpaceLevel.None;
         var waiting = open.Journal.AppendAsync("a", Accept(3));
-        Assert.Equal(2, open.Journal.Load("a").Entries.Count);
+        Assert.Equal(2, open.Journal.Load("a").Slots().Length);
         Assert.False(waiting.IsCompleted);
 
         room = SpaceLevel.Enough;
         await waiting.WaitAsync(TimeSpan.FromSeconds(20));
-        Assert.Equal(3, open.Journal.Load("a").Entries.Count);
+        Assert.Equal(3, open.Journal.Load("a").Slots().Length);
         Assert.False(open.Journal.IsFull);
     }
 
@@ -161,7 +161,7 @@ public sealed class SqliteJournalDamageTests : IDisposable
 
         await Task.WhenAll(writes);
         Assert.True(SpinWait.SpinUntil(() => !open.Journal.IsBacklogged, TestTimeout));
-        Assert.Equal(20, open.Journal.Load("a").Entries.Count);
+        Assert.Equal(20, open.Journal.Load("a").Slots().Length);
     }
 
     [Fact]
@@ -232,7 +232,7 @@ public sealed class SqliteJournalDamageTests : IDisposable
     private async Task ReadAllAsync()
     {
         await using var open = new OpenJournal(_scratch.Path);
-        open.Journal.Load("a");
+        open.Journal.Load("a").Slots();
         open.Journal.Snapshot("a");
         open.Journal.GetRecord("x");
     }

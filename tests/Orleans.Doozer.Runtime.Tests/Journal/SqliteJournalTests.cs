@@ -28,7 +28,7 @@ public sealed class SqliteJournalTests : IDisposable
         Assert.Equal(new Slot(1), state.TruncatedTo);
         Assert.Equal(new Slot(3), state.DecidedTo);
         Assert.Equal([2, 3], state.Slots());
-        Assert.Equal([2, 1, 2, 3], state.Entries[0].Batch);
+        Assert.Equal([2, 1, 2, 3], state.Entries.First().Batch);
         Assert.Equal(Ballot.Zero, again.Journal.Load("b").Promised);
         Assert.Equal([1], again.Journal.Load("b").Slots());
         Assert.Equal(new Slot(1), again.Journal.LoadSnapshot("a")!.Value.Slot);
@@ -168,7 +168,7 @@ public sealed class SqliteJournalTests : IDisposable
         await open.Journal.AppendAsync("a", [.. Enumerable.Range(1, 35).Select(slot => Accept(slot))]);
 
         await open.Journal.AppendAsync("a", Truncate(28));
-        Assert.Equal(7, open.Journal.Load("a").Entries.Count);
+        Assert.Equal(7, open.Journal.Load("a").Slots().Length);
 
         await cleaned.Task.WaitAsync(TestTimeout);
         Assert.Equal([25, 15, 7], left);

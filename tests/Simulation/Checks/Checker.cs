@@ -70,9 +70,9 @@ internal sealed class Checker
     }
 
     /// <summary>Checks that a restarted node still honors its earlier replies.</summary>
-    public void Started(SimNode node)
+    public void Started(SimNode node, PersistedState persisted)
     {
-        _votes.Started(node);
+        _votes.Started(node, persisted);
         Loyalty.Forget(node);
         Rebalancing.Started(node);
         _seen[node.Index] = Slot.Zero;

@@ -10,7 +10,7 @@ internal sealed class Votes
     private readonly List<Voter> _voters = [];      // indexed by node
     private readonly List<List<Proposal>> _slots = [];
 
-    public void Started(SimNode node)
+    public void Started(SimNode node, PersistedState persisted)
     {
         var acceptor = node.Replica!.Acceptor;
         var voter = Of(node);
@@ -23,9 +23,14 @@ internal sealed class Votes
             voter.Accepted.RemoveAt(0);
         }
 
+        // Only the vote of an applied slot may be released from memory, and the journal must still hold it.
+        SimFailure.Require(
+            acceptor.Log.ReleasedTo <= node.Replica.Applied,
+            "vote", $"node {node.Index} restarts with slot {acceptor.Log.ReleasedTo} released but not applied");
+        var journal = persisted.Entries.ToDictionary(entry => entry.Slot);
         foreach (var (slot, ballot) in voter.Accepted)
         {
-            var held = acceptor.Log[slot];
+            var held = slot > acceptor.Log.ReleasedTo ? acceptor.Log[slot] : journal.GetValueOrDefault(slot);
             SimFailure.Require(
                 held is not null && held.Ballot >= ballot, "vote", $"node {node.Index} restarts without its vote in slot {slot}");
         }

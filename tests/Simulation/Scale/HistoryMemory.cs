@@ -34,7 +34,7 @@ internal sealed record HistoryMemory(int ValueBytes, int Files, long EmptyBytes,
         for (var done = 0L; done < revisions; done += Batch)
         {
             Apply(machine, done, valueBytes, files);
-            machine.ReleaseStatesBefore(machine.SnapshotCandidate);
+            machine.ReleaseOldStates();
             if (machine.RevisionsToFree < replica.SnapshotRevisions)
             {
                 continue;

@@ -107,7 +107,7 @@ internal sealed partial class SimNode
         _wallAtStartMs = WallMs;
         (_driver, _isStepOpen) = (new ReplicaDriver(Id, Replica, this), false);
         _world.Trace.Add("start", Index, detail: Replica.Applied.Value);
-        _world.Checker.Started(this);
+        _world.Checker.Started(this, persisted);
         if (!_world.DiesAt(this, "started"))
         {
             ScheduleTick();
