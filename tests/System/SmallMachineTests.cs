@@ -8,6 +8,7 @@ namespace Orleans.Doozer.SystemTests;
 /// <summary>Tests nodes with scarce resources.</summary>
 public sealed class SmallMachineTests
 {
+    private const string HeapLimit = "DOTNET_GCHeapHardLimit";
     private const string FullLine = "Free disk space; the node resumes automatically\n";
 
     /// <summary>With 4 GiB, the first process keeps all writes in its log, which then exceeds the memory of the second.</summary>
@@ -19,7 +20,7 @@ public sealed class SmallMachineTests
     {
         await using var cluster = new DoozerdCluster(ClusterPlan.OnLoopback(1));
         var node = cluster.Nodes[0];
-        node.Environment["DOTNET_GCHeapHardLimit"] = $"0x{firstHeapMiB << 20:X}";
+        node.Environment[HeapLimit] = $"0x{firstHeapMiB << 20:X}";
         await node.StartAsync();
         await using var doozer = DoozerClient.Connect(cluster.Uri);
         var value = new byte[1_000_000];
@@ -30,9 +31,12 @@ public sealed class SmallMachineTests
         }
 
         await node.KillAsync();
-        node.Environment["DOTNET_GCHeapHardLimit"] = "0xA000000";    // 160 MiB
+        node.Environment[HeapLimit] = "0xA000000";    // 160 MiB
+        var limit = new Dictionary<string, string> { [HeapLimit] = node.Environment[HeapLimit] };
+        var dump = await Programs.RunAsync(Programs.Doozerd, ["-d", cluster.DataOf(0), "--dump"], environment: limit);
         await node.StartAsync();
 
+        Assert.True(dump.ExitCode == 0 && dump.Output.Contains("/big/4", StringComparison.Ordinal), dump.Error);
         Assert.Equal(value, (await doozer.GetAsync("/big/4"))!.Value.ToArray());
     }
 

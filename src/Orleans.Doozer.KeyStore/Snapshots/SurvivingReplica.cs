@@ -30,6 +30,7 @@ public static class SurvivingReplica
             }
 
             machine.Apply(entry.Slot, entry.Batch);
+            machine.ReleaseOldStates();
             decided = entry.Slot <= persisted.DecidedTo ? machine.Current.Revision : decided;
         }
 
