@@ -58,7 +58,9 @@ public sealed partial class Replica
         return reply;
     }
 
-    private bool IsFarBehind(Accept accept) => accept.Entry.Slot - Applied > _options.VoterLagSlots;
+    // The byte limit applies only while decided slots are missing. Fetching them needs no vote, so the refusal always ends.
+    private bool IsFarBehind(Accept accept) => accept.Entry.Slot - Applied > _options.VoterLagSlots
+        || (Applied < accept.DecidedTo && _acceptor.Log.Bytes - _options.LogMemoryBytes > _options.VoterLagBytes);
 
     /// <summary>Learns the leader and the catch-up target from an Accept without voting for it.</summary>
     private Message OnAcceptWithoutVote(NodeId from, Accept accept, long nowMs, Effects effects)

@@ -55,6 +55,12 @@ public sealed record ReplicaOptions
     public long VoterLagSlots { get; init; } = 1 << 18;
 
     /// <summary>
+    /// Gets how many bytes of batches, beyond <see cref="LogMemoryBytes"/>, a lagging voter accepts before it stops voting until
+    /// it has caught up. A vote stays in memory until its slot is applied. It may differ between nodes. The default is 256 MiB.
+    /// </summary>
+    public long VoterLagBytes { get; init; } = 256L << 20;
+
+    /// <summary>
     /// Gets how many log slots a new base snapshot must free to be due. Each node scales this limit and the next two by a
     /// random 75% to 125%, so that the nodes do not all write at once. The default is 25,000.
     /// </summary>

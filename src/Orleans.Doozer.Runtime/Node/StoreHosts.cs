@@ -195,6 +195,7 @@ internal sealed class StoreHosts : IStoreNodes, IStoreInspectors, ILifecyclePart
 
             // This node receives every write in the cluster, however little memory it has.
             LogMemoryBytes = ProcessLimits.ShareOfMemory(16, 16L << 20),
+            VoterLagBytes = ProcessLimits.ShareOfMemory(16, 256L << 20),
             WaitingBytes = ProcessLimits.ShareOfMemory(8, 64L << 20),
         };
         var saved = _journal.Journal.LoadSnapshot(store);

@@ -337,6 +337,9 @@ internal sealed record SimOptions
         PipelinedBatches = PipelinedBatches,
         CandidateLagSlots = CandidateLagSlots,
         VoterLagSlots = VoterLagSlots,
+
+        // As with a low VoterLagSlots, slots then need retries, so these must be quick.
+        VoterLagBytes = Times.RetryMs <= 150 ? LogMemoryBytes : long.MaxValue,
         SnapshotSlots = SnapshotSlots,
         SnapshotRevisions = SnapshotSlots,
         SnapshotBytes = SnapshotBytes,
