@@ -80,11 +80,19 @@ internal sealed class ReplicaRunner : IAsyncDisposable
         try
         {
             // Nodes that were paused together still form a majority. If the operator has replaced their cluster in the
-            // meantime, every write that they acknowledge is lost.
-            var wasPaused = _clock.IsStarted && _clock.NowMs - _lastStepMs > LongPauseMs;
-            if (wasPaused && _host.Failure is null && _services.MayResume is { } mayContinue && !await mayContinue())
+            // meantime, every write that they acknowledge is lost. The clock is read once, so that no pause can fall between two
+            // measured intervals.
+            var previousMs = _lastStepMs;
+            _lastStepMs = _clock.NowMs;
+            var wasPaused = _clock.IsStarted && _lastStepMs - previousMs > LongPauseMs;
+            if (wasPaused && _host.Failure is null && _services.MayResume is { } mayContinue)
             {
-                _host.Stop(new DoozerUnavailableException("it was paused, and the other nodes continued without it"));
+                if (!await mayContinue())
+                {
+                    _host.Stop(new DoozerUnavailableException("it was paused, and the other nodes continued without it"));
+                }
+
+                _lastStepMs = _clock.NowMs;
             }
 
             Step();
@@ -104,7 +112,6 @@ internal sealed class ReplicaRunner : IAsyncDisposable
 
     private void Step()
     {
-        _lastStepMs = _clock.NowMs;
         _replica.WallMs = _services.Time.GetUtcNow().ToUnixTimeMilliseconds();
         for (var taken = 0; taken < InputsPerStep && _host.Failure is null && _stepper.TryTake(out var input); taken++)
         {
