@@ -14,6 +14,10 @@ public sealed class BrokenMemberTests
     public async Task Prepare_RoundNearTheMaximum_IsRejectedAndNothingChanges()
     {
         await using var cluster = await RegisterCluster.StartAsync(3);
+
+        // This update needs the vote of node 1, so no earlier vote can be saved after it.
+        await cluster.StopAsync(2);
+        await cluster.Nodes[0].UpdateAsync(Bump);
         var before = cluster.Storage(1).Load();
 
         Assert.IsType<RejectedReply>(await CallAsync(cluster, 1, new PrepareRequest(new Ballot(long.MaxValue - 1, Liar))));

@@ -26,23 +26,23 @@ public sealed class ConfigurationTests(SharedCluster shared) : IDisposable
         using var settings = Build(shared.Client, source => source.LastCopy = _copy);
         Assert.Equal("10", settings["prices:discount"]);
 
-        await ChangeAsync(() => shared.Client.SetAsync($"{_directory}/Prices/Discount", "20", Revision.Clobber));
-        Assert.Equal("20", settings["Prices:Discount"]);
-
-        await ChangeAsync(() => shared.Client.DeleteAsync($"{_directory}/Prices/Discount", Revision.Clobber));
-        Assert.Null(settings["Prices:Discount"]);
+        await ChangeAsync(() => shared.Client.SetAsync($"{_directory}/Prices/Discount", "20", Revision.Clobber), expected: "20");
+        await ChangeAsync(() => shared.Client.DeleteAsync($"{_directory}/Prices/Discount", Revision.Clobber), expected: null);
 
         await shared.Client.CreateAsync($"{_directory}/Open", "yes");
         await shared.Cluster.UntilAsync(() => File.ReadAllText(_copy).Contains("yes", StringComparison.Ordinal), "the copy is old");
         using var withoutCluster = Build(UnreachableClient(), source => (source.LastCopy, source.Timeout) = (_copy, TimeSpan.FromMilliseconds(1)));
         Assert.Equal("yes", withoutCluster["Open"]);
 
-        async Task ChangeAsync(Func<Task> change)
+        // The notification of the initial load may arrive late, so only one with the expected value counts.
+        async Task ChangeAsync(Func<Task> change, string? expected)
         {
             var reloaded = new TaskCompletionSource();
-            using var registration = ChangeToken.OnChange(settings.GetReloadToken, () => reloaded.TrySetResult());
+            using var registration = ChangeToken.OnChange(
+                settings.GetReloadToken, () => _ = settings["Prices:Discount"] == expected && reloaded.TrySetResult());
             await change();
             await reloaded.Task.WaitAsync(TimeSpan.FromSeconds(20));
+            Assert.Equal(expected, settings["Prices:Discount"]);
         }
     }
 

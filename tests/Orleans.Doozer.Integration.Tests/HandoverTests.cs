@@ -2,6 +2,8 @@ using Orleans.Doozer.TestingHost;
 
 namespace Orleans.Doozer.Integration.Tests;
 
+/// <summary>Runs without other tests, because a leader waits only one second for its successor.</summary>
+[Collection(ClusterTests.Name)]
 public sealed class HandoverTests
 {
     [Fact]

@@ -1,6 +1,7 @@
 using System.Reflection;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.Extensions.Logging.Abstractions;
+using Microsoft.Extensions.Time.Testing;
 using Orleans.Configuration;
 using Orleans.Doozer.Consensus;
 using Orleans.Doozer.Grains;
@@ -37,7 +38,7 @@ public sealed class LeaderFailureDetectorTests : IDisposable
         var voters = new ConfigurationChange(new(1), new VotingConfiguration([_identity.Self, Leader]));
         var services = new StoreHostServices(
             _identity, DispatchProxy.Create<IGrainFactory, StoreHostTests.Slow>(),
-            new NodeLocator(DispatchProxy.Create<IClusterMembershipService, StoreHostTests.Slow>()), journal, new(), TimeProvider.System, NullLogger.Instance,
+            new NodeLocator(DispatchProxy.Create<IClusterMembershipService, StoreHostTests.Slow>()), journal, new(), new FakeTimeProvider(), NullLogger.Instance,
             _metrics, 1, error => Assert.Fail(error.ToString()))
         { Peers = new Peers(isReached) };
         await using var host = new StoreHost(

@@ -71,12 +71,12 @@ public sealed class ClusterTests(Browser browser, SharedCluster cluster)
         await Assertions.Expect(page.GetByTestId("first-changes")).ToContainTextAsync("/config/x");
 
         await site.Nodes[1].KillAsync();
-        await Assertions.Expect(look).ToContainTextAsync("no other node may fail now", new() { Timeout = 3_000 });
+        await RequireWithinThreeSecondsAsync(page, "no other node may fail now");
         await Assertions.Expect(page.GetByTestId("first-nodes")).ToContainTextAsync("has not responded since");
         await Assertions.Expect(page.GetByTestId("status")).ToHaveAttributeAsync("data-standing", "warning");
 
         site.Nodes[2].Signal("STOP");
-        await Assertions.Expect(look).ToContainTextAsync("Writes are unavailable", new() { Timeout = 3_000 });
+        await RequireWithinThreeSecondsAsync(page, "Writes are unavailable");
         await Assertions.Expect(page.GetByTestId("status")).ToHaveAttributeAsync("data-standing", "stopped");
         await page.GotoAsync(site.Address + "/tree");
         await Assertions.Expect(page.GetByTestId("standing")).ToContainTextAsync("Writes are unavailable");
@@ -87,4 +87,8 @@ public sealed class ClusterTests(Browser browser, SharedCluster cluster)
         await Assertions.Expect(page.GetByTestId("standing")).ToContainTextAsync("The cluster can write", new() { Timeout = 60_000 });
         Assert.Empty(site.Faults);
     }
+
+    // This checks in every frame. The polls of Expect are too far apart to use the end of the time limit.
+    private static Task<IJSHandle> RequireWithinThreeSecondsAsync(IPage page, string text) => page.WaitForFunctionAsync(
+        "text => document.querySelector('[data-testid=first-look]').textContent.includes(text)", text, new() { Timeout = 3_000 });
 }

@@ -6,6 +6,7 @@ using Orleans.Doozer.Viewer.Tests.Support;
 
 namespace Orleans.Doozer.Viewer.Tests;
 
+[Collection(nameof(Alone))]
 public sealed partial class FeedTests
 {
     [Fact]

@@ -7,6 +7,7 @@ using Orleans.Doozer.Viewer.Tests.Support;
 
 namespace Orleans.Doozer.Viewer.Tests;
 
+[Collection(nameof(Alone))]
 public sealed class HealthTests
 {
     [Fact]
@@ -109,8 +110,9 @@ public sealed class HealthTests
         Assert.StartsWith("Writes are unavailable: ", cluster.GetProperty("sentence").GetString(), StringComparison.Ordinal);
         Assert.StartsWith("NO QUORUM: 1 of 3 voters reachable", cluster.GetProperty("summary").GetString(), StringComparison.Ordinal);
         Assert.Equal(2, cluster.GetProperty("nodes").EnumerateArray().Count(node => node.TryGetProperty("awaySince", out _)));
-        Assert.Matches("""\ndoozer_voters_missing\{[^}]*\} 2[ \n]""", (await AskAsync(site, "/metrics")).Text);
-        Assert.Matches("""\ndoozer_writable\{[^}]*\} 0[ \n]""", (await AskAsync(site, "/metrics")).Text);
+        var metrics = (await AskAsync(site, "/metrics")).Text;
+        Assert.Matches("""\ndoozer_voters_missing\{[^}]*\} 2[ \n]""", metrics);
+        Assert.Matches("""\ndoozer_writable\{[^}]*\} 0[ \n]""", metrics);
     }
 
     /// <summary>Asserts that a store that exceeds one node's memory limit affects only that node.</summary>

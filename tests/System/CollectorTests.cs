@@ -23,7 +23,7 @@ public sealed class CollectorTests
         node.Environment["OTEL_METRIC_EXPORT_INTERVAL"] = "200";
         node.Environment["OTEL_EXPORTER_OTLP_LOGS_ENDPOINT"] = $"http://127.0.0.1:{port}/logs";
         node.Environment["OTEL_BLRP_SCHEDULE_DELAY"] = "1";
-        node.Start();
+        await node.StartAsync();
         using var client = new HttpClient { DefaultRequestHeaders = { Authorization = new("Bearer", "wrong") } };
 
         for (var exports = 0; exports < 3;)

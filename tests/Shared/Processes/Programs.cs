@@ -38,8 +38,16 @@ internal static class Programs
         using var process = Start(program, arguments, Path.GetTempPath(), uri, environment);
         var output = process.StandardOutput.ReadToEndAsync();
         var error = process.StandardError.ReadToEndAsync();
-        await process.StandardInput.WriteAsync(input);
-        process.StandardInput.Close();
+        try
+        {
+            await process.StandardInput.WriteAsync(input);
+            process.StandardInput.Close();
+        }
+        catch (IOException)
+        {
+            // The program exited without reading its input. The caller checks its exit code and output.
+        }
+
         using var patience = new CancellationTokenSource(TimeSpan.FromSeconds(seconds));
         try
         {

@@ -36,12 +36,14 @@ public sealed class PromiseTests(SharedCluster shared, ITestOutputHelper output)
             await cluster.StartNodesAsync();
         }
 
-        await KillLeaderAsync();
+        await (await FindLeaderAsync()).KillAsync();
         await RequireAllWellAsync("after the death of the leading process", SoonAfterADeath);
 
+        // Without the nodes, the leader's lease soon expires, and no process leads.
+        var leader = await FindLeaderAsync();
         await Task.WhenAll(cluster.Nodes.Select(node => node.KillAsync()));
         var changing = SetPriceAsync(doozer);
-        await KillLeaderAsync();
+        await leader.KillAsync();
         _instances.Add(new InstanceProcess(cluster.Uri, Lease));
         await cluster.StartNodesAsync();
         await changing;
@@ -54,7 +56,12 @@ public sealed class PromiseTests(SharedCluster shared, ITestOutputHelper output)
 
     private Task<Revision> SetPriceAsync(DoozerClient doozer) => doozer.SetAsync($"{Instance.Directory}/{Instance.Setting}", $"{++_price}", Revision.Clobber);
 
-    private Task KillLeaderAsync() => Living.Single(Leads).KillAsync();
+    private async Task<InstanceProcess> FindLeaderAsync()
+    {
+        List<InstanceProcess> leaders = [];
+        await Wait.UntilAsync(() => Task.FromResult((leaders = [.. Living.Where(Leads)]).Count > 0), "a process leads", SoonAfterAFailure);
+        return Assert.Single(leaders);
+    }
 
     /// <summary>
     /// Checks that one process leads, all see the latest price and exactly the live processes, and the lock keeps changing

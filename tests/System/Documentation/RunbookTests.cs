@@ -2,7 +2,7 @@ namespace Orleans.Doozer.SystemTests.Documentation;
 
 /// <summary>
 /// Runs the shell blocks of the runbooks on three real nodes. The first line of a block names its hosts. Only the host's paths
-/// are substituted, and the test stands in for systemd and for the operator's Ctrl-C.
+/// and the date are substituted, and the test stands in for systemd and for the operator's Ctrl-C.
 /// </summary>
 public sealed class RunbookTests
 {
@@ -62,6 +62,7 @@ public sealed class RunbookTests
         await File.WriteAllLinesAsync(settings, [$"DOOZER_LISTEN={node.Address}", $"DOOZER_ATTACH={attach}", "DOOZER_WEB=false"]);
         var command = line.Replace("/var/lib/doozerd", cluster.DataOf(host), StringComparison.Ordinal)
             .Replace("/etc/doozerd.env", settings, StringComparison.Ordinal)
+            .Replace("$(date +%F)", "2030-01-01", StringComparison.Ordinal)
             .Replace("/backups", cluster.Root, StringComparison.Ordinal);
         var path = $"{Path.GetDirectoryName(Programs.Doozer)}:{Path.GetDirectoryName(Programs.Doozerd)}:/usr/bin:/bin";
 

@@ -47,8 +47,8 @@ public sealed class TrafficTests
             // The capture finds the marker on the client port that was used, on the silo ports, and on the gateway that the
             // Orleans clients chose.
             Assert.Contains(first.Port, heard);
-            Assert.Contains(heard, port => port is > 20_000 and < 30_000);
-            Assert.Contains(heard, port => port > 30_000);
+            Assert.Contains(heard, port => ports.Contains(port - PortProbe.Silo));
+            Assert.Contains(heard, port => ports.Contains(port - PortProbe.Gateway));
         }
 
         data.Delete(recursive: true);
