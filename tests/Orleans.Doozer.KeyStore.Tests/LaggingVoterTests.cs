@@ -39,6 +39,17 @@ public sealed class LaggingVoterTests
     public void Accept_UndecidedSlotsExceedTheByteLimit_KeepsVoting() =>
         Assert.All(Enumerable.Range(1, 20), slot => Assert.True(Votes(slot, decidedTo: slot / 10)));
 
+    [Fact]
+    public void Accept_OfAHeldSlotAtTheByteLimit_RepeatsTheVoteAndRejectsAnotherBatch()
+    {
+        Assert.All(Enumerable.Range(2, 5), slot => Assert.True(Votes(slot, decidedTo: 1)));
+        Assert.False(Votes(7, decidedTo: 1));
+
+        Assert.True(Votes(6, decidedTo: 1));
+        Assert.IsType<InvalidMessage>(_replica.Receive(Leader, new Accept(Entry(6) with { Batch = [] }, new(5)), 0, new()));
+        Assert.Equal(1, _replica.Decided.Value);
+    }
+
     private static AcceptedEntry Entry(int slot) => new(new(slot), Ballot, Batch(Set("/f", new string('x', 1_000))));
 
     private bool Votes(int slot, int decidedTo) =>

@@ -58,9 +58,13 @@ public sealed partial class Replica
         return reply;
     }
 
-    // The byte limit applies only while decided slots are missing. Fetching them needs no vote, so the refusal always ends.
-    private bool IsFarBehind(Accept accept) => accept.Entry.Slot - Applied > _options.VoterLagSlots
-        || (Applied < accept.DecidedTo && _acceptor.Log.Bytes - _options.LogMemoryBytes > _options.VoterLagBytes);
+    private bool IsFarBehind(Accept accept) => accept.Entry.Slot - Applied > _options.VoterLagSlots || ExceedsLagBytes(accept);
+
+    // The limit applies only while decided slots are missing. Fetching them needs no vote, so the refusal always ends. A slot
+    // that already has an entry goes to the acceptor, which must compare the two batches.
+    private bool ExceedsLagBytes(Accept accept) =>
+        Applied < accept.DecidedTo && _acceptor.Log[accept.Entry.Slot] is null
+        && _acceptor.Log.Bytes - _options.LogMemoryBytes > _options.VoterLagBytes;
 
     /// <summary>Learns the leader and the catch-up target from an Accept without voting for it.</summary>
     private Message OnAcceptWithoutVote(NodeId from, Accept accept, long nowMs, Effects effects)
