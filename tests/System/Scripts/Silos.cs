@@ -28,6 +28,7 @@ internal sealed class Silos : IDisposable
     private long _orders;
 
     private string _program = Programs.Orders;
+    private bool _isReleased;
 
     private Silos(ScriptRun run) => _run = run;
 
@@ -47,7 +48,7 @@ internal sealed class Silos : IDisposable
     public static Task<int> UpgradeAsync(string last, string next, CancellationToken stop) => ScriptRun.RunAsync(
         async run =>
         {
-            using var silos = new Silos(run) { _program = last };
+            using var silos = new Silos(run) { _program = last, _isReleased = true };
             return await silos.UpgradeAsync(next);
         },
         stop);
@@ -98,7 +99,7 @@ internal sealed class Silos : IDisposable
 
     private Task<string> UpgradeAsync(string next) => WhileSomebodyOrdersAsync(async () =>
     {
-        _program = next;
+        (_program, _isReleased) = (next, false);
         await DeployAsync();
         await GoOnAsync("upgraded", TimeSpan.Zero);
         await RestartAllAsync(isKilled: true);
@@ -152,17 +153,35 @@ internal sealed class Silos : IDisposable
         var started = _run.Shuffle(silos);
         foreach (var silo in started)
         {
-            var process = _silos[silo] = Programs.Start(_program, ["--silo", $"{silo + 1}", "--memory", $"{IsInMemory}"], _root);
-            var log = new StreamWriter(Path.Combine(_root, $"{silo + 1}.log"), append: true) { AutoFlush = true };
-            _ = process.StandardError.BaseStream.CopyToAsync(Stream.Null, CancellationToken.None);
-            _ = process.StandardOutput.BaseStream.CopyToAsync(log.BaseStream, CancellationToken.None).ContinueWith(_ => log.Dispose(), TaskScheduler.Default);
+            Launch(silo);
             await Task.Delay(_run.Draw(TimeSpan.FromSeconds(1)), _run.Stop);
         }
 
         foreach (var silo in started)
         {
-            await Wait.UntilAsync(async () => await TryOrderAsync(silo, _run.Stop) is not null, $"silo {silo + 1} takes orders; logs in {_root}", AnswerLimit, _run.Stop);
+            await Wait.UntilAsync(() => IsServingAsync(silo), $"silo {silo + 1} takes orders; logs in {_root}", AnswerLimit, _run.Stop);
         }
+    }
+
+    private async Task<bool> IsServingAsync(int silo)
+    {
+        // A released silo can declare itself dead while others join. This version must not, so only those are restarted.
+        if (_isReleased && _silos[silo] is { HasExited: true } exited)
+        {
+            _run.Print($"released silo {silo + 1} exited during its startup, and is restarted");
+            exited.Dispose();
+            Launch(silo);
+        }
+
+        return await TryOrderAsync(silo, _run.Stop) is not null;
+    }
+
+    private void Launch(int silo)
+    {
+        var process = _silos[silo] = Programs.Start(_program, ["--silo", $"{silo + 1}", "--memory", $"{IsInMemory}"], _root);
+        var log = new StreamWriter(Path.Combine(_root, $"{silo + 1}.log"), append: true) { AutoFlush = true };
+        _ = process.StandardError.BaseStream.CopyToAsync(Stream.Null, CancellationToken.None);
+        _ = process.StandardOutput.BaseStream.CopyToAsync(log.BaseStream, CancellationToken.None).ContinueWith(_ => log.Dispose(), TaskScheduler.Default);
     }
 
     private async Task StopAsync(IEnumerable<int> silos, bool isKilled)
