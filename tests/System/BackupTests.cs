@@ -23,20 +23,12 @@ public sealed class BackupTests(SharedNode shared) : IDisposable
             }
         });
         await Wait.UntilAsync(() => Task.FromResult(Volatile.Read(ref written) > 100), "writes are under way");
-        ProgramResult backup = null!;
+        var before = Volatile.Read(ref written);
 
-        // A backup can be shorter than one slow write, so it is repeated until a write overlaps it.
-        await Wait.UntilAsync(
-            async () =>
-            {
-                File.Delete(file);
-                var before = Volatile.Read(ref written);
-                backup = await DoozerAsync(old, "backup", file);
-                Assert.Equal((0, ""), (backup.ExitCode, backup.Error));
-                return Volatile.Read(ref written) > before;
-            },
-            "writes continue during a backup");
+        var backup = await DoozerAsync(old, "backup", file);
 
+        Assert.Equal((0, ""), (backup.ExitCode, backup.Error));
+        Assert.True(Volatile.Read(ref written) > before);
         await stop.CancelAsync();
         await writing;
         var revision = backup.Output["revision ".Length..backup.Output.IndexOf(':', StringComparison.Ordinal)];

@@ -32,8 +32,7 @@ public sealed class SmallMachineTests
 
         await node.KillAsync();
         node.Environment[HeapLimit] = "0xA000000";    // 160 MiB
-        var limit = new Dictionary<string, string> { [HeapLimit] = node.Environment[HeapLimit] };
-        var dump = await Programs.RunAsync(Programs.Doozerd, ["-d", cluster.DataOf(0), "--dump"], environment: limit);
+        var dump = await Programs.RunAsync(Programs.Doozerd, ["-d", cluster.DataOf(0), "--dump"], environment: node.Environment);
         await node.StartAsync();
 
         Assert.True(dump.ExitCode == 0 && dump.Output.Contains("/big/4", StringComparison.Ordinal), dump.Error);
