@@ -22,7 +22,7 @@ public sealed class AddressChangeTests : IAsyncLifetime
     }
 
     [Fact]
-    [Trait("Category", "ByHand")]
+    [Trait(Tier.Name, Tier.Scheduled)]
     public async Task Nodes_RestartedWithNewAddresses_RemainTheSameCluster()
     {
         await Start(0, attach: null, "n0").WaitAsync();

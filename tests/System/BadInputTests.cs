@@ -13,7 +13,7 @@ public sealed class BadInputTests(SharedNode shared) : IDisposable
     public void Dispose() => Directory.Delete(_root, recursive: true);
 
     [Fact]
-    [Trait("Category", "Drill")]
+    [Trait(Tier.Name, Tier.Ci)]
     public async Task Doozerd_AttachWhereNoClusterAnswers_LogsEachReasonAndJoinsWhenItComesUp()
     {
         var (ports, web) = (TestPorts.TakeForDoozerd(4), TestPorts.Take());
@@ -66,7 +66,7 @@ public sealed class BadInputTests(SharedNode shared) : IDisposable
     }
 
     [Fact]
-    [Trait("Category", "ByHand")]
+    [Trait(Tier.Name, Tier.Scheduled)]
     public async Task Doozerd_CopiedDataDirectoryWhileTheOriginalRuns_FailsWithOneLineAndNoSideEffects() =>
         await RequireCopyIsRefusedAsync(await shared.StartAsync(), Path.Combine(_root, "copy"));
 
@@ -146,7 +146,7 @@ public sealed class BadInputTests(SharedNode shared) : IDisposable
 public sealed class CopiedVoterTests(SharedCluster shared)
 {
     [Fact]
-    [Trait("Category", "Drill")]
+    [Trait(Tier.Name, Tier.Ci)]
     public async Task Doozerd_CopiedDirectoryOfAVoter_FailsWithOneLineAndNoSideEffects()
     {
         var copy = Directory.CreateTempSubdirectory("doozer-copy-").FullName;

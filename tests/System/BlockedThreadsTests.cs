@@ -4,7 +4,7 @@ namespace Orleans.Doozer.SystemTests;
 public sealed class BlockedThreadsTests(SharedNode shared)
 {
     [Fact]
-    [Trait("Category", "Drill")]
+    [Trait(Tier.Name, Tier.Ci)]
     public async Task Calls_TheProgramBlocksItsThreads_BlameNeitherTheClusterNorAnotherHolder()
     {
         var cluster = await shared.StartAsync();

@@ -8,7 +8,7 @@ public sealed class BootstrapNodeTests : IDisposable
 
     /// <summary>The bootstrap node restarts with its original command line.</summary>
     [Fact]
-    [Trait("Category", "ByHand")]
+    [Trait(Tier.Name, Tier.Scheduled)]
     public async Task BootstrapNode_RestartedWithAnEmptyDisk_JoinsTheOthers()
     {
         await using var cluster = await DoozerdCluster.StartAsync();
@@ -28,7 +28,7 @@ public sealed class BootstrapNodeTests : IDisposable
 
     /// <summary>The node is killed between the first entries of its store.</summary>
     [Fact]
-    [Trait("Category", "Drill")]
+    [Trait(Tier.Name, Tier.Ci)]
     public async Task BootstrapNode_KilledDuringBootstrap_Resumes()
     {
         await using var founder = new DoozerdProcess(TestPorts.TakeForDoozerd(1)[0], attach: null, Path.Combine(_root, "n0"));

@@ -23,7 +23,7 @@ public sealed class ClockTests : IAsyncLifetime
     }
 
     [SkippableFact]
-    [Trait("Category", "ByHand")]
+    [Trait(Tier.Name, Tier.Scheduled)]
     public async Task ThreeNodes_ClocksAnHourApart_VoteAndRestartWithoutTheOneAhead()
     {
         var clock = await CompileClockAsync();

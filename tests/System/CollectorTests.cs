@@ -7,7 +7,7 @@ namespace Orleans.Doozer.SystemTests;
 public sealed class CollectorTests
 {
     [Fact]
-    [Trait("Category", "Drill")]
+    [Trait(Tier.Name, Tier.Ci)]
     public async Task Doozerd_VariablesOfOpenTelemetry_SendsOnlyItsMetricsThereUnderThatName()
     {
         var port = TestPorts.Take();

@@ -46,7 +46,7 @@ public sealed class CommandTests(SharedNode shared)
 
     /// <summary>Runs two typical scripts: one copies another cluster's tree, and the other deletes everything.</summary>
     [Fact]
-    [Trait("Category", "Drill")]
+    [Trait(Tier.Name, Tier.Ci)]
     public async Task Scripts_ThatCopyAndDeleteWholeTrees_LeaveTheClusterIntact()
     {
         var uri = (await shared.StartAsync()).Uri;
@@ -133,7 +133,7 @@ public sealed class CommandTests(SharedNode shared)
     }
 
     [UnixFact("SIGTERM")]
-    [Trait("Category", "Drill")]
+    [Trait(Tier.Name, Tier.Ci)]
     public async Task Doozerd_DirectoryOfAnotherCluster_FailsWithOneLineAndNoSideEffects()
     {
         var cluster = await shared.StartAsync();

@@ -37,7 +37,7 @@ public sealed class CrashTests(SharedCluster shared, ITestOutputHelper output)
     }
 
     [Fact]
-    [Trait("Category", "Drill")]
+    [Trait(Tier.Name, Tier.Ci)]
     public async Task ThreeNodes_AllKilledAtOnceAndRestarted_LoseNothing()
     {
         var cluster = await shared.StartAsync();
@@ -67,7 +67,7 @@ public sealed class CrashTests(SharedCluster shared, ITestOutputHelper output)
 
     /// <summary>Writes 24 MiB, of which 16 MiB stay in memory. A base snapshot would require 64 MiB plus the history.</summary>
     [Fact]
-    [Trait("Category", "Drill")]
+    [Trait(Tier.Name, Tier.Ci)]
     public async Task Node_DownWhileMoreIsWrittenThanStaysInMemory_CatchesUpFromTheJournals()
     {
         var cluster = await shared.StartAsync();

@@ -25,7 +25,7 @@ public sealed class NameServiceTests(SharedNode boot) : IClassFixture<SharedNode
     }
 
     [Fact]
-    [Trait("Category", "Drill")]
+    [Trait(Tier.Name, Tier.Ci)]
     public async Task ThreeNodes_StartedAtOnceWithAName_OneBootstrapsAndTheNameResolvesToAllThree()
     {
         var nodes = Enumerable.Range(1, 3).Select(index => Node(index, $"n{index}")).ToList();
@@ -57,7 +57,7 @@ public sealed class NameServiceTests(SharedNode boot) : IClassFixture<SharedNode
     }
 
     [Fact]
-    [Trait("Category", "ByHand")]
+    [Trait(Tier.Name, Tier.Scheduled)]
     public async Task FirstNode_CrashedBetweenClaimingTheNameAndBootstrap_ResumesOnRestartWhileOthersWait()
     {
         // Such a crash leaves a node with an identity but no cluster.
@@ -83,7 +83,7 @@ public sealed class NameServiceTests(SharedNode boot) : IClassFixture<SharedNode
     }
 
     [Fact]
-    [Trait("Category", "Drill")]
+    [Trait(Tier.Name, Tier.Ci)]
     public async Task Node_BootClusterDownOrSilent_LogsWaitsAndContinuesWhenItIsUp()
     {
         await _boot.KillAsync();
@@ -102,7 +102,7 @@ public sealed class NameServiceTests(SharedNode boot) : IClassFixture<SharedNode
     }
 
     [Fact]
-    [Trait("Category", "ByHand")]
+    [Trait(Tier.Name, Tier.Scheduled)]
     public async Task Node_NameOwnedByAnotherCluster_ReportsItAndKeepsItsEntries()
     {
         Assert.Equal(0, (await BootAsync("127.0.0.1:1", "add", $"/ctl/ns/{_name}/AAAAAAAAAAAAAAAA")).ExitCode);

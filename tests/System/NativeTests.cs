@@ -78,7 +78,7 @@ public sealed class NativeTests(SharedCluster shared)
     }
 
     [SkippableFact]
-    [Trait("Category", "Drill")]
+    [Trait(Tier.Name, Tier.Ci)]
     public async Task MixedCluster_NodesSwitchBetweenNativeAndJit_KeepsDataAndFeatures()
     {
         Skip.If(Programs.Doozerd == Programs.BuiltDoozerd, "DOOZER_TEST_DOOZERD must name the native doozerd");

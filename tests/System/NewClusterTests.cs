@@ -33,7 +33,7 @@ public sealed class NewClusterTests
     }
 
     [Fact]
-    [Trait("Category", "Drill")]
+    [Trait(Tier.Name, Tier.Ci)]
     public async Task Doozerd_BootstrapsWhileItsPeersAreDown_YieldsToThemAndKeepsItsData()
     {
         await using var cluster = await DoozerdCluster.StartAsync();

@@ -8,7 +8,7 @@ namespace Orleans.Doozer.SystemTests;
 public sealed class OrleansClientTests(SharedCluster shared)
 {
     [Fact]
-    [Trait("Category", "Drill")]
+    [Trait(Tier.Name, Tier.Ci)]
     public async Task Client_ItsGatewaysDieOneAfterTheOther_WritesAndWatchContinueWithoutLossOrDuplicates()
     {
         var cluster = await shared.StartAsync();
@@ -50,7 +50,7 @@ public sealed class OrleansClientTests(SharedCluster shared)
     /// the test is meant to rule out.
     /// </summary>
     [Fact]
-    [Trait("Category", "ByHand")]
+    [Trait(Tier.Name, Tier.Scheduled)]
     public async Task Clients_StartedJustAfterANodeWasKilled_GetAResponseQuickly()
     {
         var cluster = await shared.StartAsync();
@@ -69,7 +69,7 @@ public sealed class OrleansClientTests(SharedCluster shared)
     }
 
     [Fact]
-    [Trait("Category", "Drill")]
+    [Trait(Tier.Name, Tier.Ci)]
     public async Task Writes_InFlightWhenTheLeadersGatewayDies_CompleteLongBeforeTheirTimeouts()
     {
         var limit = TimeSpan.FromMinutes(2);

@@ -44,7 +44,7 @@ public sealed class PackageTests(SharedNode shared, PackageFolder folder) : ICla
     private static readonly TimeSpan MaxWait = TimeSpan.FromMinutes(1);
 
     [Fact]
-    [Trait("Category", "Drill")]
+    [Trait(Tier.Name, Tier.Ci)]
     public async Task Packages_InANewWebApplicationWithTheSamplesCode_RunIt()
     {
         var cluster = await shared.StartAsync();
@@ -63,7 +63,7 @@ public sealed class PackageTests(SharedNode shared, PackageFolder folder) : ICla
 
     /// <summary>The application adds only two lines to the template.</summary>
     [Fact]
-    [Trait("Category", "Drill")]
+    [Trait(Tier.Name, Tier.Ci)]
     public async Task Package_InANewWebApplicationWithAJob_RunsItOnceInTwoProcesses()
     {
         var cluster = await shared.StartAsync();
@@ -101,7 +101,7 @@ public sealed class PackageTests(SharedNode shared, PackageFolder folder) : ICla
     }
 
     [SkippableFact]
-    [Trait("Category", "Drill")]
+    [Trait(Tier.Name, Tier.Ci)]
     public async Task Package_InASingleFile_RunsAsItIsAndCompiledNatively()
     {
         const string Code = """
@@ -123,7 +123,7 @@ public sealed class PackageTests(SharedNode shared, PackageFolder folder) : ICla
     }
 
     [Fact]
-    [Trait("Category", "Drill")]
+    [Trait(Tier.Name, Tier.Ci)]
     public async Task Packages_InANewOrleansApplicationThatIsRestarted_KeepItsReminderItsReaderAndItsCount()
     {
         var cluster = await shared.StartAsync();
@@ -156,7 +156,7 @@ public sealed class PackageTests(SharedNode shared, PackageFolder folder) : ICla
     }
 
     [Fact]
-    [Trait("Category", "Drill")]
+    [Trait(Tier.Name, Tier.Ci)]
     public async Task Package_InANewWorkerThatIsASiloOfAnotherClusterAndStartsFirst_WaitsForTheStore()
     {
         var cluster = await shared.StartAsync();

@@ -4,7 +4,7 @@ namespace Orleans.Doozer.SystemTests;
 public sealed class RecoveryDrillTests
 {
     [Fact]
-    [Trait("Category", "Drill")]
+    [Trait(Tier.Name, Tier.Ci)]
     public async Task Recover_TwoOfThreeDisksAreLost_TheThirdServesAndOldNodesChangeNothing()
     {
         await using var cluster = await DoozerdCluster.StartAsync();

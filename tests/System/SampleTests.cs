@@ -6,7 +6,7 @@ namespace Orleans.Doozer.SystemTests;
 public sealed class SampleTests
 {
     [Fact]
-    [Trait("Category", "Drill")]
+    [Trait(Tier.Name, Tier.Ci)]
     public async Task Demo_FromStartToEnd_ShowsWhatAShopGetsFromACluster()
     {
         using var output = new StringWriter();

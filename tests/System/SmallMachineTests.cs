@@ -15,7 +15,7 @@ public sealed class SmallMachineTests
     [Theory]
     [InlineData(160)]
     [InlineData(4096)]
-    [Trait("Category", "Drill")]
+    [Trait(Tier.Name, Tier.Ci)]
     public async Task Doozerd_MuchMoreIsWrittenThanItHasMemory_KeepsServingAndRestarts(long firstHeapMiB)
     {
         await using var cluster = new DoozerdCluster(ClusterPlan.OnLoopback(1));
@@ -58,7 +58,7 @@ public sealed class SmallMachineTests
 
     /// <summary>Idle unauthenticated clients gradually take all available connections.</summary>
     [SkippableFact]
-    [Trait("Category", "Drill")]
+    [Trait(Tier.Name, Tier.Ci)]
     public async Task Doozerd_ConnectionsExceedTheFileDescriptorLimit_KeepsServing()
     {
         Skip.IfNot(OperatingSystem.IsLinux());
@@ -89,7 +89,7 @@ public sealed class SmallMachineTests
 
     /// <summary>All clients share one address, and the process's connection limit equals their number.</summary>
     [SkippableFact]
-    [Trait("Category", "ByHand")]
+    [Trait(Tier.Name, Tier.Scheduled)]
     public async Task Doozerd_FiveThousandClientsHaveTheSecret_ServesThemAndRejectsTheNextWithAReason()
     {
         Skip.IfNot(OperatingSystem.IsLinux());
@@ -119,7 +119,7 @@ public sealed class SmallMachineTests
     }
 
     [SkippableFact]
-    [Trait("Category", "Drill")]
+    [Trait(Tier.Name, Tier.Ci)]
     public async Task ThreeNodes_DiskFillsUpAndIsFreed_ServeReadsAndRecoverAutomatically()
     {
         Skip.IfNot(OperatingSystem.IsLinux() && Environment.IsPrivilegedProcess, "mounting a small disk needs root on Linux");

@@ -7,7 +7,7 @@ namespace Orleans.Doozer.SystemTests;
 public sealed class StatusTests(SharedCluster shared)
 {
     [Fact]
-    [Trait("Category", "Drill")]
+    [Trait(Tier.Name, Tier.Ci)]
     public async Task Status_NodesDieOneAfterTheOther_ReportsItAndMembersRefusesChanges()
     {
         var cluster = await shared.StartAsync();
@@ -45,7 +45,7 @@ public sealed class StatusTests(SharedCluster shared)
     }
 
     [Fact]
-    [Trait("Category", "ByHand")]
+    [Trait(Tier.Name, Tier.Scheduled)]
     public async Task Members_ADeadAndAHealthyOne_AreRemovedAndAdded()
     {
         var cluster = await shared.StartAsync();

@@ -9,7 +9,7 @@ public sealed class StopTests(ITestOutputHelper output)
     private static readonly TimeSpan Limit = TimeSpan.FromSeconds(4);
 
     [UnixFact("SIGTERM")]
-    [Trait("Category", "Drill")]
+    [Trait(Tier.Name, Tier.Ci)]
     public async Task AllNodes_StoppedTogetherUnderWritesAndAWatch_ExitWithoutWaiting()
     {
         await using var cluster = await DoozerdCluster.StartAsync();

@@ -7,7 +7,7 @@ namespace Orleans.Doozer.SystemTests.Documentation;
 public sealed class RunbookTests
 {
     [SkippableFact]
-    [Trait("Category", "Drill")]
+    [Trait(Tier.Name, Tier.Ci)]
     public async Task Runbooks_BackupReplaceAndRestoreAsWritten_KeepTheData()
     {
         Skip.IfNot(OperatingSystem.IsLinux(), "the runbooks are written for Linux");

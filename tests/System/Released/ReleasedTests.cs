@@ -51,7 +51,7 @@ public sealed class ReleasedTests : IAsyncLifetime
 
     [Theory]
     [MemberData(nameof(Commits))]
-    [Trait("Category", "Drill")]
+    [Trait(Tier.Name, Tier.Ci)]
     public async Task Node_WithTheDataOfTheReleasedVersion_ReturnsTheSameResults(string commit)
     {
         var transcript = await File.ReadAllTextAsync(Baseline.PathOf(commit, "node.txt"));
@@ -69,7 +69,7 @@ public sealed class ReleasedTests : IAsyncLifetime
 
     [Theory]
     [MemberData(nameof(Commits))]
-    [Trait("Category", "Drill")]
+    [Trait(Tier.Name, Tier.Ci)]
     public async Task Application_WithTheReleasedClient_WorksWithThisNode(string commit)
     {
         var node = await StartAsync(commit);

@@ -24,7 +24,7 @@ public sealed class SecretChangeTests(ITestOutputHelper output) : IAsyncLifetime
     }
 
     [Fact]
-    [Trait("Category", "ByHand")]
+    [Trait(Tier.Name, Tier.Scheduled)]
     public async Task Secret_RotatedInThreeStepsUnderLoad_CausesNoDisruption()
     {
         var (old, next) = (ClusterSecret.Create(), ClusterSecret.Create());

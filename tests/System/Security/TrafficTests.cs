@@ -12,7 +12,7 @@ public sealed class TrafficTests
     private const string Marker = "a-word-that-nobody-else-says-7f3a91c2";
 
     [Theory]
-    [Trait("Category", "Drill")]
+    [Trait(Tier.Name, Tier.Ci)]
     [InlineData(true)]
     [InlineData(false)]
     public async Task Eavesdropper_OnTheNetwork_ReadsPathsAndValuesOnlyWithoutSecret(bool hasSecret)

@@ -1,0 +1,46 @@
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Time.Testing;
+using Orleans.Doozer.Runtime.Access;
+using Orleans.Doozer.TestingHost;
+
+namespace Orleans.Doozer.Integration.Tests;
+
+public sealed class AuditTrailTests
+{
+    private const string Category = "Orleans.Doozer.Audit";
+
+    [Fact]
+    public async Task Write_BelowCtl_IsAuditedWithoutItsValue()
+    {
+        using var log = new LogLines();
+        await using var cluster = await DoozerTestCluster.StartAsync(1, options =>
+        {
+            options.ConfigureSilo = silo => silo.Services.AddSingleton<ILoggerProvider>(log);
+            options.ConfigureDoozerClient = client => client.Owner = "night shift";
+        });
+        await cluster.Client.CreateAsync("/f", "not the cluster's");
+        var revision = await cluster.Client.CreateAsync("/ctl/motto", "hidden");
+        await using (await cluster.Client.AcquireLockAsync("a"))
+        {
+        }
+
+        Assert.Equal([$"Orleans client night shift changed at revision {revision}: Set /ctl/motto"], log.Of(Category));
+    }
+
+    [Fact]
+    public async Task Refused_AThousandTimes_LogsAFewLinesAndTheSuppressedCount()
+    {
+        using var log = new LogLines();
+        var time = new FakeTimeProvider();
+        var audit = new AuditTrail(log, time);
+        for (var i = 0; i < 1000; i++)
+        {
+            audit.Refused("10.0.0.1", "a wrong secret");
+        }
+
+        Assert.Equal(Enumerable.Repeat("10.0.0.1 was refused: a wrong secret", 5), log.Of(Category));
+        time.Advance(TimeSpan.FromMinutes(1));
+        await log.UntilAsync("10.0.0.1 was refused 995 more times within a minute");
+    }
+}

@@ -1,0 +1,102 @@
+using Microsoft.Extensions.Configuration;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Primitives;
+using Orleans.Doozer.Runtime.Node;
+using Orleans.Doozer.TestingHost;
+
+namespace Orleans.Doozer.Integration.Tests;
+
+public sealed class HostingTests
+{
+    [Fact]
+    public async Task AddDoozerClient_InASiloAndForTwoStores_RegistersSeparateClients()
+    {
+        await using var cluster = await DoozerTestCluster.StartAsync(1, options =>
+        {
+            options.ConfigureNode = (_, node) => node.Stores.Add("other");
+            options.ConfigureSilo = silo => silo.Services.AddDoozerClient();
+        });
+        var inSilo = cluster.GetService<IDoozer>(0);
+        var otherInSilo = cluster.GetService<IGrainFactory>(0).GetDoozer("other");
+        var otherOutside = cluster.ClusterClient.GetDoozer("other");
+        Assert.Equal(("default", "other", "other"), (inSilo.Store, otherInSilo.Store, otherOutside.Store));
+        await otherInSilo.CreateAsync("/f", Bytes.Of("x"));
+        Assert.Equal("x", (await otherOutside.GetAsync("/f")).Text());
+        Assert.Null(await inSilo.GetAsync("/f"));
+        Assert.Null(await cluster.Client.GetAsync("/f"));
+    }
+
+    [Fact]
+    public async Task AddDoozer_InvalidOption_NamesItAndDoesNotStart()
+    {
+        var error = await Assert.ThrowsAnyAsync<Exception>(
+            () => DoozerTestCluster.StartAsync(1, options => options.ConfigureNode = (_, node) => node.History = 0));
+        Assert.Contains("History must be at least 1", error.ToString(), StringComparison.Ordinal);
+    }
+
+    /// <summary>
+    /// Two silos with the same address would take over each other's votes. Also, a second silo would not find the store if the
+    /// first one lost its disk.
+    /// </summary>
+    [Fact]
+    public async Task AddDoozer_OnlyADirectoryIsGiven_UsesTheSiloAddressAndWarnsAboutMembership()
+    {
+        var port = TestPorts.Take();
+        using var log = new LogLines();
+        var directory = Directory.CreateTempSubdirectory("doozer-test-");
+        var builder = Host.CreateApplicationBuilder();
+        builder.Services.AddSingleton<ILoggerFactory>(log);
+        builder.UseOrleans(silo => silo.UseLocalhostClustering(port, TestPorts.Take()).AddDoozer(node => node.DataDirectory = directory.FullName));
+        builder.Services.AddDoozerClient();
+        using var host = builder.Build();
+        await host.StartAsync();
+
+        var nodes = await host.Services.GetRequiredService<IDoozer>().WalkAsync("/ctl/node/*/addr").ToListAsync();
+
+        Assert.Equal($"127.0.0.1:{port}", Assert.Single(nodes).Text);
+        Assert.Single(log.Of(typeof(StoreHosts).FullName!), line => line.Contains("in the memory of one silo (UseLocalhostClustering)", StringComparison.Ordinal));
+        await host.StopAsync();
+        directory.Delete(recursive: true);
+    }
+
+    /// <summary>Startup and the settings would wait for each other.</summary>
+    [Fact]
+    public async Task Settings_ReadThroughASiloThatIsNotStarted_ReportTheCauseOrLoadLaterIfOptional()
+    {
+        var said = new List<string>();
+        var builder = Host.CreateApplicationBuilder();
+        builder.Logging.ClearProviders();
+        builder.UseOrleans(silo => silo.UseLocalhostClustering(TestPorts.Take(), TestPorts.Take()).AddDoozer(node => node.InMemory = true));
+        builder.Services.AddDoozerClient();
+        using var host = builder.Build();
+        var doozer = host.Services.GetRequiredService<IDoozer>();
+
+        var error = Assert.Throws<InvalidOperationException>(new ConfigurationBuilder().AddDoozer(doozer, "/config").Build);
+        using var settings = (ConfigurationRoot)new ConfigurationBuilder().AddDoozer(doozer, "/config", source => (source.Optional, source.Report) = (true, said.Add)).Build();
+        var changed = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        using var listening = ChangeToken.OnChange(settings.GetReloadToken, () => _ = settings["a"] == "1" && changed.TrySetResult());
+        await host.StartAsync();
+        await doozer.SetAsync("/config/a", "1", Revision.Clobber);
+
+        await changed.Task.WaitAsync(TimeSpan.FromMinutes(1));
+        Assert.Contains("its host is not started. Add them after 'await app.StartAsync()'", error.Message, StringComparison.Ordinal);
+        Assert.Empty(said);
+        await host.StopAsync();
+    }
+
+    /// <summary>The host validates all services at the start, in the Development environment.</summary>
+    [Fact]
+    public void AddDoozerClient_InASiloWhoseServicesAreValidated_IsComplete()
+    {
+        var builder = Host.CreateApplicationBuilder();
+        builder.UseOrleans(silo => silo.UseLocalhostClustering().AddDoozer(node => node.InMemory = true));
+        builder.Services.AddDoozerClient();
+        builder.ConfigureContainer(new DefaultServiceProviderFactory(new() { ValidateOnBuild = true, ValidateScopes = true }));
+
+        using var host = builder.Build();
+
+        Assert.NotNull(host.Services.GetRequiredService<IDoozer>());
+    }
+}

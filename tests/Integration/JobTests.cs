@@ -1,0 +1,321 @@
+using System.Collections.Concurrent;
+using System.Diagnostics.Metrics;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Diagnostics.HealthChecks;
+using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Hosting.Internal;
+using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Time.Testing;
+
+namespace Orleans.Doozer.Integration.Tests;
+
+/// <summary>Tests jobs against a real store. The tests trigger runs manually, so the time of day does not matter.</summary>
+[Collection(ClusterTests.Name)]
+public sealed class JobTests(SharedCluster shared) : IAsyncLifetime
+{
+    private const string Never = "0 0 1 1 *";
+    private static readonly TimeSpan TestTimeout = TimeSpan.FromSeconds(30);
+    private readonly string _name = shared.NewDirectory()[1..];
+    private readonly List<IHost> _hosts = [];
+    private readonly LogLines _log = new();
+
+    public Task InitializeAsync() => Task.CompletedTask;
+
+    public async Task DisposeAsync()
+    {
+        foreach (var host in _hosts)
+        {
+            await host.StopAsync();
+            host.Dispose();
+        }
+
+        _log.Dispose();
+    }
+
+    [Fact]
+    public async Task Job_OfTwoProcesses_RunsOnceInItsOwnScopeAndRecordsItsCompletion()
+    {
+        var runs = new List<ScheduledRun>();
+        var ran = new SemaphoreSlim(0);
+        for (var i = 0; i < 2; i++)
+        {
+            await StartAsync(async (run, stopping) =>
+            {
+                Assert.True((await run.Transaction().Set($"/{_name}", "done"u8.ToArray()).CommitAsync(stopping)).Succeeded);
+                Assert.NotNull(run.Services.GetRequiredService<IDoozer>());
+                runs.Add(run);
+                ran.Release();
+            });
+        }
+
+        var asked = await TriggerAsync();
+
+        Assert.True(await ran.WaitAsync(TestTimeout));
+        var state = await EndAsync(asked);
+        Assert.Equal((0, 1, _name), (runs.Single().Count, runs[0].Attempt, runs[0].Job));
+        Assert.Null(state.Last!.Error);
+        Assert.False((await runs[0].Transaction().Delete($"/{_name}").CommitAsync()).Succeeded);
+        Assert.Equal("done", (await shared.Client.GetAsync($"/{_name}")).Text());
+    }
+
+    /// <summary>After an outage the job would start, lose its claim immediately and start a second time.</summary>
+    [Theory]
+    [InlineData(1, true)]
+    [InlineData(6, false)]
+    public async Task Claim_WithATenSecondLease_IsReleasedIfTheGrantWasSlow(int seconds, bool isKept)
+    {
+        var state = new JobState { Plan = new(Never, "UTC") };
+        var created = await shared.Client.CreateAsync(JobFiles.StateOf(_name), state.Format());
+        var step = new JobStep.Run(_name, created.Value, state);
+        await using var claim = await JobClaim.TryAcquireAsync(
+            shared.Client, step, DateTimeOffset.UtcNow, TimeSpan.FromSeconds(10), "me", new LateClock(TimeSpan.FromSeconds(seconds)), CancellationToken.None);
+
+        Assert.Equal(isKept, claim is not null);
+        Assert.Equal(isKept, await shared.Client.GetAsync(JobFiles.ClaimOf(_name)) is not null);
+    }
+
+    [Fact]
+    public async Task End_ClaimBelongsToAnotherProcess_FailsWithoutRetrying()
+    {
+        var state = JobRules.RequestRun(new JobState { Plan = new(Never, "UTC") }, DateTimeOffset.UtcNow)!;
+        var created = await shared.Client.CreateAsync(JobFiles.StateOf(_name), state.Format());
+        await using var first = await TakeAsync(created);
+        await shared.Client.DeleteAsync(JobFiles.ClaimOf(_name), first.Token);
+        await using var second = await TakeAsync(first.Revision);
+
+        Assert.False(await first.TryCompleteAsync(new(state.Turn!, default, default, "first", null)).WaitAsync(TestTimeout));
+        Assert.True(await second.TryCompleteAsync(new(state.Turn!, default, default, "second", null)));
+
+        async Task<JobClaim> TakeAsync(Revision revision) => (await JobClaim.TryAcquireAsync(
+            shared.Client, new(_name, revision.Value, state), default, TimeSpan.FromHours(1), "me", TimeProvider.System, default))!;
+    }
+
+    [Fact]
+    public async Task Job_Throws_IsReportedAsFailedAndNotRepeated()
+    {
+        using var measured = Measure();
+        var host = await StartAsync((_, _) => throw new InvalidOperationException("no paper"));
+
+        var state = await EndAsync(await TriggerAsync());
+
+        Assert.Equal(("InvalidOperationException: no paper", null), (state.Last!.Error, state.Turn));
+        await shared.Cluster.UntilAsync(() => Check(host) == $"Degraded: {_name} failed: InvalidOperationException: no paper", "the health check does not tell");
+        Assert.Equal("System.InvalidOperationException", Assert.Single(measured.Of("doozer.job.duration")).Error);
+    }
+
+    [Fact]
+    public async Task Job_IsDueAgainWhileRunning_IsReportedAsLate()
+    {
+        using var measured = Measure();
+        var host = await StartAsync((_, stopping) => Task.Delay(Timeout.Infinite, stopping));
+        await TriggerAsync();
+        var begun = await FollowAsync(state => state?.Turn?.Attempt == 1);
+
+        var due = JobState.Parse(begun.Value.Span)! with { Next = DateTimeOffset.UtcNow.AddMinutes(-2) };
+        await shared.Client.SetAsync(begun.Path, due.Format(), begun.Revision);
+
+        await shared.Cluster.UntilAsync(() => Check(host).StartsWith($"Degraded: {_name} is late by 00:02:", StringComparison.Ordinal), "the health check does not tell");
+        Assert.InRange(measured.Of("doozer.job.delay").Single().Value, 120, 180);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Job_ItsProcessStops_ResumesInAnotherProcessImmediately(bool wrapsCancellation)
+    {
+        var begun = new TaskCompletionSource();
+        var first = await StartAsync((_, stopping) =>
+        {
+            begun.TrySetResult();
+            return WaitForCancellationAsync(wrapsCancellation, stopping);
+        });
+        var asked = await TriggerAsync();
+        await begun.Task.WaitAsync(TestTimeout);
+        var again = new TaskCompletionSource<ScheduledRun>();
+        await StartAsync((run, _) =>
+        {
+            again.SetResult(run);
+            return Task.CompletedTask;
+        });
+
+        // Its lease would last for an hour.
+        await first.StopAsync();
+
+        Assert.Equal(2, (await again.Task.WaitAsync(TestTimeout)).Attempt);
+        await EndAsync(asked);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Job_TimesOut_IsReportedAndFails(bool wrapsCancellation)
+    {
+        await StartAsync(
+            (_, stopping) => WaitForCancellationAsync(wrapsCancellation, stopping),
+            options => options.TimeLimit = TimeSpan.FromMilliseconds(1));
+
+        Assert.Equal("exceeded the time limit of 00:00:00.0010000", (await EndAsync(await TriggerAsync())).Last!.Error);
+    }
+
+    [Fact]
+    public async Task Job_ApplicationFailsToStart_NeverStoresItsSchedule()
+    {
+        var before = await shared.Client.RevisionAsync();
+        var builder = Host.CreateApplicationBuilder();
+        builder.Services.AddSingleton<ILoggerFactory>(_log).AddSingleton(shared.Client);
+        builder.Services.AddScheduledJob(_name, "0 6 1 * 2", (_, _) => Task.CompletedTask);
+        using var host = builder.Build();
+        await host.Services.GetRequiredService<JobService>().StartAsync(default);
+        await _log.UntilAsync(line => line.StartsWith($"Check the schedule of the job '{_name}'", StringComparison.Ordinal));
+
+        await StartAsync((_, _) => Task.CompletedTask);
+        var state = await EndAsync(await TriggerAsync());
+
+        Assert.Equal(Never, state.Plan.Cron);
+        var first = await shared.Client.WaitAsync(JobFiles.StateOf(_name), before.Next);
+        Assert.Equal(Never, JobState.Parse(first.Value.Span)!.Plan.Cron);
+    }
+
+    [Fact]
+    public async Task Job_ApplicationStartsSlowly_WarnsAndIsDegradedUntilItHasStarted()
+    {
+        var time = new FakeTimeProvider();
+        var builder = Host.CreateApplicationBuilder();
+        builder.Services.AddSingleton<ILoggerFactory>(_log).AddSingleton(shared.Client).AddSingleton<TimeProvider>(time);
+        builder.Services.AddScheduledJob(_name, Never, (_, _) => Task.CompletedTask);
+        using var host = builder.Build();
+        var (jobs, check) = (host.Services.GetRequiredService<JobService>(), new JobHealthCheck(host.Services));
+        await jobs.StartAsync(default);
+        Assert.Equal(HealthStatus.Healthy, (await check.CheckHealthAsync(new())).Status);
+
+        // The service creates its timer on another thread.
+        var warned = _log.UntilAsync(line => line.Contains("has not finished starting after 30 s", StringComparison.Ordinal));
+        while (!warned.IsCompleted)
+        {
+            time.Advance(TimeSpan.FromSeconds(1));
+            await Task.Yield();
+        }
+
+        await warned;
+        Assert.Equal(HealthStatus.Degraded, (await check.CheckHealthAsync(new())).Status);
+
+        ((ApplicationLifetime)host.Services.GetRequiredService<IHostApplicationLifetime>()).NotifyStarted();
+        Assert.False(jobs.IsStartOverdue);
+        await FollowAsync(state => state is not null);
+        await jobs.StopAsync(default);
+    }
+
+    [Fact]
+    public async Task Job_OfTwoApplications_IsReportedToBoth()
+    {
+        await StartAsync((_, _) => Task.CompletedTask, application: "Shop");
+        await FollowAsync(state => state is not null);
+
+        await StartAsync((_, _) => Task.CompletedTask, application: "Billing");
+
+        await _log.UntilAsync(line => line.StartsWith($"The applications Billing and Shop both have a job '{_name}'", StringComparison.Ordinal));
+        await _log.UntilAsync(line => line.StartsWith($"The applications Shop and Billing both have a job '{_name}'", StringComparison.Ordinal));
+    }
+
+    private static async Task WaitForCancellationAsync(bool wrapsCancellation, CancellationToken stopping)
+    {
+        try
+        {
+            await Task.Delay(Timeout.Infinite, stopping);
+        }
+        catch (OperationCanceledException exception) when (wrapsCancellation)
+        {
+            throw new AggregateException(exception);
+        }
+    }
+
+    private static string Check(IHost host)
+    {
+        var entry = host.Services.GetRequiredService<HealthCheckService>().CheckHealthAsync().GetAwaiter().GetResult().Entries.Single().Value;
+        return $"{entry.Status}: {entry.Description}";
+    }
+
+    private async Task<IHost> StartAsync(
+        Func<ScheduledRun, CancellationToken, Task> job, Action<ScheduledJobOptions>? configure = null, string? application = null)
+    {
+        var builder = Host.CreateApplicationBuilder(new HostApplicationBuilderSettings { ApplicationName = application });
+        builder.Services.AddSingleton<ILoggerFactory>(_log);
+        builder.Services.AddSingleton(shared.Client).AddScheduledJob(_name, Never, job, configure).AddHealthChecks().AddDoozerJobs();
+        builder.Services.Configure<DoozerClientOptions>(options => options.LeaseTime = TimeSpan.FromHours(1));
+        var host = builder.Build();
+        _hosts.Add(host);
+        await host.StartAsync();
+        return host;
+    }
+
+    private async Task<DateTimeOffset> TriggerAsync()
+    {
+        var file = await FollowAsync(state => state is not null);
+        var now = DateTimeOffset.UtcNow;
+        await shared.Client.SetAsync(file.Path, JobRules.RequestRun(JobState.Parse(file.Value.Span)!, now)!.Format(), file.Revision);
+        return now;
+    }
+
+    private async Task<JobState> EndAsync(DateTimeOffset asked) => JobState.Parse((await FollowAsync(state => state?.Last?.Turn.Due == asked)).Value.Span)!;
+
+    private async Task<DoozerEntry> FollowAsync(Predicate<JobState?> isIt)
+    {
+        using var patience = new CancellationTokenSource(TestTimeout);
+        await foreach (var files in shared.Client.FollowAsync(JobFiles.StateOf(_name), patience.Token))
+        {
+            if (files.Files.Values.FirstOrDefault(file => isIt(JobState.Parse(file.Value.Span))) is { } file)
+            {
+                return file;
+            }
+        }
+
+        throw new InvalidOperationException("a state is followed for ever");
+    }
+
+    private Measurements Measure() => new(_name);
+
+    /// <summary>Collects the metrics of one job.</summary>
+    private sealed class Measurements : IDisposable
+    {
+        private readonly ConcurrentQueue<(string Instrument, double Value, object? Error)> _all = [];
+        private readonly MeterListener _listener = new()
+        {
+            InstrumentPublished = static (instrument, listener) =>
+            {
+                if (instrument.Meter.Name == Telemetry.Name)
+                {
+                    listener.EnableMeasurementEvents(instrument);
+                }
+            },
+        };
+
+        public Measurements(string job)
+        {
+            _listener.SetMeasurementEventCallback<double>((instrument, value, tags, _) =>
+            {
+                var named = tags.ToArray().ToDictionary();
+                if (named.GetValueOrDefault("doozer.job.name") is string name && name == job)
+                {
+                    _all.Enqueue((instrument.Name, value, named.GetValueOrDefault("error.type")));
+                }
+            });
+            _listener.Start();
+        }
+
+        public IEnumerable<(double Value, object? Error)> Of(string instrument)
+        {
+            _listener.RecordObservableInstruments();
+            return _all.Where(each => each.Instrument == instrument).Select(each => (each.Value, each.Error));
+        }
+
+        public void Dispose() => _listener.Dispose();
+    }
+
+    /// <summary>A clock that jumps ahead by the delay after its first reading.</summary>
+    private sealed class LateClock(TimeSpan delay) : TimeProvider
+    {
+        private int _looks;
+
+        public override long GetTimestamp() => base.GetTimestamp() + (Interlocked.Increment(ref _looks) == 1 ? 0 : (long)(delay.TotalSeconds * TimestampFrequency));
+    }
+}

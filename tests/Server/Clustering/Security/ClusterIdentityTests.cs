@@ -1,0 +1,269 @@
+using System.Net;
+using System.Net.Sockets;
+using Microsoft.Extensions.Time.Testing;
+using Orleans.Doozer.Security;
+
+namespace Orleans.Doozer.Clustering.Tests.Security;
+
+/// <summary>Tests authentication on a real connection. Every port of a node begins with this handshake.</summary>
+public sealed class ClusterIdentityTests : IDisposable
+{
+    private static readonly string Old = ClusterSecret.Create();
+    private static readonly string New = ClusterSecret.Create();
+    private readonly TestCertificateAuthority _authority = new();
+    private readonly string _file = Path.GetTempFileName();
+
+    public void Dispose()
+    {
+        _authority.Dispose();
+        File.Delete(_file);
+    }
+
+    [Fact]
+    public async Task Secret_Matching_Authenticates() =>
+        Assert.True((await HandshakeResult.OfAsync(ClusterIdentity.FromSecret(Old), ClusterIdentity.FromSecret(Old))).Succeeded);
+
+    [Fact]
+    public async Task Secret_Mismatched_IsReportedOnBothSides()
+    {
+        var meeting = await HandshakeResult.OfAsync(ClusterIdentity.FromSecret(Old), ClusterIdentity.FromSecret(New));
+
+        Assert.Contains("another secret", meeting.Client, StringComparison.Ordinal);
+        Assert.NotNull(meeting.Server);
+    }
+
+    [Fact]
+    public async Task Secret_OnOneSideOnly_IsReported()
+    {
+        Assert.Equal("plain", (await HandshakeResult.OfAsync(null, ClusterIdentity.FromSecret(Old))).Server);
+        Assert.Contains("does not encrypt", (await HandshakeResult.OfAsync(ClusterIdentity.FromSecret(Old), null)).Client, StringComparison.Ordinal);
+    }
+
+    /// <summary>
+    /// A node may be killed during the handshake. A client that took this for an authentication failure would never retry.
+    /// </summary>
+    [Fact]
+    public async Task AsClientAsync_PeerDisconnects_IsNotAnAuthenticationFailure()
+    {
+        using var listener = new TcpListener(IPAddress.Loopback, 0);
+        listener.Start();
+        using var client = new TcpClient();
+        await client.ConnectAsync((IPEndPoint)listener.LocalEndpoint);
+        (await listener.AcceptSocketAsync()).Dispose();
+
+        var problem = await Assert.ThrowsAnyAsync<IOException>(() => Handshake.AsClientAsync(client.GetStream(), ClusterIdentity.FromSecret(Old), "127.0.0.1", default));
+
+        Assert.IsNotType<StrangerException>(problem);
+    }
+
+    /// <summary>
+    /// At each of the three rotation steps, nodes that have taken the step interoperate with those that have not.
+    /// </summary>
+    [Theory]
+    [InlineData("O", "O N")]
+    [InlineData("O N", "N O")]
+    [InlineData("N O", "N")]
+    public async Task Secret_DuringRotation_AllNodesAuthenticate(string before, string after)
+    {
+        var (earlier, later) = (ClusterIdentity.FromSecret(Secrets(before)), ClusterIdentity.FromSecret(Secrets(after)));
+
+        Assert.True((await HandshakeResult.OfAsync(earlier, later)).Succeeded);
+        Assert.True((await HandshakeResult.OfAsync(later, earlier)).Succeeded);
+
+        static string Secrets(string letters) => letters.Replace("O", Old, StringComparison.Ordinal).Replace("N", New, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("")]
+    [InlineData("secret")]
+    [InlineData("aaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaa")]
+    public void Secret_Weak_IsRejected(string secret) =>
+        Assert.Contains("doozer secret", Assert.Throws<FormatException>(() => ClusterIdentity.FromSecret(secret)).Message, StringComparison.Ordinal);
+
+    [Fact]
+    public async Task SecretFile_Changed_ReloadsAfterASecondAndIgnoresInvalidContent()
+    {
+        var time = new FakeTimeProvider();
+        File.WriteAllText(_file, Old);
+        var identity = ClusterIdentity.FromSecretFile(_file, time);
+
+        File.WriteAllText(_file, "nonsense");
+        time.Advance(TimeSpan.FromSeconds(1));
+        Assert.True((await HandshakeResult.OfAsync(ClusterIdentity.FromSecret(Old), identity)).Succeeded);
+        Assert.Contains("too weak", identity.Problem, StringComparison.Ordinal);
+
+        File.WriteAllText(_file, New + "\n");
+        time.Advance(TimeSpan.FromSeconds(1));
+        Assert.True((await HandshakeResult.OfAsync(ClusterIdentity.FromSecret(New), identity)).Succeeded);
+        Assert.False((await HandshakeResult.OfAsync(ClusterIdentity.FromSecret(Old), identity)).Succeeded);
+        Assert.Null(identity.Problem);
+    }
+
+    /// <summary>
+    /// The client knows both secrets and authenticated with the old one, as the holder of a stolen secret would.
+    /// </summary>
+    [Fact]
+    public async Task Secret_Revoked_ClosesItsConnectionsAfterASecond()
+    {
+        var time = new FakeTimeProvider();
+        File.WriteAllText(_file, Old);
+        var server = ClusterIdentity.FromSecretFile(_file, time);
+        var session = 0;
+        using var signedIn = server.WhileSecret(Old, () => session++);
+
+        await using var call = await ConnectionPair.OpenAsync(ClusterIdentity.FromSecret($"{Old},{New}"), server);
+        foreach (var step in new[] { $"{Old}\n{New}", $"{New}\n{Old}" })
+        {
+            File.WriteAllText(_file, step);
+            time.Advance(TimeSpan.FromSeconds(1));
+            Assert.True(await call.IsOpenAsync());
+        }
+
+        Assert.True(server.IsSecret(Old));
+        File.WriteAllText(_file, New);
+        time.Advance(TimeSpan.FromSeconds(1));
+
+        Assert.False(await call.IsOpenAsync());
+        Assert.Equal((1, false, true), (session, server.IsSecret(Old), server.IsSecret(New)));
+    }
+
+    [Fact]
+    public async Task Ca_Replaced_ClosesItsConnectionsButARenewedCertificateDoesNot()
+    {
+        var time = new FakeTimeProvider();
+        using var other = new TestCertificateAuthority();
+        var server = _authority.Certify(host: "server", time: time);
+        await using var call = await ConnectionPair.OpenAsync(_authority.Certify(host: "client"), server);
+
+        _authority.Write("server", days: 30);
+        time.Advance(TimeSpan.FromSeconds(1));
+        Assert.InRange(server.Expires!.Value - DateTimeOffset.UtcNow, TimeSpan.FromDays(29), TimeSpan.FromDays(31));
+        Assert.True(await call.IsOpenAsync());
+
+        File.Copy(other.FilesOf("").Authority!, _authority.FilesOf("").Authority!, overwrite: true);
+        time.Advance(TimeSpan.FromSeconds(1));
+        Assert.False(await call.IsOpenAsync());
+    }
+
+    [Fact]
+    public async Task Certificates_FromTheSameCa_Authenticate() =>
+        Assert.True((await HandshakeResult.OfAsync(_authority.Certify(host: "client"), _authority.Certify(wanted: "client"))).Succeeded);
+
+    [Fact]
+    public async Task Certificates_WrongNameExpiredOrMissing_AreRejected()
+    {
+        using var other = new TestCertificateAuthority();
+        var server = _authority.Certify(wanted: "client");
+
+        Assert.False((await HandshakeResult.OfAsync(_authority.Certify(host: "somebody"), server)).Succeeded);
+        Assert.False((await HandshakeResult.OfAsync(_authority.Certify(days: -1, host: "client"), server)).Succeeded);
+        Assert.False((await HandshakeResult.OfAsync(other.Certify(host: "client"), server)).Succeeded);
+        Assert.False((await HandshakeResult.OfAsync(ClusterIdentity.FromSecret(Old), server)).Succeeded);
+    }
+
+    [Fact]
+    public async Task Certificates_Rejected_ReportTheReasonOnBothSides()
+    {
+        var stranger = await HandshakeResult.OfAsync(_authority.Certify(host: "somebody"), _authority.Certify(wanted: "client"));
+        Assert.Contains("'somebody' does not contain the name 'client'", stranger.Server, StringComparison.Ordinal);
+
+        var late = await HandshakeResult.OfAsync(_authority.Certify(), _authority.Certify(days: -1, host: "late"));
+        Assert.Contains("its certificate is not accepted here: 'late' expired on ", late.Client, StringComparison.Ordinal);
+
+        var ended = _authority.Certify(days: -1, host: "ended");
+        Assert.Contains("'ended' expired on ", (await HandshakeResult.OfAsync(ended, _authority.Certify())).Server, StringComparison.Ordinal);
+        Assert.Contains("'ended' expired on ", ended.OwnProblem, StringComparison.Ordinal);
+    }
+
+    /// <summary>A CA that is created again usually has the same name.</summary>
+    [Theory]
+    [InlineData("other", "'CN=other' issued 'db1', and DOOZER_TLSCA has only 'CN=authority'")]
+    [InlineData("authority", "another CA named 'CN=authority' issued 'db1'")]
+    public void Certificate_FromAnotherCa_ReportsTheIssuer(string name, string expected)
+    {
+        using var other = new TestCertificateAuthority(name: name);
+        other.Write("db1", days: 9);
+        var own = other.FilesOf("db1");
+
+        Assert.Contains(expected, ClusterIdentity.FromCertificates(_authority.FilesOf("").Authority, own.Certificate, own.Key).OwnProblem, StringComparison.Ordinal);
+    }
+
+    /// <summary>A process validates its own certificate as its peers will.</summary>
+    [Fact]
+    public void Certificate_WithoutItsIssuers_ReportsWhichOneIsMissing()
+    {
+        using var issuing = new TestCertificateAuthority(_authority, "issuing");
+        issuing.Write("node", days: 9);
+        var (root, own) = (_authority.FilesOf("").Authority, issuing.FilesOf("node"));
+
+        Assert.Contains("'issuing' in DOOZER_TLSCA is not a root CA: 'CN=authority' issued it", issuing.Certify().OwnProblem, StringComparison.Ordinal);
+        Assert.Contains("'CN=issuing' issued 'node', and DOOZER_TLSCA has only 'CN=authority'", ClusterIdentity.FromCertificates(root, own.Certificate, own.Key).OwnProblem, StringComparison.Ordinal);
+
+        File.AppendAllText(own.Certificate!, "\n" + File.ReadAllText(own.Authority!));
+        Assert.Null(ClusterIdentity.FromCertificates(root, own.Certificate, own.Key).OwnProblem);
+    }
+
+    /// <summary>A CA issues wildcard certificates to web servers, which must not be admitted.</summary>
+    [Theory]
+    [InlineData("doozer.example.com", "doozer.example.com", true)]
+    [InlineData("doozer.example.com", "DOOZER.example.com", true)]
+    [InlineData("*.example.com", "doozer.example.com", false)]
+    [InlineData("*.example.com", "*.example.com", true)]
+    [InlineData("node1", "doozer node", false)]
+    public void Name_Required_IsComparedLiterally(string host, string wanted, bool isAccepted) =>
+        Assert.Equal(isAccepted, _authority.Certify(host: host, wanted: wanted).OwnProblem is null);
+
+    [Fact]
+    public void Token_UsedAsTheSecret_IsReportedAsAToken()
+    {
+        var token = AccessToken.Create("shop", ClusterIdentity.FromSecret(Old)).ToString();
+
+        Assert.Contains("set DOOZER_TOKEN", Assert.Throws<FormatException>(() => ClusterIdentity.FromSecret(token)).Message, StringComparison.Ordinal);
+        Assert.Contains("DOOZER_SECRET", Assert.Throws<FormatException>(() => AccessToken.Parse(Old)).Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void TokenFile_Changed_IsPresentedAfterASecond()
+    {
+        var time = new FakeTimeProvider();
+        var cluster = ClusterIdentity.FromSecret(Old);
+        File.WriteAllText(_file, AccessToken.Create("one", cluster) + "\n");
+        var identity = ClusterIdentity.FromTokenFile(_file, time: time);
+        Assert.Equal("one", Shown());
+
+        File.WriteAllText(_file, AccessToken.Create("two", cluster).ToString());
+        time.Advance(TimeSpan.FromSeconds(1));
+
+        Assert.Equal("two", Shown());
+
+        string? Shown() => AccessToken.NameOf(identity.ForClient("").ClientCertificateContext!.TargetCertificate);
+    }
+
+    [Fact]
+    public void Tokens_NotValidForAllSecrets_AreReportedBeforeAndAfterRotation()
+    {
+        var (old, both) = (AccessToken.Create("old", ClusterIdentity.FromSecret(Old)), AccessToken.Create("both", ClusterIdentity.FromSecret($"{Old} {New}")));
+        (string, string?)[] tokens = [("old", KnownKeys.Format(old)), ("both", KnownKeys.Format(both)), ("earlier", null)];
+
+        Assert.Empty(Describe(Old));
+        Assert.StartsWith("these access tokens expire with the old secret: old, earlier;", Assert.Single(Describe($"{Old} {New}")), StringComparison.Ordinal);
+        Assert.StartsWith("the secret was changed, so these access tokens no longer work: old;", Assert.Single(Describe(New)), StringComparison.Ordinal);
+
+        IEnumerable<string> Describe(string secrets) => KnownKeys.Describe(ClusterIdentity.FromSecret(secrets).Keys, tokens);
+    }
+
+    [Fact]
+    public async Task Certificates_Renewed_ReloadAutomatically()
+    {
+        var time = new FakeTimeProvider();
+        var server = _authority.Certify(days: -1, host: "server", time: time);
+        var client = _authority.Certify(host: "client");
+        Assert.False((await HandshakeResult.OfAsync(client, server)).Succeeded);
+
+        _authority.Write("server", days: 90);
+        time.Advance(TimeSpan.FromSeconds(1));
+
+        Assert.True((await HandshakeResult.OfAsync(client, server)).Succeeded);
+        Assert.InRange(server.Expires!.Value - DateTimeOffset.UtcNow, TimeSpan.FromDays(89), TimeSpan.FromDays(91));
+    }
+}

@@ -1,0 +1,82 @@
+using System.Diagnostics;
+
+namespace Orleans.Doozer.Clustering.Tests;
+
+/// <summary>Three silos in separate processes, which can be killed and are observed through the register.</summary>
+internal sealed class SiloProcesses : IDisposable
+{
+    private readonly string _root = Directory.CreateTempSubdirectory("doozer-register-").FullName;
+    private readonly int[] _ports = TestPorts.Take(9);
+    private readonly Process?[] _running = new Process?[3];
+    private readonly RegisterClient _client = new(TimeSpan.FromMilliseconds(300), TimeSpan.FromSeconds(1), TimeProvider.System);
+
+    public void Start(int index)
+    {
+        var log = Path.Combine(_root, $"{index}.log");
+        var ports = string.Join(' ', _ports[(index * 3)..((index * 3) + 3)]);
+        var attach = index == 0 ? "" : Address(0);
+        var command = $"exec dotnet {typeof(Program).Assembly.Location} PROC{index} {Path.Combine(_root, $"{index}")} {ports} {attach} >> {log} 2>&1";
+        _running[index] = Process.Start(new ProcessStartInfo("/bin/sh", ["-c", command]))!;
+    }
+
+    public void Kill(int index)
+    {
+        _running[index]!.Kill();
+        _running[index]!.WaitForExit();
+    }
+
+    /// <summary>
+    /// Waits until one silo's register reports the acceptor count and the expected status of each silo's newest generation.
+    /// </summary>
+    public async Task<TimeSpan> UntilAsync(TimeSpan deadline, int at, int acceptors, params SiloStatus[] expected)
+    {
+        var seen = "nothing";
+        try
+        {
+            return await Poll.UntilAsync(
+                async () =>
+                {
+                    var state = await ReadAsync(at);
+                    var statuses = Enumerable.Range(0, 3).Select(index => state?.Rows.Values.Where(row => row.SiloName == $"PROC{index}")
+                        .MaxBy(row => SiloAddress.FromParsableString(row.Silo).Generation)?.Status).ToList();
+                    seen = $"{state?.Acceptors.Length} acceptors, statuses {string.Join(' ', statuses)}";
+                    return state?.Acceptors.Length == acceptors && statuses.SequenceEqual(expected.Select(status => (int?)status));
+                },
+                deadline,
+                string.Join(", ", expected));
+        }
+        catch (Exception exception)
+        {
+            throw new InvalidOperationException($"seen last: {seen}. Logs: {Tails()}", exception);
+        }
+    }
+
+    public void Dispose()
+    {
+        foreach (var process in _running.OfType<Process>().Where(process => !process.HasExited))
+        {
+            process.Kill();
+            process.WaitForExit();
+        }
+
+        _client.Dispose();
+        Directory.Delete(_root, recursive: true);
+    }
+
+    private string Address(int index) => $"127.0.0.1:{_ports[index * 3]}";
+
+    private async Task<RegisterState?> ReadAsync(int at)
+    {
+        try
+        {
+            return await _client.CallAsync(Address(at), "", new ReadRequest(), default) is ReadReply read ? read.State : null;
+        }
+        catch (IOException)
+        {
+            // The silo is still starting, or has no majority yet.
+            return null;
+        }
+    }
+
+    private string Tails() => string.Join('\n', Directory.GetFiles(_root, "*.log").SelectMany(file => File.ReadLines(file).TakeLast(15)));
+}
