@@ -2,22 +2,34 @@ using System.CommandLine;
 using System.Globalization;
 using Orleans.Doozer.Simulation;
 
-var seeds = new Option<long?>("--seeds") { Description = "How many seeds (default 1000; with --sabotage 500)" };
+var seeds = new Option<long?>("--seeds") { Description = "The number of seeds (default 1000; with --injected-bugs 500)" };
 var from = new Option<long>("--from") { Description = "The first seed", DefaultValueFactory = _ => 1 };
-var fresh = new Option<long?>("--fresh") { Description = "So many seeds that begin at the clock; it says where" };
-var minutes = new Option<long?>("--minutes") { Description = "At most so long; without --seeds, seeds without end until then" };
-var threads = new Option<long>("--threads") { Description = "How many run side by side", DefaultValueFactory = _ => Environment.ProcessorCount };
-var seed = new Option<long?>("--seed") { Description = "One run, with its whole trace" };
-var quiet = new Option<bool>("--quiet") { Description = "One run without its trace" };
-var variant = new Option<Sabotage>("--variant") { HelpName = "name", Description = "Sabotages the runs with one of the faults that --sabotage names", DefaultValueFactory = _ => Sabotage.None };
-var table = new Option<bool>("--sabotage") { Description = "Prints which deliberate fault was caught, by which check, after how many seeds" };
-var hashes = new Option<long?>("--hashes") { Description = "Trace hashes of so many seeds: equal on every machine and in every build" };
-var behind = new Option<long?>("--behind") { Description = "Nodes so many slots behind catch up" };
-var crashes = new Option<bool>("--crashes") { Description = "A crash at every step of a small schedule" };
-var history = new Option<long?>("--history") { Description = "Bytes for each kept revision, measured over so many" };
-var command = new RootCommand("Runs the shipping state machines of a whole cluster in virtual time, each run from one seed. Status 1: a seed failed.")
+var fresh = new Option<long?>("--fresh") { Description = "Runs this many seeds, starting at one derived from the clock" };
+var minutes = new Option<long?>("--minutes") { Description = "The time limit; without --seeds, the sweep runs until then" };
+var threads = new Option<long>("--threads")
 {
-    seeds, from, fresh, minutes, threads, seed, quiet, variant, table, hashes, behind, crashes, history,
+    Description = "The number of parallel runs",
+    DefaultValueFactory = _ => Environment.ProcessorCount,
+};
+var seed = new Option<long?>("--seed") { Description = "Runs one seed and prints its trace" };
+var quiet = new Option<bool>("--quiet") { Description = "Omits the trace of --seed" };
+var variant = new Option<InjectedBug>("--variant")
+{
+    HelpName = "name",
+    Description = "Injects one of the bugs that --injected-bugs lists",
+    DefaultValueFactory = _ => InjectedBug.None,
+};
+var table = new Option<bool>("--injected-bugs") { Description = "Prints which checks catch each injected bug, and how often" };
+
+// Help lists every alias of an option, so the hidden alias is an option of its own.
+var tableAlias = new Option<bool>("--sabotage") { Hidden = true };
+var hashes = new Option<long?>("--hashes") { Description = "Prints the trace hashes of this many seeds, equal in every build" };
+var behind = new Option<long?>("--behind") { Description = "Measures how nodes catch up from this many slots behind" };
+var crashes = new Option<bool>("--crashes") { Description = "Injects a crash at every step of a short schedule" };
+var history = new Option<long?>("--history") { Description = "Measures the bytes per retained revision over this many writes" };
+var command = new RootCommand("Simulates a cluster in virtual time. Exits with 1 if a check fails.")
+{
+    seeds, from, fresh, minutes, threads, seed, quiet, variant, table, tableAlias, hashes, behind, crashes, history,
 };
 command.SetAction(Run);
 var parsed = command.Parse(args);
@@ -30,7 +42,7 @@ int Run(ParseResult given)
         : given.GetValue(history) is { } revisions ? History(revisions)
         : given.GetValue(crashes) ? Crashes()
         : given.GetValue(hashes) is { } hashed ? Report.Hashes(hashed)
-        : given.GetValue(table) ? SabotageTable.Lines(given.GetValue(seeds) ?? 500)
+        : given.GetValue(table) || given.GetValue(tableAlias) ? InjectedBugTable.Lines(given.GetValue(seeds) ?? 500)
         : null;
     foreach (var line in lines ?? [])
     {
@@ -44,21 +56,22 @@ int RunOne(long one, ParseResult given)
 {
     var result = SimRun.Run((ulong)one, given.GetValue(variant), !given.GetValue(quiet));
     Console.WriteLine(Report.Of(result));
-    return result.Failure is null ? 0 : 1;
+    return result is { Failure: null, Undecided: null } ? 0 : 1;
 }
 
 int Sweep(ParseResult given)
 {
     var first = given.GetValue(fresh) is null ? (ulong)given.GetValue(from) : SeedSweep.FreshSeed();
     var count = given.GetValue(fresh) ?? given.GetValue(seeds) ?? (given.GetValue(minutes) is null ? 1000 : long.MaxValue / 2);
-    Console.WriteLine(string.Create(CultureInfo.InvariantCulture, $"seeds from {first} on; one alone, with its trace: --seed N"));
+    Console.WriteLine($"starting at seed {first}; --seed N replays one with its trace");
+    var bug = given.GetValue(variant);
     return new SeedSweep(
         first,
         (ulong)count,
         TimeSpan.FromMinutes(given.GetValue(minutes) ?? 24 * 60),
         (int)Math.Clamp(given.GetValue(threads), 1, 256),
         Console.Out,
-        given.GetValue(variant)).Run() == 0 ? 0 : 1;
+        one => SimRun.Run(one, bug)).Run() ? 0 : 1;
 }
 
 static IEnumerable<string> Behind(long slots)
@@ -70,8 +83,8 @@ static IEnumerable<string> Behind(long slots)
 static IEnumerable<string> Crashes()
 {
     var sweep = new CrashSweep(every: 1);
-    yield return string.Create(CultureInfo.InvariantCulture, $"{sweep.CrashOnce(downMs: 4) + sweep.CrashOnce(downMs: 900)} runs with a crash");
-    yield return string.Create(CultureInfo.InvariantCulture, $"{sweep.CrashTwice()} with two in a transfer, install or start; nothing was lost");
+    yield return $"{sweep.CrashOnce(downMs: 4) + sweep.CrashOnce(downMs: 900)} runs with one crash passed";
+    yield return $"{sweep.CrashTwice()} runs with two crashes during a transfer, install or start passed";
 }
 
 static IEnumerable<string> History(long revisions) =>

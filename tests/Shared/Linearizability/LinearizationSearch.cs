@@ -60,9 +60,10 @@ internal sealed class LinearizationSearch
     }
 
     /// <summary>Describes where the longest order found got stuck.</summary>
-    public string Explain() => _furthest.Stuck == HistoryEvents.None ? "no way back was needed" :
+    public string Explain() => _furthest.Stuck == HistoryEvents.None ? "the search did not backtrack" :
         $"the longest order places {_furthest.Depth} of {_file.Candidates.Count} operations; the value is then "
-        + $"{Operation.Show(_furthest.Value)}, and this cannot come before its return: {_file.Candidates[_furthest.Stuck].Operation}";
+        + $"{Operation.Show(_furthest.Value)}, and this operation cannot be placed before it returns: "
+        + $"{_file.Candidates[_furthest.Stuck].Operation}";
 
     private int? FindObserver()
     {

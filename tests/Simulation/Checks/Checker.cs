@@ -111,10 +111,13 @@ internal sealed class Checker
                 LastVoterChange = slot;
             }
 
-            SimFailure.Require(slot - Applied <= _world.Options.Alpha, "alpha", $"node {node.Index} proposes in {slot}");
-            RequireHandover(node, ChangeFor(slot));
             SimFailure.Require(
-                Configuration(slot).Contains(message.To), "configuration", $"node {node.Index} asks {message.To} to vote in slot {slot}");
+                slot - Applied <= _world.Options.Alpha,
+                "alpha", $"node {node.Index} proposed in slot {slot}, more than alpha slots ahead");
+            RequireBarrier(node, ChangeFor(slot));
+            SimFailure.Require(
+                Configuration(slot).Contains(message.To),
+                "configuration", $"node {node.Index} asked the non-voter {message.To} to vote in slot {slot}");
         }
     }
 
@@ -131,16 +134,19 @@ internal sealed class Checker
             var entry = fetched.Entries[i];
             SimFailure.Require(
                 entry.Slot <= Applied && _slots[(int)entry.Slot.Value].Batch.AsSpan().SequenceEqual(entry.Batch),
-                "fetched", $"node {node.Index} hands out slot {entry.Slot}, which was decided otherwise or not at all");
+                "fetched", $"node {node.Index} served a batch for slot {entry.Slot} that was not decided");
             SimFailure.Require(
-                entry.Slot - fetched.Entries[0].Slot == i, "fetched", $"node {node.Index} hands out a page with a hole before {entry.Slot}");
+                entry.Slot - fetched.Entries[0].Slot == i,
+                "fetched", $"node {node.Index} served a page with a gap before slot {entry.Slot}");
         }
     }
 
     /// <summary>Checks that a completed command is in the log with the same outcome.</summary>
     public void Completed(Grains.RequestId id, CommandOutcome outcome, Slot slot, long floor)
     {
-        SimFailure.Require(slot <= Applied, "lost write", $"{id} was acknowledged in slot {slot}, but only {Applied} is applied");
+        SimFailure.Require(
+            slot <= Applied,
+            "lost write", $"request {id} was acknowledged in slot {slot}, but the last applied slot is {Applied}");
         if (outcome.Error == DoozerErrorCode.OutcomeUnknown)
         {
             return;
@@ -148,8 +154,11 @@ internal sealed class Checker
 
         SimFailure.Require(
             Model.TryGetAnswer(id, out var expected) && expected.Error == outcome.Error && expected.Revision == outcome.Revision && expected.TimeMs == outcome.TimeMs,
-            "answers", $"{id}: {outcome} instead of {expected}");
-        SimFailure.Require(outcome.Revision.Value >= floor, "real time", $"{id}: {outcome} though {floor} was acknowledged before");
+            "outcome",
+            $"request {id} returned {outcome} instead of {expected}");
+        SimFailure.Require(
+            outcome.Revision.Value >= floor,
+            "real time", $"request {id} returned {outcome} after revision {floor} was acknowledged");
         Acknowledge(outcome.Revision.Value);
     }
 
@@ -168,10 +177,11 @@ internal sealed class Checker
     /// Checks that new voters decide nothing until a quorum of them holds all earlier slots. Otherwise only the old voters, which
     /// may now leave, would know what was decided.
     /// </summary>
-    private void RequireHandover(SimNode node, ConfigurationChange change) => SimFailure.Require(
+    private void RequireBarrier(SimNode node, ConfigurationChange change) => SimFailure.Require(
         Applied >= change.From
             || change.Configuration.IsQuorum(voter => _seen.GetValueOrDefault(_world.Find(voter)!.Index).Next >= change.From),
-        "handover", $"node {node.Index} proposes to the voters of slot {change.From} before a quorum of them is there");
+        "reconfiguration barrier",
+        $"node {node.Index} proposed to the voters of slot {change.From} before a quorum had caught up");
 
     private static bool IsVoterChange(byte[] batch) =>
         batch.AsSpan().IndexOf(System.Text.Encoding.UTF8.GetBytes(ControlFiles.VotersDirectory)) >= 0;
@@ -185,7 +195,8 @@ internal sealed class Checker
 
         var seen = _seen[node.Index];
         var applied = node.Replica.Applied;
-        SimFailure.Require(applied >= seen, "applied prefix", $"node {node.Index} fell from {seen} to {applied}");
+        SimFailure.Require(
+            applied >= seen, "applied prefix", $"node {node.Index} lowered its applied slot from {seen} to {applied}");
         if (applied == seen && seen != Slot.Zero)
         {
             return;
@@ -195,19 +206,24 @@ internal sealed class Checker
         for (var slot = Slot.Max(seen, Slot.Max(machine.BaseSlot, log.TruncatedTo)).Next; slot <= applied; slot = slot.Next)
         {
             var entry = log[slot] ?? node.Find(slot);
-            SimFailure.Require(entry is not null, "log", $"node {node.Index} applied slot {slot} and does not hold it");
+            SimFailure.Require(entry is not null, "log", $"node {node.Index} applied slot {slot} but has no log entry for it");
             CheckSlot(node, entry!);
         }
 
         _seen[node.Index] = applied;
-        SimFailure.Require(applied <= Applied, "applied prefix", $"node {node.Index} is at {applied}, beyond all others");
+        SimFailure.Require(
+            applied <= Applied,
+            "applied prefix", $"node {node.Index} applied slot {applied}, beyond the last decided slot {Applied}");
         var expected = _slots[(int)applied.Value];
-        SimFailure.Require(machine.ChainHash == expected.ChainHash, "chain hash", $"node {node.Index} differs after slot {applied}");
         SimFailure.Require(
-            machine.Current.Revision.Value == expected.Revision, "revision", $"node {node.Index} is at {machine.Current.Revision}");
+            machine.ChainHash == expected.ChainHash,
+            "chain hash", $"node {node.Index} has a different chain hash after slot {applied}");
         SimFailure.Require(
-            node.Replica.Voters!.Equals(Configuration(applied.Next)),
-            "configuration", $"node {node.Index} has {node.Replica.Voters} for slot {applied.Next}, not {Configuration(applied.Next)}");
+            machine.Current.Revision.Value == expected.Revision,
+            "revision", $"node {node.Index} is at revision {machine.Current.Revision} instead of {expected.Revision}");
+        SimFailure.Require(
+            node.Replica.Voters!.Equals(Configuration(applied.Next)), "configuration",
+            $"node {node.Index} has voters {node.Replica.Voters} for slot {applied.Next}, not {Configuration(applied.Next)}");
         _kept.Require(node, machine);
     }
 
@@ -221,7 +237,7 @@ internal sealed class Checker
 
         SimFailure.Require(
             _slots[(int)entry.Slot.Value].Batch.AsSpan().SequenceEqual(entry.Batch),
-            "one batch per slot", $"node {node.Index} applied another batch in slot {entry.Slot}");
+            "one batch per slot", $"node {node.Index} applied a different batch in slot {entry.Slot}");
     }
 
     /// <summary>Checks that a slot applied for the first time is decided.</summary>
@@ -230,7 +246,7 @@ internal sealed class Checker
         var configuration = Configuration(entry.Slot);
         SimFailure.Require(
             _votes.IsDecided(entry, configuration),
-            "decided", $"node {node.Index} applied slot {entry.Slot} without a majority of {configuration} behind it");
+            "decided", $"node {node.Index} applied slot {entry.Slot} without votes from a majority of {configuration}");
         var outcomes = _machine.Apply(entry.Slot, entry.Batch);
         if (IsVoterChange(entry.Batch))
         {
@@ -242,7 +258,9 @@ internal sealed class Checker
         _stamps.Decided(entry.Batch);
         Model.Apply(entry.Slot, entry.Batch, outcomes, _stamps.NowMs);
         _kept.Apply(entry.Slot, entry.Batch, outcomes);
-        SimFailure.Require(_machine.Current.Revision.Value == Model.Revision, "state machine", $"revision after {entry.Slot}");
+        SimFailure.Require(
+            _machine.Current.Revision.Value == Model.Revision,
+            "state machine", $"the revision differs from the model after slot {entry.Slot}");
         _slots.Add(new(entry.Batch, _machine.ChainHash, Model.Revision, entry.Slot));
         if (_configurations.FindIndex(change => change.From == entry.Slot) is var replaced and > 0)
         {

@@ -55,13 +55,13 @@ internal sealed class KeptHistory
         var (least, most) = (_oldest[(int)machine.Applied.Value], _oldest[^1]);
         var tooManySlots = _oldest.Count - most.Slot.Value + _options.WholeStateRevisions > _options.LogSlots;
         SimFailure.Require(
-            kept <= most.Revision || tooManySlots,
-            "kept history", $"node {node.Index} begins at {kept}, not {most.Revision}, after slot {machine.Applied}");
+            kept <= most.Revision || tooManySlots, "history retention",
+            $"node {node.Index} compacted to revision {kept}, beyond {most.Revision}, after slot {machine.Applied}");
 
         // Until its first restart, a bootstrap node also has the genesis revisions.
         SimFailure.Require(
-            kept >= least.Revision || least.Revision == _genesis + 1,
-            "kept history", $"node {node.Index} still has {kept}, not only {least.Revision}, after slot {machine.Applied}");
+            kept >= least.Revision || least.Revision == _genesis + 1, "history retention",
+            $"node {node.Index} retains revision {kept}, older than {least.Revision}, after slot {machine.Applied}");
     }
 
     private Revised Find(long revision) => _revisions[(int)(revision - _genesis - 1)];

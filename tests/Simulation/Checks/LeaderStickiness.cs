@@ -36,6 +36,6 @@ internal sealed class LeaderStickiness(World world)
         SimFailure.Require(
             isSuccessor || reply is not PreVoteReply { Granted: true } || !_heard.TryGetValue(node.Index, out var heard)
                 || nowMs - heard.Ms >= world.Options.Times.ElectionMinMs || node.Replica!.Acceptor.Promised > heard.Ballot,
-            "loyalty", $"node {node.Index} would vote for {from}, though it hears its leader");
+            "leader stickiness", $"node {node.Index} granted a pre-vote to {from} despite recent contact with its leader");
     }
 }

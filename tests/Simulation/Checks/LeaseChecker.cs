@@ -60,7 +60,7 @@ internal sealed class LeaseChecker(World world)
             var aliveUs = world.Queue.NowUs - given.FromUs;
             SimFailure.Require(
                 aliveUs >= (given.TimeMs - 2) * 1_000_000 / world.Options.FastestClockPermille,
-                "lease cut", $"the lease {id} of {given.TimeMs} ms ended {aliveUs} us after it was prolonged");
+                "early expiry", $"lease {id} with a TTL of {given.TimeMs} ms expired {aliveUs} us after its renewal");
         }
     }
 
@@ -77,7 +77,9 @@ internal sealed class LeaseChecker(World world)
         foreach (var (id, given) in _leases)
         {
             var lateUs = world.Queue.NowUs - Math.Max(given.FromUs, _steadyUs) - (given.TimeMs * 1_000_000L / world.Options.SlowestClockPermille);
-            SimFailure.Require(lateUs < LateUs, "lease outlives", $"the lease {new LeaseId(id)} of {given.TimeMs} ms is {lateUs} us over its time");
+            SimFailure.Require(
+                lateUs < LateUs,
+                "late expiry", $"lease {new LeaseId(id)} has outlived its TTL of {given.TimeMs} ms by {lateUs} us");
         }
 
         world.Queue.After(100_000, WatchExpirations);
@@ -88,13 +90,13 @@ internal sealed class LeaseChecker(World world)
     {
         foreach (var (path, file) in world.Checker.Model.Files.All)
         {
-            SimFailure.Require(file.Lease.IsNone, "left behind", $"{path} is there, and no lease");
+            SimFailure.Require(file.Lease.IsNone, "orphaned file", $"the ephemeral file {path} outlived its lease");
         }
     }
 
     private void RequireKept(LeaseId id) => SimFailure.Require(
         _leases.ContainsKey(id.Value) || !_clients.TryGetValue(id, out var client) || client.IsLost,
-        "lost too late", $"the lease {id} has ended, but its client believes that it lives");
+        "late loss detection", $"lease {id} no longer exists, but its client still considers it valid");
 
     /// <summary>An active lease and the earliest time from which its TTL counts.</summary>
     private sealed class ActiveLease

@@ -17,13 +17,13 @@ internal sealed class Liveness(World world, Operator @operator)
 
     public void Check(long boundUs)
     {
-        Await(boundUs, "change of voters comes into force", IsVoterChangeInForce);
+        Await(boundUs, "the change of voters takes effect", IsVoterChangeInForce);
         Serve(boundUs, "after healing");
         EndLeases(boundUs);
         if (world.Options.AutomaticVoters > 0)
         {
-            Await(boundUs, "the leader has put the voters right", AreVotersRight);
-            Await(boundUs, "all nodes are equal with the right voters", AreEqual);
+            Await(boundUs, "the leader has reconciled the voters", AreVotersRight);
+            Await(boundUs, "all nodes have converged after the voters were reconciled", AreEqual);
         }
 
         RequireSteadyLead(boundUs);
@@ -32,7 +32,7 @@ internal sealed class Liveness(World world, Operator @operator)
             // A minority stays down, and the others must continue without it.
             world.Trace.Add("stop", spare.Index);
             spare.Crash();
-            Serve(boundUs, "without a minority");
+            Serve(boundUs, "while a minority is down");
         }
     }
 
@@ -53,10 +53,11 @@ internal sealed class Liveness(World world, Operator @operator)
             AwaitPlacement(3 * boundUs);
         }
 
-        Await(boundUs, "somebody leads", () => Lead() != Ballot.Zero);
+        Await(boundUs, "a leader is elected", () => Lead() != Ballot.Zero);
         var (lead, moves) = (Lead(), world.Checker.Rebalancing.Moves);
         world.Queue.RunUntil(world.Queue.NowUs + (1_000 * ((3 * times.LeaderSilenceMs) + (5 * times.ElectionMaxMs))));
-        SimFailure.Require(Lead() == lead, "steady lead", $"{lead} led, then {Lead()}, though nothing had happened. {Describe()}");
+        SimFailure.Require(
+            Lead() == lead, "stable leader", $"the leader changed from {lead} to {Lead()} without a fault. {Describe()}");
         SimFailure.Require(
             world.Options.Stores == 1 || world.Checker.Rebalancing.Moves == moves,
             "placement", $"a vote moved after the store had reached its placement. {Describe()}");
@@ -107,7 +108,7 @@ internal sealed class Liveness(World world, Operator @operator)
     {
         world.Holders.WatchExpirations();
         world.Holders.Processes.ForEach(process => process.Die());
-        Await(boundUs, "the leases have ended", () => !world.Holders.IsAnyLeft);
+        Await(boundUs, "all leases have expired", () => !world.Holders.IsAnyLeft);
         world.Holders.RequireNothingLeft();
     }
 
@@ -126,7 +127,7 @@ internal sealed class Liveness(World world, Operator @operator)
 
         // An old node may be exiting right now because the last other node was upgraded. Its pending reads are lost.
         Await(boundUs, $"a linearizable read completes at every node {when}", () => unread.TrueForAll(one => one.Life != one.Node.Life));
-        Await(boundUs, $"all nodes are equal {when}", AreEqual);
+        Await(boundUs, $"all nodes have converged {when}", AreEqual);
     }
 
     private bool AreEqual() => @operator.IsQuiet && Live().All(node => node.Replica!.Applied == world.Checker.Applied);
@@ -169,12 +170,14 @@ internal sealed class Liveness(World world, Operator @operator)
         var end = world.Queue.NowUs + boundUs;
         while (!holds())
         {
-            SimFailure.Require(world.Queue.NowUs < end, "liveness", $"{what}: not within {boundUs / 1_000_000} s. {Describe()}");
+            SimFailure.Require(
+                world.Queue.NowUs < end,
+                "liveness", $"timed out after {boundUs / 1_000_000} s waiting until {what}. {Describe()}");
             world.Queue.RunUntil(world.Queue.NowUs + StepUs);
         }
     }
 
     private string Describe() => $"slot {world.Checker.Applied}; " + string.Join("; ", world.Nodes.Select(node => node.Replica is { } replica
         ? $"{node.Index} {node.Id}: applied {replica.Applied} leading {replica.IsLeading} leader {replica.Leader} voters {replica.Voters} behind {replica.IsBehind} highest {replica.Acceptor.Log.Highest}"
-        : $"{node.Index} {node.Id}: down{(node.Gone ? " for ever" : "")}"));
+        : $"{node.Index} {node.Id}: down{(node.Gone ? " permanently" : "")}"));
 }

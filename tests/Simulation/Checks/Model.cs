@@ -74,12 +74,15 @@ internal sealed class Model
     {
         _timeMs = timeMs;
         var commands = BatchCodec.Decode(batch).Select(command => CommandCodec.Decode(command, World.Newer)).ToList();
-        SimFailure.Require(commands.Count == outcomes.Count, "state machine", $"{outcomes.Count} outcomes of {commands.Count} commands");
+        SimFailure.Require(
+            commands.Count == outcomes.Count,
+            "state machine", $"the state machine returned {outcomes.Count} outcomes for {commands.Count} commands");
         for (var i = 0; i < commands.Count; i++)
         {
             var expected = ApplyOnce(slot, commands[i]);
             SimFailure.Require(
-                expected == outcomes[i], "state machine", $"slot {slot} command {i} {Describe(commands[i].Transaction)}: {outcomes[i]} instead of {expected}");
+                expected == outcomes[i], "state machine",
+                $"slot {slot} command {i} {Describe(commands[i].Transaction)}: {outcomes[i]} instead of {expected}");
         }
     }
 
@@ -91,7 +94,8 @@ internal sealed class Model
         if (command.Request is not { } id)
         {
             SimFailure.Require(
-                !command.Transaction.Then.Any(write => write.Path.StartsWith("/k/", StringComparison.Ordinal)), "request ids", $"slot {slot}: a command without its request id");
+                !command.Transaction.Then.Any(write => write.Path.StartsWith("/k/", StringComparison.Ordinal)),
+                "request ids", $"a command in slot {slot} has no request ID");
             return Apply(command, isOwn: true) with { TimeMs = _timeMs };
         }
 
@@ -106,7 +110,8 @@ internal sealed class Model
             return new(DoozerErrorCode.OutcomeUnknown, new(Revision), false) { TimeMs = _timeMs };
         }
 
-        SimFailure.Require(!_answers.ContainsKey(key), "request ids", $"slot {slot}: {id} would be applied a second time");
+        SimFailure.Require(
+            !_answers.ContainsKey(key), "request ids", $"request {id} would be applied a second time in slot {slot}");
         var outcome = Apply(command, isOwn: false) with { TimeMs = _timeMs };
         _answers.Add(key, outcome);
         _known.Add(key);
@@ -177,7 +182,7 @@ internal sealed class Model
     {
         SimFailure.Require(
             change.Kind != WriteKind.Set || !Client.IsUnique(change.Value) || _written.Add(change.Value),
-            "written twice", $"{change.Path} {change.Value}");
+            "written twice", $"the unique value {change.Value} was written again to {change.Path}");
         Revision = change.Revision;
         Events.Add(change);
         if (change.Kind != WriteKind.Nop)

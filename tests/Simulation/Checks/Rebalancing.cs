@@ -54,7 +54,7 @@ internal sealed class Rebalancing(World world)
         {
             SimFailure.Require(
                 nowMs - _transferSinceMs[node.Index] <= world.Options.Times.ElectionMaxMs,
-                "transfer", $"node {node.Index} holds back writes for a transfer that has timed out");
+                "transfer", $"node {node.Index} delays writes for a transfer that has timed out");
         }
     }
 
@@ -71,7 +71,7 @@ internal sealed class Rebalancing(World world)
             {
                 SimFailure.Require(
                     _lastMove is not { } last || entry.Slot - last >= world.Options.Alpha,
-                    "one move", $"slot {entry.Slot} moves a vote before the move of slot {_lastMove} is in force");
+                    "one move", $"slot {entry.Slot} moves a vote before the move of slot {_lastMove} has taken effect");
                 (_lastMove, Moves) = (entry.Slot, Moves + 1);
             }
         }

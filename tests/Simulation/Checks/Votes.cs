@@ -16,7 +16,7 @@ internal sealed class Votes
         var voter = Of(node);
         SimFailure.Require(
             acceptor.Promised >= voter.Answered,
-            "promise", $"node {node.Index} restarts with {acceptor.Promised} but had promised {voter.Answered}");
+            "promise", $"node {node.Index} restarted with promise {acceptor.Promised}, but had promised {voter.Answered}");
         voter.Promised = acceptor.Promised;
         while (voter.Accepted.Count > 0 && voter.Accepted.GetKeyAtIndex(0) <= acceptor.Log.TruncatedTo)
         {
@@ -26,13 +26,14 @@ internal sealed class Votes
         // Only the vote of an applied slot may be released from memory, and the journal must still hold it.
         SimFailure.Require(
             acceptor.Log.ReleasedTo <= node.Replica.Applied,
-            "vote", $"node {node.Index} restarts with slot {acceptor.Log.ReleasedTo} released but not applied");
+            "vote", $"node {node.Index} restarted with slot {acceptor.Log.ReleasedTo} released but not applied");
         var journal = persisted.Entries.ToDictionary(entry => entry.Slot);
         foreach (var (slot, ballot) in voter.Accepted)
         {
             var held = slot > acceptor.Log.ReleasedTo ? acceptor.Log[slot] : journal.GetValueOrDefault(slot);
             SimFailure.Require(
-                held is not null && held.Ballot >= ballot, "vote", $"node {node.Index} restarts without its vote in slot {slot}");
+                held is not null && held.Ballot >= ballot,
+                "vote", $"node {node.Index} restarted without its vote in slot {slot}");
         }
     }
 
@@ -43,12 +44,15 @@ internal sealed class Votes
         var voter = Of(node);
         if (promised != voter.Promised)
         {
-            SimFailure.Require(promised > voter.Promised, "promise", $"node {node.Index} fell from {voter.Promised} to {promised}");
+            SimFailure.Require(
+                promised > voter.Promised,
+                "promise", $"node {node.Index} lowered its promise from {voter.Promised} to {promised}");
             voter.Promised = promised;
         }
 
         var ballot = reply switch { Promise promise => promise.Ballot, Accepted accepted => accepted.Ballot, _ => promised };
-        SimFailure.Require(ballot >= promised, "below promise", $"node {node.Index} answers under {ballot} and has promised {promised}");
+        SimFailure.Require(
+            ballot >= promised, "below promise", $"node {node.Index} replied with ballot {ballot} after promising {promised}");
     }
 
     public void Proposed(AcceptedEntry entry)
@@ -61,7 +65,7 @@ internal sealed class Votes
         }
 
         SimFailure.Require(
-            IsSame(found.Batch, entry.Batch), "ballot", $"ballot {entry.Ballot} carries two batches in slot {entry.Slot}");
+            IsSame(found.Batch, entry.Batch), "ballot", $"ballot {entry.Ballot} has two batches in slot {entry.Slot}");
     }
 
     public void Drawn(SimNode node, Ballot ballot)

@@ -34,10 +34,10 @@ internal sealed class CrashSchedule
     private int _made;
     private bool _ended;
 
-    private CrashSchedule(PlannedCrash? crash, int follow, Sabotage sabotage)
+    private CrashSchedule(PlannedCrash? crash, int follow, InjectedBug bug)
     {
         (_crash, _follow) = (crash, follow);
-        _world = new World(24, sabotage, false, Options);
+        _world = new World(24, bug, false, Options);
         _world.Network.BeCalm();
         _world.Step = Reached;
     }
@@ -64,12 +64,12 @@ internal sealed class CrashSchedule
     /// <summary>Runs the schedule.</summary>
     /// <param name="crash">The crash to inject; null for none.</param>
     /// <param name="follow">The number of steps after which the same node crashes again; 0 for never.</param>
-    /// <param name="sabotage">An injected bug that the crashes should expose.</param>
+    /// <param name="bug">An injected bug that the crashes should expose.</param>
     /// <returns>The points reached, the number of crashes, and the failure or null.</returns>
     public static (IReadOnlyList<CrashPoint> Points, int Crashes, string? Failure) Run(
-        PlannedCrash? crash = null, int follow = 0, Sabotage sabotage = Sabotage.None)
+        PlannedCrash? crash = null, int follow = 0, InjectedBug bug = InjectedBug.None)
     {
-        var schedule = new CrashSchedule(crash, follow, sabotage);
+        var schedule = new CrashSchedule(crash, follow, bug);
         try
         {
             schedule.RunAll();

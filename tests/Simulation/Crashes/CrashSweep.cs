@@ -48,8 +48,8 @@ internal sealed class CrashSweep(int every)
     private static int Run(string what, PlannedCrash crash, int follow)
     {
         var (_, crashes, failure) = CrashSchedule.Run(crash, follow);
-        SimFailure.Require(failure is null, "crash", $"crash at {what}:\n{failure}");
-        SimFailure.Require(crashes > 0, "crash", $"there was no crash at {what}");
+        SimFailure.Require(failure is null, "crash", $"a check failed after the crash at {what}:\n{failure}");
+        SimFailure.Require(crashes > 0, "crash", $"the planned crash at {what} did not occur");
         return crashes;
     }
 

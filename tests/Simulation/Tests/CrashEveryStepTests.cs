@@ -1,3 +1,4 @@
+using Orleans.Doozer.Testing;
 using Xunit.Abstractions;
 
 namespace Orleans.Doozer.Simulation;
@@ -6,6 +7,7 @@ namespace Orleans.Doozer.Simulation;
 /// Crashes a node at steps of a small, fixed schedule, keeping each prefix of its unsynced writes. All simulator checks run, and
 /// the cluster must recover. `--crashes` covers every step.
 /// </summary>
+[Trait(Tier.Name, Tier.Ci)]
 public class CrashEveryStepTests(ITestOutputHelper output)
 {
     private static readonly string[] Required =
@@ -39,13 +41,15 @@ public class CrashEveryStepTests(ITestOutputHelper output)
 
     /// <summary>The schedule's built-in crash does not catch these two bugs.</summary>
     [Theory]
-    [InlineData((int)Sabotage.BallotReusedAtRestart)]
-    [InlineData((int)Sabotage.AcceptedIsDecidedAtRestart)]
-    public void InjectedBug_InCrashRecovery_IsCaughtAtSomeStep(int sabotage)
+    [InlineData(nameof(InjectedBug.BallotReusedAtRestart))]
+    [InlineData(nameof(InjectedBug.AcceptedIsDecidedAtRestart))]
+    public void InjectedBug_InCrashRecovery_IsCaughtAtSomeStep(string name)
     {
-        var points = CrashSchedule.Run(sabotage: (Sabotage)sabotage);
+        var bug = Enum.Parse<InjectedBug>(name);
+        var points = CrashSchedule.Run(bug: bug);
         Assert.Null(points.Failure);
         Assert.Contains(
-            points.Points, point => CrashSchedule.Run(new PlannedCrash(point.Number, 0, 4_000), sabotage: (Sabotage)sabotage).Failure is not null);
+            points.Points,
+            point => CrashSchedule.Run(new PlannedCrash(point.Number, 0, 4_000), bug: bug).Failure is not null);
     }
 }

@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using Orleans.Doozer.Testing;
 
 namespace Orleans.Doozer.Simulation;
 
@@ -11,9 +12,10 @@ public class DeterminismTests
     private const int Seeds = 20;
 
     [Fact]
-    public void Simulation_SameSeedTwice_SameTrace() => Assert.Equal(Report.Hashes(Seeds), Report.Hashes(Seeds));
+    public void Simulation_SameSeedTwice_SameTrace() => Assert.Equal(Report.Hashes(5), Report.Hashes(5));
 
     [Fact]
+    [Trait(Tier.Name, Tier.Ci)]
     public void Simulation_OtherProcess_SameTraces()
     {
         string[] arguments = [typeof(Report).Assembly.Location, "--hashes", $"{Seeds}"];

@@ -1,4 +1,5 @@
 using Orleans.Doozer.KeyStore;
+using Orleans.Doozer.Testing;
 using Xunit.Abstractions;
 
 namespace Orleans.Doozer.Simulation;
@@ -7,6 +8,7 @@ namespace Orleans.Doozer.Simulation;
 /// Uses the default settings with a quarter of the in-memory log, and writes twice the default history so that the start of the
 /// log is truncated. `--behind 1000000` takes five times as long and sends the same messages.
 /// </summary>
+[Trait(Tier.Name, Tier.Ci)]
 public class FarBehindTests(ITestOutputHelper output)
 {
     private const int Slots = 200_000;
@@ -35,7 +37,7 @@ public class FarBehindTests(ITestOutputHelper output)
         // Most of the missing entries are only in the leader's journal, which is read in pages of one megabyte.
         Assert.InRange(cluster.Leader.JournalReads, 3 * 3, 3 * 20);
         Assert.InRange(cluster.Leader.PeakBytes, 1, (4 << 20) + 1_000);
-        Assert.True(cluster.Leader.Saves > 1, $"{cluster.Leader.Saves} base snapshots");
+        Assert.True(cluster.Leader.Saves > 1, $"the leader saved only {cluster.Leader.Saves} base snapshots");
         foreach (var name in (string[])["B", "C", "D"])
         {
             Assert.Equal(cluster.Leader.Replica.Machine!.ChainHash, cluster.Find(Consensus.NodeId.Parse(name)).Replica.Machine!.ChainHash);

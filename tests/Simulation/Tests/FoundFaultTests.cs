@@ -138,6 +138,30 @@ public class FoundFaultTests
     }
 
     [Fact]
+    public void Leader_RemovedWhileWritesArrive_ProposesNothingToTheNewVoters()
+    {
+        var node = new OneNode([Self], others: [B]);
+        node.Tick(1_000);
+        node.Run(effects => node.Replica.Propose(1, CommandCodec.Encode(Cal(0, "B")), effects), 1_000);
+        node.Run(effects => node.Replica.ProcessPending(1_000, effects), 1_000);
+        Assert.Equal(new Slot(Alpha), node.Replica.Applied);
+
+        // B promises and has caught up, so only the leader's removal prevents the next proposal.
+        var prepare = node.SentTo<Prepare>(B).Last();
+        node.Receive(B, new Promise(prepare.Ballot, prepare.From, [], Slot.Zero, false), 1_000);
+        node.Receive(B, new AppliedReply(new(Alpha)), 1_000);
+        Assert.True(node.Replica.IsLeading);
+
+        var write = new Command(null, WriteKind.Set, "/k", default, Revision.Clobber);
+        node.Run(effects => node.Replica.Propose(2, CommandCodec.Encode(write), effects), 1_010);
+        node.Run(effects => node.Replica.ProcessPending(1_010, effects), 1_010);
+        node.Tick(1_015);
+
+        Assert.Empty(node.SentTo<Accept>(B));
+        Assert.False(node.Replica.IsLeading);
+    }
+
+    [Fact]
     public void NewLeader_PredecessorLeftAChangeOfVotersPending_BringsItIntoForce()
     {
         var change = new AcceptedEntry(new(1), new(1, Self), Batch(Cal(1, "B")));

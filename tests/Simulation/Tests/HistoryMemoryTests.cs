@@ -1,3 +1,4 @@
+using Orleans.Doozer.Testing;
 using Xunit.Abstractions;
 
 namespace Orleans.Doozer.Simulation;
@@ -5,6 +6,7 @@ namespace Orleans.Doozer.Simulation;
 /// <summary>These tests run alone, because allocations by other tests would be counted.</summary>
 [CollectionDefinition(nameof(HistoryMemoryTests), DisableParallelization = true)]
 [Collection(nameof(HistoryMemoryTests))]
+[Trait(Tier.Name, Tier.Ci)]
 public class HistoryMemoryTests(ITestOutputHelper output)
 {
     [Theory]

@@ -89,7 +89,9 @@ public class HistoryRetentionTests
             page.Events.Select(change => (change.Revision, change.Path)));
         for (var revision = oldest; revision <= head; revision++)
         {
-            Assert.True(actual.History.TryGetView(new(revision), out _), $"revision {revision} of {oldest} to {head}");
+            Assert.True(
+                actual.History.TryGetView(new(revision), out _),
+                $"revision {revision} is missing from the history {oldest} to {head}");
         }
     }
 }

@@ -1,4 +1,5 @@
 using Orleans.Doozer.Consensus;
+using Orleans.Doozer.Testing;
 using static Orleans.Doozer.Simulation.OneNode;
 
 namespace Orleans.Doozer.Simulation;
@@ -140,6 +141,7 @@ public class LeaderExitTests
     /// A leader that stepped down grants pre-votes. If it granted both, the second candidate would depose the first.
     /// </summary>
     [Fact]
+    [Trait(Tier.Name, Tier.Ci)]
     public void Cluster_LeaderResigns_ElectsOnlyOneSuccessor()
     {
         for (var seed = 1UL; seed <= 2000; seed++)
@@ -152,7 +154,7 @@ public class LeaderExitTests
                 ballots.UnionWith(world.Nodes.Where(node => node.Replica!.IsLeading).Select(node => node.Replica!.Ballot));
             }
 
-            Assert.True(ballots.Count == 1, $"seed {seed}: {string.Join(", ", ballots)}");
+            Assert.True(ballots.Count == 1, $"seed {seed}: expected one new leader, but found [{string.Join(", ", ballots)}]");
         }
     }
 
@@ -178,7 +180,7 @@ public class LeaderExitTests
 
     private static World Start(ulong seed, int syncMaxUs = 3_000)
     {
-        var world = new World(seed, Sabotage.None, false, new SimOptions
+        var world = new World(seed, InjectedBug.None, false, new SimOptions
         {
             InitialVoters = 3,
             DelayMinUs = 100,
@@ -216,7 +218,9 @@ public class LeaderExitTests
             world.Queue.RunUntil(world.Queue.NowUs + 1_000);
             var ballot = world.Nodes.Find(node => node.Replica is { IsLeading: true })?.Replica!.Ballot ?? Ballot.Zero;
             leader = ballot == leader.Item1 ? leader : (ballot, world.Queue.NowUs);
-            Assert.True(leader.SinceUs - fromUs <= 80_000, $"seed {world.Seed}: {ballot} leads after {(leader.SinceUs - fromUs) / 1000} ms");
+            Assert.True(
+                leader.SinceUs - fromUs <= 80_000,
+                $"seed {world.Seed}: {ballot} became leader only after {(leader.SinceUs - fromUs) / 1000} ms");
         }
     }
 

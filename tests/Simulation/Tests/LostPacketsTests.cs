@@ -1,9 +1,12 @@
+using Orleans.Doozer.Testing;
+
 namespace Orleans.Doozer.Simulation;
 
 /// <summary>
 /// Covers ha/doozerd issue 59, in which seven seconds of packet loss at one node hung the cluster and evicted the node
 /// permanently. Here the others continue, no voter is removed, and the node rejoins when the loss stops.
 /// </summary>
+[Trait(Tier.Name, Tier.Ci)]
 public class LostPacketsTests
 {
     private const long StartUs = 3_000_000;
@@ -37,8 +40,10 @@ public class LostPacketsTests
 
                 Cut(world, node, toIt, fromIt);
                 RequireWrites(world, clients, LostUs);
-                Assert.True(!toIt || world.Checker.Applied - node.Replica!.Applied > 50, $"seed {seed}: it did not miss anything");
-                Assert.False(leader && node.Replica!.IsLeading, $"seed {seed}: it leads though nobody hears or answers it");
+                Assert.True(
+                    !toIt || world.Checker.Applied - node.Replica!.Applied > 50,
+                    $"seed {seed}: the partitioned node did not fall behind");
+                Assert.False(leader && node.Replica!.IsLeading, $"seed {seed}: the partitioned leader did not step down");
                 world.Network.Heal();
                 RequireWrites(world, clients, GapUs);
 
@@ -77,7 +82,7 @@ public class LostPacketsTests
 
     private static World Start(ulong seed, int automaticVoters)
     {
-        var world = new World(seed, Sabotage.None, false, new SimOptions
+        var world = new World(seed, InjectedBug.None, false, new SimOptions
         {
             InitialVoters = 3,
             Keys = 3,
@@ -126,7 +131,8 @@ public class LostPacketsTests
             var (from, done) = (world.Queue.NowUs, clients.Sum(client => client.Done));
             while (clients.Sum(client => client.Done) == done)
             {
-                Assert.True(world.Queue.NowUs - from <= GapUs, $"seed {world.Seed}: no write acknowledged after {from / 1000} ms");
+                Assert.True(
+                    world.Queue.NowUs - from <= GapUs, $"seed {world.Seed}: no write was acknowledged after {from / 1000} ms");
                 world.Queue.RunUntil(world.Queue.NowUs + 50_000);
             }
         }
@@ -135,8 +141,8 @@ public class LostPacketsTests
     /// <summary>Checks that the node is a follower or the leader and has nearly caught up.</summary>
     private static void RequireBack(World world, SimNode node)
     {
-        Assert.False(node.Replica!.Leader.IsNone, $"seed {world.Seed}: it knows no leader");
-        Assert.True(node.Replica.IsVoter, $"seed {world.Seed}: it has lost its vote");
+        Assert.False(node.Replica!.Leader.IsNone, $"seed {world.Seed}: the reconnected node has no leader");
+        Assert.True(node.Replica.IsVoter, $"seed {world.Seed}: the reconnected node is no longer a voter");
         Assert.InRange(world.Checker.Applied - node.Replica.Applied, 0, 20);
     }
 }

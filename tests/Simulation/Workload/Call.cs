@@ -55,7 +55,7 @@ internal sealed class Call
         }
 
         var attempt = ++_attempt;
-        if (_world.Sabotage == Sabotage.RetriesAreNewRequests)
+        if (_world.InjectedBug == InjectedBug.RetriesAreNewRequests)
         {
             _id = _id with { Sequence = _id.Sequence + (1L << 32) };
             Encode();
@@ -71,7 +71,8 @@ internal sealed class Call
 
     private void Encode()
     {
-        _command = CommandCodec.Encode(_plain with { Request = _plain.Request is null || _world.Sabotage == Sabotage.RequestIdsDropped ? null : _id });
+        var hasId = _plain.Request is not null && _world.InjectedBug != InjectedBug.RequestIdsDropped;
+        _command = CommandCodec.Encode(_plain with { Request = hasId ? _id : null });
         if (_isNewer)
         {
             // The command starts with its version. Nothing else in it is new, but older nodes cannot know that.

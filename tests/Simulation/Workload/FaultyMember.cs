@@ -25,10 +25,10 @@ internal sealed class FaultyMember
     {
         if (!Stopped)
         {
-            var (liar, victim) = (_random.Pick(_world.Nodes), _random.Pick(_world.Nodes));
-            if (liar != victim && victim.IsUp && !victim.Frozen && !liar.Gone)
+            var (faulty, victim) = (_random.Pick(_world.Nodes), _random.Pick(_world.Nodes));
+            if (faulty != victim && victim.IsUp && !victim.Frozen && !faulty.Gone)
             {
-                victim.ReceiveImpossible(liar, Invent(victim, liar.Id));
+                victim.ReceiveImpossible(faulty, Invent(victim, faulty.Id));
             }
 
             Next();

@@ -83,7 +83,8 @@ internal sealed class Mistakes
     {
         if (rest is [var first, ..])
         {
-            var isNodes = _world.Sabotage == Sabotage.NodesAreCopied && first.Then[0].Path.EndsWith("/addr", StringComparison.Ordinal);
+            var isNodes = _world.InjectedBug == InjectedBug.ForeignMembersCopied
+                && first.Then[0].Path.EndsWith("/addr", StringComparison.Ordinal);
             _ = new Call(
                 _world, _random, new(isNodes ? null : new RequestId(_id, ++_sequence, 0), first), 3_000_000, _ => InTurn(rest[1..]));
         }

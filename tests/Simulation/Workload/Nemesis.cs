@@ -112,12 +112,12 @@ internal sealed class Nemesis
         if (node.IsUp)
         {
             node.Crash();
-            if (_world.Sabotage == Sabotage.WipedDiskKeepsId && _random.Chance(500))
+            if (_world.InjectedBug == InjectedBug.WipedDiskKeepsId && _random.Chance(500))
             {
                 node.Disk.Wipe();
             }
 
-            if (_world.Sabotage == Sabotage.OldDiskComesBack && _random.Chance(500))
+            if (_world.InjectedBug == InjectedBug.StaleDiskRestored && _random.Chance(500))
             {
                 node.Disk.PutBackOldCopy();
             }

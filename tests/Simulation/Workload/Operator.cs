@@ -106,7 +106,8 @@ internal sealed class Operator
 
     private void TellFormat(SimNode node)
     {
-        var (path, told) = (ControlFiles.NodeFile(node.Id, StoreFormat.FileName), _world.Sabotage == Sabotage.FormatIsMadeUp ? World.Newer : node.Format);
+        var path = ControlFiles.NodeFile(node.Id, StoreFormat.FileName);
+        var told = _world.InjectedBug == InjectedBug.UnsupportedFormatAdvertised ? World.Newer : node.Format;
         var file = _world.Checker.Model.Get(path);
         if (StoreFormat.Parse(file?.Value) != told)
         {

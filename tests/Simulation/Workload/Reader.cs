@@ -41,7 +41,7 @@ internal sealed class Reader
         {
             SimFailure.Require(
                 history.TryGetView(revision, out var view) && view.Revision == revision,
-                "history", $"node {node.Index} keeps {revision}, but shows {view?.Revision}");
+                "history", $"node {node.Index} retains revision {revision}, but returned {view?.Revision}");
             RequireValue(world, node, path, view!);
         }
     }
@@ -50,7 +50,8 @@ internal sealed class Reader
     {
         var revision = view.Revision.Value;
         SimFailure.Require(
-            revision >= floor, "linearizable read", $"node {node.Index} reads at {revision}, but {floor} was acknowledged before");
+            revision >= floor,
+            "linearizable read", $"node {node.Index} read at revision {revision} after revision {floor} was acknowledged");
         world.Checker.Acknowledge(revision);
         return RequireValue(world, node, path, view);
     }
@@ -61,9 +62,11 @@ internal sealed class Reader
         var file = view.Get(path);
         var value = file.Revision.IsFile ? Encoding.UTF8.GetString(file.Value.Span) : null;
         var expected = world.Checker.Model.ValueAt(path, revision);
-        SimFailure.Require(value == expected, "value read", $"node {node.Index} {path}@{revision}: {value} instead of {expected}");
+        SimFailure.Require(
+            value == expected, "value read", $"node {node.Index} returned {value} instead of {expected} for {path}@{revision}");
         var (stamp, given) = (ModelStamp.Of(view.GetEntry(path)), value is null ? default : world.Checker.Model.StampAt(file.Revision.Value));
-        SimFailure.Require(stamp == given, "stamp", $"node {node.Index} {path}@{file.Revision}: {stamp} instead of {given}");
+        SimFailure.Require(
+            stamp == given, "stamp", $"node {node.Index} returned {stamp} instead of {given} for {path}@{file.Revision}");
         return value;
     }
 

@@ -34,11 +34,13 @@ internal sealed class Watcher
     private void ReadPage(SimNode node)
     {
         var history = node.Replica!.Machine!.History;
-        var late = _world.Sabotage == Sabotage.WatchResumesOneLate ? 1 : 0;
+        var late = _world.InjectedBug == InjectedBug.WatchResumesOneLate ? 1 : 0;
         var page = history.Read(new(_next + late), (int)_random.Between(1, 20));
         if (page.TooLate)
         {
-            SimFailure.Require(_next < history.Oldest.Value, "history", $"node {node.Index}: {_next} is too late after {history.Oldest}");
+            SimFailure.Require(
+                _next < history.Oldest.Value,
+                "history", $"node {node.Index} reported revision {_next} as compacted, but retains {history.Oldest}");
             _next = _random.Between(history.Oldest.Value, history.Head.Value + 1);
             return;
         }
@@ -49,13 +51,16 @@ internal sealed class Watcher
             SimFailure.Require(
                 change.Revision.Value == _next && expected.Revision == _next && change.Path == expected.Path
                 && Kind(change.Kind) == expected.Kind && Encoding.UTF8.GetString(change.Value.Span) == expected.Value,
-                "history", $"node {node.Index}: {change.Kind} {change.Path} at {change.Revision} instead of {expected}");
+                "history", $"node {node.Index} delivered {change.Kind} {change.Path} at {change.Revision} instead of {expected}");
             SimFailure.Require(
-                ModelStamp.Of(change) == expected.Stamp, "stamp", $"node {node.Index}: {change.Path} at {change.Revision} has {ModelStamp.Of(change)}, not {expected.Stamp}");
+                ModelStamp.Of(change) == expected.Stamp, "stamp",
+                $"node {node.Index}: {change.Path} at {change.Revision} has {ModelStamp.Of(change)}, not {expected.Stamp}");
             _next++;
         }
 
-        SimFailure.Require(page.Next.Value == _next || page.Events.Count == 0, "history", $"node {node.Index}: next is {page.Next}, not {_next}");
+        SimFailure.Require(
+            page.Next.Value == _next || page.Events.Count == 0,
+            "history", $"node {node.Index} reported the next revision as {page.Next} instead of {_next}");
     }
 
     private static WriteKind Kind(DoozerEventKind kind) => kind switch

@@ -29,6 +29,6 @@ internal static class Damage
             return;
         }
 
-        throw new SimFailure("damage", "a snapshot with a flipped bit was read as if it were whole");
+        throw new SimFailure("corruption", "the snapshot decoder accepted a snapshot with a flipped bit");
     }
 }

@@ -55,7 +55,7 @@ internal sealed partial class Disk
     public bool FlipBit()
     {
         Settle();
-        if (Snapshot is not null && world.Sabotage != Sabotage.DamageAccepted && random.Chance(500))
+        if (Snapshot is not null && world.InjectedBug != InjectedBug.ChecksumsIgnored && random.Chance(500))
         {
             Snapshot = Damage.FlipBit(Snapshot, random);
             _badSnapshot = true;
@@ -109,7 +109,7 @@ internal sealed partial class Disk
             {
                 _settled.Fold(_writes[i]);
             }
-            else if (world.Sabotage == Sabotage.TornRecordRead && _writes[i] is AcceptWrite accept)
+            else if (world.InjectedBug == InjectedBug.TornRecordRead && _writes[i] is AcceptWrite accept)
             {
                 _settled.Fold(new AcceptWrite(accept.Entry with { Batch = accept.Entry.Batch[..(accept.Entry.Batch.Length / 2)] }));
             }

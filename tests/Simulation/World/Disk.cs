@@ -44,7 +44,7 @@ internal sealed partial class Disk(World world, SimNode node, DeterministicRando
 
         foreach (var write in writes)
         {
-            if (world.Sabotage == Sabotage.DiskLosesWrites && write is AcceptWrite && random.Chance(20))
+            if (world.InjectedBug == InjectedBug.DiskLosesWrites && write is AcceptWrite && random.Chance(20))
             {
                 continue;
             }
@@ -63,7 +63,7 @@ internal sealed partial class Disk(World world, SimNode node, DeterministicRando
     /// <summary>Calls back when everything appended so far is durable.</summary>
     public void WhenDurable(Action release)
     {
-        if (_writes.Count == _durable || world.Sabotage == Sabotage.AnswersBeforeSync)
+        if (_writes.Count == _durable || world.InjectedBug == InjectedBug.ReplyBeforeSync)
         {
             release();
             return;
@@ -87,7 +87,7 @@ internal sealed partial class Disk(World world, SimNode node, DeterministicRando
     {
         Settle();
         (journal, snapshot) = (null, null);
-        if (_badRecord && world.Sabotage != Sabotage.DamageAccepted)
+        if (_badRecord && world.InjectedBug != InjectedBug.ChecksumsIgnored)
         {
             return false;
         }
@@ -98,13 +98,16 @@ internal sealed partial class Disk(World world, SimNode node, DeterministicRando
             return false;
         }
 
-        _old = world.Sabotage == Sabotage.OldDiskComesBack ? (_settled.Copy(), Snapshot, SnapshotSlot) : null;
+        _old = world.InjectedBug == InjectedBug.StaleDiskRestored ? (_settled.Copy(), Snapshot, SnapshotSlot) : null;
         snapshot = Snapshot is null ? null : SnapshotCodec.Decode(Snapshot);
-        var decided = world.Sabotage == Sabotage.AcceptedIsDecidedAtRestart && _settled.Entries.Count > 0 ? _settled.Entries.Last().Key : _settled.DecidedTo;
-        journal = new(world.Sabotage switch
+        var decided = world.InjectedBug == InjectedBug.AcceptedIsDecidedAtRestart && _settled.Entries.Count > 0
+            ? _settled.Entries.Last().Key
+            : _settled.DecidedTo;
+        journal = new(world.InjectedBug switch
         {
-            Sabotage.PromiseLostAtRestart => Ballot.Zero,
-            Sabotage.BallotReusedAtRestart when _settled.Promised.Node == node.Id => _settled.Promised with { Round = _settled.Promised.Round - 1 },
+            InjectedBug.PromiseLostAtRestart => Ballot.Zero,
+            InjectedBug.BallotReusedAtRestart when _settled.Promised.Node == node.Id =>
+                _settled.Promised with { Round = _settled.Promised.Round - 1 },
             _ => _settled.Promised,
         }, _settled.TruncatedTo, decided, [.. _settled.Entries.Values]);
         return true;
@@ -118,7 +121,9 @@ internal sealed partial class Disk(World world, SimNode node, DeterministicRando
 
         // A journal eventually syncs writes even if no caller waits for them.
         StartSync();
-        var to = world.Sabotage == Sabotage.JournalReadIgnoresMarks ? new(long.MaxValue) : Slot.Min(wanted.To, durable.DecidedTo);
+        var to = world.InjectedBug == InjectedBug.JournalReturnsUndecided
+            ? new(long.MaxValue)
+            : Slot.Min(wanted.To, durable.DecidedTo);
         var page = new List<AcceptedEntry>();
         for (var slot = wanted.From; wanted.From > durable.TruncatedTo && slot <= to && durable.Entries.TryGetValue(slot, out var entry); slot = slot.Next)
         {

@@ -26,7 +26,7 @@ internal sealed class LeaseMangler(World world, SimNode node)
             (_toSkipMs, AheadMs) = (_toSkipMs - StepMs, AheadMs + StepMs);
         }
 
-        if (world.Sabotage == Sabotage.StandstillCounts && replica.IsLeading && _tickedMs > 0)
+        if (world.InjectedBug == InjectedBug.LeaderPauseShortensLeases && replica.IsLeading && _tickedMs > 0)
         {
             for (var passedMs = Math.Max(_tickedMs, nowMs - 5_000) + StepMs; passedMs < nowMs; passedMs += StepMs)
             {
@@ -39,14 +39,15 @@ internal sealed class LeaseMangler(World world, SimNode node)
 
     /// <summary>Returns the lease reply that the client receives.</summary>
     public int[]? Answers(Replica replica, LeaseId lease, int[]? remaining) =>
-        world.Sabotage == Sabotage.RenewalAfterTheEnd && remaining is [-1] && replica.Machine!.Current.Get(lease.Path).Revision.IsFile
+        world.InjectedBug == InjectedBug.RenewalAfterRevocation
+            && remaining is [-1] && replica.Machine!.Current.Get(lease.Path).Revision.IsFile
             ? [(int)GivenMs]
             : remaining;
 
     /// <summary>Intercepts an outgoing heartbeat, and may forge the receiver's reply.</summary>
     public void Leaves(NodeId to, Heartbeat heartbeat)
     {
-        if (world.Sabotage == Sabotage.RenewalWithoutMajority && !world.Network.Calm && !world.Find(to)!.Gone)
+        if (world.InjectedBug == InjectedBug.RenewalWithoutMajority && !world.Network.Calm && !world.Find(to)!.Gone)
         {
             var reply = new HeartbeatReply(heartbeat.Ballot, Slot.Zero, Slot.Zero, heartbeat.Round);
             node.RunLater(0, () => node.Receive(world.Find(to)!, 0, reply));
@@ -57,7 +58,7 @@ internal sealed class LeaseMangler(World world, SimNode node)
     {
         if (replica.IsLeading && !_wasLeading)
         {
-            _toSkipMs = world.Sabotage == Sabotage.OldDeadlines ? GivenMs - StepMs : 0;
+            _toSkipMs = world.InjectedBug == InjectedBug.LeaseDeadlinesInherited ? GivenMs - StepMs : 0;
         }
 
         _wasLeading = replica.IsLeading;

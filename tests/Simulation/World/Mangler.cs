@@ -16,23 +16,23 @@ internal sealed class Mangler(World world)
             _followedUs[(node.Index, from.Index)] = world.Queue.NowUs;
         }
 
-        if (world.Sabotage == Sabotage.LearnerMixesBallots && message is Heartbeat heartbeat && node.HasState)
+        if (world.InjectedBug == InjectedBug.LearnerMixesBallots && message is Heartbeat heartbeat && node.HasState)
         {
             var own = node.Replica!.Acceptor.Log.Page(node.Replica.Applied.Next, heartbeat.DecidedTo, 1 << 20).Entries;
             yield return new Fetched(own, heartbeat.DecidedTo, false, NodeId.None, Ballot.Zero);
         }
 
-        if (world.Sabotage == Sabotage.LearnerSkipsHole && message is Fetched { Entries.Length: > 1 } fetched)
+        if (world.InjectedBug == InjectedBug.LearnerSkipsGap && message is Fetched { Entries.Length: > 1 } fetched)
         {
             yield return fetched with { Entries = [.. fetched.Entries.Skip(1).Select(entry => entry with { Slot = new(entry.Slot.Value - 1) })] };
             yield break;
         }
 
-        yield return (world.Sabotage, message) switch
+        yield return (world.InjectedBug, message) switch
         {
-            (Sabotage.AcceptAnnouncesItself, Accept accept) => accept with { DecidedTo = accept.Entry.Slot },
-            (Sabotage.RestsWithoutAWord, Heartbeat beat) => beat with { RestMs = 0 },
-            (Sabotage.TakesOverWithoutOffer, Heartbeat beat) => beat with { OffersLeadership = true },
+            (InjectedBug.AcceptMarksOwnSlotDecided, Accept accept) => accept with { DecidedTo = accept.Entry.Slot },
+            (InjectedBug.HeartbeatIntervalNotAnnounced, Heartbeat beat) => beat with { RestMs = 0 },
+            (InjectedBug.TakesOverWithoutOffer, Heartbeat beat) => beat with { OffersLeadership = true },
             _ => message,
         };
     }
@@ -40,12 +40,13 @@ internal sealed class Mangler(World world)
     /// <summary>Replaces a rejection with the reply of an acceptor that ignores its promise.</summary>
     public Message? Replies(SimNode node, Message message, Message? reply, Effects effects)
     {
-        if (world.Sabotage == Sabotage.GrantsWhoeverAsks && reply is PreVoteReply preVote)
+        if (world.InjectedBug == InjectedBug.PreVoteIgnoresLeader && reply is PreVoteReply preVote)
         {
             return preVote with { Granted = true };
         }
 
-        if (world.Sabotage != Sabotage.AcceptsBelowPromise || message is not Accept { Entry: var entry } || reply is not Rejected)
+        if (world.InjectedBug != InjectedBug.AcceptsBelowPromise || message is not Accept { Entry: var entry }
+            || reply is not Rejected)
         {
             return reply;
         }
@@ -62,12 +63,12 @@ internal sealed class Mangler(World world)
     }
 
     /// <summary>Returns the reply that the node actually sends.</summary>
-    public Message Leaves(SimNode node, Message reply) => (world.Sabotage, reply) switch
+    public Message Leaves(SimNode node, Message reply) => (world.InjectedBug, reply) switch
     {
-        (Sabotage.PromiseHidesHighestVote, Promise { Entries.Length: > 0 } promise) =>
+        (InjectedBug.PromiseHidesHighestVote, Promise { Entries.Length: > 0 } promise) =>
             promise with { Entries = promise.Entries[..^1], More = false },
-        (Sabotage.HandoverSkipped, AppliedReply) => new AppliedReply(new Slot(1L << 40)),
-        (Sabotage.FetchedHandsOutUndecided, Fetched { SnapshotNeeded: false } fetched) =>
+        (InjectedBug.ReconfigurationBarrierSkipped, AppliedReply) => new AppliedReply(new Slot(1L << 40)),
+        (InjectedBug.FetchReturnsUndecided, Fetched { SnapshotNeeded: false } fetched) =>
             fetched with
             {
                 Entries = [.. fetched.Entries, .. node.Replica!.Acceptor.Log.Page(
@@ -79,17 +80,18 @@ internal sealed class Mangler(World world)
     /// <summary>Returns whether the host forges a reply instead of sending the message.</summary>
     public bool AnsweredLocally(SimNode node, Outgoing outgoing)
     {
-        switch (world.Sabotage, outgoing.Message)
+        switch (world.InjectedBug, outgoing.Message)
         {
-            case (Sabotage.ReadAsksNobody, HighestAcceptedQuery query):
+            case (InjectedBug.ReadWithoutQuorum, HighestAcceptedQuery query):
                 var own = new HighestAccepted(query.Round, node.Replica!.Acceptor.Log.Highest);
                 node.RunLater(0, () => node.Receive(world.Find(outgoing.To)!, 0, own));
                 return true;
-            case (Sabotage.CountsOnTheSilence, HighestAcceptedQuery query) when IsFollowedBy(node, world.Find(outgoing.To)!):
+            case (InjectedBug.ReadReliesOnElectionTimeout, HighestAcceptedQuery query)
+                when IsFollowedBy(node, world.Find(outgoing.To)!):
                 var known = new HighestAccepted(query.Round, node.Replica!.Acceptor.Log.Highest);
                 node.RunLater(0, () => node.Receive(world.Find(outgoing.To)!, 0, known));
                 return true;
-            case (Sabotage.VoteInvented, Accept accept):
+            case (InjectedBug.VoteForged, Accept accept):
                 var vote = new Accepted(accept.Entry.Ballot, accept.Entry.Slot);
                 node.RunLater(0, () => node.Receive(world.Find(outgoing.To)!, 0, vote));
                 return false;

@@ -33,6 +33,6 @@ internal sealed partial class SimNode
     private void ReadClock()
     {
         _shown.Add(WallMs);
-        Replica!.WallMs = _world.Sabotage == Sabotage.ClockReadAtStart ? _wallAtStartMs : _shown[^1];
+        Replica!.WallMs = _world.InjectedBug == InjectedBug.ClockReadOnlyAtStartup ? _wallAtStartMs : _shown[^1];
     }
 }

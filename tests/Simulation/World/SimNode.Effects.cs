@@ -25,7 +25,7 @@ internal sealed partial class SimNode : IReplicaHost
             return;
         }
 
-        if (_world.Sabotage == Sabotage.AnswersBeforeWrites)
+        if (_world.InjectedBug == InjectedBug.ReplyBeforeWrites)
         {
             replies.ForEach(ReplyWhenDurable);
             replies.Clear();
@@ -87,8 +87,8 @@ internal sealed partial class SimNode : IReplicaHost
             }
 
             SimFailure.Require(
-                reply.Caller is NoLife || _world.Options.ForgedPromise || _world.Sabotage != Sabotage.None,
-                "untrue", $"node {Index} refuses what node {reply.To} says honestly: {untrue.Reason}");
+                reply.Caller is NoLife || _world.Options.ForgedPromise || _world.InjectedBug != InjectedBug.None,
+                "message validation", $"node {Index} rejected a valid message from node {reply.To}: {untrue.Reason}");
         }
         else if (reply.Message is JournalRead wanted)
         {
@@ -142,7 +142,7 @@ internal sealed partial class SimNode : IReplicaHost
     {
         var (message, to, toLife) = (reply.Message, reply.To, reply.Caller);
         _world.Checker.Answered(this, message);
-        if (message is Accepted vote && _world.Sabotage != Sabotage.VotesLeaveUnseen)
+        if (message is Accepted vote && _world.InjectedBug != InjectedBug.SentVotesNotRecorded)
         {
             Replica!.Acceptor.RecordVote(vote.Slot);
         }

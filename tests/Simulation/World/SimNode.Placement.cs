@@ -17,7 +17,7 @@ internal sealed partial class SimNode
     private ClusterPlacement? ConfigurePlacement()
     {
         IQuorumPlacementPolicy policy =
-            _world.Sabotage == Sabotage.PolicyDiffersByNode ? new SelfAvoidingPolicy(this) : new BalancedPlacementPolicy();
+            _world.InjectedBug == InjectedBug.PolicyDiffersByNode ? new SelfAvoidingPolicy(this) : new BalancedPlacementPolicy();
         var others = Enumerable.Range(1, _world.Options.Stores - (HasExtraStore ? 0 : 1)).Select(number => $"other-{number}");
         return Placement = Format < StoreFormat.Placement ? null : ClusterPlacement.Create(policy, [.. others, StoreName]);
     }

@@ -29,7 +29,7 @@ internal sealed partial class SimNode
         var known = Replica?.Machine is { } machine ? ControlFiles.Text(machine.Current, file) : told;
         SimFailure.Require(
             files.Get(ControlFiles.NodeFile(Id, "addr")) is null || (_wasNewer && (told != $"{Format}" || known != $"{Format}")),
-            "format", $"node {Index} is a member that reads {Format}, and met what it cannot read: {reason}");
+            "format", $"node {Index} is a member that supports format {Format}, but received data that it cannot read: {reason}");
         _world.Trace.Add("outdated", Index);
         Crash();
         Format = World.Newer;

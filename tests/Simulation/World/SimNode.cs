@@ -251,7 +251,7 @@ internal sealed partial class SimNode
     public void Receive(SimNode from, int fromLife, Message message)
     {
         _world.Trace.Add("recv", from.Index, Index, message);
-        if (_world.Sabotage == Sabotage.None)
+        if (_world.InjectedBug == InjectedBug.None)
         {
             Take(from.Id, fromLife, message);
             return;
@@ -269,8 +269,8 @@ internal sealed partial class SimNode
     /// <summary>Delivers an impossible message, which must be rejected. With the injected bug, the node trusts it.</summary>
     public void ReceiveImpossible(SimNode from, Message message)
     {
-        _world.Trace.Add("lie", from.Index, Index, message.GetType().Name);
-        if (_world.Sabotage == Sabotage.LiesAreBelieved)
+        _world.Trace.Add("invalid message", from.Index, Index, message.GetType().Name);
+        if (_world.InjectedBug == InjectedBug.InvalidMessagesAccepted)
         {
             Take(Id, NoLife, message);
             return;
@@ -283,7 +283,8 @@ internal sealed partial class SimNode
         // Just after a start, a node neither validates nor votes on batches.
         var isRefused = reply is InvalidMessage || (message is Accept && reply is HeartbeatReply);
         SimFailure.Require(
-            isRefused && Replica.Acceptor.Promised == promised, "lie", $"node {Index} believes node {from.Index}, which lies: {message}");
+            isRefused && Replica.Acceptor.Promised == promised,
+            "message validation", $"node {Index} accepted an invalid message from node {from.Index}: {message}");
         Taken(reply, from.Id, NoLife);
     }
 
@@ -305,10 +306,10 @@ internal sealed partial class SimNode
     }
 
     /// <summary>Returns the injected error in this node's alpha.</summary>
-    private int AlphaError() => (_world.Sabotage, Index) switch
+    private int AlphaError() => (_world.InjectedBug, Index) switch
     {
-        (Sabotage.ConfigurationOneSlotEarly, 0) => -1,
-        (Sabotage.ProposesBeyondAlpha, 0) => 1,
+        (InjectedBug.ConfigurationOneSlotEarly, 0) => -1,
+        (InjectedBug.ProposesBeyondAlpha, 0) => 1,
         _ => 0,
     };
 
@@ -391,7 +392,7 @@ internal sealed partial class SimNode
     {
         if (IsUp)
         {
-            var pauseMs = _world.Sabotage == Sabotage.TicksWithTheHeartbeat && Replica!.IsLeading
+            var pauseMs = _world.InjectedBug == InjectedBug.LeasesCheckedOnlyAtHeartbeat && Replica!.IsLeading
                 ? _world.Options.Times.HeartbeatMs
                 : Replica!.NextTickMs(NowMs) - NowMs;
             var number = ++_ticks;

@@ -137,7 +137,7 @@ internal sealed record SimOptions
     public bool Mistakes { get; init; }
 
     /// <summary>Gets whether a member sends impossible messages.</summary>
-    public bool Liar { get; init; }
+    public bool HasFaultyMember { get; init; }
 
     /// <summary>
     /// Gets whether a disk holds a promise near 2^63, which an earlier version could be tricked into. Until that node has
@@ -295,7 +295,7 @@ internal sealed record SimOptions
             RetryMs = random.Of(1, 50, 150, options.VoterLagSlots > options.Alpha ? 1_000 : 150),
             LeaderSilenceMs = ((3 * beatMs) + 1) / 2 + delayMs + random.Of(50, 1_000, 3_000),
         };
-        SimFailure.Require(times.Describe() is null, "times", $"{times}: {times.Describe()}");
+        SimFailure.Require(times.Describe() is null, "timeouts", $"the timeouts {times} are invalid: {times.Describe()}");
         return options with { Times = times, VoterSilenceMs = Math.Max(random.Of(1_000, 3_000), ((3 * beatMs) + 1) / 2) };
     }
 
@@ -322,7 +322,7 @@ internal sealed record SimOptions
             FaultGapUs = isQuiet ? random.Of(1_000_000, 4_000_000, 20_000_000) : options.FaultGapUs,
             Mistakes = random.Chance(500),
             Retreats = !isQuiet && random.Chance(250),
-            Liar = random.Chance(300),
+            HasFaultyMember = random.Chance(300),
             ForgedPromise = random.Chance(150),
             VoterLagSlots = random.Of(1 << 18, 1 << 18, options.Alpha),
             Upgrades = random.Chance(250),

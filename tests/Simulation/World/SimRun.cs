@@ -13,6 +13,9 @@ internal sealed record SimResult(
 
     /// <summary>Gets the number of leadership transfers that were offered.</summary>
     public int Transfers { get; init; }
+
+    /// <summary>Gets why the linearizability search reached no verdict, or null if it reached one or did not run.</summary>
+    public string? Undecided { get; init; }
 }
 
 /// <summary>One run: it injects faults and checks safety, then heals everything and checks liveness.</summary>
@@ -24,23 +27,28 @@ internal static class SimRun
     private const long HistoryLimit = 500_000;
 
     public static SimResult Run(
-        ulong seed, Sabotage sabotage = Sabotage.None, bool verbose = false, bool onlyHistory = false, SimOptions? options = null)
+        ulong seed, InjectedBug bug = InjectedBug.None, bool verbose = false, bool onlyHistory = false,
+        SimOptions? options = null, long historyLimit = HistoryLimit)
     {
         // Random options rarely produce the conditions in which these bugs have an effect.
-        options ??= sabotage switch
+        options ??= bug switch
         {
-            Sabotage.RestsWithoutAWord => SimOptions.IdleCluster,
-            Sabotage.CountsFromTheAnswer => SimOptions.UnreliableTenants,
-            Sabotage.PolicyDiffersByNode => SimOptions.Rebalancing,
+            InjectedBug.HeartbeatIntervalNotAnnounced => SimOptions.IdleCluster,
+            InjectedBug.LeaseCountedFromReply => SimOptions.UnreliableTenants,
+            InjectedBug.PolicyDiffersByNode => SimOptions.Rebalancing,
             _ => null,
         };
         World? world = null;
         var clients = new List<Client>();
         SimFailure? failure = null;
+        string? undecided = null;
         try
         {
-            world = new World(seed, sabotage, verbose, options) { OnlyHistory = onlyHistory };
+            world = new World(seed, bug, verbose, options) { OnlyHistory = onlyHistory };
             RunPhases(world, clients);
+            var history = world.History.Check(historyLimit);
+            SimFailure.Require(history.Verdict != Verdict.Violated, "linearizability", $"{history.Explanation}");
+            undecided = history.Verdict == Verdict.Undecided ? history.Explanation : null;
         }
         catch (SimFailure problem)
         {
@@ -52,7 +60,7 @@ internal static class SimRun
         }
         catch (ForgottenVotesException problem)
         {
-            failure = new SimFailure("forgotten", problem.ToString());
+            failure = new SimFailure("forgotten votes", problem.ToString());
         }
 
         return new(
@@ -62,6 +70,7 @@ internal static class SimRun
         {
             Moves = world?.Checker.Rebalancing.Moves ?? 0,
             Transfers = world?.Checker.Rebalancing.Offers ?? 0,
+            Undecided = undecided,
         };
     }
 
@@ -99,18 +108,16 @@ internal static class SimRun
         var @operator = new Operator(world, world.Fork());
         var nemesis = new Nemesis(world, world.Fork(), @operator);
         var mistakes = world.Options.Mistakes ? new Mistakes(world, world.Fork(), @operator) : null;
-        var liar = world.Options.Liar ? new FaultyMember(world, world.Fork()) : null;
+        var faulty = world.Options.HasFaultyMember ? new FaultyMember(world, world.Fork()) : null;
         world.Queue.RunUntil(world.Options.DurationUs);
         world.Trace.Add("heal", 0);
         nemesis.Heal();
         @operator.Stopped = true;
         mistakes?.Stopped = true;
-        liar?.Stopped = true;
+        faulty?.Stopped = true;
         clients.ForEach(client => client.Stopped = true);
         readers.ForEach(reader => reader.Stopped = true);
         committers.ForEach(committer => committer.Stopped = true);
         new Liveness(world, @operator).Check(LivenessUs);
-        var seen = world.History.Check(HistoryLimit);
-        SimFailure.Require(seen.Verdict != Verdict.Violated, "linearizability", $"{seen.Explanation}");
     }
 }

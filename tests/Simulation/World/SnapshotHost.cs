@@ -13,11 +13,11 @@ internal sealed class SnapshotHost(World world, SimNode node, DeterministicRando
 
     public void Save(CapturedState state, IReadOnlyList<ConfigurationChange> configurations)
     {
-        if (world.Sabotage == Sabotage.SnapshotOfNewestState)
+        if (world.InjectedBug == InjectedBug.SnapshotOfNewestState)
         {
             (state, configurations) = node.Replica!.Capture(node.Replica.Applied);
         }
-        else if (world.Sabotage == Sabotage.SnapshotMissesLastBatch && state.Slot > node.Replica!.Machine!.BaseSlot)
+        else if (world.InjectedBug == InjectedBug.SnapshotMissesLastBatch && state.Slot > node.Replica!.Machine!.BaseSlot)
         {
             state = WithoutLastBatch(state.Slot);
         }
@@ -34,7 +34,7 @@ internal sealed class SnapshotHost(World world, SimNode node, DeterministicRando
                 return;
             }
 
-            var tooFar = world.Sabotage == Sabotage.TruncatedOneTooFar ? 1 : 0;
+            var tooFar = world.InjectedBug == InjectedBug.TruncatedOneTooFar ? 1 : 0;
             world.Trace.Add("saved", node.Index, detail: slot.Value);
             if (world.DiesAt(node, "snapshot to be saved"))
             {

@@ -13,11 +13,11 @@ internal sealed class World
     private readonly Dictionary<NodeId, SimNode> _byId = [];     // only ever looked up by key
     private readonly DeterministicRandom _random;
 
-    public World(ulong seed, Sabotage sabotage, bool verbose, SimOptions? options = null)
+    public World(ulong seed, InjectedBug bug, bool verbose, SimOptions? options = null)
     {
         _random = new DeterministicRandom(seed);
         Seed = seed;
-        Sabotage = sabotage;
+        InjectedBug = bug;
         var drawn = SimOptions.Draw(_random.Fork());
         Options = options ?? drawn;
         Trace = new Trace(Queue, verbose);
@@ -33,7 +33,7 @@ internal sealed class World
 
     public ulong Seed { get; }
 
-    public Sabotage Sabotage { get; }
+    public InjectedBug InjectedBug { get; }
 
     public SimOptions Options { get; }
 

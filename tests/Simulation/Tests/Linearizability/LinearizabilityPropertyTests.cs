@@ -1,18 +1,19 @@
 using CsCheck;
+using Orleans.Doozer.Testing;
 
 namespace Orleans.Doozer.Linearizability;
 
 public class LinearizabilityPropertyTests
 {
     [Fact]
-    public void HistoryOfARegister_Always_IsLinearizable() => GeneratedHistories.Linearizable.Sample(
+    public void HistoryOfARegister_Always_IsLinearizable() => GeneratedHistories.Linearizable.Seeded().Sample(
         history => LinearizabilityChecker.Check(history).Verdict == Verdict.Linearizable, iter: 5_000);
 
     [Fact]
     public void ReadOfAValueOverwrittenBeforeItBegan_Always_IsViolated()
     {
         var mutated = 0L;
-        GeneratedHistories.Linearizable.Sample(
+        GeneratedHistories.Linearizable.Seeded().Sample(
             history =>
             {
                 foreach (var (at, stale) in StaleReads(history))
@@ -35,7 +36,7 @@ public class LinearizabilityPropertyTests
     public void AnyHistory_SameVerdictAsTryingEveryOrder()
     {
         var (good, bad) = (0L, 0L);
-        GeneratedHistories.Arbitrary.Sample(
+        GeneratedHistories.Arbitrary.Seeded().Sample(
             history =>
             {
                 var expected = EveryOrder(history, 0, null);
@@ -43,7 +44,7 @@ public class LinearizabilityPropertyTests
                 return LinearizabilityChecker.Check(history).Verdict == (expected ? Verdict.Linearizable : Verdict.Violated);
             },
             iter: 30_000);
-        Assert.True(good > 3_000 && bad > 3_000, $"{good} good and {bad} bad histories");
+        Assert.True(good > 3_000 && bad > 3_000, $"the generator produced {good} linearizable and {bad} other histories");
     }
 
     /// <summary>

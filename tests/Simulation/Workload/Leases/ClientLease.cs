@@ -35,7 +35,7 @@ internal sealed class ClientLease
     private long IntervalUs => _lengthUs / 4;
 
     /// <summary>Gets how long the client may rely on a reply from the store.</summary>
-    private long ShareUs => _world.Sabotage == Sabotage.LostAtTheFullTime ? _lengthUs : _lengthUs * 8 / 10;
+    private long ShareUs => _world.InjectedBug == InjectedBug.LeaseLostWithoutMargin ? _lengthUs : _lengthUs * 8 / 10;
 
     /// <summary>Acquires a lease. The callback receives null on failure or an unknown outcome.</summary>
     public static void Take(World world, ClientProcess process, DeterministicRandom random, Action<ClientLease?> done)
@@ -102,7 +102,7 @@ internal sealed class ClientLease
             }
             else if (remaining is not null)
             {
-                Prolong(_world.Sabotage == Sabotage.CountsFromTheAnswer ? _process.ClockUs : sentUs);
+                Prolong(_world.InjectedBug == InjectedBug.LeaseCountedFromReply ? _process.ClockUs : sentUs);
             }
 
             Renew();

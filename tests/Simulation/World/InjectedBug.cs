@@ -3,7 +3,7 @@ namespace Orleans.Doozer.Simulation;
 /// <summary>
 /// Bugs injected into the host, disk or network around the production classes, to prove that the checkers detect them.
 /// </summary>
-internal enum Sabotage
+internal enum InjectedBug
 {
     None,
 
@@ -11,10 +11,10 @@ internal enum Sabotage
     PromiseLostAtRestart,
 
     /// <summary>The host sends Promise and Accepted before the sync.</summary>
-    AnswersBeforeSync,
+    ReplyBeforeSync,
 
     /// <summary>The host queues a step's replies before its writes, so an earlier sync releases them.</summary>
-    AnswersBeforeWrites,
+    ReplyBeforeWrites,
 
     /// <summary>The disk reports success and drops some accepted entries.</summary>
     DiskLosesWrites,
@@ -23,16 +23,16 @@ internal enum Sabotage
     PromiseHidesHighestVote,
 
     /// <summary>A linearizable read consults only the local acceptor.</summary>
-    ReadAsksNobody,
+    ReadWithoutQuorum,
 
     /// <summary>The host does not notify the acceptor that its votes were sent.</summary>
-    VotesLeaveUnseen,
+    SentVotesNotRecorded,
 
     /// <summary>An emptied disk comes back under the same NodeId.</summary>
     WipedDiskKeepsId,
 
     /// <summary>A node restarts with its disk as of the previous start, as if from a VM snapshot.</summary>
-    OldDiskComesBack,
+    StaleDiskRestored,
 
     /// <summary>Snapshots lack the effects of their last batch.</summary>
     SnapshotMissesLastBatch,
@@ -53,16 +53,16 @@ internal enum Sabotage
     AcceptedIsDecidedAtRestart,
 
     /// <summary>Fetched returns entries that are accepted but not applied.</summary>
-    FetchedHandsOutUndecided,
+    FetchReturnsUndecided,
 
     /// <summary>On one node a change of voters comes into force one slot early.</summary>
     ConfigurationOneSlotEarly,
 
     /// <summary>One vote is forged, so a quorum is one vote short.</summary>
-    VoteInvented,
+    VoteForged,
 
     /// <summary>New voters claim to hold all slots before theirs.</summary>
-    HandoverSkipped,
+    ReconfigurationBarrierSkipped,
 
     /// <summary>An acceptor accepts a batch with a ballot below its promise.</summary>
     AcceptsBelowPromise,
@@ -71,7 +71,7 @@ internal enum Sabotage
     ProposesBeyondAlpha,
 
     /// <summary>The first fetched entry is dropped, and the others shift into its place.</summary>
-    LearnerSkipsHole,
+    LearnerSkipsGap,
 
     /// <summary>A retry uses a new request ID, so it is not deduplicated.</summary>
     RetriesAreNewRequests,
@@ -83,13 +83,13 @@ internal enum Sabotage
     TornRecordRead,
 
     /// <summary>The loader ignores record checksums.</summary>
-    DamageAccepted,
+    ChecksumsIgnored,
 
     /// <summary>An Accept announces its own slot as decided.</summary>
-    AcceptAnnouncesItself,
+    AcceptMarksOwnSlotDecided,
 
     /// <summary>Journal reads for peers go beyond the decided slots.</summary>
-    JournalReadIgnoresMarks,
+    JournalReturnsUndecided,
 
     /// <summary>The base snapshot holds the newest state, so earlier history is lost at the next restart.</summary>
     SnapshotOfNewestState,
@@ -98,46 +98,46 @@ internal enum Sabotage
     RenewalWithoutMajority,
 
     /// <summary>A leader acknowledges the renewal of a lease whose revocation it has proposed.</summary>
-    RenewalAfterTheEnd,
+    RenewalAfterRevocation,
 
     /// <summary>A new leader deducts the time that leases had already used.</summary>
-    OldDeadlines,
+    LeaseDeadlinesInherited,
 
     /// <summary>The time for which a leader was paused counts against its leases.</summary>
-    StandstillCounts,
+    LeaderPauseShortensLeases,
 
     /// <summary>A leader checks its leases only when it sends a heartbeat, however rarely that is.</summary>
-    TicksWithTheHeartbeat,
+    LeasesCheckedOnlyAtHeartbeat,
 
-    /// <summary>A client measures the TTL from the reply instead of from before the request.</summary>
-    CountsFromTheAnswer,
+    /// <summary>The simulated client measures the TTL from the reply instead of from before the request.</summary>
+    LeaseCountedFromReply,
 
-    /// <summary>A client considers its lease lost only after the full TTL, despite clock drift.</summary>
-    LostAtTheFullTime,
+    /// <summary>The simulated client considers its lease lost only after the full TTL, despite clock drift.</summary>
+    LeaseLostWithoutMargin,
 
     /// <summary>Copying another cluster's tree registers its nodes as members of this cluster.</summary>
-    NodesAreCopied,
+    ForeignMembersCopied,
 
     /// <summary>Impossible messages are trusted like a node's messages to itself.</summary>
-    LiesAreBelieved,
+    InvalidMessagesAccepted,
 
     /// <summary>A node claims to support a format that only a newer version reads.</summary>
-    FormatIsMadeUp,
+    UnsupportedFormatAdvertised,
 
     /// <summary>The host reads the wall clock only at startup.</summary>
-    ClockReadAtStart,
+    ClockReadOnlyAtStartup,
 
     /// <summary>A node grants pre-votes even though it hears from the leader.</summary>
-    GrantsWhoeverAsks,
+    PreVoteIgnoresLeader,
 
     /// <summary>An idle leader sends fewer heartbeats without announcing the longer interval.</summary>
-    RestsWithoutAWord,
+    HeartbeatIntervalNotAnnounced,
 
     /// <summary>
     /// A leader assumes that recent followers still follow it, because they would have to wait for a timeout before voting for
     /// another node.
     /// </summary>
-    CountsOnTheSilence,
+    ReadReliesOnElectionTimeout,
 
     /// <summary>The placement policy has the same name on all nodes, but a different result on each.</summary>
     PolicyDiffersByNode,
