@@ -3,7 +3,6 @@ using Microsoft.Playwright;
 namespace Orleans.Doozer.Viewer.BrowserTests;
 
 [Collection(OneBrowser.Name)]
-[Trait(Tier.Name, Tier.Ci)]
 public sealed class AccessibilityTests(Browser browser, SharedNode node)
 {
     private static readonly string[] Views = ["/", "/tree/app/x", "/history/app/x", "/events", "/locks", "/jobs", "/cluster", "/paxos", "/charts", "/signin"];

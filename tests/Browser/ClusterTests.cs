@@ -3,7 +3,6 @@ using Microsoft.Playwright;
 namespace Orleans.Doozer.Viewer.BrowserTests;
 
 [Collection(OneBrowser.Name)]
-[Trait(Tier.Name, Tier.Ci)]
 public sealed class ClusterTests(Browser browser, SharedCluster cluster)
 {
     [SkippableFact]
@@ -90,5 +89,6 @@ public sealed class ClusterTests(Browser browser, SharedCluster cluster)
 
     // This checks in every frame. The polls of Expect are too far apart to use the end of the time limit.
     private static Task<IJSHandle> RequireWithinThreeSecondsAsync(IPage page, string text) => page.WaitForFunctionAsync(
-        "text => document.querySelector('[data-testid=first-look]').textContent.includes(text)", text, new() { Timeout = 3_000 });
+        "text => document.querySelector('[data-testid=first-look]').textContent.includes(text)", text,
+        new() { Timeout = (float)Deadline.Of(3).TotalMilliseconds });
 }

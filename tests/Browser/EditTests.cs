@@ -87,7 +87,6 @@ public sealed class EditTests(Browser browser, SharedWritableNode node)
     }
 
     [SkippableFact]
-    [Trait(Tier.Name, Tier.Ci)]
     public async Task Restore_OfADirectory_PutsAllOfItBack()
     {
         await using var site = await node.VisitAsync(browser);

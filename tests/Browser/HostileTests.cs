@@ -5,7 +5,6 @@ namespace Orleans.Doozer.Viewer.BrowserTests;
 
 /// <summary>Tests malicious names and values.</summary>
 [Collection(OneBrowser.Name)]
-[Trait(Tier.Name, Tier.Ci)]
 public sealed class HostileTests(Browser browser, SharedNode node)
 {
     private const string Markup = "<img src=x onerror=\"window.harmed=1\"><script>window.harmed=1</script><style>*{display:none}</style>{{1+1}}";
@@ -70,11 +69,11 @@ public sealed class HostileTests(Browser browser, SharedNode node)
         await page.Row("line").ClickAsync();
         await page.GetByRole(AriaRole.Button, new() { Name = "Load all" }).ClickAsync();
         await page.Value().Locator(".lines.virtual").WaitForAsync();
-        Assert.True(await page.Value().Locator(".line").CountAsync() < 200, "only the lines in sight may exist");
+        Assert.True(await page.Value().Locator(".line").CountAsync() < 200, "the page rendered lines outside the viewport");
         await page.GetByTestId("mode-hex").ClickAsync();
         await Assertions.Expect(page.Value()).ToContainTextAsync("78 78 78 78");
         var longest = await page.EvaluateAsync<double>("() => window.longest");
-        Assert.True(longest < 3000, $"the page was busy for {longest:0} ms without a pause");
+        Assert.True(longest < Deadline.Of(3).TotalMilliseconds, $"the longest task blocked the page for {longest:0} ms");
         Assert.Empty(site.Faults);
     }
 

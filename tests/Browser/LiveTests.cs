@@ -66,8 +66,8 @@ public sealed class LiveTests(Browser browser, SharedNode node)
 
         delays.Sort();
         Assert.True(
-            delays[Samples / 2] <= 1000,
-            string.Create(CultureInfo.InvariantCulture, $"half of the changes took longer than {delays[Samples / 2]} ms after the acknowledgement: {string.Join(", ", delays)}"));
+            delays[Samples / 2] <= Deadline.Of(1).TotalMilliseconds,
+            string.Create(CultureInfo.InvariantCulture, $"the p50 delay after the acknowledgment was {delays[Samples / 2]} ms: {string.Join(", ", delays)}"));
     }
 
     [SkippableFact]

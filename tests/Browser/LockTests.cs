@@ -29,7 +29,6 @@ public sealed class LockTests(Browser browser, SharedNode node, SharedWritableNo
     }
 
     [SkippableFact]
-    [Trait(Tier.Name, Tier.Ci)]
     public async Task ForceRelease_HolderHangs_WarnsAndGrantsTheLockToTheNextWaiter()
     {
         await using var site = await writable.VisitAsync(browser);

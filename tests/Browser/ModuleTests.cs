@@ -4,7 +4,6 @@ namespace Orleans.Doozer.Viewer.BrowserTests;
 
 /// <summary>Tests the page's non-rendering modules in a real browser.</summary>
 [Collection(OneBrowser.Name)]
-[Trait(Tier.Name, Tier.Ci)]
 public sealed class ModuleTests(ModulePage shared) : IClassFixture<ModulePage>
 {
     /// <summary>A seeded random number generator.</summary>

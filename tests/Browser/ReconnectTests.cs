@@ -8,7 +8,6 @@ public sealed class ReconnectTests(Browser browser, SharedCluster cluster)
     private const int Missed = 40;
 
     [SkippableFact]
-    [Trait(Tier.Name, Tier.Ci)]
     public async Task Page_ItsNodeIsKilledWhileOthersContinue_ReconnectsAndMissesNothing()
     {
         await using var site = await cluster.VisitAsync(browser);

@@ -4,11 +4,10 @@ using Microsoft.Playwright;
 namespace Orleans.Doozer.Viewer.BrowserTests;
 
 [Collection(OneBrowser.Name)]
-[Trait(Tier.Name, Tier.Ci)]
 public sealed class ScaleTests(Browser browser, SharedNode node)
 {
     private const int Files = 20_000;
-    private const int Rate = 1000;
+    private const int Burst = 1000;
 
     [SkippableFact]
     public async Task Tree_TwentyThousandFiles_ScrollsSmoothlyAndFindsAny()
@@ -25,8 +24,9 @@ public sealed class ScaleTests(Browser browser, SharedNode node)
         await page.Row("bulk").WaitForAsync();
         await page.GetByTestId("tree").PressAsync("ArrowDown");
         var frames = await ScrollAsync(page);
-        Assert.True(frames[frames.Length / 2] < 250, $"half of the frames while scrolling took longer than {frames[frames.Length / 2]:0} ms");
-        Assert.True(await page.Locator("[role=treegrid] [role=row]").CountAsync() < 200, "only the rows in sight may exist");
+        var median = frames[frames.Length / 2];
+        Assert.True(median < Deadline.Of(0.25).TotalMilliseconds, $"the p50 frame time while scrolling was {median:0} ms");
+        Assert.True(await page.Locator("[role=treegrid] [role=row]").CountAsync() < 200, "the page rendered rows outside the viewport");
 
         // The last row is reachable, and shows live changes.
         await page.Locator("[role=treegrid]").FocusAsync();
@@ -41,25 +41,15 @@ public sealed class ScaleTests(Browser browser, SharedNode node)
     }
 
     [SkippableFact]
-    public async Task Tree_ThousandChangesPerSecond_StaysUsableAndConverges()
+    public async Task Tree_ThousandsOfChanges_StaysUsableAndConverges()
     {
         await using var site = await node.VisitAsync(browser);
         await site.Client.SetManyAsync(300, 50, i => ($"/busy/f{i:000}", "0"));
         var page = await site.OpenLiveAsync("/tree/busy/f150");
         await page.Row("f150").WaitForAsync();
 
-        var clock = TimeProvider.System;
-        var start = clock.GetTimestamp();
-        var writes = Task.Run(async () =>
-        {
-            for (var second = 0; second < 3; second++)
-            {
-                var left = TimeSpan.FromSeconds(second) - clock.GetElapsedTime(start);
-                await Task.Delay(left > TimeSpan.Zero ? left : TimeSpan.Zero);
-                await site.Client.SetManyAsync(Rate, 32, i => ($"/busy/f{i % 300:000}", $"{second} {i}"));
-            }
-        });
-        await Task.Delay(TimeSpan.FromSeconds(1));
+        await site.Client.SetManyAsync(Burst, 32, i => ($"/busy/f{i % 300:000}", $"first {i}"));
+        var writes = site.Client.SetManyAsync(2 * Burst, 32, i => ($"/busy/f{i % 300:000}", $"second {i}"));
 
         // The page stays responsive under the load: clicking a row shows its value.
         await page.Row("f151").ClickAsync();

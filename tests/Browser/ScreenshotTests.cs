@@ -4,7 +4,7 @@ namespace Orleans.Doozer.Viewer.BrowserTests;
 
 /// <summary>Takes the README's screenshots, using three nodes with some files and load.</summary>
 [Collection(OneBrowser.Name)]
-[Trait(Tier.Name, Tier.Ci)]
+[Trait(Tier.Name, Tier.Scheduled)]
 public sealed class ScreenshotTests(Browser browser)
 {
     private const string Config =
@@ -13,8 +13,7 @@ public sealed class ScreenshotTests(Browser browser)
     [SkippableFact]
     public async Task Screenshots_OfAClusterUnderLoad_AreTaken()
     {
-        var folder = Environment.GetEnvironmentVariable("DOOZER_SCREENSHOTS") ?? "";
-        Skip.If(folder.Length == 0, "DOOZER_SCREENSHOTS names no folder for the pictures");
+        var folder = Environment.GetEnvironmentVariable("DOOZER_SCREENSHOTS") ?? "artifacts/screenshots";
         folder = Path.GetFullPath(folder, Programs.Root);
         await using var site = await Site.StartAsync(browser, nodes: 3, readWrite: Site.ReadWrite);
         await FillAsync(site);

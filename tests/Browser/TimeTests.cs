@@ -4,7 +4,6 @@ using Microsoft.Playwright;
 namespace Orleans.Doozer.Viewer.BrowserTests;
 
 [Collection(OneBrowser.Name)]
-[Trait(Tier.Name, Tier.Ci)]
 public sealed class TimeTests(Browser browser, SharedNode node)
 {
     [SkippableFact]

@@ -54,7 +54,7 @@ public sealed class AddressChangeTests : IAsyncLifetime
         await Wait.UntilAsync(
             async () => (await membership.ReadAsync(nodes[0].Address))?.Acceptors.Select(peer => peer.Address).Order(StringComparer.Ordinal)
                 .SequenceEqual(registers) == true,
-            $"the membership register is kept at {string.Join(", ", registers)}");
+            $"the membership register's acceptors are {string.Join(", ", registers)}");
 
         // The moved node's vote is now required, in both the store and the membership register.
         await nodes[1].KillAsync();
@@ -80,7 +80,7 @@ public sealed class AddressChangeTests : IAsyncLifetime
     private static async Task WriteAsync(DoozerdProcess node, string path)
     {
         using var client = new NodeClient(node.Address);
-        await Wait.UntilAsync(async () => (await client.SetAsync(path, "x")).Outcome == Outcome.Ok, $"{node.Uri} takes a write");
+        await Wait.UntilAsync(async () => (await client.SetAsync(path, "x")).Outcome == Outcome.Ok, $"{node.Uri} acknowledges a write");
     }
 
     private static async Task RequireFileAsync(DoozerdProcess node, string path, string text)

@@ -2,6 +2,7 @@ namespace Orleans.Doozer.SystemTests;
 
 /// <summary>Copies one cluster into another with doozer backup and doozerd --restore.</summary>
 [Collection(NodeTests.Name)]
+[Trait(Tier.Name, Tier.Ci)]
 public sealed class BackupTests(SharedNode shared) : IDisposable
 {
     private readonly string _root = Directory.CreateTempSubdirectory("doozer-backup-").FullName;
@@ -22,7 +23,7 @@ public sealed class BackupTests(SharedNode shared) : IDisposable
                 Assert.Equal(Outcome.Ok, (await client.SetAsync($"/busy/{written % 50}", $"{++written}")).Outcome);
             }
         });
-        await Wait.UntilAsync(() => Task.FromResult(Volatile.Read(ref written) > 100), "writes are under way");
+        await Wait.UntilAsync(() => Task.FromResult(Volatile.Read(ref written) > 100), "the node has acknowledged 100 writes");
         var before = Volatile.Read(ref written);
 
         var backup = await DoozerAsync(old, "backup", file);

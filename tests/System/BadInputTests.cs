@@ -6,6 +6,7 @@ namespace Orleans.Doozer.SystemTests;
 
 /// <summary>Checks that an operator's mistake produces one clear error line and leaves the running cluster intact.</summary>
 [Collection(NodeTests.Name)]
+[Trait(Tier.Name, Tier.Ci)]
 public sealed class BadInputTests(SharedNode shared) : IDisposable
 {
     private readonly string _root = Directory.CreateTempSubdirectory("doozer-badinput-").FullName;
@@ -13,7 +14,6 @@ public sealed class BadInputTests(SharedNode shared) : IDisposable
     public void Dispose() => Directory.Delete(_root, recursive: true);
 
     [Fact]
-    [Trait(Tier.Name, Tier.Ci)]
     public async Task Doozerd_AttachWhereNoClusterAnswers_LogsEachReasonAndJoinsWhenItComesUp()
     {
         var (ports, web) = (TestPorts.TakeForDoozerd(4), TestPorts.Take());
@@ -27,7 +27,7 @@ public sealed class BadInputTests(SharedNode shared) : IDisposable
         ]);
         joining.Start();
         await Wait.UntilAsync(
-            () => Task.FromResult(joining.Log.Contains("Waiting to join", StringComparison.Ordinal)), "it says what it waits for");
+            () => Task.FromResult(joining.Log.Contains("Waiting to join", StringComparison.Ordinal)), "the node logs that it is waiting to join");
         var line = Assert.Single(joining.Log.Split('\n'), text => text.Contains("Waiting to join", StringComparison.Ordinal));
         Assert.Contains($"127.0.0.1:{ports[0] + 15_000}: Connection refused", line, StringComparison.Ordinal);
         Assert.Contains($"127.0.0.1:{ports[2] + 15_000}: no answer within", line, StringComparison.Ordinal);
@@ -46,7 +46,7 @@ public sealed class BadInputTests(SharedNode shared) : IDisposable
         founder.Start();
         await joining.WaitAsync();
         await RequireWriteAsync(joining, "/joined");
-        await Wait.UntilAsync(async () => await StatusAsync(page, "/readyz") == HttpStatusCode.OK, "the page says that the node is ready");
+        await Wait.UntilAsync(async () => await StatusAsync(page, "/readyz") == HttpStatusCode.OK, "/readyz reports success");
         Assert.Equal(HttpStatusCode.OK, await StatusAsync(page, "/api/tree"));
     }
 
@@ -105,7 +105,7 @@ public sealed class BadInputTests(SharedNode shared) : IDisposable
         // A node that has just joined must copy the state before it forwards writes.
         using var client = new NodeClient(node.Address);
         await Wait.UntilAsync(
-            async () => (await client.SetAsync(path, "x")).Outcome == Outcome.Ok, $"the node on port {node.Port} takes a write; it says:\n{node.Log}");
+            async () => (await client.SetAsync(path, "x")).Outcome == Outcome.Ok, $"the node on port {node.Port} acknowledges a write; its log:\n{node.Log}");
     }
 
     private static async Task<HttpStatusCode> StatusAsync(HttpClient page, string path)
@@ -143,10 +143,10 @@ public sealed class BadInputTests(SharedNode shared) : IDisposable
 
 /// <summary>Tests a copied data directory while other nodes of its cluster are running.</summary>
 [Collection(ClusterTests.Name)]
+[Trait(Tier.Name, Tier.Ci)]
 public sealed class CopiedVoterTests(SharedCluster shared)
 {
     [Fact]
-    [Trait(Tier.Name, Tier.Ci)]
     public async Task Doozerd_CopiedDirectoryOfAVoter_FailsWithOneLineAndNoSideEffects()
     {
         var copy = Directory.CreateTempSubdirectory("doozer-copy-").FullName;

@@ -1,10 +1,10 @@
 namespace Orleans.Doozer.SystemTests;
 
 [Collection(NodeTests.Name)]
+[Trait(Tier.Name, Tier.Ci)]
 public sealed class BlockedThreadsTests(SharedNode shared)
 {
     [Fact]
-    [Trait(Tier.Name, Tier.Ci)]
     public async Task Calls_TheProgramBlocksItsThreads_BlameNeitherTheClusterNorAnotherHolder()
     {
         var cluster = await shared.StartAsync();

@@ -1,5 +1,6 @@
 namespace Orleans.Doozer.SystemTests;
 
+[Trait(Tier.Name, Tier.Ci)]
 public sealed class BootstrapNodeTests : IDisposable
 {
     private readonly string _root = Directory.CreateTempSubdirectory("doozer-founder-").FullName;
@@ -22,20 +23,19 @@ public sealed class BootstrapNodeTests : IDisposable
         await founder.StartAsync();
 
         await Wait.UntilAsync(
-            async () => (await Programs.RunAsync(Programs.Doozer, ["get", "/kept"], uri: founder.Uri)).Output == "x", "it has what the others have");
+            async () => (await Programs.RunAsync(Programs.Doozer, ["get", "/kept"], uri: founder.Uri)).Output == "x", "the node has the cluster's files");
         Assert.NotEqual(before, (await Programs.RunAsync(Programs.Doozer, ["self"], uri: founder.Uri)).Output);
     }
 
     /// <summary>The node is killed between the first entries of its store.</summary>
     [Fact]
-    [Trait(Tier.Name, Tier.Ci)]
     public async Task BootstrapNode_KilledDuringBootstrap_Resumes()
     {
         await using var founder = new DoozerdProcess(TestPorts.TakeForDoozerd(1)[0], attach: null, Path.Combine(_root, "n0"));
         founder.Start();
         await Wait.UntilAsync(
             () => Task.FromResult(founder.Log.Contains("bootstrapped cluster", StringComparison.Ordinal)),
-                "the node founds its cluster");
+                "the node bootstraps its cluster");
         await founder.KillAsync();
         await founder.StartAsync();
 

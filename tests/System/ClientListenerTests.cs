@@ -11,6 +11,7 @@ using doozerd::Doozer.Silo;
 namespace Orleans.Doozer.SystemTests;
 
 /// <summary>Tests the listener that serves startup status while a node waits for its peers.</summary>
+[Trait(Tier.Name, Tier.Ci)]
 public sealed class ClientListenerTests
 {
     [Fact]

@@ -4,6 +4,7 @@ using System.Diagnostics;
 namespace Orleans.Doozer.SystemTests;
 
 /// <summary>Tests real processes whose wall clocks are skewed by a preloaded library.</summary>
+[Trait(Tier.Name, Tier.Ci)]
 public sealed class ClockTests : IAsyncLifetime
 {
     private static readonly int[] Skews = [0, 3600, -3600];
@@ -106,7 +107,7 @@ public sealed class ClockTests : IAsyncLifetime
         }
         catch (Win32Exception)
         {
-            Skip.If(true, "there is no C compiler to make a skewed clock with");
+            Skip.If(true, "the skewed clock needs a C compiler");
         }
 
         return library;

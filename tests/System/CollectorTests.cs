@@ -4,10 +4,10 @@ using System.Text;
 namespace Orleans.Doozer.SystemTests;
 
 /// <summary>Checks that a node exports metrics as the standard OpenTelemetry variables specify.</summary>
+[Trait(Tier.Name, Tier.Ci)]
 public sealed class CollectorTests
 {
     [Fact]
-    [Trait(Tier.Name, Tier.Ci)]
     public async Task Doozerd_VariablesOfOpenTelemetry_SendsOnlyItsMetricsThereUnderThatName()
     {
         var port = TestPorts.Take();

@@ -2,6 +2,7 @@ namespace Orleans.Doozer.SystemTests;
 
 /// <summary>Tests the CLI's commands against a real doozerd, and doozerd's own errors.</summary>
 [Collection(NodeTests.Name)]
+[Trait(Tier.Name, Tier.Ci)]
 public sealed class CommandTests(SharedNode shared)
 {
     public static TheoryData<string, string, string> FileAsDataDirectory =>
@@ -46,7 +47,6 @@ public sealed class CommandTests(SharedNode shared)
 
     /// <summary>Runs two typical scripts: one copies another cluster's tree, and the other deletes everything.</summary>
     [Fact]
-    [Trait(Tier.Name, Tier.Ci)]
     public async Task Scripts_ThatCopyAndDeleteWholeTrees_LeaveTheClusterIntact()
     {
         var uri = (await shared.StartAsync()).Uri;
@@ -133,7 +133,6 @@ public sealed class CommandTests(SharedNode shared)
     }
 
     [UnixFact("SIGTERM")]
-    [Trait(Tier.Name, Tier.Ci)]
     public async Task Doozerd_DirectoryOfAnotherCluster_FailsWithOneLineAndNoSideEffects()
     {
         var cluster = await shared.StartAsync();
@@ -157,7 +156,7 @@ public sealed class CommandTests(SharedNode shared)
         await using var waiting = new DoozerdProcess(ports[0], attach: ports[1], Directory.CreateTempSubdirectory("doozer-system-").FullName);
         waiting.Start();
         await Wait.UntilAsync(
-            () => Task.FromResult(waiting.Log.Contains("Waiting to join", StringComparison.Ordinal)), "it says what it waits for");
+            () => Task.FromResult(waiting.Log.Contains("Waiting to join", StringComparison.Ordinal)), "the node logs that it is waiting to join");
 
         Assert.Equal(0, await waiting.StopAsync());
     }

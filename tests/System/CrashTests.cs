@@ -6,6 +6,7 @@ namespace Orleans.Doozer.SystemTests;
 
 /// <summary>Checks that SIGKILL under load loses no acknowledged write and causes no stale read.</summary>
 [Collection(ClusterTests.Name)]
+[Trait(Tier.Name, Tier.Ci)]
 public sealed class CrashTests(SharedCluster shared, ITestOutputHelper output)
 {
     private const int OperationsToJudge = 500;
@@ -37,7 +38,6 @@ public sealed class CrashTests(SharedCluster shared, ITestOutputHelper output)
     }
 
     [Fact]
-    [Trait(Tier.Name, Tier.Ci)]
     public async Task ThreeNodes_AllKilledAtOnceAndRestarted_LoseNothing()
     {
         var cluster = await shared.StartAsync();
@@ -67,7 +67,6 @@ public sealed class CrashTests(SharedCluster shared, ITestOutputHelper output)
 
     /// <summary>Writes 24 MiB, of which 16 MiB stay in memory. A base snapshot would require 64 MiB plus the history.</summary>
     [Fact]
-    [Trait(Tier.Name, Tier.Ci)]
     public async Task Node_DownWhileMoreIsWrittenThanStaysInMemory_CatchesUpFromTheJournals()
     {
         var cluster = await shared.StartAsync();
@@ -87,7 +86,7 @@ public sealed class CrashTests(SharedCluster shared, ITestOutputHelper output)
 
         away.Start();
         await away.WaitAsync();
-        await board.WaitUntilAgreedAsync(TimeSpan.FromSeconds(20), default);
+        await board.WaitUntilAgreedAsync(Deadline.Of(20), default);
 
         Assert.Equal(copies, Copies());
         using var reader = new NodeClient(away.Address);

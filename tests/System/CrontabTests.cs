@@ -4,6 +4,7 @@ namespace Orleans.Doozer.SystemTests;
 
 /// <summary>Runs the nightly backup as cron would on a host of a cluster with a secret.</summary>
 [Collection(PrivateTests.Name)]
+[Trait(Tier.Name, Tier.Ci)]
 public sealed class CrontabTests(PrivateNode shared)
 {
     /// <summary>cron truncates a command at an unescaped % and passes only the variables in its table.</summary>

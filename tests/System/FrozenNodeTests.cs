@@ -4,9 +4,10 @@ namespace Orleans.Doozer.SystemTests;
 
 /// <summary>Pauses a process, while its clients wait, until the other nodes continue without it.</summary>
 [Collection(ClusterTests.Name)]
+[Trait(Tier.Name, Tier.Ci)]
 public sealed class FrozenNodeTests(SharedCluster shared)
 {
-    private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(20);
+    private static readonly TimeSpan MaxWait = Deadline.Of(20);
 
     [UnixFact("SIGSTOP")]
     public async Task Node_FrozenUntilItIsDeclaredDead_ServesAgainInSecondsInTheSameProcessWithTheSameId()
@@ -26,15 +27,13 @@ public sealed class FrozenNodeTests(SharedCluster shared)
         await load.WaitForWritesAsync(200);
         frozen.Signal("CONT");
 
-        // Its clients' in-flight writes cannot be decided, and the restarted silo must not wait for them.
+        // Its clients' in-flight writes cannot be decided, and the restarted silo must not wait 30 s for them.
         await Wait.UntilAsync(
-            () => Task.FromResult(frozen.Log.Contains("The other nodes declared this node dead", StringComparison.Ordinal)), "it learns that it is dead");
-        var took = await Wait.UntilAsync(() => Task.FromResult(CountLives() > lives), "it serves again");
+            () => Task.FromResult(frozen.Log.Contains("The other nodes declared this node dead", StringComparison.Ordinal)), "the node learns that it was declared dead");
+        await Wait.UntilAsync(() => Task.FromResult(CountLives() > lives), "the node serves again", MaxWait);
         var (_, after) = await board.WaitUntilAgreedAsync(MaxWait, default);
         await load.StopAsync();
 
-        // In-flight calls take up to 30 s.
-        Assert.InRange(took, TimeSpan.Zero, TimeSpan.FromSeconds(20));
         Assert.False(frozen.Process.HasExited);
         Assert.Equal(before.Select(report => report.Node), after.Select(report => report.Node));
         Assert.Empty(load.Stale);

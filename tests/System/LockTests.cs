@@ -4,13 +4,14 @@ namespace Orleans.Doozer.SystemTests;
 
 /// <summary>Tests doozer lock and doozer elect with killed processes and together with a .NET client.</summary>
 [Collection(NodeTests.Name)]
+[Trait(Tier.Name, Tier.Ci)]
 public sealed class LockTests(SharedNode shared)
 {
     [UnixFact("sh")]
     public async Task Lock_HolderIsKilled_GoesToTheNextWaiterWithAHigherToken()
     {
         var cluster = await shared.StartAsync();
-        using var holder = Start(cluster, "killed");
+        using var holder = Start(cluster, "killed", lease: "4s");
         var token = await ReadTokenAsync(holder);
         using var next = Start(cluster, "killed");
         await WaitForQueueAsync(cluster, "killed", 2);
@@ -85,8 +86,8 @@ public sealed class LockTests(SharedNode shared)
     }
 
     /// <summary>Starts a process that prints its fencing token and holds the lock until its input closes.</summary>
-    private static Process Start(DoozerdCluster cluster, string name) => Programs.Start(
-        Programs.Doozer, ["lock", "--lease", "2s", name, "--", "sh", "-c", "echo $DOOZER_LOCK_TOKEN; exec cat"], Path.GetTempPath(), cluster.Uri);
+    private static Process Start(DoozerdCluster cluster, string name, string lease = "60s") => Programs.Start(
+        Programs.Doozer, ["lock", "--lease", lease, name, "--", "sh", "-c", "echo $DOOZER_LOCK_TOKEN; exec cat"], Path.GetTempPath(), cluster.Uri);
 
     private static async Task<long> ReadTokenAsync(Process process) =>
         long.Parse((await process.StandardOutput.ReadLineAsync().WaitAsync(TimeSpan.FromSeconds(60)))!);
@@ -94,5 +95,5 @@ public sealed class LockTests(SharedNode shared)
     private static Task<TimeSpan> WaitForQueueAsync(DoozerdCluster cluster, string name, int length) => Wait.UntilAsync(
         async () => (await Programs.RunAsync(Programs.Doozer, ["locks"], uri: cluster.Uri)).Output.Split('\n')
             .Count(line => line.StartsWith(name, StringComparison.Ordinal)) == length,
-        $"{length} hold the lock or wait for it");
+        $"the lock's queue has {length} entries");
 }

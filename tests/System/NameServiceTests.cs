@@ -1,6 +1,7 @@
 namespace Orleans.Doozer.SystemTests;
 
 /// <summary>Tests clusters that are discovered or bootstrapped by name through a boot cluster (-b).</summary>
+[Trait(Tier.Name, Tier.Ci)]
 public sealed class NameServiceTests(SharedNode boot) : IClassFixture<SharedNode>, IAsyncLifetime
 {
     private static int _names;
@@ -25,7 +26,6 @@ public sealed class NameServiceTests(SharedNode boot) : IClassFixture<SharedNode
     }
 
     [Fact]
-    [Trait(Tier.Name, Tier.Ci)]
     public async Task ThreeNodes_StartedAtOnceWithAName_OneBootstrapsAndTheNameResolvesToAllThree()
     {
         var nodes = Enumerable.Range(1, 3).Select(index => Node(index, $"n{index}")).ToList();
@@ -64,14 +64,14 @@ public sealed class NameServiceTests(SharedNode boot) : IClassFixture<SharedNode
         await using (var crashed = new DoozerdProcess(_ports[1], attach: _ports[4], Path.Combine(_root, "n1")))
         {
             crashed.Start();
-            await Wait.UntilAsync(() => Task.FromResult(crashed.Log.Contains("Waiting to join", StringComparison.Ordinal)), "it has an identity");
+            await Wait.UntilAsync(() => Task.FromResult(crashed.Log.Contains("Waiting to join", StringComparison.Ordinal)), "the node has an identity");
             await crashed.KillAsync();
             Assert.Equal(0, (await BootAsync(JournalIdOf(crashed), "add", $"/ctl/boot/{_name}")).ExitCode);
         }
 
         var second = Node(2, "n2");
         second.Start();
-        await Wait.UntilAsync(() => Task.FromResult(second.Log.Contains($"took the name '{_name}' first", StringComparison.Ordinal)), "it says whom it waits for");
+        await Wait.UntilAsync(() => Task.FromResult(second.Log.Contains($"took the name '{_name}' first", StringComparison.Ordinal)), "the node logs which node claimed the name");
 
         var first = Node(1, "n1");
         first.Start();
@@ -83,13 +83,12 @@ public sealed class NameServiceTests(SharedNode boot) : IClassFixture<SharedNode
     }
 
     [Fact]
-    [Trait(Tier.Name, Tier.Ci)]
     public async Task Node_BootClusterDownOrSilent_LogsWaitsAndContinuesWhenItIsUp()
     {
         await _boot.KillAsync();
         var node = Node(1, "n1");
         node.Start();
-        await Wait.UntilAsync(() => Task.FromResult(node.Log.Contains("Waiting for the boot cluster", StringComparison.Ordinal)), "it says so");
+        await Wait.UntilAsync(() => Task.FromResult(node.Log.Contains("Waiting for the boot cluster", StringComparison.Ordinal)), "the node logs that it is waiting");
         Assert.Contains($"{_boot.Address}: connection refused", node.Log, StringComparison.Ordinal);
         Assert.Equal(0, await node.StopAsync());
 
@@ -117,7 +116,7 @@ public sealed class NameServiceTests(SharedNode boot) : IClassFixture<SharedNode
         named.Start();
         await named.WaitAsync();
 
-        await Wait.UntilAsync(() => Task.FromResult(named.Log.Contains("another cluster of this name", StringComparison.Ordinal)), "it says so");
+        await Wait.UntilAsync(() => Task.FromResult(named.Log.Contains("another cluster of this name", StringComparison.Ordinal)), "the node logs the name conflict");
         Assert.Equal("127.0.0.1:1", (await BootAsync("", "get", $"/ctl/ns/{_name}/AAAAAAAAAAAAAAAA")).Output);
     }
 
@@ -146,7 +145,7 @@ public sealed class NameServiceTests(SharedNode boot) : IClassFixture<SharedNode
 
                 return found.Order(StringComparer.Ordinal).SequenceEqual(expected);
             },
-            $"the boot cluster knows {string.Join(", ", expected)}");
+            $"the boot cluster lists {string.Join(", ", expected)}");
     }
 
     private static async Task RequireReadAsync(DoozerdProcess node, string path) => await Wait.UntilAsync(

@@ -10,6 +10,7 @@ namespace Orleans.Doozer.SystemTests;
 
 /// <summary>Covers what only a native doozerd can get wrong. CI names that file in DOOZER_TEST_DOOZERD.</summary>
 [Collection(ClusterTests.Name)]
+[Trait(Tier.Name, Tier.Ci)]
 public sealed class NativeTests(SharedCluster shared)
 {
     [Fact]
@@ -75,17 +76,6 @@ public sealed class NativeTests(SharedCluster shared)
         Assert.Single((await directory.List()).Names);
         await directory.Unsubscribe(id);
         await host.StopAsync();
-    }
-
-    [SkippableFact]
-    [Trait(Tier.Name, Tier.Ci)]
-    public async Task MixedCluster_NodesSwitchBetweenNativeAndJit_KeepsDataAndFeatures()
-    {
-        Skip.If(Programs.Doozerd == Programs.BuiltDoozerd, "DOOZER_TEST_DOOZERD must name the native doozerd");
-
-        string[] programs = [Programs.Doozerd, Programs.BuiltDoozerd];
-
-        Assert.Equal(0, await FeatureSoak.RunAsync(programs, TimeSpan.Zero, CancellationToken.None));
     }
 
     [Theory]

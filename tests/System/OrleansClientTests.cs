@@ -5,10 +5,10 @@ namespace Orleans.Doozer.SystemTests;
 
 /// <summary>Tests a .NET application outside the cluster that connects through the Orleans gateways.</summary>
 [Collection(ClusterTests.Name)]
+[Trait(Tier.Name, Tier.Ci)]
 public sealed class OrleansClientTests(SharedCluster shared)
 {
     [Fact]
-    [Trait(Tier.Name, Tier.Ci)]
     public async Task Client_ItsGatewaysDieOneAfterTheOther_WritesAndWatchContinueWithoutLossOrDuplicates()
     {
         var cluster = await shared.StartAsync();
@@ -45,10 +45,7 @@ public sealed class OrleansClientTests(SharedCluster shared)
         Assert.Null(await doozer.GetAsync("/app/never"));
     }
 
-    /// <summary>
-    /// The gateway list still contains the killed node. This test is run manually, because a busy machine adds as much delay as
-    /// the test is meant to rule out.
-    /// </summary>
+    /// <summary>The gateway list still contains the killed node.</summary>
     [Fact]
     [Trait(Tier.Name, Tier.Scheduled)]
     public async Task Clients_StartedJustAfterANodeWasKilled_GetAResponseQuickly()
@@ -64,12 +61,11 @@ public sealed class OrleansClientTests(SharedCluster shared)
         for (var i = 0; i < 8; i++)
         {
             await using var late = DoozerClient.Connect(cluster.Uri);
-            Assert.Null(await late.GetAsync("/app/never").WaitAsync(TimeSpan.FromSeconds(3)));
+            Assert.Null(await late.GetAsync("/app/never").WaitAsync(Deadline.Of(3)));
         }
     }
 
     [Fact]
-    [Trait(Tier.Name, Tier.Ci)]
     public async Task Writes_InFlightWhenTheLeadersGatewayDies_CompleteLongBeforeTheirTimeouts()
     {
         var limit = TimeSpan.FromMinutes(2);
@@ -86,12 +82,12 @@ public sealed class OrleansClientTests(SharedCluster shared)
                 Interlocked.Increment(ref written);
             }
         }));
-        await Wait.UntilAsync(() => Task.FromResult(Volatile.Read(ref written) > 500), "writes go on");
+        await Wait.UntilAsync(() => Task.FromResult(Volatile.Read(ref written) > 500), "the cluster acknowledges writes");
 
         await cluster.Nodes[cluster.FindLeader()].KillAsync();
 
         var before = Volatile.Read(ref written);
-        await Wait.UntilAsync(() => Task.FromResult(Volatile.Read(ref written) > before + 100), "writes go on without the leader");
+        await Wait.UntilAsync(() => Task.FromResult(Volatile.Read(ref written) > before + 100), "writes resume without the old leader");
 
         // This includes each writer's last write, which may have been in flight when the node was killed.
         await stop.CancelAsync();

@@ -56,5 +56,5 @@ public sealed class RecoveryDrillTests
     }
 
     private static Task<TimeSpan> RequireKeptAsync(DoozerdProcess node) => Wait.UntilAsync(
-        async () => (await Programs.RunAsync(Programs.Doozer, ["get", "/kept"], uri: node.Uri)).Output == "x", $"{node.Address} has what the cluster had");
+        async () => (await Programs.RunAsync(Programs.Doozer, ["get", "/kept"], uri: node.Uri)).Output == "x", $"{node.Address} has the old cluster's files");
 }

@@ -41,7 +41,7 @@ internal sealed class RegisterLoad(IReadOnlyList<ServerAddress> nodes, TimeSpan?
     public Task WaitForOperationsAsync(int more)
     {
         var target = _history.Count + more;
-        return Wait.UntilAsync(() => Task.FromResult(_history.Count >= target), $"{more} more operations on registers are noted");
+        return Wait.UntilAsync(() => Task.FromResult(_history.Count >= target), $"{more} more operations on registers are recorded");
     }
 
     public async Task StopAsync()

@@ -50,6 +50,7 @@ public sealed partial class ServiceTests
     }
 
     [Fact]
+    [Trait(Tier.Name, Tier.Ci)]
     public async Task Doozerd_UserWithoutAHomeAndLittleMemory_ServesAndReportsWhatIsMissing()
     {
         await using var cluster = new DoozerdCluster(ClusterPlan.OnLoopback(1));

@@ -35,7 +35,7 @@ internal sealed class ShopProcess : IDisposable
             }
             catch (HttpRequestException)
             {
-                return _process.HasExited ? throw new InvalidOperationException($"the shop ended with {_process.ExitCode}: {string.Join('\n', _errors)}") : false;
+                return _process.HasExited ? throw new InvalidOperationException($"the shop exited with {_process.ExitCode}: {string.Join('\n', _errors)}") : false;
             }
         },
         "the shop is healthy",

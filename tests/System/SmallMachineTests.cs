@@ -6,6 +6,7 @@ using Orleans.Doozer.Security;
 namespace Orleans.Doozer.SystemTests;
 
 /// <summary>Tests nodes with scarce resources.</summary>
+[Trait(Tier.Name, Tier.Ci)]
 public sealed class SmallMachineTests
 {
     private const string HeapLimit = "DOTNET_GCHeapHardLimit";
@@ -15,7 +16,6 @@ public sealed class SmallMachineTests
     [Theory]
     [InlineData(160)]
     [InlineData(4096)]
-    [Trait(Tier.Name, Tier.Ci)]
     public async Task Doozerd_MuchMoreIsWrittenThanItHasMemory_KeepsServingAndRestarts(long firstHeapMiB)
     {
         await using var cluster = new DoozerdCluster(ClusterPlan.OnLoopback(1));
@@ -24,9 +24,10 @@ public sealed class SmallMachineTests
         await node.StartAsync();
         await using var doozer = DoozerClient.Connect(cluster.Uri);
         var value = new byte[1_000_000];
+        var random = new Random(1);
         for (var i = 0; i < 250; i++)
         {
-            Random.Shared.NextBytes(value);
+            random.NextBytes(value);
             await doozer.SetAsync($"/big/{i % 5}", value, Revision.Clobber);
         }
 
@@ -46,7 +47,7 @@ public sealed class SmallMachineTests
     [InlineData("env DOTNET_GCTotalPhysicalMemory=4800000", "less than 80 MiB of memory")]
     public async Task Doozerd_InsufficientResourcesToStart_NamesTheResource(string limited, string problem)
     {
-        Skip.IfNot(OperatingSystem.IsLinux());
+        Skip.IfNot(OperatingSystem.IsLinux(), "prlimit needs Linux");
         await using var cluster = new DoozerdCluster(ClusterPlan.OnLoopback(1));
         await using var node = new DoozerdProcess(TestPorts.TakeForDoozerd(1)[0], null, cluster.Root) { Wrapper = limited.Split(' ') };
 
@@ -58,10 +59,9 @@ public sealed class SmallMachineTests
 
     /// <summary>Idle unauthenticated clients gradually take all available connections.</summary>
     [SkippableFact]
-    [Trait(Tier.Name, Tier.Ci)]
     public async Task Doozerd_ConnectionsExceedTheFileDescriptorLimit_KeepsServing()
     {
-        Skip.IfNot(OperatingSystem.IsLinux());
+        Skip.IfNot(OperatingSystem.IsLinux(), "prlimit needs Linux");
         await using var cluster = new DoozerdCluster(ClusterPlan.OnLoopback(1));
         await using var node = new DoozerdProcess(TestPorts.TakeForDoozerd(1)[0], null, cluster.Root) { Wrapper = ["prlimit", "--nofile=500"] };
         await node.StartAsync();
@@ -92,7 +92,7 @@ public sealed class SmallMachineTests
     [Trait(Tier.Name, Tier.Scheduled)]
     public async Task Doozerd_FiveThousandClientsHaveTheSecret_ServesThemAndRejectsTheNextWithAReason()
     {
-        Skip.IfNot(OperatingSystem.IsLinux());
+        Skip.IfNot(OperatingSystem.IsLinux(), "prlimit needs Linux");
         const int Clients = 5000;
         var (secret, port) = (ClusterSecret.Create(), TestPorts.TakeForDoozerd(1)[0]);
         var identity = ClusterIdentity.FromSecret(secret);
@@ -119,12 +119,11 @@ public sealed class SmallMachineTests
     }
 
     [SkippableFact]
-    [Trait(Tier.Name, Tier.Ci)]
     public async Task ThreeNodes_DiskFillsUpAndIsFreed_ServeReadsAndRecoverAutomatically()
     {
         Skip.IfNot(OperatingSystem.IsLinux() && Environment.IsPrivilegedProcess, "mounting a small disk needs root on Linux");
         await using var cluster = new DoozerdCluster(ClusterPlan.OnLoopback(3));
-        Skip.IfNot((await Programs.RunAsync("mount", ["-t", "tmpfs", "-o", "size=60m", "tmpfs", cluster.Root])).ExitCode == 0, "this root may not mount");
+        Skip.IfNot((await Programs.RunAsync("mount", ["-t", "tmpfs", "-o", "size=60m", "tmpfs", cluster.Root])).ExitCode == 0, "mounting is not permitted here");
         try
         {
             await cluster.StartNodesAsync();
@@ -132,13 +131,13 @@ public sealed class SmallMachineTests
             var written = await doozer.SetAsync("/f", "before", Revision.Clobber);
             var filler = Path.Combine(cluster.Root, "filler");
             await Programs.RunAsync("dd", ["if=/dev/zero", $"of={filler}", "bs=1M"]);
-            await Wait.UntilAsync(() => Task.FromResult(cluster.Nodes.All(node => node.Log.Contains(FullLine, StringComparison.Ordinal))), "all say so");
+            await Wait.UntilAsync(() => Task.FromResult(cluster.Nodes.All(node => node.Log.Contains(FullLine, StringComparison.Ordinal))), "all nodes report the full disk");
 
             await Assert.ThrowsAnyAsync<DoozerException>(() => doozer.SetAsync("/g", "while it is full", Revision.Clobber));
             Assert.Equal(written, (await doozer.GetAsync("/f"))!.Revision);
 
             File.Delete(filler);
-            await Wait.UntilAsync(async () => await TrySetAsync(doozer, "/h"), "writes go on");
+            await Wait.UntilAsync(async () => await TrySetAsync(doozer, "/h"), "writes resume");
             Assert.All(cluster.Nodes, node => Assert.True(node.IsRunning));
         }
         finally

@@ -4,10 +4,10 @@ namespace Orleans.Doozer.SystemTests;
 
 /// <summary>Tests doozer status and doozer members against real nodes, some of which are killed.</summary>
 [Collection(ClusterTests.Name)]
+[Trait(Tier.Name, Tier.Ci)]
 public sealed class StatusTests(SharedCluster shared)
 {
     [Fact]
-    [Trait(Tier.Name, Tier.Ci)]
     public async Task Status_NodesDieOneAfterTheOther_ReportsItAndMembersRefusesChanges()
     {
         var cluster = await shared.StartAsync();

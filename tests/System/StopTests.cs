@@ -4,12 +4,12 @@ using Xunit.Abstractions;
 namespace Orleans.Doozer.SystemTests;
 
 /// <summary>Stops a whole cluster, as 'docker compose down' does, while an application uses it.</summary>
+[Trait(Tier.Name, Tier.Ci)]
 public sealed class StopTests(ITestOutputHelper output)
 {
-    private static readonly TimeSpan Limit = TimeSpan.FromSeconds(4);
+    private static readonly TimeSpan Limit = Deadline.Of(4);
 
     [UnixFact("SIGTERM")]
-    [Trait(Tier.Name, Tier.Ci)]
     public async Task AllNodes_StoppedTogetherUnderWritesAndAWatch_ExitWithoutWaiting()
     {
         await using var cluster = await DoozerdCluster.StartAsync();
@@ -18,7 +18,7 @@ public sealed class StopTests(ITestOutputHelper output)
         var written = 0;
         var uses = Enumerable.Range(0, 8).Select(writer => WriteAsync(doozer, $"/app/{writer}", () => Interlocked.Increment(ref written), stop.Token))
             .Append(WatchAsync(doozer, stop.Token)).ToList();
-        await Wait.UntilAsync(() => Task.FromResult(Volatile.Read(ref written) > 500), "writes go on");
+        await Wait.UntilAsync(() => Task.FromResult(Volatile.Read(ref written) > 500), "the cluster acknowledges writes");
 
         var watch = Stopwatch.StartNew();
         var ends = await Task.WhenAll(cluster.Nodes.Select(async node => (Code: await node.StopAsync(), At: watch.Elapsed)));
@@ -36,7 +36,7 @@ public sealed class StopTests(ITestOutputHelper output)
         await using var cluster = new DoozerdCluster(ClusterPlan.OnLoopback(1));
         var node = cluster.Nodes[0];
         node.Start();
-        await Wait.UntilAsync(() => Task.FromResult(node.Log.Contains("the leader is", StringComparison.Ordinal)), "it has a leader");
+        await Wait.UntilAsync(() => Task.FromResult(node.Log.Contains("the leader is", StringComparison.Ordinal)), "the node reports a leader");
 
         Assert.Equal(0, await node.StopAsync());
 

@@ -2,6 +2,7 @@ namespace Orleans.Doozer.SystemTests;
 
 /// <summary>Checks that a watch on one node receives the writes made on the others.</summary>
 [Collection(ClusterTests.Name)]
+[Trait(Tier.Name, Tier.Ci)]
 public sealed class WatchTests(SharedCluster shared)
 {
     [Fact]

@@ -9,15 +9,14 @@ namespace Orleans.Doozer.Viewer.BrowserTests;
 internal sealed class StoreClient : IDisposable
 {
     private const long Clobber = -1;
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
     private readonly WireConnection _connection;
 
     private StoreClient(WireConnection connection) => _connection = connection;
 
     public static async Task<StoreClient> OpenAsync(int port, string? secret)
     {
-        using var patience = new CancellationTokenSource(Patience);
-        var client = new StoreClient(await WireConnection.OpenAsync(new ServerAddress("127.0.0.1", port), patience.Token));
+        using var timeout = new CancellationTokenSource(TestTimes.Hang);
+        var client = new StoreClient(await WireConnection.OpenAsync(new ServerAddress("127.0.0.1", port), timeout.Token));
         if (secret is not null)
         {
             await client.CallAsync(new Request { Verb = DoozerVerb.Access, Value = ByteString.CopyFromUtf8(secret) });
@@ -61,8 +60,8 @@ internal sealed class StoreClient : IDisposable
 
     private async Task<Response> CallAsync(Request request)
     {
-        using var patience = new CancellationTokenSource(Patience);
-        var response = await _connection.CallAsync(request, patience.Token);
+        using var timeout = new CancellationTokenSource(TestTimes.Hang);
+        var response = await _connection.CallAsync(request, timeout.Token);
         return response.HasErrCode
             ? throw new InvalidOperationException($"{request.Path}: error {response.ErrCode} {response.ErrDetail}")
             : response;

@@ -48,7 +48,7 @@ internal sealed class DoozerdProcess(string host, int port, IReadOnlyList<string
     /// <summary>Returns the exit code after the process has exited and all its output is in <see cref="Log"/>.</summary>
     public async Task<int> EndAsync()
     {
-        await _process!.WaitForExitAsync().WaitAsync(TimeSpan.FromSeconds(60));
+        await _process!.WaitForExitAsync().WaitAsync(TestTimes.Hang);
         return _process.ExitCode;
     }
 
@@ -96,16 +96,16 @@ internal sealed class DoozerdProcess(string host, int port, IReadOnlyList<string
     /// <summary>Waits until the node serves clients.</summary>
     public async Task WaitAsync()
     {
-        using var patience = new CancellationTokenSource(TimeSpan.FromSeconds(60));
+        using var timeout = new CancellationTokenSource(TestTimes.Hang);
         var process = Process;
-        var ended = process.WaitForExitAsync(patience.Token);
+        var ended = process.WaitForExitAsync(timeout.Token);
         if (await Task.WhenAny(_serves.Task, ended) == ended)
         {
-            throw new TimeoutException(
-                $"doozerd at {Address} {(process.HasExited ? $"ended with {process.ExitCode} and" : "after 60 s")} does not serve:\n{Log}");
+            var failure = process.HasExited ? $"exited with {process.ExitCode}" : "timed out";
+            throw new TimeoutException($"doozerd at {Address} {failure} during startup:\n{Log}");
         }
 
-        await patience.CancelAsync();
+        await timeout.CancelAsync();
     }
 
     /// <summary>Kills the process as kill -9 does, without flushing or notifying peers.</summary>

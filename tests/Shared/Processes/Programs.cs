@@ -48,15 +48,15 @@ internal static class Programs
             // The program exited without reading its input. The caller checks its exit code and output.
         }
 
-        using var patience = new CancellationTokenSource(TimeSpan.FromSeconds(seconds));
+        using var timeout = new CancellationTokenSource(TimeSpan.FromSeconds(seconds));
         try
         {
-            await process.WaitForExitAsync(patience.Token);
+            await process.WaitForExitAsync(timeout.Token);
         }
         catch (OperationCanceledException)
         {
             process.Kill();
-            throw new TimeoutException($"{Path.GetFileName(program)} {string.Join(' ', arguments)} did not end within {seconds} s");
+            throw new TimeoutException($"{Path.GetFileName(program)} {string.Join(' ', arguments)} did not exit within {seconds} s");
         }
 
         if (program == Doozerd)

@@ -16,13 +16,13 @@ internal static class Wait
     public static async Task<TimeSpan> UntilAsync(
         Func<Task<bool>> holds, string expected, TimeSpan? timeout = null, CancellationToken stop = default)
     {
-        var limit = timeout ?? TimeSpan.FromSeconds(60);
+        var limit = timeout ?? TestTimes.Hang;
         var start = TimeProvider.System.GetTimestamp();
         for (var asked = start; !await holds(); asked = TimeProvider.System.GetTimestamp())
         {
             if (TimeProvider.System.GetElapsedTime(start) > limit)
             {
-                throw new TimeoutException($"after {limit.TotalSeconds:0} s it still does not hold that {expected}");
+                throw new TimeoutException($"timed out after {limit.TotalSeconds:0} s waiting until {expected}");
             }
 
             // A poll that starts a process must not starve the processes under test of CPU.

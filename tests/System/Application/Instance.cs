@@ -17,13 +17,13 @@ internal static class Instance
     public const string Directory = "/drill/config";
     public const string Setting = "Price";
 
-    public static async Task<int> RunAsync(string uri, string address, TimeSpan lease, CancellationToken stop)
+    public static async Task<int> RunAsync(string uri, string address, TimeSpan lease, bool isTcp, CancellationToken stop)
     {
         var builder = Host.CreateApplicationBuilder();
         builder.Logging.ClearProviders();
-        await using var early = DoozerClient.Connect(uri, new() { SinglePort = Programs.TakesSinglePort });
+        await using var early = DoozerClient.Connect(uri, new() { SinglePort = isTcp });
         builder.Configuration.AddDoozer(early, Directory);
-        builder.Services.AddDoozerClient(uri, client => (client.LeaseTime, client.SinglePort) = (lease, Programs.TakesSinglePort));
+        builder.Services.AddDoozerClient(uri, client => (client.LeaseTime, client.SinglePort) = (lease, isTcp));
         builder.Services.AddLeaderElectedService<Leading>(Name);
         builder.Services.AnnounceDoozerEndpoint(Name, new Uri(address));
         builder.Services.AddServiceDiscovery().AddDoozerEndpoints();

@@ -10,14 +10,18 @@ internal sealed class InstanceProcess : IDisposable
     private readonly Lock _lock = new();
     private readonly List<Line> _lines = [];
 
-    public InstanceProcess(string cluster, TimeSpan lease)
+    public InstanceProcess(string cluster, TimeSpan lease, bool isTcp)
     {
         Address = $"http://127.0.0.1:{TestPorts.Take()}";
 
         // This starts the current assembly's executable, regardless of the test host.
         _process = Programs.Start(
             Path.ChangeExtension(typeof(Instance).Assembly.Location, null),
-            ["instance", "--uri", cluster, "--address", Address, "--lease", lease.TotalSeconds.ToString(CultureInfo.InvariantCulture)], Path.GetTempPath());
+            [
+                "instance", "--uri", cluster, "--address", Address, "--tcp", $"{isTcp}",
+                "--lease", lease.TotalSeconds.ToString(CultureInfo.InvariantCulture),
+            ],
+            Path.GetTempPath());
         _process.OutputDataReceived += (_, line) => Read(line.Data);
         _process.ErrorDataReceived += (_, line) => Read(line.Data is null ? null : $"error 0 {line.Data}");
         _process.BeginOutputReadLine();

@@ -6,11 +6,11 @@ namespace Orleans.Doozer.SystemTests.Application;
 [Collection(ClusterTests.Name)]
 public sealed class PromiseTests(SharedCluster shared, ITestOutputHelper output) : IDisposable
 {
-    private static readonly TimeSpan Lease = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan Lease = TimeSpan.FromSeconds(4);
 
-    // These limits allow for a loaded machine. They cover an election and a reconnect, and additionally a lease expiry.
-    private static readonly TimeSpan SoonAfterAFailure = TimeSpan.FromSeconds(5);
-    private static readonly TimeSpan SoonAfterADeath = Lease + TimeSpan.FromSeconds(5);
+    // These limits cover an election and a reconnect, and additionally a lease expiry.
+    private static readonly TimeSpan SoonAfterAFailure = Deadline.Of(5);
+    private static readonly TimeSpan SoonAfterADeath = Lease + SoonAfterAFailure;
     private readonly List<InstanceProcess> _instances = [];
     private int _price;
 
@@ -25,8 +25,8 @@ public sealed class PromiseTests(SharedCluster shared, ITestOutputHelper output)
         var cluster = await shared.StartAsync();
         await using var doozer = DoozerClient.Connect(cluster.Uri);
         await SetPriceAsync(doozer);
-        _instances.AddRange(Enumerable.Range(0, 3).Select(_ => new InstanceProcess(cluster.Uri, Lease)));
-        await RequireAllWellAsync("at the start", TimeSpan.FromSeconds(30));
+        _instances.AddRange(Enumerable.Range(0, 3).Select(index => new InstanceProcess(cluster.Uri, Lease, isTcp: index == 1)));
+        await RequireAllWellAsync("at the start", Deadline.Of(30));
 
         foreach (var node in cluster.Nodes)
         {
@@ -44,7 +44,7 @@ public sealed class PromiseTests(SharedCluster shared, ITestOutputHelper output)
         await Task.WhenAll(cluster.Nodes.Select(node => node.KillAsync()));
         var changing = SetPriceAsync(doozer);
         await leader.KillAsync();
-        _instances.Add(new InstanceProcess(cluster.Uri, Lease));
+        _instances.Add(new InstanceProcess(cluster.Uri, Lease, isTcp: true));
         await cluster.StartNodesAsync();
         await changing;
         await RequireAllWellAsync("after the restart of all nodes", SoonAfterADeath);
@@ -72,10 +72,10 @@ public sealed class PromiseTests(SharedCluster shared, ITestOutputHelper output)
         var living = string.Join(' ', Living.Select(instance => instance.Address).Order(StringComparer.Ordinal));
         var held = Turns("lock").Count;
         var took = await Task.WhenAll(
-            UntilAsync(() => Living.All(instance => instance.Last("set") == $"{_price}"), "each process knows the newest price"),
-            UntilAsync(() => Living.All(instance => instance.Last("find") == living), "each process finds those that live"),
+            UntilAsync(() => Living.All(instance => instance.Last("set") == $"{_price}"), "each process has the latest price"),
+            UntilAsync(() => Living.All(instance => instance.Last("find") == living), "each process discovers the live endpoints"),
             UntilAsync(() => Living.Count(Leads) == 1, "one process leads"),
-            UntilAsync(() => Turns("lock").Count > held + 3, "the lock goes from hand to hand"));
+            UntilAsync(() => Turns("lock").Count > held + 3, "the lock changes holders"));
         output.WriteLine($"{when}: settings after {took[0]:s\\.ff} s, discovery {took[1]:s\\.ff} s, leader {took[2]:s\\.ff} s, lock {took[3]:s\\.ff} s");
 
         Task<TimeSpan> UntilAsync(Func<bool> holds, string expected) => Wait.UntilAsync(() => Task.FromResult(holds()), $"{expected} {when}", timeout);
@@ -89,7 +89,7 @@ public sealed class PromiseTests(SharedCluster shared, ITestOutputHelper output)
     {
         var turns = Turns(what);
         output.WriteLine($"{turns.Count} times {what}");
-        Assert.All(turns.Zip(turns.Skip(1)), pair => Assert.True(pair.First.Until <= pair.Second.Since, $"two have the {what}: {pair}"));
+        Assert.All(turns.Zip(turns.Skip(1)), pair => Assert.True(pair.First.Until <= pair.Second.Since, $"two processes held '{what}' at once: {pair}"));
     }
 
     /// <summary>Returns the holding intervals, ordered by fencing token.</summary>

@@ -34,7 +34,7 @@ public sealed class ContainerTests
     {
         try
         {
-            await Wait.UntilAsync(async () => Lines(await engine.RunAsync("docker", "ps", "-q", "--filter", "health=healthy")).Length == Containers.Length, "all are healthy", TimeSpan.FromMinutes(3));
+            await Wait.UntilAsync(async () => Lines(await engine.RunAsync("docker", "ps", "-q", "--filter", "health=healthy")).Length == Containers.Length, "all containers are healthy", TimeSpan.FromMinutes(3));
         }
         catch (TimeoutException)
         {

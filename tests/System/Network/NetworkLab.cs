@@ -113,7 +113,7 @@ internal sealed class NetworkLab : IDisposable
     {
         if (Run("ip", [.. options, "-batch", "-"], string.Join('\n', lines) + "\n") is { Length: > 0 } error)
         {
-            throw new NoNetworkException($"network namespaces cannot be made here (they need root and iproute2): {error}");
+            throw new NoNetworkException($"network namespaces cannot be created here (they need root and iproute2): {error}");
         }
     }
 

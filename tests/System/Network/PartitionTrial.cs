@@ -19,13 +19,13 @@ internal sealed record PartitionResult(TimeSpan? FirstWrite, TimeSpan? Dead, int
 internal sealed class PartitionTrial(NetworkLab lab, DoozerdCluster cluster, ScriptLoad load)
 {
     /// <summary>The time within which a partitioned node must be declared dead.</summary>
-    public static readonly TimeSpan DeadLimit = TimeSpan.FromSeconds(10);
+    public static readonly TimeSpan DeadLimit = Deadline.Of(10);
 
     /// <summary>The time within which the majority must acknowledge a write begun during the partition.</summary>
-    public static readonly TimeSpan WriteLimit = TimeSpan.FromSeconds(5);
+    public static readonly TimeSpan WriteLimit = Deadline.Of(5);
 
     /// <summary>The time within which all nodes must serve and agree after healing.</summary>
-    public static readonly TimeSpan HealLimit = TimeSpan.FromSeconds(30);
+    public static readonly TimeSpan HealLimit = Deadline.Of(30);
 
     // This margin exceeds the delay of an in-flight packet plus a descheduled thread on a busy machine.
     private static readonly TimeSpan Bound = TimeSpan.FromMilliseconds(200);
@@ -50,9 +50,16 @@ internal sealed class PartitionTrial(NetworkLab lab, DoozerdCluster cluster, Scr
         TimeSpan? dead = null;
         if (cut.Majority.Count > 0)
         {
-            var victim = before[cut.Minority[0]]?.Node ?? throw new ScriptFailure($"node {cut.Minority[0]} told no status before the cut");
+            var victim = before[cut.Minority[0]]?.Node ?? throw new ScriptFailure($"node {cut.Minority[0]} did not report its status before the partition");
             await membership.WaitUntilDeadAsync(victim, load.Nodes[cut.Majority[0]], DeadLimit - TimeProvider.System.GetElapsedTime(begun), stop);
             dead = TimeProvider.System.GetElapsedTime(begun);
+        }
+
+        // The majority must acknowledge a write during the partition, however long a busy machine takes.
+        if (cut.Majority.Count > 0)
+        {
+            await Wait.UntilAsync(
+                () => Task.FromResult(WritesSince(cut, begun).Any()), "the majority acknowledges a write", WriteLimit, stop);
         }
 
         var rest = hold - TimeProvider.System.GetElapsedTime(begun);
@@ -63,7 +70,7 @@ internal sealed class PartitionTrial(NetworkLab lab, DoozerdCluster cluster, Scr
 
         // A silo that was declared dead still responds until it reads its own status, and only then restarts.
         var healed = TimeProvider.System.GetTimestamp();
-        var ids = before.Select(report => report?.Node ?? throw new ScriptFailure("a node told no status before the cut")).ToList();
+        var ids = before.Select(report => report?.Node ?? throw new ScriptFailure("a node did not report its status before the partition")).ToList();
         await Wait.UntilAsync(
             () => membership.AreActiveAsync(ids, load.Nodes[cut.Majority.Count > 0 ? cut.Majority[0] : 0]), "all silos are active again", HealLimit, stop);
         var after = (await board.WaitUntilAgreedAsync(HealLimit, stop)).Reports;
@@ -71,7 +78,7 @@ internal sealed class PartitionTrial(NetworkLab lab, DoozerdCluster cluster, Scr
         var serving = await serve;
         if (!ids.SequenceEqual(after.Select(report => report.Node)) || cluster.Nodes.Any(node => node.Process.HasExited))
         {
-            throw new ScriptFailure("a node is not the one that it was before the cut, or its process has ended");
+            throw new ScriptFailure("a node exited or changed its ID during the partition");
         }
 
         return new PartitionResult(FirstWrite(cut, begun), dead, RequireSilence(cut, begun, ended), serving, agreed);
@@ -82,7 +89,7 @@ internal sealed class PartitionTrial(NetworkLab lab, DoozerdCluster cluster, Scr
         var (from, to) = cut.Directions[0];
         if (lab.CanConnect(from, to))
         {
-            throw new ScriptFailure($"the link from node {from} to node {to} is not cut: a connection came about");
+            throw new ScriptFailure($"the link from node {from} to node {to} is not partitioned: a connection succeeded");
         }
     }
 
@@ -105,11 +112,13 @@ internal sealed class PartitionTrial(NetworkLab lab, DoozerdCluster cluster, Scr
             return null;
         }
 
-        var acknowledged = Calls(cut.Majority).Where(call => !call.IsRead && call.Outcome == Linearizability.Outcome.Ok && call.Called > begun).ToList();
-        var first = acknowledged.Count > 0 ? TimeProvider.System.GetElapsedTime(begun, acknowledged.Min(call => call.Returned)) : TimeSpan.MaxValue;
+        var first = TimeProvider.System.GetElapsedTime(begun, WritesSince(cut, begun).Min(call => call.Returned));
         return first <= WriteLimit ? first
-            : throw new ScriptFailure($"{cut.Name}: the majority acknowledged its first write {ScriptRun.Seconds(first)} after the cut");
+            : throw new ScriptFailure($"{cut.Name}: the majority acknowledged its first write {ScriptRun.Seconds(first)} after the partition began");
     }
+
+    private IEnumerable<Operation> WritesSince(Partition cut, long begun) =>
+        Calls(cut.Majority).Where(call => !call.IsRead && call.Outcome == Linearizability.Outcome.Ok && call.Called > begun);
 
     /// <summary>
     /// Checks that the minority answered nothing. A completed write, a rejected compare-and-set or a linearizable read would
@@ -125,7 +134,7 @@ internal sealed class PartitionTrial(NetworkLab lab, DoozerdCluster cluster, Scr
             throw new ScriptFailure($"{cut.Name}: the minority answered {answered.Count} calls, the first: {answered[0]}");
         }
 
-        return asked.Count > 0 ? asked.Count : throw new ScriptFailure($"{cut.Name}: the minority was asked nothing, so that it stayed silent proves nothing");
+        return asked.Count > 0 ? asked.Count : throw new ScriptFailure($"{cut.Name}: the minority received no calls, so its silence proves nothing");
     }
 
     // A client's name begins with the address of its node.

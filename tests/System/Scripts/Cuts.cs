@@ -29,7 +29,7 @@ internal sealed class Cuts(ScriptRun run, DoozerdCluster cluster, NetworkLab lab
         }
         catch (NoNetworkException exception) when (made is null)
         {
-            Console.Error.WriteLine(exception.Message);
+            ScriptRun.Output.WriteLine(exception.Message);
             return 1;
         }
     }
@@ -58,19 +58,19 @@ internal sealed class Cuts(ScriptRun run, DoozerdCluster cluster, NetworkLab lab
 
         return $"{results.Count} cuts of at least {hold.TotalSeconds:0} s; cut node dead for Orleans: {Summary(result => result.Dead)}; "
             + $"first write of the majority: {Summary(result => result.FirstWrite)}; after the heal all serve: {Summary(result => result.Serving)}, "
-            + $"all agree: {Summary(result => result.Agreed)}; {CountRestarts()} silos started again by themselves; {await load.StopAndCheckAsync()}";
+            + $"all agree: {Summary(result => result.Agreed)}; {CountRestarts()} silos restarted automatically; {await load.StopAndCheckAsync()}";
 
         string Summary(Func<PartitionResult, TimeSpan?> what) => ScriptRun.Summary([.. results.Select(what).OfType<TimeSpan>()]);
     }
 
     private Partition Choose(string name, int leader) => name switch
     {
-        "follower-off" => Partition.Off("a follower off", Another(leader), Nodes),
-        "leader-off" => Partition.Off("the leader off", leader, Nodes),
-        "leader-deaf" => Partition.Deaf("the leader hears nobody", leader, Nodes),
-        "leader-mute" => Partition.Mute("nobody hears the leader", leader, Nodes),
-        "follower-deaf" => Partition.Deaf("a follower hears nobody", Another(leader), Nodes),
-        "follower-mute" => Partition.Mute("nobody hears a follower", Another(leader), Nodes),
+        "follower-off" => Partition.Off("a follower is isolated", Another(leader), Nodes),
+        "leader-off" => Partition.Off("the leader is isolated", leader, Nodes),
+        "leader-deaf" => Partition.Deaf("the leader cannot receive", leader, Nodes),
+        "leader-mute" => Partition.Mute("the leader cannot send", leader, Nodes),
+        "follower-deaf" => Partition.Deaf("a follower cannot receive", Another(leader), Nodes),
+        "follower-mute" => Partition.Mute("a follower cannot send", Another(leader), Nodes),
         _ => Split(),
     };
 

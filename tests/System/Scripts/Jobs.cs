@@ -27,14 +27,14 @@ internal sealed class Jobs(ScriptRun run, DoozerdCluster cluster)
             victims.Start();
         }
 
-        await Wait.UntilAsync(() => Task.FromResult(!_runs.IsEmpty), "nobody runs the job");
+        await Wait.UntilAsync(() => Task.FromResult(!_runs.IsEmpty), "a process runs the job");
         var start = Stopwatch.GetTimestamp();
         for (var round = 0; Stopwatch.GetElapsedTime(start) < time; round++)
         {
             await Task.Delay(run.Draw(Pause), run.Stop);
             var what = await DisturbAsync(victims, round);
             var before = _runs.Count;
-            await Wait.UntilAsync(() => Task.FromResult(_runs.Count > before), $"nobody runs the job after: {what}", TimeSpan.FromSeconds(60));
+            await Wait.UntilAsync(() => Task.FromResult(_runs.Count > before), $"a process runs the job after: {what}", TimeSpan.FromSeconds(60));
             run.Print($"{what}; {Check(victims)}");
         }
 
@@ -80,12 +80,12 @@ internal sealed class Jobs(ScriptRun run, DoozerdCluster cluster)
                 var until = next.Began;
                 if (next.Attempt <= last.Attempt || !(victims.HadFault(last.By, last.Began, until) || _outages.Exists(outage => outage.Since <= until && outage.Until >= last.Began)))
                 {
-                    throw new ScriptFailure($"the run of {next.Due} was done again, and nobody had disturbed the first: {last}, {next}");
+                    throw new ScriptFailure($"the run of {next.Due} was repeated, although no fault affected the first attempt: {last}, {next}");
                 }
             }
             else if (next.First != last.Due + 1 || next.Due - next.First + 1 != next.Count)
             {
-                throw new ScriptFailure($"some seconds are in no run, or in two: {last}, {next}");
+                throw new ScriptFailure($"some due times belong to no run, or to two: {last}, {next}");
             }
             else
             {

@@ -8,7 +8,7 @@ namespace Orleans.Doozer.SystemTests.Scripts;
 /// </summary>
 internal sealed class Join(ScriptRun run, string program, string folder)
 {
-    private static readonly TimeSpan VotesLimit = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan VotesLimit = Deadline.Of(10);
     private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(60);
     private readonly List<ServerAddress> _addresses = [.. TestPorts.TakeForDoozerd(4).Select(port => new ServerAddress("127.0.0.1", port))];
     private readonly List<DoozerdProcess> _nodes = [];

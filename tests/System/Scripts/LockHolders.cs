@@ -36,7 +36,7 @@ internal sealed class LockHolders : IDisposable
             if (since < until)
             {
                 throw new ScriptFailure(
-                    $"token {held[i].Key} was held {Stopwatch.GetElapsedTime(since, until).TotalMilliseconds:0.0} ms before token {held[i - 1].Key} was let go");
+                    $"token {held[i].Key} was held {Stopwatch.GetElapsedTime(since, until).TotalMilliseconds:0.0} ms before token {held[i - 1].Key} was released");
             }
         }
 

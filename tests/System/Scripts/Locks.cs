@@ -32,7 +32,7 @@ internal sealed class Locks(ScriptRun run, DoozerdCluster cluster, TimeSpan leas
             var what = await DisturbAsync(holders);
             done[what] = done.GetValueOrDefault(what) + 1;
             var before = holders.Count;
-            await Wait.UntilAsync(() => Task.FromResult(holders.Count > before || watching.IsCompleted), $"nobody gets the lock after: {what}", MaxWait);
+            await Wait.UntilAsync(() => Task.FromResult(holders.Count > before || watching.IsCompleted), $"a process acquires the lock after: {what}", MaxWait);
             if (watching.IsCompleted)
             {
                 break;
@@ -80,7 +80,7 @@ internal sealed class Locks(ScriptRun run, DoozerdCluster cluster, TimeSpan leas
             {
                 var token = BitConverter.ToInt64(change.Value.Span);
                 _written++;
-                last = token > last ? token : throw new ScriptFailure($"the store took a write of holder {token} after one of {last}");
+                last = token > last ? token : throw new ScriptFailure($"the store accepted a write of holder {token} after one of {last}");
             }
         }
         catch (OperationCanceledException) when (stop.IsCancellationRequested)

@@ -6,7 +6,7 @@ namespace Orleans.Doozer.SystemTests.Scripts;
 /// <summary>Defines this project's command line.</summary>
 internal static class ScriptCommands
 {
-    public static RootCommand Create() => new("Scripts that start real doozerd processes, kill them, cut them off, and check what clients were told.")
+    public static RootCommand Create() => new("Scripts that start real doozerd processes, kill and partition them, and check the replies to clients.")
     {
         CreateDemo(),
         CreateFailover(),
@@ -176,10 +176,12 @@ internal static class ScriptCommands
     {
         var (uri, address) = (new Option<string>("--uri") { Required = true }, new Option<string>("--address") { Required = true });
         var lease = Number("--lease", "Seconds.", 2);
-        var command = new Command("instance") { uri, address, lease };
+        var isTcp = new Option<bool>("--tcp");
+        var command = new Command("instance") { uri, address, lease, isTcp };
         command.Hidden = true;
         command.SetAction((parsed, stop) => Instance.RunAsync(
-            parsed.GetRequiredValue(uri), parsed.GetRequiredValue(address), TimeSpan.FromSeconds(parsed.GetValue(lease)), stop));
+            parsed.GetRequiredValue(uri), parsed.GetRequiredValue(address), TimeSpan.FromSeconds(parsed.GetValue(lease)),
+            parsed.GetValue(isTcp), stop));
         return command;
     }
 

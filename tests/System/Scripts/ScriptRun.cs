@@ -12,12 +12,20 @@ internal sealed class ScriptRun
 {
     private const int Failed = 1;
     private const int Interrupted = 2;
+    private static readonly AsyncLocal<TextWriter> Redirected = new();
     private readonly long _start = TimeProvider.System.GetTimestamp();
 
     private ScriptRun(int seed, CancellationToken stop)
     {
         Random = new Random(seed);
         Stop = stop;
+    }
+
+    /// <summary>Gets or sets the destination of the scripts that the caller starts. The default is the console.</summary>
+    public static TextWriter Output
+    {
+        get => Redirected.Value ?? Console.Out;
+        set => Redirected.Value = value;
     }
 
     /// <summary>Gets the source of all randomness. A seed reproduces the choices, but not the timing of processes.</summary>
@@ -35,7 +43,7 @@ internal sealed class ScriptRun
     {
         var drawn = seed ?? Random.Shared.Next();
         var run = new ScriptRun(drawn, stop);
-        run.Print(Text($"the same order again: --seed {drawn}"));
+        run.Print(Text($"to repeat the random choices: --seed {drawn}"));
         return run.GuardAsync(act);
     }
 
@@ -65,7 +73,7 @@ internal sealed class ScriptRun
     }
 
     public void Print(string line) =>
-        Console.WriteLine(Text($"{TimeProvider.System.GetElapsedTime(_start).TotalSeconds,7:0.0} s  {line}"));
+        Output.WriteLine(Text($"{TimeProvider.System.GetElapsedTime(_start).TotalSeconds,7:0.0} s  {line}"));
 
     /// <summary>Returns a random duration up to a limit.</summary>
     public TimeSpan Draw(TimeSpan limit) => limit * Random.NextDouble();

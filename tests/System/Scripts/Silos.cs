@@ -139,7 +139,7 @@ internal sealed class Silos : IDisposable
     {
         await Task.Delay(pause, _run.Stop);
         var before = Interlocked.Read(ref _orders);
-        await Wait.UntilAsync(() => Task.FromResult(Interlocked.Read(ref _orders) > before + 20), $"orders go on after: {what}", AnswerLimit, _run.Stop);
+        await Wait.UntilAsync(() => Task.FromResult(Interlocked.Read(ref _orders) > before + 20), $"orders resume after: {what}", AnswerLimit, _run.Stop);
         if (!_wrong.IsEmpty)
         {
             throw new ScriptFailure($"{string.Join("; ", _wrong.Take(3))}; the data is kept in {_root}");
@@ -159,7 +159,7 @@ internal sealed class Silos : IDisposable
 
         foreach (var silo in started)
         {
-            await Wait.UntilAsync(() => IsServingAsync(silo), $"silo {silo + 1} takes orders; logs in {_root}", AnswerLimit, _run.Stop);
+            await Wait.UntilAsync(() => IsServingAsync(silo), $"silo {silo + 1} accepts orders; logs in {_root}", AnswerLimit, _run.Stop);
         }
     }
 

@@ -44,7 +44,7 @@ internal sealed class Soak(ScriptRun run, DoozerdCluster cluster)
         var rate = ScriptRun.Text($"{writes / (60.0 * minutes):0} writes/s and {reads / (60.0 * minutes):0} reads/s, worst minute's p99 of writes {worst:0} ms");
         return watch.Deaths.Count == 0
             ? $"{minutes} minutes at {rate}, {errors} errors; {Describe(watch, first)}"
-            : throw new ScriptFailure($"{watch.Deaths.Count} living nodes were taken for dead in {minutes} minutes at {rate}: {string.Join("; ", watch.Deaths)}");
+            : throw new ScriptFailure($"{watch.Deaths.Count} healthy nodes were declared dead in {minutes} minutes at {rate}: {string.Join("; ", watch.Deaths)}");
     }
 
     /// <summary>Returns a process's memory without mapped files, which excludes the journal's page cache.</summary>

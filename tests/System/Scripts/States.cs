@@ -77,7 +77,7 @@ internal sealed class States(ScriptRun run, DoozerdCluster cluster, int rate)
             {
                 if (isCertain)
                 {
-                    throw new ScriptFailure($"nobody else writes {grain}, and its last write was acknowledged: {exception.Message}");
+                    throw new ScriptFailure($"{grain} had an ETag conflict, although it has one writer whose last write was acknowledged: {exception.Message}");
                 }
 
                 Interlocked.Increment(ref _inconsistent);

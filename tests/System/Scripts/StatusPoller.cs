@@ -24,12 +24,12 @@ internal sealed class StatusPoller(IReadOnlyList<ServerAddress> nodes) : IDispos
         try
         {
             var took = await Wait.UntilAsync(
-                async () => AreAgreed(reports = await QueryAsync()), $"all {nodes.Count} nodes vote under one leader and lack nothing", timeout, stop);
+                async () => AreAgreed(reports = await QueryAsync()), $"all {nodes.Count} nodes are caught-up voters of one leader", timeout, stop);
             return (took, [.. reports.OfType<StatusReport>()]);
         }
         catch (TimeoutException exception)
         {
-            throw new TimeoutException($"{exception.Message}; they say: {string.Join("; ", reports.Select(Describe))}");
+            throw new TimeoutException($"{exception.Message}; they report: {string.Join("; ", reports.Select(Describe))}");
         }
     }
 
@@ -58,5 +58,5 @@ internal sealed class StatusPoller(IReadOnlyList<ServerAddress> nodes) : IDispos
 
     private static string Describe(StatusReport? report) => report is null ? "(no answer)"
         : $"{report.Node} of {report.ClusterId}: leader '{report.Leader}' at {report.BallotRound}, votes {report.Votes}, behind {report.Behind}, "
-            + $"revision {report.Revision}, voters {string.Join(' ', report.Voters)}, register kept by {string.Join(' ', report.Register)}";
+            + $"revision {report.Revision}, voters {string.Join(' ', report.Voters)}, register acceptors {string.Join(' ', report.Register)}";
 }

@@ -4,6 +4,7 @@ namespace Orleans.Doozer.SystemTests;
 
 /// <summary>Tests 'doozer access' for operators and for members, who may query their own access.</summary>
 [Collection(PrivateTests.Name)]
+[Trait(Tier.Name, Tier.Ci)]
 public sealed class AccessCommandTests(PrivateNode shared)
 {
     [Fact]

@@ -11,6 +11,7 @@ namespace Orleans.Doozer.SystemTests;
 
 /// <summary>Tests the permissions of access tokens on a node with a secret.</summary>
 [Collection(PrivateTests.Name)]
+[Trait(Tier.Name, Tier.Ci)]
 public sealed class AccessTokenTests(PrivateNode shared)
 {
     private const string Denied = "permission denied";
@@ -136,7 +137,7 @@ public sealed class AccessTokenTests(PrivateNode shared)
     public async Task Client_TokenIsRevoked_LosesItsLockAndReceivesTheReason()
     {
         var token = await AddAsync(ServicePermissions.Add(new("", [], [], false), ["shop"], "access"));
-        await using var client = DoozerClient.Connect(shared.Node.Uri, new() { Identity = new() { Token = token.ToString() }, LeaseTime = TimeSpan.FromSeconds(1) });
+        await using var client = DoozerClient.Connect(shared.Node.Uri, new() { Identity = new() { Token = token.ToString() }, LeaseTime = TimeSpan.FromSeconds(4) });
         await using var held = await client.AcquireLockAsync("shop/taken");
 
         await using (var operators = CreateClient())

@@ -25,6 +25,7 @@ public sealed class CertifiedNode : IAsyncLifetime
 }
 
 /// <summary>Tests authentication with client certificates.</summary>
+[Trait(Tier.Name, Tier.Ci)]
 public sealed class CertificateTests(CertifiedNode shared) : IClassFixture<CertifiedNode>
 {
     [Theory]

@@ -17,14 +17,12 @@ internal static class PortProbe
     public const int Register = 15_000;
     public const int Gateway = 20_000;
 
-    private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(10);
-
     /// <summary>Sends a valid request for the port and reads until the node closes the connection or stops sending.</summary>
     public static async Task<string> ProbeAsync(DoozerdProcess node, int offset, ClusterIdentity? identity)
     {
         using var client = new TcpClient();
         await client.ConnectAsync(node.Address.Host, node.Port + offset);
-        using var timeout = new CancellationTokenSource(MaxWait);
+        using var timeout = new CancellationTokenSource(Deadline.Of(10));
         var got = new MemoryStream();
         try
         {

@@ -37,7 +37,7 @@ public sealed class PrivateNode : IAsyncLifetime
 
         // A caller that presents the last secret first is accepted only after the node has loaded that secret too.
         var caller = string.Join('\n', Enumerable.Reverse(secrets));
-        await Wait.UntilAsync(async () => await IsAcceptedAsync(Node, caller) && (secrets.Contains(Secret) || !await IsAcceptedAsync(Node, Secret)), "the changed file counts");
+        await Wait.UntilAsync(async () => await IsAcceptedAsync(Node, caller) && (secrets.Contains(Secret) || !await IsAcceptedAsync(Node, Secret)), "the node has reloaded its secrets");
     }
 
     /// <summary>Checks whether a node accepts a client with these secrets.</summary>

@@ -48,7 +48,7 @@ public sealed class SecretChangeTests(ITestOutputHelper output) : IAsyncLifetime
             Write("client", secrets);
             foreach (var node in _nodes)
             {
-                await Wait.UntilAsync(async () => await PrivateNode.IsAcceptedAsync(node, caller) == isLetIn, "the changed file counts");
+                await Wait.UntilAsync(async () => await PrivateNode.IsAcceptedAsync(node, caller) == isLetIn, "the node has reloaded its secrets");
             }
         }
 

@@ -11,16 +11,13 @@ public sealed class TrafficTests
     // This marker is part of a path and a value, and no other program sends it.
     private const string Marker = "a-word-that-nobody-else-says-7f3a91c2";
 
-    [Theory]
+    [SkippableTheory]
     [Trait(Tier.Name, Tier.Ci)]
     [InlineData(true)]
     [InlineData(false)]
     public async Task Eavesdropper_OnTheNetwork_ReadsPathsAndValuesOnlyWithoutSecret(bool hasSecret)
     {
-        if (!System.Environment.IsPrivilegedProcess)
-        {
-            return;
-        }
+        Skip.IfNot(OperatingSystem.IsLinux() && Environment.IsPrivilegedProcess, "capturing packets needs root on Linux");
 
         var secret = hasSecret ? ClusterSecret.Create() : null;
         var data = Directory.CreateTempSubdirectory("doozer-traffic-");

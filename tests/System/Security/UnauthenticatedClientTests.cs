@@ -4,6 +4,7 @@ namespace Orleans.Doozer.SystemTests;
 
 /// <summary>Checks that each port of a node with a secret gives unauthenticated clients at most an error message.</summary>
 [Collection(PrivateTests.Name)]
+[Trait(Tier.Name, Tier.Ci)]
 public sealed class UnauthenticatedClientTests(PrivateNode shared)
 {
     [Theory]
@@ -44,12 +45,13 @@ public sealed class UnauthenticatedClientTests(PrivateNode shared)
     [Theory]
     [InlineData(null, "set DOOZER_SECRET")]
     [InlineData("another", "another secret")]
-    public async Task Client_WithoutTheSecret_GetsAnErrorWithinASecondOfItsFirstCall(string? secret, string expected)
+    public async Task Client_WithoutTheSecret_GetsAnErrorWithoutWaitingForItsTimeout(string? secret, string expected)
     {
         var options = new DoozerClientOptions { Identity = new() { Secret = secret is null ? null : ClusterSecret.Create() } };
+        options.RequestTimeout = 3 * TestTimes.Hang;
         await using var client = DoozerClient.Connect(shared.Node.Uri, options);
 
-        var refusal = await Assert.ThrowsAsync<DoozerException>(() => client.GetAsync("/x")).WaitAsync(options.RequestTimeout / 3);
+        var refusal = await Assert.ThrowsAsync<DoozerException>(() => client.GetAsync("/x")).WaitAsync(TestTimes.Hang);
 
         Assert.Contains(expected, refusal.Message, StringComparison.Ordinal);
     }

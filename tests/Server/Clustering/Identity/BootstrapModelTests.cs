@@ -18,18 +18,19 @@ public sealed class BootstrapModelTests
     {
         None,
         SilentNodesAreNotAwaited,
-        BootstrapsWithoutSayingSoFirst,
+        BootstrapNotAnnounced,
         PromisesEveryCandidate,
         LostDiskBootstrapsAgain,
     }
 
     [Fact]
+    [Trait(Tier.Name, Tier.Ci)]
     public void ThreeNodes_AnyOrder_FormOneCluster() =>
         Assert.All(Enumerable.Range(1, Seeds), seed => Assert.Equal("one cluster", Run(seed, Bug.None)));
 
     [Theory]
     [InlineData(Bug.SilentNodesAreNotAwaited)]
-    [InlineData(Bug.BootstrapsWithoutSayingSoFirst)]
+    [InlineData(Bug.BootstrapNotAnnounced)]
     [InlineData(Bug.PromisesEveryCandidate)]
     [InlineData(Bug.LostDiskBootstrapsAgain)]
     public void ThreeNodes_WithAnInjectedBug_HaveTwoClusters(Bug bug) =>
@@ -127,7 +128,7 @@ public sealed class BootstrapModelTests
             var addresses = bug == Bug.SilentNodesAreNotAwaited ? [.. _known.Where(_answers.ContainsKey)] : _known;
             var facts = RegisterFacts.Bootstrap(self, _answers);
             var (step, about) = IdentityRules.Bootstrap(addresses, facts);
-            var isBold = bug == Bug.BootstrapsWithoutSayingSoFirst;
+            var isBold = bug == Bug.BootstrapNotAnnounced;
             (_isCandidate, var bootstraps) = IdentityRules.Announce(step, facts, _isCandidate || isBold, _asksByName || isBold);
             _isCandidate = _isCandidate && _promise.TryGive(new(self, address));
             if (!_isCandidate)

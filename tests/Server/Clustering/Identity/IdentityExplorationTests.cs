@@ -1,11 +1,9 @@
-using System.Globalization;
 using Xunit.Abstractions;
 
 namespace Orleans.Doozer.Clustering.Tests.Identity;
 
 /// <summary>
-/// Checks the invariants of cluster identity against the shipping rules. <c>DOOZER_TEST_IDENTITY_FAULTS</c> sets how many
-/// faults and operator mistakes are combined: one by default, and two in CI.
+/// Checks the invariants of cluster identity against the shipping rules. It combines up to two faults or operator mistakes.
 /// <list type="number">
 /// <item>A minority never stops a running majority, except by a recovery confirmed while that majority was unreachable.</item>
 /// <item>Two clusters that reach each other do not both keep serving.</item>
@@ -16,8 +14,7 @@ namespace Orleans.Doozer.Clustering.Tests.Identity;
 /// </summary>
 public sealed class IdentityExplorationTests(ITestOutputHelper output)
 {
-    private static readonly int Faults =
-        int.Parse(Environment.GetEnvironmentVariable("DOOZER_TEST_IDENTITY_FAULTS") ?? "1", CultureInfo.InvariantCulture);
+    private const int Faults = 2;
 
     /// <summary>What happened before the exploration begins. Earlier disks remain as spares.</summary>
     public enum Past
@@ -53,6 +50,7 @@ public sealed class IdentityExplorationTests(ITestOutputHelper output)
 
     [Theory]
     [MemberData(nameof(Starts))]
+    [Trait(Tier.Name, Tier.Ci)]
     public void Rules_AnyFaultsAndMistakes_KeepTheInvariants(int size, int voters, Past past)
     {
         var explorer = new Explorer();

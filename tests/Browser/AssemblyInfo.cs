@@ -1,0 +1,1 @@
+[assembly: AssemblyTrait(Tier.Name, Tier.Ci)]
