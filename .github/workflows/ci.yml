@@ -17,7 +17,7 @@ jobs:
           global-json-file: global.json
       - run: sudo --preserve-env=PATH,DOTNET_ROOT .ci/run
 
-  # The drills need Linux, so the other systems run the everyday suite.
+  # The second tier needs Linux, so the other systems run the first.
   test:
     strategy:
       fail-fast: false
@@ -30,4 +30,4 @@ jobs:
       - uses: actions/setup-dotnet@v5
         with:
           global-json-file: global.json
-      - run: dotnet test Orleans.Doozer.sln -c Release -m:1
+      - run: dotnet test Orleans.Doozer.sln -c Release

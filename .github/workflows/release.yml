@@ -12,21 +12,11 @@ jobs:
   test:
     uses: ./.github/workflows/ci.yml
 
-  upgrade:
-    runs-on: ubuntu-latest
-    timeout-minutes: 45
-    steps:
-      - uses: actions/checkout@v5
-        with:
-          # The earlier releases are built from the history.
-          fetch-depth: 0
-      - uses: actions/setup-dotnet@v5
-        with:
-          global-json-file: global.json
-      - run: .ci/upgrade
+  scheduled:
+    uses: ./.github/workflows/scheduled.yml
 
   build:
-    needs: [test, upgrade]
+    needs: [test, scheduled]
     strategy:
       matrix:
         include:

@@ -1,0 +1,122 @@
+# shellcheck shell=bash
+# The steps that .ci/run and .ci/scheduled share. Both end with report, whose last line is "N passed, N failed".
+set -uo pipefail
+cd "$(dirname "${BASH_SOURCE[0]}")/.." || exit 1
+export DOTNET_NOLOGO=1 DOTNET_CLI_TELEMETRY_OPTOUT=1 CI=true MSBUILDDISABLENODEREUSE=1
+
+# Share one compiler server: starting the compiler takes longer than compiling a project.
+export UseSharedCompilation=true
+work=$(mktemp -d)
+trap 'rm -rf "$work"; dotnet build-server shutdown --vbcscompiler >/dev/null' EXIT
+touch "$work/tests.log" "$work/failures"
+
+title=""
+step() {
+  [ -z "$title" ] || printf '== %s: %d s\n' "$title" $((SECONDS - since))
+  title=$1 since=$SECONDS
+  printf '\n== %s\n' "$title"
+}
+
+fail() {
+  printf '\n%s\n0 passed, 1 failed\n' "$1"
+  exit 1
+}
+
+# start NAME COMMAND runs a command in the background. finish NAME... waits for such commands and prints their output.
+declare -A started
+start() {
+  "${@:2}" >"$work/$1.log" 2>&1 &
+  started[$1]=$!
+}
+
+finish() {
+  local name status=0
+  for name in "$@"; do
+    if wait "${started[$name]}"; then
+      printf -- '-- %s\n' "$name"
+    else
+      printf -- '-- %s FAILED\n' "$name"
+      status=1
+    fi
+    tail -n 40 "$work/$name.log"
+  done
+  return $status
+}
+
+# require_tools PROGRAM:PACKAGE... installs the Debian package of each missing program, and fails if one is still missing.
+require_tools() {
+  local tool missing=()
+  for tool in "$@"; do
+    has_tool "${tool%:*}" || missing+=("${tool#*:}")
+  done
+  [ ${#missing[@]} -gt 0 ] || return 0
+
+  echo "installing ${missing[*]}"
+  apt-get update -qq
+  DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends "${missing[@]}" >/dev/null
+  for tool in "$@"; do
+    has_tool "${tool%:*}" || { echo "${tool%:*} could not be installed; install the package ${tool#*:} and run again"; return 1; }
+  done
+}
+
+has_tool() { [ -e "$1" ] || command -v "$1" >/dev/null; }
+
+# build PROGRAM:PACKAGE... builds the solution while it installs these tools, and those of the native build and the second tier.
+build() {
+  [ "$(id -u)" = 0 ] || fail "$0 needs root, because its tests create network namespaces and mount disks; run it with sudo"
+  start tools require_tools chromium:chromium ip:iproute2 clang:clang cc:gcc /usr/include/zlib.h:zlib1g-dev ps:procps "$@"
+  dotnet build Orleans.Doozer.sln -c Release -v q || fail "the build failed"
+  finish tools || fail "a required tool is missing; see above"
+}
+
+# Packing compares each package with every release. The last two ship inside doozerd and are packed only for this comparison.
+export DOOZER_TEST_PACKAGES="$work/packages"
+pack() {
+  dotnet pack Orleans.Doozer.sln -c Release --no-build -o "$DOOZER_TEST_PACKAGES" -v q \
+    && dotnet pack src/Orleans.Doozer.Gateway -c Release --no-build -p:IsPackable=true -o "$work/parts" -v q \
+    && dotnet pack src/Orleans.Doozer.Viewer -c Release --no-build -p:IsPackable=true -p:NoWarn=NU5104 -o "$work/parts" -v q \
+    && return
+  echo "If an error above begins with CP, released programs would no longer compile or run. Keep the old member and add the new"
+  echo "one beside it: an overload, an init property or a member with a default body. See tests/System/Released/README.md."
+  return 1
+}
+
+# publish PROJECT compiles a program to native code. It uses the libraries that are already built, which tests may be reading.
+publish() {
+  dotnet publish "$1" -c Release -r linux-x64 -p:BuildProjectReferences=false -o "$work/programs" -v q
+}
+
+# One command publishes both programs, because each restores the projects that they share.
+publish_programs() { publish client/Doozer.Cli && publish silo; }
+
+# Makes the tests that start processes use the native programs, which users get.
+use_published_programs() {
+  export DOOZER_TEST_DOOZERD="$work/programs/doozerd" DOOZER_TEST_DOOZER="$work/programs/doozer"
+  "$DOOZER_TEST_DOOZERD" -v || fail "the published doozerd does not start"
+  "$DOOZER_TEST_DOOZER" -v || fail "the published doozer does not start"
+}
+
+# check COMMAND runs a command whose failure fails the run, but does not stop it.
+check() { "$@" || echo "$*" >>"$work/failures"; }
+
+# tests PROJECT OPTION... runs tests that are already built.
+tests() { dotnet test "$@" -c Release --no-build 2>&1 | tee -a "$work/tests.log"; }
+
+# Each test assembly prints one line: "Passed!  - Failed:     0, Passed:    16, Skipped:     0, Total:    16, Duration: ..."
+count() { grep -oE "$1: +[0-9]+" "$work/tests.log" | awk '{ sum += $2 } END { print sum + 0 }'; }
+
+# Every tool is installed, so a skipped test is a failure.
+report() {
+  local passed failed skipped
+  passed=$(count Passed) failed=$(count Failed) skipped=$(count Skipped)
+  step "result after $SECONDS s"
+
+  # A reader may see only the end of the output, so each failure is repeated with its message.
+  grep -A 12 -E '^ +Failed [A-Za-z]' "$work/tests.log" | cut -c 1-300 | tail -n 80
+  sed -n 's/^ \+Skipped \([A-Za-z]\)/unexpected skip: \1/p' "$work/tests.log"
+  sed 's/^/failed: /' "$work/failures"
+  failed=$((failed + skipped))
+  [ "$failed" -gt 0 ] || failed=$(wc -l <"$work/failures")
+  printf '\n%d passed, %d failed\n' "$passed" "$failed"
+  [ "$failed" -eq 0 ] && [ "$passed" -gt 0 ]
+}

@@ -1,0 +1,22 @@
+# The third test tier. The release workflow calls it too.
+name: Scheduled
+on:
+  schedule:
+    - cron: "17 2 * * *"
+  workflow_dispatch:
+  workflow_call:
+permissions:
+  contents: read
+jobs:
+  scheduled:
+    runs-on: ubuntu-latest
+    timeout-minutes: 120
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          # The earlier releases are built from the history.
+          fetch-depth: 0
+      - uses: actions/setup-dotnet@v5
+        with:
+          global-json-file: global.json
+      - run: sudo --preserve-env=PATH,DOTNET_ROOT .ci/scheduled
