@@ -25,7 +25,21 @@ internal static class JobRules
         var due = FindDue(state, old, now);
         return state.Turn is not null && due is not null
             ? null
-            : state with { Plan = plan, Next = schedule.After(now), Turn = state.Turn ?? due };
+            : state with { Plan = plan, Next = FindNext(state, schedule, now), Turn = state.Turn ?? due };
+    }
+
+    /// <summary>
+    /// Returns the first due time of a new or resumed schedule. <paramref name="now"/> is only a lower bound of the store's time,
+    /// so another process may already have run a later due time, which must not become due again.
+    /// </summary>
+    public static DateTimeOffset? FindNext(JobState state, JobSchedule schedule, DateTimeOffset now)
+    {
+        // A manual run covers no due time.
+        var latest = state.Turn is { Count: > 0 } ? state.Turn : state.Last?.Turn;
+
+        // After the store's clock was set back, the due times that ran early run again.
+        var wasRewound = state.Next <= latest?.Due;
+        return schedule.After(latest is { Count: > 0 } && latest.Due > now && !wasRewound ? latest.Due : now);
     }
 
     /// <summary>

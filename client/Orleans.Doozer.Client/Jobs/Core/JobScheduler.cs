@@ -225,7 +225,7 @@ internal sealed class JobScheduler(IReadOnlyDictionary<string, JobPlan> plans, R
         job.IsPlanStored = true;
 
         // Resuming a job clears its next due time, which is recomputed here.
-        return job.State.Next is null && job.Schedule?.After(now) is { } next
+        return job.State.Next is null && job.Schedule is { } schedule && JobRules.FindNext(job.State, schedule, now) is { } next
             ? new(job.Name, job.Revision, job.State with { Next = next }, null)
             : null;
     }

@@ -176,6 +176,39 @@ public sealed class JobSchedulerTests
         Assert.Equal(("0 3 * * *", Ten.AddHours(-8), Ten.AddHours(17)), (saved.Plan.Cron, saved.Turn?.Due, saved.Next));
     }
 
+    /// <summary>The estimate of the store's time is still before 10:00, which another process has already run.</summary>
+    [Theory]
+    [InlineData(1, 12, 11)] // The schedule is replaced.
+    [InlineData(1, null, 11)] // The job was paused and resumed as well.
+    [InlineData(0, 10, 10)] // The run was manual, so it covers no due time.
+    [InlineData(1, 10, 10)] // The store's clock was set back, so the due time runs again.
+    public void Plan_ReplacedWithALaggingClock_SkipsTheDueTimeThatHasRun(int count, int? oldNext, int newNext)
+    {
+        var board = NewScheduler("Shop", "0 * * * *");
+        See(board, new()
+        {
+            Plan = new("0 */2 * * *", "UTC"),
+            Next = oldNext is { } hour ? Ten.AddHours(hour - 10) : null,
+            Last = new(new(Ten, Ten, count, 1), Ten, Ten, "other", null),
+        });
+
+        var saved = Assert.IsType<JobStep.Save>(board.Next(Ten.AddSeconds(-1), true)).State;
+
+        Assert.Equal(Ten.AddHours(newNext - 10), saved.Next);
+    }
+
+    [Fact]
+    public void Resume_WithALaggingClock_SkipsTheDueTimeThatHasRun()
+    {
+        var (board, state) = Start(AtTwo);
+        var due = state.Next!.Value;
+        See(board, JobRules.Resume(state with { Last = new(new(due, due, 1, 1), due, due, "other", null) }, isRunning: false));
+
+        var saved = Assert.IsType<JobStep.Save>(board.Next(due.AddSeconds(-1), true)).State;
+
+        Assert.Equal(due.AddDays(1), saved.Next);
+    }
+
     [Fact]
     public void State_OfAnEarlierVersion_IsAdoptedByTheApplicationOnce()
     {
