@@ -1,34 +1,40 @@
-using System.Diagnostics;
+using Orleans.Doozer.Testing;
 
 namespace Orleans.Doozer.ClientSimulation;
 
 public sealed class ClientSimulationTests
 {
-    // Seeds 68 and 132 cover the timeout of the probe for a partitioned node.
-    private static readonly string[] RegressionSeeds = ["68", "132"];
+    private const string FaultScenarios = "PartitionedHolder LostProbe JobStaleClock JobFailover JobDaylightSaving";
 
     /// <summary>The second process starts at a later seed, so a run also must not depend on the runs before it.</summary>
     [Fact]
-    public async Task Seeds_InTwoProcesses_PassWithTheSameTraces()
+    public async Task MixedScenario_InTwoProcesses_PassesWithTheSameTraces()
     {
-        var hashes = await Task.WhenAll(SweepAsync(from: 1, seeds: 40), SweepAsync(from: 31, seeds: 10));
+        var first = await SweepAsync("--seeds 40 --hashes");
+        var second = await SweepAsync("--from 36 --seeds 5 --hashes");
 
-        Assert.Equal(40 + RegressionSeeds.Length, hashes[0].Length);
-        Assert.Equal(hashes[0][30..], hashes[1]);
+        Assert.Equal(40, HashesOf(first).Length);
+        Assert.Equal(HashesOf(first)[35..], HashesOf(second));
     }
 
-    private static async Task<string[]> SweepAsync(int from, int seeds)
+    [Fact]
+    public Task FaultScenarios_WithTheFirstSeeds_Pass() => SweepAsync($"--scenario {FaultScenarios} --seeds 2");
+
+    [Fact]
+    [Trait(Tier.Name, Tier.Ci)]
+    public Task FaultScenarios_WithMoreSeeds_Pass() => SweepAsync($"--scenario {FaultScenarios} --from 3 --seeds 18");
+
+    [Fact]
+    [Trait(Tier.Name, Tier.Ci)]
+    public Task Jobs_InHealthyProcesses_AreSpreadWithFewConflicts() => SweepAsync("--scenario JobBalance JobBurst");
+
+    private static async Task<string> SweepAsync(string arguments)
     {
-        string[] arguments =
-        [
-            typeof(Program).Assembly.Location, "--hashes",
-            "--from", $"{from}", "--seeds", $"{seeds}", "--also", .. RegressionSeeds,
-        ];
-        var dotnet = Environment.GetEnvironmentVariable("DOTNET_HOST_PATH") ?? "dotnet";
-        using var process = Process.Start(new ProcessStartInfo(dotnet, arguments) { RedirectStandardOutput = true })!;
-        var output = await process.StandardOutput.ReadToEndAsync();
-        await process.WaitForExitAsync();
-        Assert.True(process.ExitCode == 0, output);
-        return [.. output.Split('\n').Where(line => line.Contains(" hash ", StringComparison.Ordinal))];
+        var (exitCode, output) = await SimulationProcess.RunAsync(arguments);
+        Assert.True(exitCode == 0, output);
+        return output;
     }
+
+    private static string[] HashesOf(string output) =>
+        [.. output.Split('\n').Where(line => line.Contains(" hash ", StringComparison.Ordinal))];
 }

@@ -8,7 +8,7 @@ namespace Orleans.Doozer.ClientSimulation;
 /// </summary>
 internal sealed class DecidedLog
 {
-    private static readonly StateMachineOptions Options = new() { History = 2000, Requests = 2000 };
+    private static readonly StateMachineOptions Options = new() { History = 10_000, Requests = 10_000 };
     private readonly World _world;
     private readonly StateMachine _machine;
     private Revision _next;
@@ -50,6 +50,7 @@ internal sealed class DecidedLog
                 _world.Note($"  {change.Revision} {change.Kind} {change.Path} {change.Text}");
                 Changes.Add(change);
                 _world.Jobs.Changed(change);
+                _world.Claims.Changed(change);
                 _world.Locks.Changed(change);
             }
         }

@@ -36,10 +36,11 @@ internal sealed class LockCheck(World world)
         if (change.Kind == DoozerEventKind.Delete)
         {
             _deletedAt.TryAdd(change.Path, world.Now);
+            Audit();
         }
         else if (change.Path == Guarded && _deletedAt.ContainsKey(change.Text))
         {
-            world.Fail($"a write through {change.Text} was accepted after that entry was deleted");
+            Fail($"a write through {change.Text} was accepted after that entry was deleted");
         }
     }
 
@@ -64,12 +65,12 @@ internal sealed class LockCheck(World world)
             var rivals = _holders.FindAll(other => Counts(other) && other.Path == holder.Path);
             if (!holder.IsShared && rivals.Count > holder.Places)
             {
-                world.Fail($"{holder.Path} has too many holders: {string.Join(", ", rivals)}");
+                Fail($"{holder.Path} has too many holders: {string.Join(", ", rivals)}");
             }
 
             if (!world.Log.State.Stat(holder.Entry).IsFile)
             {
-                world.Fail($"{holder} has lost its entry, but Lost is not canceled");
+                Fail($"{holder} has lost its entry, but Lost is not canceled");
             }
         }
     }
@@ -81,6 +82,8 @@ internal sealed class LockCheck(World world)
 
     /// <summary>The client keeps held locks in a static table, which would keep every finished run in memory.</summary>
     public void ReleaseAll() => _holders.ToList().ForEach(holder => _ = holder.Lock.DisposeAsync().AsTask());
+
+    private void Fail(string violation) => world.Fail(nameof(LockCheck), violation);
 
     private bool Counts(Holder holder) => holder.IsLive
         && !(_broken.Contains(holder.Entry) && _deletedAt.TryGetValue(holder.Entry, out var at) && world.Now - at < LongestLease);

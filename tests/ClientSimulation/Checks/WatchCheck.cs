@@ -36,7 +36,7 @@ internal sealed class WatchCheck(World world)
         var due = FindDue(watch);
         if ((due?.Revision, due?.Path, due?.Kind) != (change.Revision, change.Path, change.Kind))
         {
-            world.Fail($"{watch} received revision {change.Revision} instead of {due?.Revision}");
+            Fail($"{watch} received revision {change.Revision} instead of {due?.Revision.ToString() ?? "none"}");
         }
 
         watch.Next = change.Revision.Next;
@@ -48,12 +48,14 @@ internal sealed class WatchCheck(World world)
         var next = watch.Next ?? watch.From;
         if (next >= world.Log.Oldest && next.Value > world.Log.State.Revision.Value - world.History + 1)
         {
-            world.Fail($"{watch} was refused at revision {next}, which is still in the history");
+            Fail($"{watch} was refused at revision {next}, which is still in the history");
         }
     }
 
     public string? FindPending() => _open.Where(watch => !watch.Machine.IsDead && FindDue(watch) is not null)
         .Select(watch => $"{watch} has not received revision {FindDue(watch)!.Revision}").FirstOrDefault();
+
+    public void Fail(string violation) => world.Fail(nameof(WatchCheck), violation);
 
     private DoozerEvent? FindDue(Watch watch) =>
         world.Log.Changes.Find(change => change.Revision >= (watch.Next ?? watch.From) && watch.Glob.IsMatch(change.Path));

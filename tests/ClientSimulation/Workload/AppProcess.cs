@@ -1,52 +1,31 @@
-using Microsoft.Extensions.DependencyInjection;
-using Microsoft.Extensions.Logging.Abstractions;
-using Microsoft.Extensions.Options;
+using Microsoft.Extensions.Hosting;
 
 namespace Orleans.Doozer.ClientSimulation;
 
-/// <summary>An application process with a real client. It takes locks, leads, watches, writes and runs a scheduled job.</summary>
+/// <summary>An application process with a real client. A scenario gives it its activities.</summary>
 internal sealed class AppProcess : IDisposable
 {
-    private static readonly IServiceScopeFactory Scopes =
-        new ServiceCollection().BuildServiceProvider().GetRequiredService<IServiceScopeFactory>();
-
     private readonly World _world;
     private readonly CancellationTokenSource _stop = new();
-    private readonly JobService _jobs;
-    private readonly Task _finite;
-    private readonly Task _endless;
+    private readonly List<Task> _finite = [];
+    private readonly List<Task> _endless = [];
+    private BackgroundService? _service;
 
-    public AppProcess(World world, string name, int version, string cron)
+    public AppProcess(World world, Machine machine, DoozerClientOptions options, BugInjector bugs)
     {
-        (_world, Version, Machine) = (world, version, new(world, name));
-        var options = new DoozerClientOptions
-        {
-            Owner = name,
-            Author = name,
-            FrontDoors = 3,
-            LeaseTime = TimeSpan.FromSeconds(world.Pick(4, 10, 10, 20)),
-            RequestTimeout = TimeSpan.FromSeconds(world.Pick(2, 5, 15)),
-            SilenceTimeout = TimeSpan.FromSeconds(world.Pick(0.6, 2, 2)),
-            PageSize = world.Pick(2, 1000),
-        };
-        world.Note($"{name} starts: lease {options.LeaseTime}, request timeout {options.RequestTimeout}");
-        Client = new(_ => new Transport(world, Machine), options, new ClusterConnection(), Machine, ownedResource: null, loggers: null);
-        _jobs = new(
-            Client, Scopes, [new("report", new(cron, "UTC"), null, RunJobAsync)], Options.Create(new ScheduledJobsOptions()),
-            Options.Create(options), NullLogger<JobService>.Instance, clock: Machine);
-        _ = _jobs.StartAsync(default);
-        var (locks, watches) = (new LockUser(world, this), new WatchUser(world, this));
-        _finite = Task.WhenAll(
-            Repeat(locks.UseAsync), Repeat(locks.UseAsync), Repeat(watches.WriteAsync), Repeat(watches.GlanceAsync));
-        _endless = Task.WhenAll(
-            world.GuardAsync(_jobs.ExecuteTask!),
-            Repeat(watches.FollowAsync, isEndless: true),
-            world.Chance(0.6) ? Repeat(locks.LeadAsync, isEndless: true) : Task.CompletedTask);
+        (_world, Machine, Options, Bugs) = (world, machine, bugs.Apply(options), bugs);
+        (options.Owner, options.Author, options.FrontDoors) = (machine.Name, machine.Name, world.Nodes.Length);
+        world.Note($"{machine.Name} starts: lease {options.LeaseTime}, request timeout {options.RequestTimeout}");
+        Client = bugs.Apply(new DoozerClient(
+            _ => new Transport(world, machine, bugs), options, new ClusterConnection(), machine,
+            ownedResource: null, loggers: null));
     }
 
-    public int Version { get; }
-
     public Machine Machine { get; }
+
+    public DoozerClientOptions Options { get; }
+
+    public BugInjector Bugs { get; }
 
     public DoozerClient Client { get; }
 
@@ -56,6 +35,18 @@ internal sealed class AppProcess : IDisposable
 
     public Task SleepAsync(TimeSpan time, CancellationToken cancellationToken) =>
         Task.WhenAny(Task.Delay(time, Machine, cancellationToken));
+
+    /// <summary>Runs a hosted service until the process stops.</summary>
+    public void Host(BackgroundService service)
+    {
+        _service = service;
+        _ = service.StartAsync(default);
+        _endless.Add(_world.GuardAsync(service.ExecuteTask!));
+    }
+
+    /// <summary>Repeats an action until the faults end or, if it is endless, until the process stops.</summary>
+    public void Repeat(Func<Task> action, bool isEndless = false) =>
+        (isEndless ? _endless : _finite).Add(_world.GuardAsync(LoopAsync(action, isEndless)));
 
     public void Stop(bool isGraceful)
     {
@@ -72,55 +63,36 @@ internal sealed class AppProcess : IDisposable
     }
 
     public string? FindPending() => IsStopping ? $"{Machine.Name} has not been replaced"
-        : _finite.IsCompleted ? null : $"a call of {Machine.Name} has not returned";
+        : _finite.TrueForAll(task => task.IsCompleted) ? null : $"a call of {Machine.Name} has not returned";
 
     public void Dispose()
     {
-        _jobs.Dispose();
+        _service?.Dispose();
         _stop.Dispose();
         Machine.Kill();
     }
 
     private async Task ShutDownAsync()
     {
-        await Task.WhenAll(_stop.CancelAsync(), _jobs.StopAsync(default), _finite, _endless);
+        await Task.WhenAll([_stop.CancelAsync(), _service?.StopAsync(default) ?? Task.CompletedTask, .. _finite, .. _endless]);
         await Client.DisposeAsync();
         Dispose();
     }
 
-    /// <summary>Repeats an action until the faults end or, if it is endless, until the process stops.</summary>
-    private Task Repeat(Func<Task> action, bool isEndless = false)
+    private async Task LoopAsync(Func<Task> action, bool isEndless)
     {
-        return _world.GuardAsync(LoopAsync());
-
-        async Task LoopAsync()
+        while (!Stopping.IsCancellationRequested && (isEndless || _world.HealedAt is null))
         {
-            while (!Stopping.IsCancellationRequested && (isEndless || !_world.IsHealed))
+            try
             {
-                try
-                {
-                    await SleepAsync(_world.Seconds(0.01, 2), Stopping);
-                    await action();
-                }
-                catch (Exception exception) when (exception is DoozerUnavailableException or DoozerOutcomeUnknownException
-                    || (exception is OperationCanceledException && Stopping.IsCancellationRequested))
-                {
-                    _world.Count("failed calls");
-                }
+                await SleepAsync(_world.Seconds(0.01, 2), Stopping);
+                await action();
+            }
+            catch (Exception exception) when (exception is DoozerUnavailableException or DoozerOutcomeUnknownException
+                || (exception is OperationCanceledException && Stopping.IsCancellationRequested))
+            {
+                _world.Count("failed calls");
             }
         }
-    }
-
-    private async Task RunJobAsync(ScheduledRun run, CancellationToken stopping)
-    {
-        _world.Note($"{Machine.Name} runs the job due at {run.Due:mm:ss}");
-        await SleepAsync(_world.Seconds(0.01, _world.Pick(0.1, 3)), stopping);
-        if (stopping.IsCancellationRequested)
-        {
-            // Many libraries report a cancellation with an exception type of their own.
-            throw _world.Chance(0.5) ? new OperationCanceledException(stopping) : new IOException("the call was canceled");
-        }
-
-        _world.Jobs.Completed(run);
     }
 }

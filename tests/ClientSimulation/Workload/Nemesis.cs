@@ -1,11 +1,11 @@
 namespace Orleans.Doozer.ClientSimulation;
 
 /// <summary>Injects random faults. When it stops, one node may stay partitioned: the other two are a majority.</summary>
-internal sealed class Nemesis(World world)
+internal sealed class Nemesis(World world, Deployment deployment)
 {
     private TimeSpan _faultsEnd;
 
-    public void Start(TimeSpan duration, Action healed)
+    public void Start(TimeSpan duration)
     {
         var (interval, trouble) = (world.Pick(2, 5, 12), world.Pick(0, 0.01, 0.05));
         world.Network.Trouble = trouble;
@@ -15,20 +15,15 @@ internal sealed class Nemesis(World world)
         }
 
         TimeSpan UntilFaultsEnd() => _faultsEnd > world.Now ? _faultsEnd - world.Now : default;
-        world.Scheduler.After(duration, () => world.Scheduler.After(UntilFaultsEnd(), () =>
-        {
-            world.Network.Trouble = 0;
-            world.Note($"faults end; partitioned: {world.Network.Partitioned?.Id}");
-            healed();
-        }));
+        world.Scheduler.After(duration, () => world.Scheduler.After(UntilFaultsEnd(), world.Heal));
     }
 
     private void Inject(double usualTrouble)
     {
-        var (node, client) = (world.Pick<Node>(world.Nodes), world.Deployment.PickProcess());
+        var (node, client) = (world.Pick<Node>(world.Nodes), deployment.PickProcess());
         var time = world.Seconds(0.1, world.Pick(1, 4, 4, 20));
         world.Count("faults");
-        switch (world.Random.Next(14))
+        switch (world.Random.Next(15))
         {
             case 0:
                 For(time, $"pause {node.Id}");
@@ -43,8 +38,7 @@ internal sealed class Nemesis(World world)
                 client.Machine.Pause(time);
                 break;
             case 3 or 4:
-                world.Network.Partitioned = world.Chance(0.75) ? node : null;
-                world.Note($"partitioned: {world.Network.Partitioned?.Id}");
+                world.Network.Partition(world.Chance(0.75) ? node : null);
                 break;
             case 5 when !node.Process.Machine.IsDead:
                 For(time, $"kill {node.Id}");
@@ -57,10 +51,10 @@ internal sealed class Nemesis(World world)
                 world.Scheduler.After(time, () => world.Network.Trouble = usualTrouble);
                 break;
             case 7:
-                world.Deployment.Restart(client);
+                deployment.Restart(client);
                 break;
             case 8 or 9:
-                world.Deployment.Upgrade();
+                deployment.Upgrade();
                 break;
             case 10 when world.Log.State.Walk(Glob.Parse("/lock/**")).ToArray() is [_, ..] entries
                 && node.Process.Machine.IsAwake:
@@ -77,7 +71,12 @@ internal sealed class Nemesis(World world)
                 For(time, $"disturb the directory grains of {node.Id}");
                 node.Process.Directories.Disturb(time);
                 break;
+            case 13:
+                For(time, $"partition {client.Machine.Name}");
+                client.Machine.Partition(time);
+                break;
             default:
+                world.Jobs.ClockTolerance = TimeSpan.FromSeconds(10);
                 node.Process.Machine.WallClockOffset = world.Seconds(-5, 5);
                 client.Machine.WallClockOffset = world.Seconds(-1e5, 1e5);
                 world.Note($"set the clocks of {node.Id} and {client.Machine.Name}");

@@ -3,6 +3,8 @@ namespace Orleans.Doozer.ClientSimulation;
 /// <summary>Writes a few files and watches them with overlapping patterns, from current, old and compacted revisions.</summary>
 internal sealed class WatchUser(World world, AppProcess process)
 {
+    public static readonly string[] Globs = ["/data/*", "/data/**", "/data/x", "/data/a/**", "/data/a/b/c/x", "/d*/a/x"];
+
     public async Task WriteAsync()
     {
         var transaction = process.Client.Transaction();
@@ -16,19 +18,18 @@ internal sealed class WatchUser(World world, AppProcess process)
     }
 
     /// <summary>Watches for the life of the process.</summary>
-    public Task FollowAsync() => WatchAsync(back: 0, Timeout.InfiniteTimeSpan);
+    public Task FollowAsync(string glob) => WatchAsync(glob, back: 0, Timeout.InfiniteTimeSpan);
 
     /// <summary>Starts a few short watches in quick succession.</summary>
-    public Task GlanceAsync() => Task.WhenAll(Enumerable.Range(0, world.Random.Next(1, 4)).Select(async _ =>
+    public Task WatchBrieflyAsync() => Task.WhenAll(Enumerable.Range(0, world.Random.Next(1, 4)).Select(async _ =>
     {
         await process.SleepAsync(world.Seconds(0, world.Pick(0.005, 0.1)), process.Stopping);
-        await WatchAsync(world.Random.Next(world.Pick(1, 8, 50)), world.Seconds(0.01, 3));
+        await WatchAsync(world.Pick<string>(Globs), world.Random.Next(world.Pick(1, 8, 50)), world.Seconds(0.01, 3));
     }));
 
-    private async Task WatchAsync(int back, TimeSpan time)
+    private async Task WatchAsync(string glob, int back, TimeSpan time)
     {
         var from = new Revision(Math.Max(1, world.Log.State.Revision.Next.Value - back));
-        var glob = world.Pick("/data/*", "/data/**", "/data/x", "/data/a/**", "/data/a/b/c/x", "/d*/a/x");
         var watch = world.Watches.Open(process.Machine, glob, from);
         using var timeout = new CancellationTokenSource(time, process.Machine);
         using var end = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, process.Stopping);
@@ -53,7 +54,7 @@ internal sealed class WatchUser(World world, AppProcess process)
         }
         catch (DoozerException exception)
         {
-            world.Fail($"{watch} ended with {exception}");
+            world.Watches.Fail($"{watch} failed with {exception}");
         }
 
         world.Watches.Close(watch);

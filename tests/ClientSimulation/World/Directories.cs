@@ -43,7 +43,8 @@ internal sealed class Directories(World world, Machine machine) : IDirectoryGrai
         return reply.Task.WaitAsync(CallTimeout, machine);
     };
 
-    private TimeSpan Delay(double trouble) => world.Seconds(0, world.Chance(trouble) ? 4 : world.Pick(0.0001, 0.01));
+    private TimeSpan Delay(double trouble) =>
+        world.Chance(trouble) ? world.Seconds(0, 4) : world.Latency(0, world.Pick(0.0001, 0.01));
 
     private DirectoryActivation Activate(string path)
     {

@@ -7,7 +7,18 @@ internal sealed class Network(World world)
     public double Trouble { get; set; }
 
     /// <summary>The node that reaches no other node. Clients still reach it.</summary>
-    public Node? Partitioned { get; set; }
+    public Node? Partitioned { get; private set; }
+
+    /// <summary>Whether no node reaches another, so that the cluster has no leader. Clients still reach the nodes.</summary>
+    public bool IsSplit { get; set; }
+
+    /// <summary>Partitions a node instead of the current one, or none.</summary>
+    public void Partition(Node? node)
+    {
+        Partitioned?.Process.Machine.RecordFault(TimeSpan.Zero);
+        Partitioned = node;
+        world.Note($"partitioned: {node?.Id}");
+    }
 
     /// <summary>Calls a node from a client. The task never completes if the request or the reply is lost.</summary>
     public Task<T> CallAsync<T>(Machine client, Node node, Func<NodeProcess, Task<T>> call)
@@ -20,12 +31,13 @@ internal sealed class Network(World world)
         return SendAsync(client, node.Process, call, Trouble);
     }
 
-    public bool Connects(Node one, Node other) => one != Partitioned && other != Partitioned && !other.Process.Machine.IsDead;
+    public bool Connects(Node one, Node other) =>
+        !IsSplit && one != Partitioned && other != Partitioned && !other.Process.Machine.IsDead;
 
     public Task<T> SendAsync<T>(Machine from, NodeProcess to, Func<NodeProcess, Task<T>> call, double trouble = 0)
     {
         var reply = new TaskCompletionSource<T>();
-        Deliver(to.Machine, trouble, () => _ = AnswerAsync());
+        Deliver(from, to.Machine, trouble, () => _ = AnswerAsync());
         return reply.Task;
 
         async Task AnswerAsync()
@@ -33,26 +45,35 @@ internal sealed class Network(World world)
             try
             {
                 var answer = await call(to);
-                Deliver(from, trouble, () => reply.SetResult(answer));
+                Deliver(from, from, trouble, () => reply.SetResult(answer));
             }
             catch (DoozerException exception)
             {
-                Deliver(from, trouble, () => reply.SetException(exception));
+                Deliver(from, from, trouble, () => reply.SetException(exception));
             }
             catch (Exception exception)
             {
-                world.Fail($"{to.Machine.Name} threw {exception}");
+                world.Fail(nameof(Node), $"{to.Machine.Name} threw {exception}");
             }
         }
     }
 
-    private void Deliver(Machine to, double trouble, Action action)
+    /// <summary>Delivers the request or the reply of a call by <paramref name="caller"/>.</summary>
+    private void Deliver(Machine caller, Machine to, double trouble, Action action)
     {
-        if (!world.Chance(trouble))
+        if (caller.IsPartitioned || world.Chance(trouble))
         {
-            to.Post(
-                world.Chance(trouble) ? world.Seconds(0.01, world.Chance(0.2) ? 20 : 1) : world.Seconds(0.0002, 0.004),
-                action);
+            caller.RecordFault(TimeSpan.Zero);
+            return;
         }
+
+        var delay = world.Latency(0.0002, 0.004);
+        if (world.Chance(trouble))
+        {
+            delay = world.Seconds(0.01, world.Chance(0.2) ? 20 : 1);
+            caller.RecordFault(delay);
+        }
+
+        to.Post(to == caller ? delay + caller.ReplyDelay : delay, action);
     }
 }

@@ -34,13 +34,14 @@ internal sealed class Node(World world, NodeId id) : IPeers
     public void Start()
     {
         var machine = _disk.Machine = new Machine(world, $"node {id}");
+        machine.RecordFault(TimeSpan.Zero);
         var identity = NewIdentity(id, null);
         identity.AdoptClusterAsync("simulation", default).GetAwaiter().GetResult();
         var directories = new Directories(world, machine);
         var services = new StoreHostServices(
             identity, grains: null!, locator: null!, _disk, new DoozerOptions { InMemory = true },
             machine, NullLogger.Instance, Metrics,
-            (ulong)world.Random.NextInt64(), exception => world.Fail($"{machine.Name} stopped: {exception}"))
+            (ulong)world.Random.NextInt64(), exception => world.Fail(nameof(Node), $"{machine.Name} stopped: {exception}"))
         {
             Peers = this,
             Directories = directories,

@@ -4,9 +4,9 @@ using Orleans.Doozer.Runtime.Requests;
 namespace Orleans.Doozer.ClientSimulation;
 
 /// <summary>Connects a client to the nodes' real request handlers, as the store and watch grains do.</summary>
-internal sealed class Transport(World world, Machine client) : IStoreTransport
+internal sealed class Transport(World world, Machine client, BugInjector bugs) : IStoreTransport
 {
-    private readonly Channel[] _channels = [.. world.Nodes.Select(node => new Channel(world, client, node))];
+    private readonly Channel[] _channels = [.. world.Nodes.Select(node => new Channel(world, client, node, bugs))];
 
     public IStoreChannel this[int index] => _channels[index % _channels.Length];
 
@@ -16,14 +16,28 @@ internal sealed class Transport(World world, Machine client) : IStoreTransport
 
     public bool HasLargeTransfer(int index) => false;
 
-    private sealed class Channel(World world, Machine client, Node node) : IStoreChannel, IWatchChannel
+    private sealed class Channel(World world, Machine client, Node node, BugInjector bugs) : IStoreChannel, IWatchChannel
     {
         public Task<WriteReply> Write(WriteRequest request, CancellationToken cancellationToken) =>
-            Call(to => to.Store.WriteAsync(request, default));
+            Call(async to =>
+            {
+                var reply = await to.Store.WriteAsync(bugs.Apply(request), default);
+                world.Claims.Answered(request, reply);
+                return reply;
+            });
 
-        public Task<WriteReply[]> WriteAll(WriteRequest[] requests) => Call(to => BatchRequests.WriteAsync(to.Store, requests));
+        public Task<WriteReply[]> WriteAll(WriteRequest[] requests) => Call(async to =>
+        {
+            var replies = await BatchRequests.WriteAsync(to.Store, [.. requests.Select(bugs.Apply)]);
+            foreach (var (request, reply) in requests.Zip(replies))
+            {
+                world.Claims.Answered(request, reply);
+            }
 
-        public Task<LeaseReply> Leases(LeaseRequest request) => Call(to => to.Store.RequestLeasesAsync(request));
+            return replies;
+        });
+
+        public Task<LeaseReply> Leases(LeaseRequest request) => Call(to => to.Store.RequestLeasesAsync(bugs.Apply(request)));
 
         public Task<GetReply> Get(PathRequest request, CancellationToken cancellationToken) =>
             Call(to => to.Reads.GetAsync(request, default));
@@ -48,7 +62,7 @@ internal sealed class Transport(World world, Machine client) : IStoreTransport
             await to.Reads.PositionAsync(DoozerRead.Local, default)));
 
         public Task<WatchReply> Wait(WatchRequest request, CancellationToken cancellationToken) =>
-            Call(to => to.Store.WatchAsync(request, default));
+            Call(to => to.Store.WatchAsync(bugs.Apply(request), default));
 
         public Task<WatchStreamChanged> Change(WatchStreamChange change) => Call(to =>
         {
@@ -57,7 +71,7 @@ internal sealed class Transport(World world, Machine client) : IStoreTransport
                 world.Note($"{client.Name} opens a watch stream at {node.Id}");
             }
 
-            return Task.FromResult(to.Store.Streams.Change(change));
+            return Task.FromResult(to.Store.Streams.Change(bugs.Apply(change)));
         });
 
         public Task<WatchStreamReply> Follow(WatchStreamRequest request, CancellationToken cancellationToken) =>

@@ -6,30 +6,36 @@ namespace Orleans.Doozer.ClientSimulation;
 internal sealed class World
 {
     private static readonly TimeSpan AuditInterval = TimeSpan.FromMilliseconds(250);
-
-    // A dead process's lease, a message delayed by 20 s and a request timeout can follow one another.
-    private static readonly TimeSpan ConvergenceLimit = TimeSpan.FromSeconds(90);
+    private readonly Scenario _scenario;
+    private readonly InjectedBug _bug;
     private readonly TextWriter? _trace;
     private readonly IDictionary<string, long> _totals;
+    private DateTimeOffset _epoch;
     private string? _failure;
-    private TimeSpan? _healedAt;
+    private TimeSpan? _deadline;
 
-    public World(int seed, TextWriter? trace, IDictionary<string, long> totals)
+    public World(int seed, ScenarioName scenario, InjectedBug bug, TextWriter? trace, IDictionary<string, long> totals)
     {
-        (Random, _trace, _totals) = (new(seed), trace, totals);
-        History = Pick(8, 30, 1000);
+        (Seed, Random, _bug, _trace, _totals) = (seed, new(seed), bug, trace, totals);
+        _scenario = Scenario.Create(scenario, this);
+        _epoch = _scenario.Epoch;
+        History = Pick<int>(_scenario.Histories);
         Network = new(this);
         Nodes = [.. ((string[])["A", "B", "C"]).Select(name => new Node(this, NodeId.Parse(name)))];
-        (Locks, Watches, Jobs) = (new(this), new(this), new(this));
+        (Locks, Watches, Jobs, Claims) = (new(this), new(this), new(this), new(this));
         Log = new(this);
-        Deployment = new(this);
     }
+
+    public int Seed { get; }
 
     public Random Random { get; }
 
     public Scheduler Scheduler { get; } = new();
 
     public TimeSpan Now => Scheduler.Now;
+
+    /// <summary>The time that a correct wall clock shows.</summary>
+    public DateTimeOffset WallTime => _epoch + Now;
 
     /// <summary>How many revisions the nodes keep.</summary>
     public int History { get; }
@@ -38,7 +44,8 @@ internal sealed class World
 
     public Node[] Nodes { get; }
 
-    public Deployment Deployment { get; }
+    /// <summary>All application processes that were started, including those that have exited.</summary>
+    public List<AppProcess> Processes { get; } = [];
 
     public DecidedLog Log { get; }
 
@@ -48,7 +55,13 @@ internal sealed class World
 
     public JobCheck Jobs { get; }
 
-    public bool IsHealed => _healedAt is not null;
+    public ClaimCheck Claims { get; }
+
+    /// <summary>The wall clock time at which the faults ended, or null while they continue.</summary>
+    public DateTimeOffset? HealedAt { get; private set; }
+
+    /// <summary>The last time at which a fault of a node may have affected the clients.</summary>
+    public TimeSpan LastClusterFault => Network.Partitioned is null ? Nodes.Max(node => node.Process.Machine.LastFault) : Now;
 
     /// <summary>Runs to the end; returns the first violation, or null.</summary>
     public string? Run()
@@ -57,13 +70,42 @@ internal sealed class World
         {
             Scheduler.SeedSharedRandom(Random);
             Array.ForEach(Nodes, node => node.Start());
-            Deployment.Start();
-            new Nemesis(this).Start(Seconds(5, 25), healed: () => _healedAt = Now);
+            _scenario.Start();
             Audit();
         });
         Scheduler.Run();
         return _failure;
     }
+
+    /// <summary>Starts an application process, optionally with a wall clock that is a day off and clocks that drift.</summary>
+    public AppProcess Launch(DoozerClientOptions options, bool hasClockSkew = false)
+    {
+        var machine = new Machine(this, $"app{Processes.Count + 1}")
+        {
+            WallClockOffset = TimeSpan.FromDays(hasClockSkew ? Random.Next(-1, 2) : 0),
+            ClockRate = hasClockSkew ? 1 + ((Random.NextDouble() - 0.5) / 2000) : 1,
+        };
+        Processes.Add(new(this, machine, options, new(_bug)));
+        return Processes[^1];
+    }
+
+    /// <summary>Ends the phase with faults. One node may stay partitioned.</summary>
+    public void Heal()
+    {
+        Network.Trouble = 0;
+        Note($"faults end; partitioned: {Network.Partitioned?.Id}");
+        (HealedAt, _deadline) = (WallTime, Now + _scenario.ConvergenceLimit);
+    }
+
+    /// <summary>Advances every wall clock, but no monotonic clock, as if all machines had been suspended together.</summary>
+    public void SkipTo(DateTimeOffset time)
+    {
+        Note($"skip to {time:s}");
+        _epoch = time - Now;
+    }
+
+    /// <summary>Returns the latency of a message without a fault.</summary>
+    public TimeSpan Latency(double least, double most) => Seconds(least, most) * _scenario.LatencyFactor;
 
     public bool Chance(double probability) => probability > 0 && Random.NextDouble() < probability;
 
@@ -83,9 +125,10 @@ internal sealed class World
         }
     }
 
-    public void Fail(string violation)
+    /// <summary>Fails the run. <paramref name="source"/> names the check or component that found the violation.</summary>
+    public void Fail(string source, string violation)
     {
-        _failure ??= $"at {Now.TotalSeconds:0.000} s: {violation}";
+        _failure ??= $"in {source} at {Now.TotalSeconds:0.000} s: {violation}";
         Scheduler.Stop();
     }
 
@@ -98,29 +141,49 @@ internal sealed class World
         }
         catch (Exception exception)
         {
-            Fail($"unexpected {exception}");
+            Fail(nameof(AppProcess), $"unexpected {exception}");
         }
     }
 
     private void Audit()
     {
         Locks.Audit();
-        if (_healedAt is { } healedAt)
+        if (_deadline is not null)
         {
-            var pending = Deployment.FindPending() ?? Locks.FindPending() ?? Watches.FindPending() ?? Jobs.FindPending();
-            if (pending is null)
-            {
-                Count("virtual seconds", (long)Now.TotalSeconds);
-                Deployment.KillAll();
-                Locks.ReleaseAll();
-                Scheduler.Stop();
-            }
-            else if (Now - healedAt > ConvergenceLimit)
-            {
-                Fail($"{ConvergenceLimit.TotalSeconds} s after the last fault, {pending}");
-            }
+            CheckConvergence();
         }
 
         Scheduler.After(AuditInterval, Audit);
+    }
+
+    private void CheckConvergence()
+    {
+        (string Source, Func<string?> FindPending)[] conditions =
+        [
+            (nameof(Scenario), _scenario.FindPending),
+            (nameof(LockCheck), Locks.FindPending),
+            (nameof(WatchCheck), Watches.FindPending),
+            (nameof(JobCheck), Jobs.FindPending),
+        ];
+        foreach (var (source, findPending) in conditions)
+        {
+            if (findPending() is not { } pending)
+            {
+                continue;
+            }
+
+            if (Now > _deadline)
+            {
+                Fail(source, $"{_scenario.ConvergenceLimit.TotalSeconds} s after the last fault, {pending}");
+            }
+
+            return;
+        }
+
+        _scenario.Verify();
+        Count("virtual seconds", (long)Now.TotalSeconds);
+        Processes.ForEach(process => process.Machine.Kill());
+        Locks.ReleaseAll();
+        Scheduler.Stop();
     }
 }

@@ -1,0 +1,125 @@
+using System.Runtime.CompilerServices;
+using Orleans.Doozer.Grains;
+
+namespace Orleans.Doozer.ClientSimulation;
+
+/// <summary>
+/// Injects a bug into one shipping client by altering its dependencies: its options, its clocks, its requests and its jobs'
+/// delegates. Without a bug, each method returns its argument.
+/// </summary>
+internal sealed class BugInjector(InjectedBug bug)
+{
+    private int _streams;
+
+    /// <summary>Returns the scenario that exposes a bug.</summary>
+    public static ScenarioName ScenarioOf(InjectedBug bug) => bug switch
+    {
+        InjectedBug.LeaseCountedFromReply or InjectedBug.LeaseTtlOverestimated => ScenarioName.PartitionedHolder,
+        InjectedBug.WatchResumesOneRevisionLate or InjectedBug.ProbeTimeoutUncapped => ScenarioName.LostProbe,
+        InjectedBug.MissedDueTimesDropped or InjectedBug.ClaimNotRenewed or InjectedBug.StoreTimeOverestimated =>
+            ScenarioName.JobFailover,
+        _ => ScenarioName.Mixed,
+    };
+
+    public DoozerClientOptions Apply(DoozerClientOptions options)
+    {
+        if (bug == InjectedBug.ProbeTimeoutUncapped)
+        {
+            // The attempt timeout is the probe timeout's cap.
+            options.AttemptTimeout = TimeSpan.FromHours(1);
+        }
+
+        return options;
+    }
+
+    public DoozerClient Apply(DoozerClient client)
+    {
+        if (bug == InjectedBug.LeaseCountedFromReply)
+        {
+            // With this clock, no time elapses between a request and its reply. The client's other components already have the
+            // correct clock, so only its leases receive this one.
+            ClockOf(client) = new ScaledClock(ClockOf(client), 1e-9);
+        }
+
+        return client;
+    }
+
+    public TimeProvider ApplyToJobClock(TimeProvider clock) =>
+        bug == InjectedBug.StoreTimeOverestimated ? new ScaledClock(clock, 1.01) : clock;
+
+    public ScheduledJob Apply(ScheduledJob job) => bug switch
+    {
+        InjectedBug.RunNotAwaited => job with
+        {
+            RunAsync = (run, token) => Task.WhenAny(job.RunAsync(run, token), Task.CompletedTask),
+        },
+        InjectedBug.CanceledRunRecordedAsEnded => job with { RunAsync = (run, token) => Task.WhenAny(job.RunAsync(run, token)) },
+        _ => job,
+    };
+
+    public WriteRequest Apply(WriteRequest request) => (bug, request.Transaction) switch
+    {
+        (InjectedBug.FencingConditionOmitted, { Then: [{ Path: LockCheck.Guarded }] } transaction) =>
+            request with { Transaction = transaction with { If = [] } },
+        (InjectedBug.LeaseTtlOverestimated, var transaction) =>
+            request with { Transaction = transaction with { Then = [.. transaction.Then.Select(HalveTtl)] } },
+        (InjectedBug.MissedDueTimesDropped, var transaction) =>
+            request with { Transaction = transaction with { Then = [.. transaction.Then.Select(DropMissedDueTimes)] } },
+        _ => request,
+    };
+
+    public LeaseRequest Apply(LeaseRequest request) =>
+        bug == InjectedBug.ClaimNotRenewed ? request with { Prolong = false } : request;
+
+    public WatchRequest Apply(WatchRequest request) =>
+        bug == InjectedBug.WatchResumesOneRevisionEarly && WatchUser.Globs.Contains(request.Glob)
+            ? request with { From = new(request.From.Value - 1) }
+            : request;
+
+    public WatchStreamChange Apply(WatchStreamChange change)
+    {
+        if (bug != InjectedBug.WatchResumesOneRevisionLate || change.Number != 1)
+        {
+            return change;
+        }
+
+        _streams++;
+        return _streams == 1 ? change : change with { Added = [.. change.Added.Select(SkipRevision)] };
+    }
+
+    // Locks and jobs use watches too. Theirs are left alone, so that the bug concerns only the watch check.
+    private static WatchedGlob SkipRevision(WatchedGlob added) =>
+        WatchUser.Globs.Contains(added.Glob) ? added with { From = added.From.Next } : added;
+
+    private static DoozerWrite HalveTtl(DoozerWrite write) =>
+        LeaseId.TryParsePath(write.Path, out _) && LeaseFile.TryReadTime(write.Value.Span, out var ttlMs)
+            ? write with { Value = LeaseFile.Format(TimeSpan.FromMilliseconds(ttlMs / 2), LeaseFile.ReadOwner(write.Value.Span)) }
+            : write;
+
+    private static DoozerWrite DropMissedDueTimes(DoozerWrite write)
+    {
+        if (JobFiles.Find(write.Path) is not (_, IsState: true)
+            || JobState.Parse(write.Value.Span) is not { Turn: { } turn } state)
+        {
+            return write;
+        }
+
+        return write with { Value = (state with { Turn = turn with { First = turn.Due, Count = 1 } }).Format() };
+    }
+
+    [UnsafeAccessor(UnsafeAccessorKind.Field, Name = "_time")]
+    private static extern ref TimeProvider ClockOf(DoozerClient client);
+
+    /// <summary>Multiplies the elapsed times that a clock measures. Its timers are unchanged.</summary>
+    private sealed class ScaledClock(TimeProvider clock, double factor) : TimeProvider
+    {
+        public override long TimestampFrequency => (long)(clock.TimestampFrequency / factor);
+
+        public override long GetTimestamp() => clock.GetTimestamp();
+
+        public override DateTimeOffset GetUtcNow() => clock.GetUtcNow();
+
+        public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period) =>
+            clock.CreateTimer(callback, state, dueTime, period);
+    }
+}

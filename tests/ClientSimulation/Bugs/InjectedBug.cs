@@ -1,0 +1,40 @@
+namespace Orleans.Doozer.ClientSimulation;
+
+/// <summary>A bug that <see cref="BugInjector"/> gives to every client, to show that a check can fail.</summary>
+internal enum InjectedBug
+{
+    None,
+
+    /// <summary>A lease's validity is counted from the reply instead of the request.</summary>
+    LeaseCountedFromReply,
+
+    /// <summary>The client relies on twice the TTL that it requested for a lease.</summary>
+    LeaseTtlOverestimated,
+
+    /// <summary>A write through a lock is sent without the condition that the lock is held.</summary>
+    FencingConditionOmitted,
+
+    /// <summary>A watch that moves to a new stream skips a revision.</summary>
+    WatchResumesOneRevisionLate,
+
+    /// <summary>A watch that falls back to long polls repeats a revision.</summary>
+    WatchResumesOneRevisionEarly,
+
+    /// <summary>The timeout of a watch's probe doubles with each failure, without a cap.</summary>
+    ProbeTimeoutUncapped,
+
+    /// <summary>A run is recorded as ended while its work is still in progress.</summary>
+    RunNotAwaited,
+
+    /// <summary>A run that was canceled is recorded as ended, so it is not retried.</summary>
+    CanceledRunRecordedAsEnded,
+
+    /// <summary>A late run covers only its last due time.</summary>
+    MissedDueTimesDropped,
+
+    /// <summary>The lease of a run's claim is queried instead of renewed.</summary>
+    ClaimNotRenewed,
+
+    /// <summary>The estimate of the store's time runs ahead, so runs start early.</summary>
+    StoreTimeOverestimated,
+}

@@ -1,0 +1,49 @@
+using System.Text.RegularExpressions;
+using Orleans.Doozer.Testing;
+
+namespace Orleans.Doozer.ClientSimulation;
+
+/// <summary><see cref="ClientSimulationTests"/> shows that the same seeds pass without a bug.</summary>
+[Trait(Tier.Name, Tier.Ci)]
+public sealed class InjectedBugTests
+{
+    private const int Seeds = 20;
+
+    // The check that must catch each bug, and a part of its message.
+    private static readonly Dictionary<InjectedBug, (string Check, string Violation)> Expected = new()
+    {
+        [InjectedBug.LeaseCountedFromReply] = (nameof(LockCheck), "Lost is not canceled"),
+        [InjectedBug.LeaseTtlOverestimated] = (nameof(LockCheck), "Lost is not canceled"),
+        [InjectedBug.FencingConditionOmitted] = (nameof(LockCheck), "was accepted after that entry was deleted"),
+        [InjectedBug.WatchResumesOneRevisionLate] = (nameof(WatchCheck), "instead of"),
+        [InjectedBug.WatchResumesOneRevisionEarly] = (nameof(WatchCheck), "instead of"),
+        [InjectedBug.ProbeTimeoutUncapped] = (nameof(WatchCheck), "has not received revision"),
+        [InjectedBug.RunNotAwaited] = (nameof(JobCheck), "its work is not complete"),
+        [InjectedBug.CanceledRunRecordedAsEnded] = (nameof(JobCheck), "its work is not complete"),
+        [InjectedBug.MissedDueTimesDropped] = (nameof(JobCheck), "a run starts with the due time"),
+        [InjectedBug.StoreTimeOverestimated] = (nameof(JobCheck), "s early"),
+        [InjectedBug.ClaimNotRenewed] = (nameof(ClaimCheck), "which is healthy"),
+    };
+
+    private static readonly string[] Names = [.. Enum.GetNames<InjectedBug>().Except([nameof(InjectedBug.None)])];
+
+    // One process runs all bugs, because starting it takes longer than catching a bug.
+    private static readonly Lazy<Task<(int ExitCode, string Output)>> Sweep =
+        new(() => SimulationProcess.RunAsync($"--seeds {Seeds} --bug {string.Join(' ', Names)}"));
+
+    public static TheoryData<string> Bugs => [.. Names];
+
+    [Theory]
+    [MemberData(nameof(Bugs))]
+    public async Task Bug_InTheShippingClient_IsCaughtFirstByItsCheck(string bug)
+    {
+        var (exitCode, output) = await Sweep.Value;
+
+        var failure = Regex.Match(output, $@"with {bug}: seed \d+ failed in (?<check>\w+) at (?<violation>.*)");
+        var (check, violation) = Expected[Enum.Parse<InjectedBug>(bug)];
+        Assert.True(failure.Success, $"no check caught {bug} within {Seeds} seeds:\n{output}");
+        Assert.True(failure.Groups["check"].Value == check, $"{check} did not catch {bug} first: {failure.Value}");
+        Assert.Contains(violation, failure.Groups["violation"].Value, StringComparison.Ordinal);
+        Assert.Equal(1, exitCode);
+    }
+}

@@ -1,0 +1,56 @@
+namespace Orleans.Doozer.ClientSimulation;
+
+internal enum ScenarioName
+{
+    Mixed,
+    PartitionedHolder,
+    LostProbe,
+    JobStaleClock,
+    JobFailover,
+    JobDaylightSaving,
+    JobBalance,
+    JobBurst,
+}
+
+/// <summary>The workload and the faults of a run. Every check applies to every scenario.</summary>
+internal abstract class Scenario
+{
+    /// <summary>The wall clock time at which the run starts.</summary>
+    public virtual DateTimeOffset Epoch => new(2026, 6, 1, 12, 0, 3, TimeSpan.Zero);
+
+    /// <summary>The numbers of revisions that the nodes may keep. Each run picks one.</summary>
+    public virtual int[] Histories => [8, 30, 1000];
+
+    /// <summary>The factor on the usual latency of messages and of calls to directory grains.</summary>
+    public virtual double LatencyFactor => 1;
+
+    /// <summary>
+    /// The time from the last fault to convergence. A dead process's lease, a message delayed by 20 s and a request timeout can
+    /// follow one another.
+    /// </summary>
+    public virtual TimeSpan ConvergenceLimit => TimeSpan.FromSeconds(90);
+
+    public static Scenario Create(ScenarioName name, World world) => name switch
+    {
+        ScenarioName.Mixed => new MixedScenario(world),
+        ScenarioName.PartitionedHolder => new PartitionedHolderScenario(world),
+        ScenarioName.LostProbe => new LostProbeScenario(world),
+        ScenarioName.JobStaleClock => new JobStaleClockScenario(world),
+        ScenarioName.JobFailover => new JobFailoverScenario(world),
+        ScenarioName.JobDaylightSaving => new JobDaylightSavingScenario(world),
+        ScenarioName.JobBalance => new JobBalanceScenario(world),
+        ScenarioName.JobBurst => new JobBurstScenario(world),
+        _ => throw new ArgumentOutOfRangeException(nameof(name)),
+    };
+
+    /// <summary>Starts the application processes, and schedules the faults and the call of <see cref="World.Heal"/>.</summary>
+    public abstract void Start();
+
+    /// <summary>Returns what the workload has not completed yet, or null.</summary>
+    public virtual string? FindPending() => null;
+
+    /// <summary>Checks the totals of a run that has converged.</summary>
+    public virtual void Verify()
+    {
+    }
+}

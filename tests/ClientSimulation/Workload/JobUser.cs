@@ -1,0 +1,43 @@
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging.Abstractions;
+using Microsoft.Extensions.Options;
+
+namespace Orleans.Doozer.ClientSimulation;
+
+/// <summary>Runs scheduled jobs with the real <see cref="JobService"/>. <paramref name="work"/> gives a run's duration.</summary>
+internal sealed class JobUser(World world, AppProcess process, Func<TimeSpan> work)
+{
+    private static readonly IServiceScopeFactory Scopes =
+        new ServiceCollection().BuildServiceProvider().GetRequiredService<IServiceScopeFactory>();
+
+    /// <summary>Starts a process for jobs only. Its long polls return before they are probed.</summary>
+    /// <remarks>Each probe follows a timeout exception, and those would take most of a long run's time.</remarks>
+    public static AppProcess Launch(World world) => world.Launch(
+        new() { SilenceTimeout = TimeSpan.FromSeconds(3), WatchWait = TimeSpan.FromSeconds(2.5) }, hasClockSkew: true);
+
+    public void Start((string Name, Schedule Schedule)[] jobs)
+    {
+        Array.ForEach(jobs, job => world.Jobs.Register(job.Name, job.Schedule));
+        process.Host(new JobService(
+            process.Client,
+            Scopes,
+            [.. jobs.Select(job => process.Bugs.Apply(new ScheduledJob(job.Name, job.Schedule.Plan, null, RunAsync)))],
+            Options.Create(new ScheduledJobsOptions()),
+            Options.Create(process.Options),
+            NullLogger<JobService>.Instance,
+            clock: process.Bugs.ApplyToJobClock(process.Machine)));
+    }
+
+    private async Task RunAsync(ScheduledRun run, CancellationToken stopping)
+    {
+        world.Note($"{process.Machine.Name} runs job {run.Job} due at {run.Due:s}, attempt {run.Attempt}");
+        await process.SleepAsync(work(), stopping);
+        if (stopping.IsCancellationRequested)
+        {
+            // Many libraries report a cancellation with an exception type of their own.
+            throw world.Chance(0.5) ? new OperationCanceledException(stopping) : new IOException("the call was canceled");
+        }
+
+        world.Jobs.Completed(run);
+    }
+}
