@@ -10,7 +10,7 @@ namespace Orleans.Doozer;
 public sealed class BalancedPlacementPolicy : IQuorumPlacementPolicy
 {
     /// <inheritdoc/>
-    public string Name => "balanced";
+    public string Name => "balanced-2";
 
     /// <inheritdoc/>
     public IReadOnlyList<StorePlacement> Place(PlacementRequest request)
@@ -18,9 +18,10 @@ public sealed class BalancedPlacementPolicy : IQuorumPlacementPolicy
         ArgumentNullException.ThrowIfNull(request);
         var planner = new QuorumPlanner(request.Nodes);
 
-        // A node that reports no zone may be in any zone, so it gets no vote while enough nodes report theirs.
+        // A node that reports no zone may be in any zone, so it gets no vote while each vote can have a known zone of its own.
         var zoned = request.Nodes.Where(node => node.Zone.Length > 0).ToList();
-        var nodes = (zoned.Count >= request.AcceptorCount ? zoned : request.Nodes).Select(node => node.Id).ToList();
+        var zones = zoned.DistinctBy(node => node.Zone).Count();
+        var nodes = (zones >= request.AcceptorCount ? zoned : request.Nodes).Select(node => node.Id).ToList();
         var votes = nodes.ToDictionary(node => node, _ => 0);
         var leads = nodes.ToDictionary(node => node, _ => 0);
         var placements = new List<StorePlacement>();

@@ -43,7 +43,7 @@ public sealed class ClusterPlacement
     {
         var members = PlacementFiles.PresentMembers(view);
         pause = DescribeDisagreement(view, members);
-        var eligible = members.FindAll(node => !ControlFiles.IsStandby(view, node) && !ControlFiles.IsDiskBad(view, node));
+        var eligible = members.FindAll(node => !ControlFiles.IsStandby(view, node));
         var voters = ControlFiles.Voters(view);
         if (pause is not null || eligible.Count == 0 || voters.Count == 0)
         {

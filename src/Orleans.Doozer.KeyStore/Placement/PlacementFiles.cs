@@ -11,9 +11,9 @@ public static class PlacementFiles
     /// <see cref="ClusterPlacement.Fingerprint"/>.</summary>
     public const string Fingerprint = "quorum-placement";
 
-    /// <summary>The file below <c>/ctl/node/ID</c> with which the leader marks a node that exceeded the voter timeout. Each new
-    /// leader restarts that timeout, so without the file successive leaders would disagree and move votes back and
-    /// forth.</summary>
+    /// <summary>The file below <c>/ctl/node/ID</c> with which the leader marks a node that was unresponsive, or had a bad disk,
+    /// for longer than the voter timeout. Each new leader restarts that timeout, so without the file successive leaders would
+    /// disagree and move votes back and forth.</summary>
     public const string Departed = "departed";
 
     /// <summary>The directory that records the voter slots that a client wrote. <c>/ctl/cal/N</c> is pinned while

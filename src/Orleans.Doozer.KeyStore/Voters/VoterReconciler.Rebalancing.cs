@@ -14,7 +14,7 @@ internal sealed partial class VoterReconciler
     {
         var slots = ControlFiles.VoterSlots(view);
         var voters = ControlFiles.Voters(view);
-        var movable = candidates.Count > 0 && _badDiskMs.Count == 0 && MayMove(voters, self, nowMs)
+        var movable = candidates.Count > 0 && !voters.Any(_badDiskMs.ContainsKey) && MayMove(voters, self, nowMs)
             ? voters.Where(voter => slots.Count(slot => slot.Voter == voter) == 1).ToList()
             : [];
         if (options.Placement is null)
@@ -38,7 +38,8 @@ internal sealed partial class VoterReconciler
         var successors = voters.Contains(target.Leader) ? [target.Leader]
             : move is null ? []
             : voters.Intersect(target.Voters);
-        Successor = successors.FirstOrDefault(voter => voter != self && IsSteady(voter, options.SuccessorSteadyMs, nowMs));
+        Successor = successors.FirstOrDefault(voter =>
+            voter != self && !_badDiskMs.ContainsKey(voter) && IsSteady(voter, options.SuccessorSteadyMs, nowMs));
 
         // A pin exempts a vote from load balancing, but not from the spread across zones and hosts. The move removes the pin, so
         // this rule and the policy cannot undo each other's moves indefinitely.
@@ -60,11 +61,13 @@ internal sealed partial class VoterReconciler
         {
             var path = ControlFiles.NodeFile(node, PlacementFiles.Departed);
             var revision = view.Get(path).Revision;
-            if (revision == Revision.Missing && node != self && IsSilent(node, options.SilenceMs, nowMs))
+            var hasTimedOut = HasDiskTimedOut(node, nowMs) || (node != self && IsSilent(node, options.SilenceMs, nowMs));
+            var hasReturned = !_badDiskMs.ContainsKey(node) && (node == self || IsSteady(node, options.SilenceMs, nowMs));
+            if (revision == Revision.Missing && hasTimedOut)
             {
                 writes.Add(new(null, WriteKind.Set, path, "true"u8.ToArray(), revision));
             }
-            else if (revision.IsFile && (node == self || IsSteady(node, options.SilenceMs, nowMs)))
+            else if (revision.IsFile && hasReturned)
             {
                 // A node must stay for a full timeout before it counts again, so that a flapping node does not churn the votes.
                 writes.Add(new(null, WriteKind.Delete, path, default, revision));

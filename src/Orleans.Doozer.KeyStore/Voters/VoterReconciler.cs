@@ -19,7 +19,7 @@ internal sealed partial class VoterReconciler(VoterOptions options, ConsensusTim
     private const long TimerSlackMs = 100;
     private readonly SortedDictionary<NodeId, PeerStatus> _seen = [];
     private readonly SortedSet<NodeId> _demoted = [];
-    private readonly SortedDictionary<NodeId, long> _badDiskMs = [];     // voters whose disk is bad, and since when
+    private readonly SortedDictionary<NodeId, long> _badDiskMs = [];     // nodes whose disk is bad, and since when
     private long _sinceMs;
     private long _plannedMs;
     private long _nowMs;
@@ -94,7 +94,8 @@ internal sealed partial class VoterReconciler(VoterOptions options, ConsensusTim
         var isBootstrapping = voters.Count == 1 && options.InitialCount > 1 && nowMs - _sinceMs < options.InitialWaitMs;
         _intervalMs = isBootstrapping ? BootstrapIntervalMs : IntervalMs;
 
-        TrackBadDisks(view, voters, nowMs);
+        var registered = ControlFiles.Nodes(view);
+        TrackBadDisks(view, registered, nowMs);
 
         // Without replies from a majority, this node may be the one that is partitioned.
         var answering = voters
@@ -105,7 +106,6 @@ internal sealed partial class VoterReconciler(VoterOptions options, ConsensusTim
             return [];
         }
 
-        var registered = ControlFiles.Nodes(view);
         var silent = voters.Where(voter => voter != self && ShouldLoseVote(view, voter, registered, nowMs)).ToList();
         var candidates = registered
             .Where(node => node != self && !voters.Contains(node))
@@ -135,21 +135,22 @@ internal sealed partial class VoterReconciler(VoterOptions options, ConsensusTim
     }
 
     private bool ShouldLoseVote(StoreView view, NodeId voter, IReadOnlyList<NodeId> registered, long nowMs) =>
-        IsSilent(voter, options.SilenceMs, nowMs)
-        || IsReplaced(view, voter, registered, nowMs)
-        || (options.SilenceMs > 0 && nowMs - _badDiskMs.GetValueOrDefault(voter, nowMs) > options.SilenceMs);
+        IsSilent(voter, options.SilenceMs, nowMs) || IsReplaced(view, voter, registered, nowMs) || HasDiskTimedOut(voter, nowMs);
 
-    /// <summary>Tracks the voters with bad disks. They answer heartbeats, but are no more useful than silent voters.</summary>
-    private void TrackBadDisks(StoreView view, IReadOnlyList<NodeId> voters, long nowMs)
+    private bool HasDiskTimedOut(NodeId node, long nowMs) =>
+        options.SilenceMs > 0 && nowMs - _badDiskMs.GetValueOrDefault(node, nowMs) > options.SilenceMs;
+
+    /// <summary>Tracks the nodes with bad disks. They answer heartbeats, but are no more useful than silent nodes.</summary>
+    private void TrackBadDisks(StoreView view, IReadOnlyList<NodeId> nodes, long nowMs)
     {
-        foreach (var node in _badDiskMs.Keys.Where(node => !voters.Contains(node) || !ControlFiles.IsDiskBad(view, node)).ToList())
+        foreach (var node in _badDiskMs.Keys.Where(node => !ControlFiles.IsDiskBad(view, node)).ToList())
         {
             _badDiskMs.Remove(node);
         }
 
-        foreach (var voter in voters.Where(voter => ControlFiles.IsDiskBad(view, voter)))
+        foreach (var node in nodes.Where(node => ControlFiles.IsDiskBad(view, node)))
         {
-            _badDiskMs.TryAdd(voter, nowMs);
+            _badDiskMs.TryAdd(node, nowMs);
         }
     }
 

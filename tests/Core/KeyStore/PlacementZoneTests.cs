@@ -7,7 +7,9 @@ public sealed class PlacementZoneTests
     [Theory]
     [InlineData("a,b,c,,", 3)]
     [InlineData("a,b,,,", 5)]
-    public void BalancedPolicy_SomeNodesReportNoZone_UsesThemOnlyIfTooFewOthersExist(string zones, int votingNodes)
+    [InlineData("a,a,a,,,,,,", 9)]
+    [InlineData("a,a,a,b,b,b,,,", 9)]
+    public void BalancedPolicy_SomeNodesReportNoZone_UsesThemOnlyIfTooFewZonesExist(string zones, int votingNodes)
     {
         var nodes = zones.Split(',').Select((zone, index) => new PlacementNode(NodeId.Parse($"N{index}"), zone, "")).ToList();
 

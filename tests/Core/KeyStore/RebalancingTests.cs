@@ -61,6 +61,38 @@ public sealed class RebalancingTests
         AssertBalanced(votes: 12, maxLeads: 7);
     }
 
+    [Fact]
+    public void Disk_FailsForLessThanTheTimeout_MovesNoVoteAndNoLeader()
+    {
+        Join("B", "C", "D", "E");
+        Run(15_000);
+        var steps = _steps;
+
+        Write(Set("/ctl/node/E/disk-state", "failing"));
+        Run(TimeoutMs - 1_000);
+        Write(Set("/ctl/node/E/disk-state", "ok"));
+        Run(2 * TimeoutMs);
+
+        Assert.Equal(steps, _steps);
+    }
+
+    [Fact]
+    public void Disk_FailsForLongerThanTheTimeout_CountsAsADepartureUntilItRecovers()
+    {
+        Join("B", "C", "D", "E");
+        Run(15_000);
+
+        Write(Set("/ctl/node/E/disk-state", "failing"));
+        Run(3 * TimeoutMs);
+        Assert.Equal((0, 0), (Votes(Node("E")), Leads(Node("E"))));
+        Assert.All("ABCD", node => Assert.Equal(15, Votes(Node($"{node}"))));
+        AssertNothingMoves();
+
+        Write(Set("/ctl/node/E/disk-state", "ok"));
+        Run(15_000);
+        AssertBalanced(votes: 12, maxLeads: 7);
+    }
+
     [Theory]
     [InlineData("quorum-placement", "another policy")]
     [InlineData("quorum-placement", "")]
