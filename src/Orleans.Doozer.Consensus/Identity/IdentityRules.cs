@@ -111,6 +111,38 @@ internal static class IdentityRules
         _ => StoreStep.Bootstrap,
     };
 
+    /// <summary>Decides which cluster a row names that <see cref="OpenStore"/> wants inserted.</summary>
+    /// <remarks>
+    /// All stores share one cluster. A joining silo learns its cluster only with its first snapshot, so until then the table
+    /// decides. An insert fails if the table has changed since it was read, so two silos never both create a cluster.
+    /// </remarks>
+    /// <param name="self">The silo's own facts.</param>
+    /// <param name="replaced">The row of a lost in-memory store that the new row replaces, if any.</param>
+    /// <param name="rows">The current row of each store, the newest last.</param>
+    public static RowDecision DecideRow(StoreFacts self, StoreRow? replaced, IReadOnlyList<StoreRow> rows)
+    {
+        if (self.ClusterId is { } own)
+        {
+            var isForeign = rows.Any(row => !row.IsInMemory) && rows.All(row => row.ClusterId != own);
+            return isForeign ? new(StoreStep.Refuse) : new(StoreStep.Bootstrap, own);
+        }
+
+        if (rows.Count == 0)
+        {
+            // The store that the silo joined predates the rows, so only a silo with its state knows the cluster.
+            return self.HasOpenedStore ? new(StoreStep.Open) : new(StoreStep.Bootstrap);
+        }
+
+        // An in-memory cluster that has lost its stores gets a new ID, so that its clients notice the loss.
+        var newest = rows[^1].ClusterId;
+        var isLost = replaced?.ClusterId == newest && !self.HasOpenedStore;
+        return new(StoreStep.Bootstrap, isLost ? null : newest);
+    }
+
+    /// <summary>Determines whether the stores on disk belong to several clusters, which earlier versions could cause.</summary>
+    public static bool IsSplit(IEnumerable<StoreRow> rows) =>
+        rows.Where(row => !row.IsInMemory).DistinctBy(row => row.ClusterId).Skip(1).Any();
+
     /// <summary>Decides how many voters a store needs for its first write. After a recovery, peers may never return.</summary>
     public static int InitialVoters(int listedNodes, bool isRecovered) => listedNodes >= 3 && !isRecovered ? 3 : 1;
 

@@ -5,13 +5,25 @@ namespace Orleans.Doozer.Consensus.Identity;
 /// <param name="ClusterId">The cluster of its data, if any.</param>
 /// <param name="HasState">Whether its journal has a state of the store.</param>
 /// <param name="MustJoin">Whether it was told to join, and is not the cluster's bootstrap node.</param>
-internal sealed record StoreFacts(NodeId Node, string? ClusterId, bool HasState, bool MustJoin);
+internal sealed record StoreFacts(NodeId Node, string? ClusterId, bool HasState, bool MustJoin)
+{
+    /// <summary>Gets whether the silo has opened another store since it started, and so belongs to that store's cluster.</summary>
+    public bool HasOpenedStore { get; init; }
+}
 
 /// <summary>A store's row in Orleans' membership table.</summary>
 /// <param name="ClusterId">The cluster that the store belongs to.</param>
 /// <param name="BootstrapNode">The node that creates the first state; none if the store predates the row.</param>
 /// <param name="IsInMemory">Whether that node keeps nothing on disk, so that the store is lost with its last node.</param>
 internal sealed record StoreRow(string ClusterId, NodeId BootstrapNode, bool IsInMemory);
+
+/// <summary>Whether a silo inserts a store's row, and which cluster the row names.</summary>
+/// <param name="Step">
+/// <see cref="StoreStep.Bootstrap"/> to insert the row, <see cref="StoreStep.Open"/> to join without one, or
+/// <see cref="StoreStep.Refuse"/>.
+/// </param>
+/// <param name="ClusterId">The cluster of the new row, or null for a new cluster.</param>
+internal sealed record RowDecision(StoreStep Step, string? ClusterId = null);
 
 /// <summary>What the other active silos answered about a store.</summary>
 /// <param name="HasStore">Whether one of them has the store.</param>

@@ -22,6 +22,8 @@ internal sealed class StoreBootstrap(
     // This type is internal to Orleans, so it is matched by name.
     private const string DevelopmentTableType = "SystemTargetBasedMembershipTable";
 
+    private bool _hasOpenedStore;
+
     private enum Answer
     {
         HasNone,
@@ -35,7 +37,7 @@ internal sealed class StoreBootstrap(
     /// <param name="isBootstrapNode">Whether this node bootstrapped the cluster, which overrides the option <c>Join</c>.</param>
     /// <param name="cancellationToken">Cancels the wait.</param>
     /// <returns>The row, or null if there is none yet and this node joins.</returns>
-    /// <exception cref="JournalException">This node has the state of another cluster's store.</exception>
+    /// <exception cref="JournalException">This node's data belongs to another cluster.</exception>
     public async Task<StoreRow?> DecideAsync(
         string store, bool hasState, bool isBootstrapNode, CancellationToken cancellationToken)
     {
@@ -54,17 +56,40 @@ internal sealed class StoreBootstrap(
             if (step is StoreStep.Register or StoreStep.Bootstrap)
             {
                 var node = step == StoreStep.Bootstrap || isBootstrapNode ? identity.Self : NodeId.None;
-                row = await InsertAsync(rows, store, node, cancellationToken);
-                step = row is null ? StoreStep.Wait : IdentityRules.OpenStore(OwnFacts(), row);
+                (step, row) = await CreateRowAsync(rows, row, node);
             }
 
-            if (step != StoreStep.Wait)
+            if (step == StoreStep.Refuse)
             {
-                return step == StoreStep.Open ? row : throw new JournalException(Describe(store, row!));
+                throw new JournalException(Describe(store, row!));
+            }
+
+            if (step == StoreStep.Open)
+            {
+                ReportSplit(rows);
+                _hasOpenedStore = true;
+                return row;
             }
         }
 
-        StoreFacts OwnFacts() => new(identity.Self, identity.ClusterId, hasState, MustJoin: options.Join && !isBootstrapNode);
+        StoreFacts OwnFacts() => new(identity.Self, identity.ClusterId, hasState, MustJoin: options.Join && !isBootstrapNode)
+        {
+            HasOpenedStore = _hasOpenedStore,
+        };
+
+        async Task<(StoreStep Step, StoreRow? Row)> CreateRowAsync(MembershipTableData rows, StoreRow? replaced, NodeId node)
+        {
+            var existing = StoreRows.FindAll(rows);
+            var decision = IdentityRules.DecideRow(OwnFacts(), replaced, existing);
+            if (decision.Step != StoreStep.Bootstrap)
+            {
+                return (decision.Step, existing.LastOrDefault());
+            }
+
+            var row = new StoreRow(decision.ClusterId ?? DataDirectory.NewClusterId(), node, options.InMemory);
+            var isInserted = await TryInsertAsync(rows, store, row, cancellationToken);
+            return isInserted ? (StoreStep.Open, row) : (StoreStep.Wait, null);
+        }
 
         async Task<StoreSurvey> SurveyAsync(MembershipTableData rows, StoreRow? found)
         {
@@ -128,27 +153,42 @@ internal sealed class StoreBootstrap(
     }
 
     private string Describe(string store, StoreRow row) =>
-        $"This node has the store '{store}' of cluster {identity.ClusterId}, and the silos of this Orleans cluster have another "
-        + $"one, of cluster {row.ClusterId}: two stores must not serve side by side. Delete neither before you know which one to "
+        $"This node cannot open the store '{store}'. Its data belongs to cluster {identity.ClusterId}, but the other silos serve "
+        + $"cluster {row.ClusterId}, and two stores must not serve side by side. Delete neither before you know which one to "
         + "keep. To keep that of the silos, start this node with an empty data directory: it then joins. To keep this one, stop "
         + "all silos, move the data directories of the other store away, empty Orleans' membership table, and start this node "
         + "first.";
 
-    /// <summary>Inserts the row of a store, unless the table has changed since it was read.</summary>
-    private async Task<StoreRow?> InsertAsync(
-        MembershipTableData rows, string store, NodeId bootstrapNode, CancellationToken cancellationToken)
+    // The silo still starts, because the application must be able to copy its data out of the stores that it can reach.
+    private void ReportSplit(MembershipTableData table)
     {
-        var row = new StoreRow(identity.ClusterId ?? DataDirectory.NewClusterId(), bootstrapNode, options.InMemory);
+        if (_hasOpenedStore)
+        {
+            return;
+        }
+
+        var rows = options.Stores.Select(store => (Store: store, Row: StoreRows.Find(table, store)))
+            .Where(found => found.Row is not null).ToList();
+        if (IdentityRules.IsSplit(rows.Select(found => found.Row!)))
+        {
+            StoreLogMessages.Split(logger, string.Join(", ", rows.Select(found => $"{found.Store}: {found.Row!.ClusterId}")));
+        }
+    }
+
+    /// <summary>Inserts the row of a store, unless the table has changed since it was read.</summary>
+    private async Task<bool> TryInsertAsync(
+        MembershipTableData rows, string store, StoreRow row, CancellationToken cancellationToken)
+    {
         try
         {
             var entry = StoreRows.Encode(rows, store, row);
-            return await table.InsertRowAsync(entry, rows.Version.Next(), cancellationToken) ? row : null;
+            return await table.InsertRowAsync(entry, rows.Version.Next(), cancellationToken);
         }
         catch (Exception exception) when (exception is not OperationCanceledException)
         {
             // The insert may have succeeded anyway, which the next read shows.
             StoreLogMessages.NotEntered(logger, store, exception.Message);
-            return null;
+            return false;
         }
     }
 

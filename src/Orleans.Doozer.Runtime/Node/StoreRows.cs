@@ -18,8 +18,10 @@ internal static class StoreRows
 
     /// <summary>Finds the newest row of a store.</summary>
     public static StoreRow? Find(MembershipTableData table, string store) =>
-        Entries(table).Where(entry => entry.SiloName == NamePrefix + store).MaxBy(entry => entry.SiloAddress.Generation)
-            is { } newest ? Parse(store, newest.HostName) : null;
+        CurrentEntries(table).FirstOrDefault(entry => entry.SiloName == NamePrefix + store) is { } newest ? Parse(newest) : null;
+
+    /// <summary>Returns the newest row of each store, in the order of their insertion.</summary>
+    public static List<StoreRow> FindAll(MembershipTableData table) => [.. CurrentEntries(table).Reverse().Select(Parse)];
 
     /// <summary>Creates the entry to insert.</summary>
     public static MembershipEntry Encode(MembershipTableData table, string store, StoreRow row) => new()
@@ -37,9 +39,13 @@ internal static class StoreRows
     private static IEnumerable<MembershipEntry> Entries(MembershipTableData table) => table.Members.Select(member => member.Item1)
         .Where(entry => entry.SiloName?.StartsWith(NamePrefix, StringComparison.Ordinal) == true);
 
-    private static StoreRow Parse(string store, string text) =>
-        text.Split('/') is [{ Length: > 0 } cluster, var node, var kind] && (node.Length == 0 || NodeId.TryParse(node, out _))
+    private static IEnumerable<MembershipEntry> CurrentEntries(MembershipTableData table) =>
+        Entries(table).OrderByDescending(entry => entry.SiloAddress.Generation).DistinctBy(entry => entry.SiloName);
+
+    private static StoreRow Parse(MembershipEntry entry) =>
+        entry.HostName.Split('/') is [{ Length: > 0 } cluster, var node, var kind]
+            && (node.Length == 0 || NodeId.TryParse(node, out _))
             ? new(cluster, node.Length == 0 ? NodeId.None : NodeId.Parse(node), kind == Memory)
             : throw new DoozerException(DoozerErrorCode.Other,
-                $"the membership table has an unreadable row '{NamePrefix}{store}': '{text}'");
+                $"the membership table has an unreadable row '{entry.SiloName}': '{entry.HostName}'");
 }

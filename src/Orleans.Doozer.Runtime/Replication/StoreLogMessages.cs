@@ -31,6 +31,12 @@ internal static partial class StoreLogMessages
         + "If there are other silos, {Advice}, and start this one with an empty data directory")]
     public static partial void BootstrappedAlone(ILogger logger, string store, string reason, string advice);
 
+    [LoggerMessage(24, LogLevel.Error, "The stores cannot be replicated to all silos, because they belong to different "
+        + "clusters ({Clusters}). An earlier version could cause this when empty silos started together. Copy the data that you "
+        + "need through the silos that serve it. Then stop all silos, move all their data directories away, empty Orleans' "
+        + "membership table if it is in a database, and start the silos again")]
+    public static partial void Split(ILogger logger, string clusters);
+
     [LoggerMessage(5, LogLevel.Information, "Store {Store}: node {Node} restarted at slot {Slot}, revision {Revision}")]
     public static partial void Continued(ILogger logger, string store, NodeId node, Slot slot, Revision revision);
 

@@ -48,6 +48,39 @@ public sealed class StoreRuleTests
         });
     }
 
+    [Fact]
+    public void DecideRow_SiloWithoutACluster_AdoptsThatOfTheNewestRow()
+    {
+        StoreRow[] rows = [MemoryRow with { ClusterId = "lost" }, Row];
+
+        Assert.Equal(new(StoreStep.Bootstrap, "cluster"), IdentityRules.DecideRow(Empty, null, rows));
+    }
+
+    [Theory]
+    [InlineData(false, null)]
+    [InlineData(true, "cluster")]
+    public void DecideRow_InMemoryStoreIsLost_CreatesANewClusterUnlessTheSiloJoinedTheOldOne(bool hasJoined, string? expected)
+    {
+        var self = Empty with { HasOpenedStore = hasJoined };
+
+        Assert.Equal(new(StoreStep.Bootstrap, expected), IdentityRules.DecideRow(self, MemoryRow, [MemoryRow, MemoryRow]));
+    }
+
+    [Fact]
+    public void DecideRow_SiloJoinedAStoreThatHasNoRow_LeavesTheNextStoreToASiloThatKnowsTheCluster() =>
+        Assert.Equal(StoreStep.Open, IdentityRules.DecideRow(Empty with { HasOpenedStore = true }, null, []).Step);
+
+    [Fact]
+    public void DecideRow_DataOfAnotherCluster_AddsNoRow() =>
+        Assert.Equal(StoreStep.Refuse, IdentityRules.DecideRow(Empty with { ClusterId = "another" }, null, [Row]).Step);
+
+    [Fact]
+    public void IsSplit_RowsOfTwoClusters_HoldsOnlyForStoresOnDisk()
+    {
+        Assert.True(IdentityRules.IsSplit([Row, Row with { ClusterId = "another" }]));
+        Assert.False(IdentityRules.IsSplit([Row, Row, MemoryRow with { ClusterId = "lost" }]));
+    }
+
     [Theory]
     [InlineData(2, false, 1)]
     [InlineData(3, false, 3)]
