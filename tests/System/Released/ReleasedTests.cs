@@ -36,7 +36,7 @@ public sealed class ReleasedTests : IAsyncLifetime
 
         Assert.NotEmpty(released);
         Assert.All(released, Assert.NotEmpty);
-        Assert.True(gone.Count == 0, $"This was released, and is gone or has changed:\n  {string.Join("\n  ", gone)}\n{Remedy}");
+        Assert.True(gone.Count == 0, $"These released names were removed or changed:\n  {string.Join("\n  ", gone)}\n{Remedy}");
     }
 
     [Fact]
@@ -44,9 +44,13 @@ public sealed class ReleasedTests : IAsyncLifetime
     {
         var exceptions = XDocument.Load(Path.Combine(PublicTypes.Folder, "exceptions.xml")).Root!.Elements();
 
-        var silent = exceptions.Where(exception => exception.PreviousNode is not XComment { Value.Length: > 20 }).Select(exception => exception.Element("Target")?.Value).ToList();
+        var unexplained = exceptions.Where(exception => exception.PreviousNode is not XComment { Value.Length: > 20 })
+            .Select(exception => exception.Element("Target")?.Value).ToList();
 
-        Assert.True(silent.Count == 0, $"tests/System/Released/exceptions.xml needs a comment before each exception, why no program breaks. These have none:\n  {string.Join("\n  ", silent)}");
+        Assert.True(
+            unexplained.Count == 0,
+            "These entries of tests/System/Released/exceptions.xml lack a comment that explains why no program breaks:\n  "
+            + string.Join("\n  ", unexplained));
     }
 
     [Theory]
@@ -113,7 +117,7 @@ public sealed class ReleasedTests : IAsyncLifetime
 
         Assert.True(
             answers is ["7.50", "7.50", "sold", "sold out", "another shop is importing", "", "0"],
-            $"An application that was released must work with every later node: what it calls and sends stays, and new calls come beside them. It got: {string.Join("; ", answers)}");
+            $"The application of {commit} received unexpected responses from this node: {string.Join("; ", answers)}");
     }
 
     private static async Task<bool> TriggerReportAsync(DoozerdProcess node) =>
@@ -137,7 +141,7 @@ public sealed class ReleasedTests : IAsyncLifetime
         }
         catch (TimeoutException exception)
         {
-            Assert.Fail($"The data of the released version must open in every later one: read it, and write it anew if need be. {exception.Message}");
+            Assert.Fail($"This node did not start with the data of {commit}. It must read or migrate that data. {exception.Message}");
             throw;
         }
     }
