@@ -1,3 +1,4 @@
+using System.IO.Compression;
 using System.Xml.Linq;
 
 namespace Orleans.Doozer.SystemTests;
@@ -6,32 +7,112 @@ namespace Orleans.Doozer.SystemTests;
 public sealed class PackageFolder : IAsyncLifetime
 {
     private const string Client = "Orleans.Doozer.Client";
+    private static readonly TimeSpan HangTimeout = TimeSpan.FromMinutes(10);
     private readonly string _root = Directory.CreateTempSubdirectory("doozer-packages-").FullName;
-    private string _version = "";
+
+    /// <summary>Gets the version of this build's packages.</summary>
+    internal string Version { get; private set; } = "";
+
+    /// <summary>Gets a lower version, which is new in each run because NuGet caches a version forever.</summary>
+    internal string OlderVersion { get; } = $"0.0.{TimeProvider.System.GetUtcNow().ToUnixTimeSeconds()}";
+
+    /// <summary>Gets the files of this build's packages, except for the two tools.</summary>
+    internal IReadOnlyList<string> Libraries { get; private set; } = [];
+
+    private string ExtraFeed => Path.Combine(_root, "extra");
 
     public async Task InitializeAsync()
     {
         var packages = Environment.GetEnvironmentVariable("DOOZER_TEST_PACKAGES") ?? Path.Combine(_root, "packages");
         if (!Directory.Exists(packages))
         {
-            await DotnetAsync("pack", Path.Combine(Programs.Root, "Orleans.Doozer.sln"), "-c", "Release", "--no-build", "-o", packages);
+            var solution = Path.Combine(Programs.Root, "Orleans.Doozer.sln");
+            await DotnetAsync("pack", solution, "-c", "Release", "--no-build", "-p:EnablePackageValidation=false", "-o", packages);
         }
 
-        _version = Path.GetFileNameWithoutExtension(Directory.GetFiles(packages, $"{Client}.*.nupkg").Single())[(Client.Length + 1)..];
-        await DotnetAsync("new", "nugetconfig");
-        await DotnetAsync("nuget", "add", "source", packages, "--name", "here", "--configfile", "nuget.config");
+        var client = Directory.GetFiles(packages, $"{Client}.*.nupkg").Single();
+        Version = Path.GetFileNameWithoutExtension(client)[(Client.Length + 1)..];
+        Libraries = Directory.GetFiles(packages, "Orleans.Doozer.*.nupkg");
+        Directory.CreateDirectory(ExtraFeed);
+        await File.WriteAllTextAsync(Path.Combine(_root, "nuget.config"), $"""
+            <configuration>
+              <packageSources>
+                <add key="built" value="{packages}" />
+                <add key="extra" value="{ExtraFeed}" />
+              </packageSources>
+            </configuration>
+            """);
     }
 
     public Task DisposeAsync()
     {
         Directory.Delete(_root, recursive: true);
         var unpacked = Path.Combine(Environment.GetFolderPath(Environment.SpecialFolder.UserProfile), ".nuget/packages");
-        foreach (var package in Directory.GetDirectories(unpacked, "orleans.doozer.*").Select(package => Path.Combine(package, _version)).Where(Directory.Exists))
+        var versions = Directory.GetDirectories(unpacked, "orleans.doozer.*")
+            .SelectMany(package => new[] { Path.Combine(package, Version), Path.Combine(package, OlderVersion) });
+        foreach (var package in versions.Where(Directory.Exists))
         {
             Directory.Delete(package, recursive: true);
         }
 
         return Task.CompletedTask;
+    }
+
+    /// <summary>Adds a package of <see cref="OlderVersion"/> to the feed.</summary>
+    /// <param name="id">The package's ID.</param>
+    /// <param name="assembly">The content of its assembly.</param>
+    /// <param name="dependencies">Its dependencies, each with a version range.</param>
+    internal void AddPackage(string id, Stream assembly, params (string Id, string Range)[] dependencies)
+    {
+        // `dotnet pack` writes the same exclusion, which keeps a dependency's build/ folder from the consumer.
+        var lines = dependencies.Select(
+            dependency => $"""<dependency id="{dependency.Id}" version="{dependency.Range}" exclude="Build,Analyzers" />""");
+        var file = File.Create(Path.Combine(ExtraFeed, $"{id}.{OlderVersion}.nupkg"));
+        using var package = new ZipArchive(file, ZipArchiveMode.Create);
+        using (var nuspec = new StreamWriter(package.CreateEntry($"{id}.nuspec").Open()))
+        {
+            nuspec.Write($"""
+                <package>
+                  <metadata>
+                    <id>{id}</id>
+                    <version>{OlderVersion}</version>
+                    <dependencies><group targetFramework="net10.0">{string.Concat(lines)}</group></dependencies>
+                  </metadata>
+                </package>
+                """);
+        }
+
+        using var content = package.CreateEntry($"lib/net10.0/{id}.dll").Open();
+        assembly.CopyTo(content);
+    }
+
+    /// <summary>Writes a project, which is a console application if it has code and an empty library otherwise.</summary>
+    /// <param name="name">The name of the project and of its folder.</param>
+    /// <param name="items">The project's references.</param>
+    /// <param name="code">The content of Program.cs.</param>
+    internal void WriteProject(string name, IEnumerable<string> items, string? code = null)
+    {
+        var directory = Directory.CreateDirectory(Path.Combine(_root, name)).FullName;
+        File.WriteAllText(Path.Combine(directory, "Program.cs"), code);
+        File.WriteAllText(Path.Combine(directory, $"{name}.csproj"), $"""
+            <Project Sdk="Microsoft.NET.Sdk">
+              <PropertyGroup>
+                <TargetFramework>net10.0</TargetFramework>
+                <OutputType>{(code is null ? "Library" : "Exe")}</OutputType>
+                <ImplicitUsings>enable</ImplicitUsings>
+                <NuGetAudit>false</NuGetAudit>
+              </PropertyGroup>
+              <ItemGroup>{string.Concat(items)}</ItemGroup>
+            </Project>
+            """);
+    }
+
+    /// <summary>Builds a project of this folder, whether or not the build succeeds.</summary>
+    /// <returns>The result of <c>dotnet build</c>, and the path of the executable.</returns>
+    internal async Task<(ProgramResult Build, string Program)> TryBuildAsync(string name, params string[] options)
+    {
+        var build = await TryDotnetAsync(["build", name, "-c", "Release", .. options]);
+        return (build, Path.Combine(_root, name, "bin/Release/net10.0", name));
     }
 
     /// <summary>Creates a project from an SDK template, adds the client package, and builds it.</summary>
@@ -53,7 +134,7 @@ public sealed class PackageFolder : IAsyncLifetime
             await File.WriteAllTextAsync(Path.Combine(_root, name, file), code);
         }
 
-        await DotnetAsync("add", name, "package", Client, "--version", _version, "--no-restore");
+        await DotnetAsync("add", name, "package", Client, "--version", Version, "--no-restore");
         foreach (var package in others)
         {
             await DotnetAsync("add", name, "package", package, "--version", VersionOf(package), "--no-restore");
@@ -67,7 +148,7 @@ public sealed class PackageFolder : IAsyncLifetime
     /// <returns>The program's output.</returns>
     internal async Task<string> RunAsync(string name, string code)
     {
-        await File.WriteAllTextAsync(Path.Combine(_root, name), $"#:package {Client}@{_version}\n{code}");
+        await File.WriteAllTextAsync(Path.Combine(_root, name), $"#:package {Client}@{Version}\n{code}");
         return await DotnetAsync("run", name);
     }
 
@@ -75,15 +156,16 @@ public sealed class PackageFolder : IAsyncLifetime
     /// <returns>The path of the executable and the compiler's warnings.</returns>
     internal async Task<(string Program, string Warnings)> CompileAsync(string name)
     {
-        var said = await DotnetAsync("publish", name, "-o", "native");
-        return (Path.Combine(_root, "native", Path.GetFileNameWithoutExtension(name)), string.Join('\n', said.Split('\n').Where(line => line.Contains("warning", StringComparison.Ordinal))));
+        var output = await DotnetAsync("publish", name, "-o", "native");
+        var warnings = output.Split('\n').Where(line => line.Contains("warning", StringComparison.Ordinal));
+        return (Path.Combine(_root, "native", Path.GetFileNameWithoutExtension(name)), string.Join('\n', warnings));
     }
 
     private string VersionOf(string package)
     {
         if (package.StartsWith("Orleans.Doozer.", StringComparison.Ordinal))
         {
-            return _version;
+            return Version;
         }
 
         var versions = XDocument.Load(Path.Combine(Programs.Root, "Directory.Packages.props"));
@@ -93,12 +175,18 @@ public sealed class PackageFolder : IAsyncLifetime
 
     private async Task<string> DotnetAsync(params string[] arguments)
     {
+        var result = await TryDotnetAsync(arguments);
+        Assert.True(result.ExitCode == 0, $"dotnet {string.Join(' ', arguments)} failed: {result.Output}{result.Error}");
+        return result.Output;
+    }
+
+    private async Task<ProgramResult> TryDotnetAsync(string[] arguments)
+    {
         using var dotnet = Programs.Start("dotnet", arguments, _root);
         dotnet.StandardInput.Close();
         var output = dotnet.StandardOutput.ReadToEndAsync();
         var error = dotnet.StandardError.ReadToEndAsync();
-        await dotnet.WaitForExitAsync().WaitAsync(TimeSpan.FromMinutes(3));
-        Assert.True(dotnet.ExitCode == 0, $"dotnet {string.Join(' ', arguments)}: {await output}{await error}");
-        return await output;
+        await dotnet.WaitForExitAsync().WaitAsync(HangTimeout);
+        return new ProgramResult(dotnet.ExitCode, await output, await error);
     }
 }

@@ -1,0 +1,150 @@
+using System.IO.Compression;
+using System.Xml.Linq;
+using Orleans.Doozer.SystemTests.Released;
+
+namespace Orleans.Doozer.SystemTests;
+
+/// <summary>Packages of one version work together. A mix of versions fails to build, because it would fail at run time.</summary>
+[Collection(NodeTests.Name)]
+[Trait(Tier.Name, Tier.Ci)]
+public sealed class PackageVersionTests(SharedNode shared, PackageFolder folder) : IClassFixture<PackageFolder>
+{
+    private const string Abstractions = "Orleans.Doozer.Abstractions";
+    private const string Aspire = "Orleans.Doozer.Aspire.Hosting";
+    private const string Client = "Orleans.Doozer.Client";
+    private const string DataProtection = "Orleans.Doozer.DataProtection";
+
+    /// <summary>Gets the IDs of the packages that must have one version.</summary>
+    private IEnumerable<string> Coupled =>
+        folder.Libraries.Select(file => Path.GetFileName(file)[..^$".{folder.Version}.nupkg".Length]).Where(id => id != Aspire);
+
+    [Fact]
+    public void Packages_OfOnePack_HaveOneVersionExactDependenciesAndTheVersionCheck()
+    {
+        var ranges = new List<string>();
+        foreach (var file in folder.Libraries)
+        {
+            using var package = ZipFile.OpenRead(file);
+            using var content = package.Entries.Single(entry => entry.Name.EndsWith(".nuspec", StringComparison.Ordinal)).Open();
+            var nuspec = XDocument.Load(content).Root!;
+            var xmlns = nuspec.Name.Namespace;
+            var id = nuspec.Descendants(xmlns + "id").Single().Value;
+
+            Assert.Equal(folder.Version, nuspec.Descendants(xmlns + "version").Single().Value);
+            Assert.Contains($"buildTransitive/net10.0/{id}.targets", package.Entries.Select(entry => entry.FullName));
+            ranges.AddRange(
+                from dependency in nuspec.Descendants(xmlns + "dependency")
+                where dependency.Attribute("id")!.Value.StartsWith("Orleans.Doozer.", StringComparison.Ordinal)
+                select dependency.Attribute("version")!.Value);
+        }
+
+        Assert.Equal([$"[{folder.Version}]"], ranges.Distinct());
+    }
+
+    [Fact]
+    public async Task Application_WithOneVersionBesideUnrelatedOlderPackages_BuildsAndRuns()
+    {
+        const string Code = """
+            using Orleans.Doozer;
+
+            await using var doozer = DoozerClient.Connect(args[0]);
+            await using var held = await doozer.AcquireLockAsync("packages");
+            await doozer.SetAsync("/packages/greeting", "hello", Revision.Clobber);
+            Console.WriteLine((await doozer.GetAsync("/packages/greeting"))?.Text);
+            """;
+        const string ThirdParty = "Orleans.Doozer.Client.Contrib";
+        AddReleased(Aspire);
+        AddThirdParty(ThirdParty, (Client, folder.OlderVersion));
+        folder.WriteProject("matching", [.. Coupled.Select(Current), Older(Aspire), Older(ThirdParty)], Code);
+
+        var (build, program) = await folder.TryBuildAsync("matching", "-warnaserror");
+
+        Assert.True(build.ExitCode == 0, $"the packages of one version did not build: {build.Output}");
+        var cluster = await shared.StartAsync();
+        Assert.Equal(new ProgramResult(0, $"hello{Environment.NewLine}", ""), await Programs.RunAsync(program, [cluster.Uri]));
+    }
+
+    [Fact]
+    public async Task Build_ReleasedClientBesideNewDataProtection_FailsWithTheVersionsAndTheRemedy()
+    {
+        AddReleasedClient();
+        folder.WriteProject("direct", [Older(Client), Current(DataProtection)]);
+
+        var error = await BuildMixAsync("direct");
+
+        Assert.Contains(
+            "The Orleans.Doozer packages have different versions: "
+            + $"{Abstractions} {folder.Version}, {Client} {folder.OlderVersion}, {DataProtection} {folder.Version}. "
+            + "They share internal code, so the application would fail at run time. Update them all to one version",
+            error,
+            StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Build_MixOnlyThroughLibrariesAndAProjectReference_Fails()
+    {
+        AddReleasedClient();
+        AddThirdParty("Orleans.Doozer.OlderLibrary", (Client, folder.OlderVersion));
+        AddThirdParty("Orleans.Doozer.NewerLibrary", (DataProtection, folder.Version));
+        folder.WriteProject("library", [Older("Orleans.Doozer.NewerLibrary")]);
+        folder.WriteProject(
+            "indirect", [Older("Orleans.Doozer.OlderLibrary"), """<ProjectReference Include="../library/library.csproj" />"""]);
+
+        var error = await BuildMixAsync("indirect");
+
+        Assert.Contains($"{Client} {folder.OlderVersion}", error, StringComparison.Ordinal);
+        Assert.Contains($"{DataProtection} {folder.Version}", error, StringComparison.Ordinal);
+    }
+
+    /// <summary>This test also fails if a new package is missing from the list in src/RequireOneVersion.targets.</summary>
+    [Fact]
+    public async Task Build_ReleasedAbstractionsWithTheDowngradeErrorSuppressed_FailsAndNamesEveryPackage()
+    {
+        var others = Coupled.Where(id => id != Abstractions).ToList();
+        AddReleased(Abstractions);
+        folder.WriteProject("downgrade", [Older(Abstractions), .. others.Select(Current)]);
+
+        var error = await BuildMixAsync("downgrade", "-p:NoWarn=NU1605");
+
+        Assert.Contains($"{Abstractions} {folder.OlderVersion}", error, StringComparison.Ordinal);
+        Assert.All(others, id => Assert.Contains($"{id} {folder.Version}", error, StringComparison.Ordinal));
+    }
+
+    private string Current(string id) => $"""<PackageReference Include="{id}" Version="{folder.Version}" />""";
+
+    private string Older(string id) => $"""<PackageReference Include="{id}" Version="{folder.OlderVersion}" />""";
+
+    /// <summary>Builds a project that must fail with the version check's error and no other.</summary>
+    private async Task<string> BuildMixAsync(string project, params string[] options)
+    {
+        var (build, _) = await folder.TryBuildAsync(project, options);
+
+        Assert.True(build.ExitCode != 0, $"the mix of versions was built: {build.Output}");
+        var errors = build.Output.Split('\n').Where(line => line.Contains(": error ", StringComparison.Ordinal));
+        var error = Assert.Single(errors.Select(line => line.Trim()).Distinct());
+        Assert.Contains("error DOOZER001", error, StringComparison.Ordinal);
+        return error;
+    }
+
+    /// <summary>Adds the client as it was released: it accepts every later version of its dependency.</summary>
+    private void AddReleasedClient()
+    {
+        AddReleased(Abstractions);
+        AddReleased(Client, (Abstractions, folder.OlderVersion));
+    }
+
+    /// <summary>Repacks a recorded assembly, because the recorded packages have no dependencies.</summary>
+    private void AddReleased(string id, params (string Id, string Range)[] dependencies)
+    {
+        using var recorded = ZipFile.OpenRead(Baseline.PathOf("ed083da", $"packages/{id}.nupkg"));
+        using var assembly = recorded.GetEntry($"lib/net10.0/{id}.dll")!.Open();
+        folder.AddPackage(id, assembly, dependencies);
+    }
+
+    /// <summary>Adds another publisher's package. Its code never runs, so any assembly serves as its content.</summary>
+    private void AddThirdParty(string id, (string Id, string Range) dependency)
+    {
+        using var assembly = File.OpenRead(typeof(Xunit.Abstractions.ITest).Assembly.Location);
+        folder.AddPackage(id, assembly, dependency);
+    }
+}
