@@ -3,7 +3,9 @@ using System.Diagnostics;
 namespace Orleans.Doozer.SystemTests;
 
 /// <summary>Tests the packages as a user without a copy of this repository consumes them.</summary>
+/// <remarks>Each test builds a whole application. <see cref="PackageVersionTests"/> is the quick check of the packages.</remarks>
 [Collection(NodeTests.Name)]
+[Trait(Tier.Name, Tier.Scheduled)]
 public sealed class PackageTests(SharedNode shared, PackageFolder folder) : IClassFixture<PackageFolder>
 {
     // This application is a silo of its own Orleans cluster, so its services must not contain a second Orleans client.
@@ -44,7 +46,6 @@ public sealed class PackageTests(SharedNode shared, PackageFolder folder) : ICla
     private static readonly TimeSpan MaxWait = TimeSpan.FromMinutes(1);
 
     [Fact]
-    [Trait(Tier.Name, Tier.Ci)]
     public async Task Packages_InANewWebApplicationWithTheSamplesCode_RunIt()
     {
         var cluster = await shared.StartAsync();
@@ -63,7 +64,6 @@ public sealed class PackageTests(SharedNode shared, PackageFolder folder) : ICla
 
     /// <summary>The application adds only two lines to the template.</summary>
     [Fact]
-    [Trait(Tier.Name, Tier.Ci)]
     public async Task Package_InANewWebApplicationWithAJob_RunsItOnceInTwoProcesses()
     {
         var cluster = await shared.StartAsync();
@@ -101,7 +101,6 @@ public sealed class PackageTests(SharedNode shared, PackageFolder folder) : ICla
     }
 
     [SkippableFact]
-    [Trait(Tier.Name, Tier.Ci)]
     public async Task Package_InASingleFile_RunsAsItIsAndCompiledNatively()
     {
         const string Code = """
@@ -115,7 +114,7 @@ public sealed class PackageTests(SharedNode shared, PackageFolder folder) : ICla
         var cluster = await shared.StartAsync();
         Assert.Equal("hello", (await folder.RunAsync("try.cs", Code.Replace("URI", cluster.Uri, StringComparison.Ordinal))).Trim());
 
-        Skip.IfNot((Environment.GetEnvironmentVariable("PATH") ?? "").Split(':').Any(directory => File.Exists(Path.Combine(directory, "clang"))), "there is no clang");
+        Skip.IfNot((Environment.GetEnvironmentVariable("PATH") ?? "").Split(':').Any(directory => File.Exists(Path.Combine(directory, "clang"))), "clang is not installed");
         var (program, warnings) = await folder.CompileAsync("try.cs");
         using var native = Programs.Start(program, [], Path.GetTempPath());
         Assert.Equal("hello", (await native.StandardOutput.ReadToEndAsync().WaitAsync(MaxWait)).Trim());
@@ -123,7 +122,6 @@ public sealed class PackageTests(SharedNode shared, PackageFolder folder) : ICla
     }
 
     [Fact]
-    [Trait(Tier.Name, Tier.Ci)]
     public async Task Packages_InANewOrleansApplicationThatIsRestarted_KeepItsReminderItsReaderAndItsCount()
     {
         var cluster = await shared.StartAsync();
@@ -140,10 +138,11 @@ public sealed class PackageTests(SharedNode shared, PackageFolder folder) : ICla
                 program, arguments, Path.GetTempPath(), environment: new Dictionary<string, string> { ["ConnectionStrings__coordination"] = cluster.Uri });
             try
             {
-                var said = "";
-                while (!said.Contains(expected, StringComparison.Ordinal))
+                var output = "";
+                while (!output.Contains(expected, StringComparison.Ordinal))
                 {
-                    said += await silos.StandardOutput.ReadLineAsync().WaitAsync(2 * MaxWait) ?? throw new InvalidOperationException($"the silos ended: {said}");
+                    output += await silos.StandardOutput.ReadLineAsync().WaitAsync(2 * MaxWait)
+                        ?? throw new InvalidOperationException($"the silos exited: {output}");
                 }
             }
             finally
@@ -156,7 +155,6 @@ public sealed class PackageTests(SharedNode shared, PackageFolder folder) : ICla
     }
 
     [Fact]
-    [Trait(Tier.Name, Tier.Ci)]
     public async Task Package_InANewWorkerThatIsASiloOfAnotherClusterAndStartsFirst_WaitsForTheStore()
     {
         var cluster = await shared.StartAsync();
@@ -168,10 +166,11 @@ public sealed class PackageTests(SharedNode shared, PackageFolder folder) : ICla
         using var worker = Programs.Start(program, [], Path.GetTempPath());
         try
         {
-            var said = "";
-            while (!said.Contains("Waiting for the cluster at", StringComparison.Ordinal))
+            var output = "";
+            while (!output.Contains("Waiting for the cluster at", StringComparison.Ordinal))
             {
-                said += await worker.StandardOutput.ReadLineAsync().WaitAsync(MaxWait) ?? throw new InvalidOperationException($"the worker ended: {said}");
+                output += await worker.StandardOutput.ReadLineAsync().WaitAsync(MaxWait)
+                    ?? throw new InvalidOperationException($"the worker exited: {output}");
             }
 
             await cluster.StartNodesAsync();
