@@ -6,7 +6,6 @@ using Microsoft.AspNetCore.Hosting.Server;
 using Microsoft.AspNetCore.Hosting.Server.Features;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.Extensions.DependencyInjection;
-using Microsoft.Extensions.Logging;
 using Orleans.Doozer.Runtime;
 
 namespace Orleans.Doozer.Gateway.Tests.Support;
@@ -35,8 +34,9 @@ internal sealed class GatewayHost : IAsyncDisposable
         Action<IServiceCollection>? services = null)
     {
         store ??= new SingleNodeStore();
-        var builder = WebApplication.CreateBuilder();
-        builder.Logging.ClearProviders();
+
+        // The default builder would read this process's environment and start a file watcher for each host.
+        var builder = WebApplication.CreateEmptyBuilder(new());
         builder.Services.AddSingleton<IStoreNodes>(store);
         builder.Services.AddDoozerGateway(configure);
         services?.Invoke(builder.Services);

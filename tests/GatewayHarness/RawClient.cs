@@ -9,7 +9,7 @@ namespace Orleans.Doozer.Gateway.Tests.Support;
 /// <summary>A minimal client that sends and receives raw frames.</summary>
 internal sealed class RawClient : IAsyncDisposable
 {
-    public static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(20);
+    public static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(60);
     private readonly Socket _socket;
 
     public RawClient(Socket socket, Stream? stream = null)
@@ -65,7 +65,7 @@ internal sealed class RawClient : IAsyncDisposable
         await ReceiveBytesAsync() is { } bytes ? Response.Parser.ParseFrom(bytes) : null;
 
     public async Task<Response> ReceiveAsync() =>
-        await TryReceiveAsync() ?? throw new EndOfStreamException("the server ended the connection");
+        await TryReceiveAsync() ?? throw new EndOfStreamException("the server closed the connection");
 
     public async Task<Response> CallAsync(Request request)
     {

@@ -3,7 +3,7 @@ namespace Orleans.Doozer.Gateway.Tests.Support;
 /// <summary>A counter that a test can await instead of sleeping.</summary>
 internal sealed class Signal
 {
-    private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(20);
+    private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(60);
     private readonly object _gate = new();
     private readonly List<(Func<int, bool> Condition, TaskCompletionSource Done)> _waiters = [];
     private int _value;

@@ -7,7 +7,7 @@ namespace Doozer.Cli.Cluster;
 /// Discovers every node of a cluster from the addresses of a URI, and queries each one directly. The survey therefore works
 /// without a quorum, and an unresponsive node delays only its own result.
 /// </summary>
-internal sealed class ClusterSurvey(DoozerUri uri, TimeSpan timeout) : IDisposable
+internal sealed class ClusterSurvey(DoozerUri uri, TimeSpan timeout, TimeProvider time) : IDisposable
 {
     /// <summary>The maximum number of discovery rounds. A node with a newer state may list nodes not yet known.</summary>
     private const int RoundsMax = 3;
@@ -105,7 +105,7 @@ internal sealed class ClusterSurvey(DoozerUri uri, TimeSpan timeout) : IDisposab
         List<NodeProbe> asked =
         [
             .. addresses.Distinct().Where(address => !probes.ContainsKey(address))
-                .Select(address => new NodeProbe(uri, address, timeout)),
+                .Select(address => new NodeProbe(uri, address, timeout, time)),
         ];
         asked.ForEach(probe => probes.Add(probe.Address, probe));
         await Task.WhenAll(asked.Select(probe => probe.QueryAsync(cancellationToken)));

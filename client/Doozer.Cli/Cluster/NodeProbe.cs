@@ -7,7 +7,8 @@ using Orleans.Doozer.Protocol.Wire;
 namespace Doozer.Cli.Cluster;
 
 /// <summary>Queries the status of the node at one address, without failover. Each request has a deadline.</summary>
-internal sealed class NodeProbe(DoozerUri uri, ServerAddress address, TimeSpan timeout) : INodeProbe, IDisposable
+internal sealed class NodeProbe(DoozerUri uri, ServerAddress address, TimeSpan timeout, TimeProvider time)
+    : INodeProbe, IDisposable
 {
     private WireConnection? connection;
 
@@ -115,8 +116,8 @@ internal sealed class NodeProbe(DoozerUri uri, ServerAddress address, TimeSpan t
     private async Task<Response> WithTimeoutAsync(
         Func<CancellationToken, Task<Response>> sendAsync, CancellationToken cancellationToken)
     {
-        using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        deadline.CancelAfter(timeout);
+        using var timer = new CancellationTokenSource(timeout, time);
+        using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, timer.Token);
         try
         {
             return await sendAsync(deadline.Token);

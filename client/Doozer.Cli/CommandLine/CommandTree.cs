@@ -138,7 +138,7 @@ internal sealed class CommandTree
         OptionValues values = options.Read(parsed, console, verb.Name);
         var output = new OutputWriter(console.Output);
         string[] given = parsed.GetValue(arguments) ?? [];
-        using var deadline = new CancellationTokenSource();
+        using var deadline = new CancellationTokenSource(Timeout.InfiniteTimeSpan, console.Time);
         using var linked = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, deadline.Token);
         var context = new VerbContext(given[..^commandLength], values, console, output)
         {

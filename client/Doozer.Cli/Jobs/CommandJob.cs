@@ -126,7 +126,7 @@ internal sealed class CommandJob(
     private async Task<int?> RunAsync(JobStep.Run step, StoreClock clock, CancellationToken interrupted)
     {
         // After an interrupt, a healthy cluster still answers, so the claim can be released. Otherwise it expires with its lease.
-        using var abandoned = new CancellationTokenSource();
+        using var abandoned = new CancellationTokenSource(Timeout.InfiniteTimeSpan, context.Console.Time);
         await using var abandoning = interrupted.Register(() => abandoned.CancelAfter(ClaimGracePeriod));
         await using JobClaim? claim = await JobClaim.TryAcquireAsync(
             doozer, step, clock.Now, leaseTime, context.Owner, context.Console.Time, abandoned.Token);

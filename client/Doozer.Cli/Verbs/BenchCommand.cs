@@ -79,8 +79,8 @@ internal sealed class BenchCommand : Verb
         DoozerUri uri, int index, TimeProvider time, CancellationToken cancellationToken)
     {
         var address = uri.Addresses[index % uri.Addresses.Count];
-        using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        deadline.CancelAfter(ConnectTimeout);
+        using var timer = new CancellationTokenSource(ConnectTimeout, time);
+        using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, timer.Token);
         try
         {
             return new TcpSession(await WireConnection.OpenAsync(uri, address, deadline.Token, time));

@@ -49,7 +49,8 @@ internal sealed class MembersCommand : Verb
     internal override async Task<int> RunAsync(VerbContext context, CancellationToken cancellationToken)
     {
         (string action, string nodeName) = Read(context);
-        using var survey = new ClusterSurvey(await context.FindClusterAsync(cancellationToken), StatusCommand.AnswerTimeout);
+        using var survey = new ClusterSurvey(
+            await context.FindClusterAsync(cancellationToken), StatusCommand.AnswerTimeout, context.Console.Time);
         ClusterState state = await survey.SurveyAsync(cancellationToken);
         if (action.Length == 0)
         {

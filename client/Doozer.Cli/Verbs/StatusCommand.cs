@@ -58,7 +58,7 @@ internal sealed class StatusCommand : Verb
         ClusterSurvey? survey = null;
         try
         {
-            survey = new ClusterSurvey(await context.FindClusterAsync(cancellationToken), timeout);
+            survey = new ClusterSurvey(await context.FindClusterAsync(cancellationToken), timeout, context.Console.Time);
             ClusterState state = await survey.SurveyAsync(cancellationToken);
             LockCounts? locks = await CountLocksAsync(context, survey, cancellationToken);
             context.Output.Write(context.Options.Json ? StatusDocument.Of(state, locks) : StatusText.Of(state, locks));

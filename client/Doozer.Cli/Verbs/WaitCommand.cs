@@ -36,11 +36,9 @@ internal sealed class WaitCommand : Verb
         long revision = await context.GetRevisionAsync(session, cancellationToken);
 
         // The timeout covers only the wait, so that an unreachable cluster is reported as such.
-        using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        if (context.Options.Timeout > TimeSpan.Zero)
-        {
-            limit.CancelAfter(context.Options.Timeout);
-        }
+        TimeSpan timeout = context.Options.Timeout > TimeSpan.Zero ? context.Options.Timeout : Timeout.InfiniteTimeSpan;
+        using var deadline = new CancellationTokenSource(timeout, context.Console.Time);
+        using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, deadline.Token);
 
         try
         {

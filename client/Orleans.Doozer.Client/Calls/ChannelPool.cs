@@ -26,11 +26,12 @@ internal sealed class ChannelPool
     private readonly bool[] _isAtLeader;
     private readonly bool[] _isTried;
     private readonly bool[] _isProbed;
-    private uint _turn = (uint)Random.Shared.Next();
+    private uint _turn;
 
-    public ChannelPool(IStoreTransport transport, DoozerClientOptions options, TimeProvider time)
+    public ChannelPool(IStoreTransport transport, DoozerClientOptions options, TimeProvider time, Random random)
     {
         (_transport, _time, _count) = (transport, time, options.FrontDoors);
+        _turn = (uint)random.Next();
         _failedAt = new long[options.FrontDoors];
         _answeredAt = new long[options.FrontDoors];
         _isAtLeader = new bool[options.FrontDoors];

@@ -29,7 +29,7 @@ internal sealed class StoreCaller
     {
         (_options, _connection, _retryPolicy) = (options, connection, retryPolicy);
         (_starts, _storeState, _time) = (starts, storeState, time);
-        _channels = new ChannelPool(transport, options, time);
+        _channels = new ChannelPool(transport, options, time, connection.Retry.Random);
         _writes = new(
             _channels,
             connection,

@@ -11,9 +11,10 @@ namespace Doozer.Cli.Tests;
 public sealed class FallbackTests
 {
     [SkippableFact]
+    [Trait(Tier.Name, Tier.Ci)]
     public async Task Lock_NodeLacksReadAndFollow_WaitsForTheHolderWithTheOriginalVerbs()
     {
-        Skip.If(OperatingSystem.IsWindows(), "the command is for sh");
+        Skip.If(OperatingSystem.IsWindows(), "the command needs a POSIX shell");
         await using GatewayHost host = await GatewayHost.StartAsync();
         await using var old = new ScriptedPeer(connection => ForwardOldVerbsAsync(connection, $"{host.Address}")) { IsOld = false };
         string[] others = [.. Enumerable.Range(1, 5).Select(number => $"/lock/job/{number:d16}")];
@@ -73,6 +74,17 @@ public sealed class FallbackTests
 
         Assert.Equal((2, 0), (result.ExitCode, requests));
         Assert.StartsWith("Error: outcome unknown: ", result.Error, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    [Trait(Tier.Name, Tier.Ci)]
+    public async Task Dump_OldNodeListsFilesForever_FailsAtTheLimit()
+    {
+        await using var old = ScriptedPeer.Answering(_ => new Response { Path = "/x", Rev = 3 });
+
+        CommandResult result = await CommandRun.OfAsync("-a", old.Uri, "dump", "/x");
+
+        Assert.Equal((2, "Error: OTHER: more than 20000 files match /x\n"), (result.ExitCode, result.Error));
     }
 
     /// <summary>Serves the verbs of 63f64b3 from a current gateway.</summary>

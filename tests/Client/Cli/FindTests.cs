@@ -108,6 +108,7 @@ public sealed class FindTests
     }
 
     [Fact]
+    [Trait(Tier.Name, Tier.Ci)]
     public async Task Find_TenThousandEntriesAndAWrongCount_StopsAtTheEndOfTheDirectory()
     {
         var tree = new Tree([.. Enumerable.Range(0, 10_000).Select(number => $"/d/{number}")]);

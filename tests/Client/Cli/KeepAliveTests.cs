@@ -49,7 +49,7 @@ public sealed class KeepAliveTests
     public async Task Command_NodeIsPaused_FailsOverWithinASecond(string line)
     {
         var asked = new TaskCompletionSource();
-        await using var still = new ScriptedPeer(async connection =>
+        await using var paused = new ScriptedPeer(async connection =>
         {
             await connection.ReceiveAsync();
             asked.SetResult();
@@ -57,14 +57,18 @@ public sealed class KeepAliveTests
         })
         {
             IsOld = false,
+            AnswersKeepAlives = false,
         };
-        await using var other = ScriptedPeer.Answering(request => request.Verb == DoozerVerb.Snapshot
-            ? new Response { ErrCode = ServerError.UnknownVerb }
-            : new Response { Path = "/x", Rev = 3, Flags = DoozerFlag.Set, Value = ByteString.CopyFromUtf8("v") });
+        await using var other = ScriptedPeer.Answering(request => request switch
+        {
+            { Verb: DoozerVerb.Snapshot } => new Response { ErrCode = ServerError.UnknownVerb },
+            { Verb: DoozerVerb.Walk, Offset: > 0 } => new Response { ErrCode = ServerError.Range },
+            _ => new Response { Path = "/x", Rev = 3, Flags = DoozerFlag.Set, Value = ByteString.CopyFromUtf8("v") },
+        });
         var run = new CommandRun();
 
-        Task<CommandResult> command = run.RunAsync(["-a", $"{still.Uri}&ca={other.Address}", .. line.Split(' ')], []);
-        await asked.Task.WaitAsync(TimeSpan.FromSeconds(60));
+        Task<CommandResult> command = run.RunAsync(["-a", $"{paused.Uri}&ca={other.Address}", .. line.Split(' ')], []);
+        await asked.Task.WaitAsync(TestTimes.Hang);
         for (int look = 0; look < KeepAlive.MaxSilentChecks; look++)
         {
             run.Time.Advance(KeepAlive.Interval);
@@ -72,26 +76,29 @@ public sealed class KeepAliveTests
 
         CommandResult result = await command;
 
-        Assert.Equal(line.Contains("dump", StringComparison.Ordinal) ? 2 : 0, result.ExitCode);
-        Assert.Equal((1, 1), (still.Connections, other.Connections));
+        Assert.Equal((0, ""), (result.ExitCode, result.Error));
+        Assert.Equal((1, 1), (paused.Connections, other.Connections));
     }
 
     [Fact]
     public async Task Connect_NodeIsUnresponsive_TriesTheNextInParallel()
     {
         var asked = new TaskCompletionSource();
-        await using var still = new ScriptedPeer(async connection =>
+        await using var paused = new ScriptedPeer(async connection =>
         {
             await connection.ExpectAsync(DoozerVerb.Access);
             asked.SetResult();
             await connection.WaitForClientToLeaveAsync();
-        });
+        })
+        {
+            AnswersKeepAlives = false,
+        };
         await using var other = ScriptedPeer.Answering(_ => new Response { Rev = 3 });
         var run = new CommandRun();
 
-        Task<CommandResult> command = run.RunAsync(["-a", $"{still.Uri}&ca={other.Address}&sk=s", "rev"], []);
-        await asked.Task.WaitAsync(TimeSpan.FromSeconds(60));
-        run.Time.Advance(TimeSpan.FromSeconds(0.5));
+        Task<CommandResult> command = run.RunAsync(["-a", $"{paused.Uri}&ca={other.Address}&sk=s", "rev"], []);
+        await asked.Task.WaitAsync(TestTimes.Hang);
+        await run.Time.PassAsync(TimeSpan.FromSeconds(0.5));
 
         Assert.Equal((0, "3\n"), ((await command).ExitCode, (await command).Output));
     }
@@ -113,11 +120,14 @@ public sealed class KeepAliveTests
                 await connection.AnswerAsync(await connection.ExpectAsync(DoozerVerb.Self), new Response());
                 await connection.WaitForClientToLeaveAsync();
                 alive.SetResult();
-            });
+            })
+        {
+            AnswersKeepAlives = false,
+        };
         var run = new CommandRun();
 
         Task<CommandResult> command = run.RunAsync(["-a", peer.Uri, "set", "/x", "-1"], new byte[100_000]);
-        await written.Task.WaitAsync(TimeSpan.FromSeconds(60));
+        await written.Task.WaitAsync(TestTimes.Hang);
         for (int look = 0; look < 2 * KeepAlive.MaxSilentChecks; look++)
         {
             run.Time.Advance(KeepAlive.Interval);
@@ -127,17 +137,19 @@ public sealed class KeepAliveTests
     }
 
     [Theory]
-    [InlineData("get -t 50ms /x", "Error: no response within the timeout (-t)\n")]
-    [InlineData("set -t 500ms /x 0 v", "Error: outcome unknown: no response within the timeout (-t); the change may or may not have happened, read the file before you try again\n")]
-    public async Task Command_WithATimeout_ExitsWithinIt(string line, string error)
+    [InlineData("get -t 50ms /x", 50, "Error: no response within the timeout (-t)\n")]
+    [InlineData("set -t 500ms /x 0 v", 500, "Error: outcome unknown: no response within the timeout (-t); the change may or may not have happened, read the file before you try again\n")]
+    public async Task Command_WithATimeout_ExitsWithinIt(string line, int timeoutMs, string error)
     {
+        var run = new CommandRun();
         await using var peer = new ScriptedPeer(async connection =>
         {
             await connection.ReceiveAsync();
+            run.Time.Advance(TimeSpan.FromMilliseconds(timeoutMs));
             await connection.WaitForClientToLeaveAsync();
         });
 
-        CommandResult result = await CommandRun.OfAsync(["-a", peer.Uri, .. line.Split(' ')]);
+        CommandResult result = await run.RunAsync(["-a", peer.Uri, .. line.Split(' ')], []);
 
         Assert.Equal((2, "", error), (result.ExitCode, result.Output, result.Error));
     }

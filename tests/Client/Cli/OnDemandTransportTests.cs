@@ -60,14 +60,14 @@ public sealed class OnDemandTransportTests
                 ? new StatusReport { Joined = false, Waits = "start db2" }.ToByteString()
                 : ByteString.CopyFromUtf8("NODE"),
         }))
-        { IsOld = false };
+        { IsOld = false, AnswersKeepAlives = false };
 
         CommandResult result = await CommandRun.OfAsync("-a", node.Uri, "self");
 
         Assert.Equal((0, "NODE", ""), (result.ExitCode, result.Output, result.Error));
     }
 
-    private static TcpTransport Create(DoozerUri uri) => new(uri, RetrySchedule.Default, TimeProvider.System);
+    private static TcpTransport Create(DoozerUri uri) => new(uri, RetrySchedule.Default, new VirtualTime());
 
     private static async Task<TcpTransport> ConnectAndDisconnectAsync(ScriptedPeer first, ScriptedPeer second)
     {

@@ -69,7 +69,11 @@ public sealed class OutputFormatTests
     [Fact]
     public async Task Self_Response_HasNoTrailingNewline()
     {
-        await using var peer = ScriptedPeer.Answering(_ => new Response { Value = ByteString.CopyFromUtf8("ABC") });
+        var response = new Response { Value = ByteString.CopyFromUtf8("ABC") };
+        await using var peer = new ScriptedPeer(connection => connection.AnswerAllAsync(_ => response))
+        {
+            AnswersKeepAlives = false,
+        };
 
         Assert.Equal("ABC", (await CommandRun.OfAsync("-a", peer.Uri, "self")).Output);
     }
@@ -116,7 +120,10 @@ public sealed class OutputFormatTests
     {
         await using var peer = new ScriptedPeer(async connection => await connection.WaitForClientToLeaveAsync());
 
-        CommandResult result = await CommandRun.OfAsync("-a", peer.Uri, "-r", "1", "wait", "-t", "1ms", "/x");
+        var run = new CommandRun();
+        Task<CommandResult> command = run.RunAsync(["-a", peer.Uri, "-r", "1", "wait", "-t", "1ms", "/x"], []);
+        await run.Time.PassAsync(TimeSpan.FromMilliseconds(1));
+        CommandResult result = await command;
 
         Assert.Equal((2, "", "Error: no change within the timeout (-t)\n"), (result.ExitCode, result.Output, result.Error));
     }

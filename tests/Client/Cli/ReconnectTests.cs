@@ -66,9 +66,15 @@ public sealed class ReconnectTests
     [InlineData("wait -r 1 /*", DoozerVerb.Wait)]
     public async Task Read_ConnectionBreaks_IsRetriedOnAnotherNode(string line, int verb)
     {
-        await using var first = new ScriptedPeer(async connection => await connection.ExpectAsync(verb));
+        await using var first = new ScriptedPeer(async connection => await connection.ExpectAsync(verb))
+        {
+            AnswersKeepAlives = false,
+        };
         await using var second = new ScriptedPeer(async connection =>
-            await connection.AnswerAsync(await connection.ExpectAsync(verb), Change(3)));
+            await connection.AnswerAsync(await connection.ExpectAsync(verb), Change(3)))
+        {
+            AnswersKeepAlives = false,
+        };
 
         CommandResult result = await CommandRun.OfAsync(["-a", $"{first.Uri}&ca={second.Address}", .. line.Split(' ')]);
 
@@ -98,7 +104,9 @@ public sealed class ReconnectTests
     public async Task Read_ServersPermanentlyDown_NamesThemInTheFinalError()
     {
         ScriptedPeer? peer = null;
-        peer = new ScriptedPeer(async connection =>
+
+        // The port is reserved, so that the retries cannot reach the peer of another test.
+        peer = new ScriptedPeer(TestPorts.Take(), async connection =>
         {
             await connection.ReceiveAsync();
             peer!.StopListening();

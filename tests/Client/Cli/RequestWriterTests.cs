@@ -81,6 +81,8 @@ public sealed class RequestWriterTests
     {
         private readonly TaskCompletionSource _go = new();
         private readonly List<byte[]> _writes = [];
+        private readonly ChangeMonitor _written = new();
+        private int _requests;
 
         public List<byte[]> Writes
         {
@@ -102,18 +104,14 @@ public sealed class RequestWriterTests
             lock (_writes)
             {
                 _writes.Add(buffer.ToArray());
+                _requests += Tags(_writes[^1]).Count;
             }
+
+            _written.Notify();
 
             await _go.Task;
         }
 
-        public async Task WaitForRequestsAsync(int count)
-        {
-            using var timeout = new CancellationTokenSource(TimeSpan.FromSeconds(30));
-            while (Tags([.. Writes.SelectMany(bytes => bytes)]).Count < count)
-            {
-                await Task.Delay(10, timeout.Token);
-            }
-        }
+        public Task WaitForRequestsAsync(int count) => _written.UntilAsync(() => Volatile.Read(ref _requests) >= count);
     }
 }

@@ -6,6 +6,7 @@ using Orleans.Doozer.Protocol.Wire;
 
 namespace Doozer.Cli.Tests;
 
+[Trait(Tier.Name, Tier.Ci)]
 public sealed class SignalTests
 {
     private const int Terminate = 15;
@@ -13,28 +14,29 @@ public sealed class SignalTests
     [SkippableFact]
     public async Task Watch_SignaledRepeatedlyDuringShutdown_ExitsCleanly()
     {
-        Skip.If(OperatingSystem.IsWindows(), "it has no such signals");
+        Skip.If(OperatingSystem.IsWindows(), "Windows has no POSIX signals");
         var watches = new TaskCompletionSource();
+
+        // The process runs in real time and may reconnect on a busy machine, so the script accepts requests in any order.
         await using var peer = new ScriptedPeer(async connection =>
         {
-            await connection.AnswerAsync(await connection.ExpectAsync(DoozerVerb.Revision), new Response { Rev = 10 });
-
-            // On a busy machine, the client may send keepalive probes first.
-            while (await connection.ReceiveAsync() is { Verb: not DoozerVerb.Wait } question)
+            while (await connection.ReceiveAsync() is { Verb: not DoozerVerb.Wait } request)
             {
-                await connection.AnswerAsync(question, new Response());
+                await connection.AnswerAsync(request, new Response { Rev = 10 });
             }
 
-            watches.SetResult();
+            watches.TrySetResult();
             await connection.WaitForClientToLeaveAsync();
         });
-        string program = Environment.GetEnvironmentVariable("DOOZER_TEST_DOOZER") ?? Path.Combine(AppContext.BaseDirectory, "doozer");
-        using var process = Process.Start(new ProcessStartInfo(program, ["-a", peer.Uri, "watch", "/**"]) { RedirectStandardError = true })!;
+        var start = new ProcessStartInfo(Programs.Doozer, ["-a", peer.Uri, "watch", "/**"]) { RedirectStandardError = true };
+        using var process = Process.Start(start)!;
         Task<string> error = process.StandardError.ReadToEndAsync();
-        await watches.Task.WaitAsync(TimeSpan.FromSeconds(60));
+        await watches.Task.WaitAsync(TestTimes.Hang);
 
+        using var timeout = new CancellationTokenSource(TestTimes.Hang);
         while (!process.HasExited)
         {
+            Assert.False(timeout.IsCancellationRequested, "doozer did not exit after SIGTERM");
             _ = Kill(process.Id, Terminate);
             await Task.Yield();
         }

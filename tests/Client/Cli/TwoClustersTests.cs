@@ -22,8 +22,7 @@ public sealed class TwoClustersTests
         await using var one = Node("one", 50, ["127.0.0.1:1"], _ => writes++);
         await using var two = Node("two", 7, ["127.0.0.1:2"], _ => writes++);
 
-        // The clock is frozen because, on a busy machine, the second address can respond later than a command waits.
-        CommandResult result = await new CommandRun { Time = new() }.RunAsync(["-a", $"{one.Uri}&ca={two.Address}", .. line.Split(' ')], []);
+        CommandResult result = await CommandRun.OfAsync(["-a", $"{one.Uri}&ca={two.Address}", .. line.Split(' ')]);
 
         Assert.Equal(
             (2, "", $"Error: {one.Address} belongs to cluster one and {two.Address} to cluster two; list addresses of only one cluster\n", 0),

@@ -22,7 +22,11 @@ public sealed class WaitingNodeTests
     public async Task Command_FirstNodeHasJustJoined_IsExecutedByTheNext(string line)
     {
         await using var waiting = Waiting("start db2");
-        await using var serving = new ScriptedPeer(connection => connection.AnswerAllAsync(Serve)) { IsOld = false };
+        await using var serving = new ScriptedPeer(connection => connection.AnswerAllAsync(Serve))
+        {
+            IsOld = false,
+            AnswersKeepAlives = false,
+        };
 
         CommandResult result = await CommandRun.OfAsync(["-a", $"{waiting.Uri}&ca={serving.Address}", .. line.Split(' ')]);
 
@@ -84,7 +88,7 @@ public sealed class WaitingNodeTests
                 ? new Response { Value = new StatusReport { Joined = false, Waits = reason }.ToByteString() } : new Response { ErrCode = ServerError.ReadOnly });
         }
     })
-    { IsOld = false };
+    { IsOld = false, AnswersKeepAlives = false };
 
     private static Response Serve(Request request) => request.Verb switch
     {

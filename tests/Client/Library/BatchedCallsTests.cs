@@ -10,7 +10,6 @@ namespace Orleans.Doozer.Client.Tests;
 public sealed class BatchedCallsTests
 {
     private const int UnbatchedLimit = 8;
-    private static readonly TimeSpan TestTimeout = TimeSpan.FromSeconds(20);
     private readonly FakeTimeProvider _time = new();
     private readonly Channel<SentBatch> _departures = Channel.CreateUnbounded<SentBatch>();
     private readonly BatchedCalls<string, string> _calls;
@@ -19,7 +18,7 @@ public sealed class BatchedCallsTests
     {
         var options = new DoozerClientOptions();
         _calls = new(
-            new ChannelPool(new OrleansTransport(() => FakeStore.Create().Grains, options), options, _time),
+            new ChannelPool(new OrleansTransport(() => FakeStore.Create().Grains, options), options, _time, new Random(1)),
             new ClusterConnection(),
             _time,
             static () => 0,
@@ -127,7 +126,7 @@ public sealed class BatchedCallsTests
         return sent;
     }
 
-    private async Task<SentBatch> NextAsync() => await _departures.Reader.ReadAsync().AsTask().WaitAsync(TestTimeout);
+    private async Task<SentBatch> NextAsync() => await _departures.Reader.ReadAsync().AsTask().WaitAsync(TestTimes.Hang);
 
     private Task<string?[]> Leave(params string[] requests)
     {

@@ -6,21 +6,14 @@ namespace Orleans.Doozer.Client.Tests;
 /// <summary>Tests client watches when calls are lost or rejected, or deliver duplicates.</summary>
 public sealed class ClientWatchTests
 {
-    private static readonly TimeSpan TestTimeout = TimeSpan.FromSeconds(30);
     private readonly FakeStore _store;
     private readonly DoozerClient _client;
-    private readonly DoozerClient _noTimeoutClient;
+    private readonly VirtualTime _time = new();
 
     public ClientWatchTests()
     {
-        (var grains, _store) = FakeStore.Create();
-        _client = new DoozerClient(grains, new DoozerClientOptions
-        {
-            WatchWait = TimeSpan.FromMilliseconds(50),
-            PageSize = 10,
-        });
-        // The clock never advances, so no call times out.
-        _noTimeoutClient = new DoozerClient(grains, time: new FakeTimeProvider());
+        _store = FakeStore.Create().Store;
+        _client = _store.CreateClient(_time, new() { WatchWait = TimeSpan.FromMilliseconds(50), PageSize = 10 });
     }
 
     [Fact]
@@ -30,13 +23,21 @@ public sealed class ClientWatchTests
         [
             () => StreamReply(11, 1, "/d/f@10"),
             () => StreamReply(14, 1),
-            () => throw new TimeoutException("the node fell"),
+            () => throw new TimeoutException("the node failed"),
             () => new TaskCompletionSource<WatchStreamReply>().Task,
             () => Refused(DoozerErrorCode.Unavailable),
             () => StreamReply(16, 1, "/d/f@15"),
         ];
 
-        Assert.Equal(["/d/f@10", "/d/f@15"], await CollectAsync("/d/*", 10, 2));
+        var watch = CollectAsync("/d/*", 10, 2);
+
+        // The node of the unanswered poll responds to two probes, and then the poll times out.
+        var silence = new DoozerClientOptions().SilenceTimeout;
+        await _time.PassAsync(silence);
+        await _time.PassAsync(silence, 2);
+        await _time.PassAsync(TimeSpan.FromMilliseconds(50) + WatchMultiplexer.Margin - (2 * silence));
+
+        Assert.Equal(["/d/f@10", "/d/f@15"], await watch);
 
         Assert.Equal([10L, 14, 14, 14], _store.Changes.Select(change => change.Change.Added.Single().From.Value).Take(4));
         Assert.Equal(["default/A", "default/B"], _store.Changes.Select(change => change.Key).Take(2));
@@ -62,12 +63,12 @@ public sealed class ClientWatchTests
     {
         var release = new TaskCompletionSource<WatchStreamReply>();
         _store.OnFollow = [() => release.Task];
-        var watches = Enumerable.Range(0, 100).Select(_ => CollectAsync("/d/*", 10, 1, _noTimeoutClient)).ToList();
+        var watches = Enumerable.Range(0, 100).Select(_ => ReadAsync(_client, "/d/*", 10, 1)).ToList();
         release.SetResult(await StreamReply(11, 1, "/d/f@10"));
 
         foreach (var watch in watches)
         {
-            Assert.Equal(["/d/f@10"], await watch);
+            Assert.Equal(["/d/f@10"], await watch.WaitAsync(TestTimes.Hang));
         }
 
         Assert.Single(_store.Changes.Select(change => change.Change.Stream).Distinct());
@@ -80,13 +81,13 @@ public sealed class ClientWatchTests
     {
         var release = new TaskCompletionSource<WatchStreamReply>();
         _store.OnFollow = [() => release.Task];
-        var watches = Enumerable.Range(0, 2500).Select(number => CollectAsync($"/d/{number}", 10, 1, _noTimeoutClient)).ToList();
+        var watches = Enumerable.Range(0, 2500).Select(number => ReadAsync(_client, $"/d/{number}", 10, 1)).ToList();
 
         // There are at most as many changes as watches: a sender that keeps up sends each watch separately.
         var told = await StreamReply(11, 2500, [.. Enumerable.Range(0, 2500).Select(number => $"/d/{number}@10")]);
-        await UntilAsync(() => _store.Changes.Sum(change => change.Change.Added.Length) == 2500);
+        await _store.UntilAsync(() => _store.Changes.Sum(change => change.Change.Added.Length) == 2500);
         release.SetResult(told);
-        await Task.WhenAll(watches).WaitAsync(TestTimeout);
+        await Task.WhenAll(watches).WaitAsync(TestTimes.Hang);
 
         Assert.All(_store.Changes, change => Assert.InRange(change.Change.Added.Length, 0, WatchStreamChange.MaxGlobs));
         var opening = _store.Changes.Where(change => change.Change.Added.Length > 0).Select(change => change.Change.Number).ToList();
@@ -97,10 +98,14 @@ public sealed class ClientWatchTests
     public async Task Watch_TooSlow_ReadsTheHistoryAndMissesNothing()
     {
         // The buffer holds ten events, so the reader continues from the history where the stream stopped.
-        _store.OnFollow = [() => StreamReply(40, 1, [.. Enumerable.Range(10, 30).Select(revision => $"/d/f@{revision}")])];
+        var release = new TaskCompletionSource<WatchStreamReply>();
+        _store.OnFollow = [() => release.Task];
         _store.OnWait = poll => poll == 0 ? Events(40, [.. Enumerable.Range(20, 20)]) : new TaskCompletionSource<WatchReply>().Task;
 
-        var seen = await CollectAsync("/d/*", 10, 30);
+        // The reply arrives while the reader waits. A running reader could drain the buffer while it is being filled.
+        var watch = CollectAsync("/d/*", 10, 30);
+        release.SetResult(await StreamReply(40, 1, [.. Enumerable.Range(10, 30).Select(revision => $"/d/f@{revision}")]));
+        var seen = await watch;
 
         Assert.Equal(Enumerable.Range(10, 30).Select(revision => $"/d/f@{revision}"), seen);
         Assert.Equal(("default/A", 20L), (_store.Polls.First().Key, _store.Polls.First().Request.From.Value));
@@ -112,8 +117,8 @@ public sealed class ClientWatchTests
         var (told, release) = (new TaskCompletionSource(), new TaskCompletionSource<WatchStreamReply>());
         _store.OnFollow = [() => StreamReply(5000, 1, "/e/f@4999"), () => { told.SetResult(); return release.Task; }];
         _store.OnWait = poll => poll == 0 ? Events(5001, 10) : new TaskCompletionSource<WatchReply>().Task;
-        _ = CollectAsync("/e/*", 4999, 2);
-        await told.Task.WaitAsync(TestTimeout);
+        _ = ReadAsync(_client, "/e/*", 4999, 2);
+        await told.Task.WaitAsync(TestTimes.Hang);
 
         Assert.Equal(["/d/f@10"], await CollectAsync("/d/*", 10, 1));
 
@@ -126,7 +131,7 @@ public sealed class ClientWatchTests
     {
         _store.OnChange = RefuseAll;
         _store.OnWait = _ => Events(11, 10);
-        Assert.Equal(new Revision(10), (await _client.WaitAsync("/d/*", new Revision(10))).Revision);
+        Assert.Equal(new Revision(10), (await _time.RunAsync(_client.WaitAsync("/d/*", new Revision(10)))).Revision);
         Assert.Equal("default/A", _store.Changes.First().Key);
         Assert.Equal("default/B", _store.Polls.First().Key);
     }
@@ -135,8 +140,8 @@ public sealed class ClientWatchTests
     public async Task Watch_AllNodesReportTooLate_Throws()
     {
         _store.OnChange = RefuseAll;
-        _store.OnWait = _ => Task.FromResult(new WatchReply(new ReadStatus(DoozerErrorCode.TooLate, "said so", default, 0), [], default));
-        await Assert.ThrowsAsync<DoozerTooLateException>(() => _client.WaitAsync("/d/*", new Revision(10)).WaitAsync(TestTimeout));
+        _store.OnWait = _ => Task.FromResult(new WatchReply(new ReadStatus(DoozerErrorCode.TooLate, "scripted error", default, 0), [], default));
+        await Assert.ThrowsAsync<DoozerTooLateException>(() => _time.RunAsync(_client.WaitAsync("/d/*", new Revision(10))));
     }
 
     [Fact]
@@ -145,8 +150,8 @@ public sealed class ClientWatchTests
         _store.OnChange = RefuseAll;
         _store.OnWait = _ => _store.Polls.Last().Key == "default/B"
             ? Events(10)
-            : Task.FromResult(new WatchReply(new ReadStatus(DoozerErrorCode.TooLate, "said so", default, 0), [], default));
-        await Assert.ThrowsAsync<DoozerTooLateException>(() => _client.WaitAsync("/d/*", new Revision(10)).WaitAsync(TestTimeout));
+            : Task.FromResult(new WatchReply(new ReadStatus(DoozerErrorCode.TooLate, "scripted error", default, 0), [], default));
+        await Assert.ThrowsAsync<DoozerTooLateException>(() => _time.RunAsync(_client.WaitAsync("/d/*", new Revision(10))));
     }
 
     [Fact]
@@ -155,7 +160,7 @@ public sealed class ClientWatchTests
         var release = new TaskCompletionSource<WatchStreamReply>();
         _store.OnFollow = [() => StreamReply(11, 1, "/d/f@10"), () => release.Task];
         Assert.Equal(["/d/f@10"], await CollectAsync("/d/*", 10, 1));
-        await UntilAsync(() => _store.Changes.Any(change => change.Change.Removed.SequenceEqual(["/d/*"])));
+        await _store.UntilAsync(() => _store.Changes.Any(change => change.Change.Removed.SequenceEqual(["/d/*"])));
     }
 
     [Fact]
@@ -164,9 +169,10 @@ public sealed class ClientWatchTests
         var cluster = "old";
         _store.OnPosition = () => Task.FromResult(new ReadStatus(DoozerErrorCode.None, null, new(40), 50, cluster));
         _store.OnRoute = () => new RouteReply("A", ["A"], new ReadStatus(DoozerErrorCode.None, null, new(9), 12, cluster));
-        _store.OnFollow = [() => { cluster = "new"; throw new TimeoutException("the node fell"); }, () => StreamReply(11, 1, "/d/f@10")];
+        _store.OnFollow = [() => { cluster = "new"; throw new TimeoutException("the node failed"); }, () => StreamReply(11, 1, "/d/f@10")];
 
-        var lost = await Assert.ThrowsAsync<DoozerTooLateException>(() => _client.WaitAsync("/d/*", new Revision(41)).WaitAsync(TestTimeout));
+        var lost = await Assert.ThrowsAsync<DoozerTooLateException>(
+            () => _time.RunAsync(_client.WaitAsync("/d/*", new Revision(41))));
 
         Assert.StartsWith("this is another store", lost.Message, StringComparison.Ordinal);
         Assert.Equal(["/d/f@10"], await CollectAsync("/d/*", 10, 1));
@@ -177,14 +183,14 @@ public sealed class ClientWatchTests
     [Fact]
     public async Task Stream_NodeIsFrozen_FailsOverAfterTwiceTheSilenceTimeout()
     {
-        var (time, silence) = (new TimerTrackingTime(), new DoozerClientOptions().SilenceTimeout);
+        var silence = new DoozerClientOptions().SilenceTimeout;
         _store.OnFollow = [() => StreamReply(10, 1), () => new TaskCompletionSource<WatchStreamReply>().Task, () => StreamReply(11, 1, "/d/f@10")];
-        var watch = CollectAsync("/d/*", 10, 1, Client(time));
-        await UntilAsync(() => !_store.Changes.IsEmpty);
+        var watch = CollectAsync("/d/*", 10, 1, _store.CreateClient(_time));
+        await _store.UntilAsync(() => !_store.Changes.IsEmpty);
         _store.FrozenNodes = ["default/A"];
 
-        await time.PassAsync(silence);
-        await time.PassAsync(silence, 2);
+        await _time.PassAsync(silence);
+        await _time.PassAsync(silence, 2);
 
         Assert.Equal(["/d/f@10"], await watch);
         Assert.Equal("default/B", _store.Changes.Last().Key);
@@ -193,17 +199,17 @@ public sealed class ClientWatchTests
     [Fact]
     public async Task Stream_NothingChanges_StaysOpenWithOneCallForAllWatches()
     {
-        var (time, silence) = (new TimerTrackingTime(), new DoozerClientOptions().SilenceTimeout);
+        var silence = new DoozerClientOptions().SilenceTimeout;
         var release = new TaskCompletionSource<WatchStreamReply>();
         _store.OnFollow = [() => release.Task];
-        var client = Client(time);
-        var watches = Enumerable.Range(0, 100).Select(_ => CollectAsync("/d/*", 10, 1, client)).ToList();
-        await UntilAsync(() => !_store.Changes.IsEmpty);
+        var client = _store.CreateClient(_time);
+        var watches = Enumerable.Range(0, 100).Select(_ => ReadAsync(client, "/d/*", 10, 1)).ToList();
+        await _store.UntilAsync(() => !_store.Changes.IsEmpty);
 
-        await time.PassAsync(silence);
-        await UntilAsync(() => _store.LivenessProbes.Count == 1);
+        await _time.PassAsync(silence);
+        await _store.UntilAsync(() => _store.LivenessProbes.Count == 1);
         release.SetResult(await StreamReply(11, 1, "/d/f@10"));
-        await Task.WhenAll(watches).WaitAsync(TestTimeout);
+        await Task.WhenAll(watches).WaitAsync(TestTimes.Hang);
 
         Assert.Equal(["default/A"], _store.LivenessProbes);
         Assert.Single(_store.Changes.Select(change => change.Change.Stream).Distinct());
@@ -212,20 +218,19 @@ public sealed class ClientWatchTests
     [Fact]
     public async Task History_NodeIsFrozen_FailsOverAfterTwiceTheSilenceTimeout()
     {
-        var (time, silence) = (new TimerTrackingTime(), new DoozerClientOptions().SilenceTimeout);
+        var silence = new DoozerClientOptions().SilenceTimeout;
         _store.OnChange = RefuseAll;
         _store.OnWait = poll => poll == 0 ? new TaskCompletionSource<WatchReply>().Task : Events(11, 10);
         _store.OnRoute = () => new RouteReply("C", ["A", "B", "C"], new ReadStatus(DoozerErrorCode.None, null, new Revision(5), 7));
-        var watch = Client(time).WaitAsync("/d/*", new Revision(5));
-        await UntilAsync(() => !_store.Polls.IsEmpty);
+        var watch = _store.CreateClient(_time).WaitAsync("/d/*", new Revision(5));
+        await _store.UntilAsync(() => !_store.Polls.IsEmpty);
         _store.FrozenNodes = [_store.Polls.First().Key];
 
         // The stream on the node that rejected the watch is also idle, but that node responds.
-        await time.PassAsync(silence, 2);
-        await time.PassAsync(silence, 4);
-        await time.PassPauseAsync();
+        await _time.PassAsync(silence, 2);
+        await _time.PassAsync(silence, 4);
 
-        Assert.Equal(new Revision(10), (await watch.WaitAsync(TestTimeout)).Revision);
+        Assert.Equal(new Revision(10), (await _time.RunAsync(watch)).Revision);
         Assert.NotEqual(_store.Polls.First().Key, _store.Polls.Last().Key);
     }
 
@@ -258,38 +263,28 @@ public sealed class ClientWatchTests
         var (time, channel) = (new FakeTimeProvider(), new HeldChanges());
         var connection = new WatchConnection(new("A", () => channel, new(new(), new(), time), TimeSpan.FromSeconds(1)), (_, _, _) => { });
         connection.Add("/a", new(5));
-        await connection.FollowAsync(TestTimeout, TestTimeout, 10).WaitAsync(TestTimeout);
+        await connection.FollowAsync(TestTimes.Hang, TestTimes.Hang, 10).WaitAsync(TestTimes.Hang);
         connection.Add("/b", new(1));
-        await UntilAsync(() => channel.Changes == 2);
+        await channel.SecondChange.Task.WaitAsync(TestTimes.Hang);
 
-        var following = connection.FollowAsync(TestTimeout, TestTimeout, 10);
+        var following = connection.FollowAsync(TestTimes.Hang, TestTimes.Hang, 10);
 
         Assert.False(following.IsCompleted);
         channel.Answer.SetResult(new(default, []));
-        Assert.NotNull(await following.WaitAsync(TestTimeout));
+        Assert.NotNull(await following.WaitAsync(TestTimes.Hang));
     }
-
-    private DoozerClient Client(TimeProvider time) => new((IGrainFactory)(object)_store, time: time);
 
     private static WatchStreamChanged RefuseAll(WatchStreamChange change) => new(
-        default, [.. change.Added.Select(added => new RefusedGlob(added.Glob, DoozerErrorCode.TooLate, "said so"))]);
+        default, [.. change.Added.Select(added => new RefusedGlob(added.Glob, DoozerErrorCode.TooLate, "scripted error"))]);
 
-    internal static async Task UntilAsync(Func<bool> isSo)
-    {
-        using var patience = new CancellationTokenSource(TestTimeout);
-        while (!isSo())
-        {
-            patience.Token.ThrowIfCancellationRequested();
-            await Task.Yield();
-        }
-    }
+    /// <summary>Collects each change as "/path@revision", and lets the client's backoffs elapse.</summary>
+    private Task<List<string>> CollectAsync(string glob, long from, int count, DoozerClient? client = null) =>
+        _time.RunAsync(ReadAsync(client ?? _client, glob, from, count));
 
-    /// <summary>Collects each change as "/path@revision".</summary>
-    private async Task<List<string>> CollectAsync(string glob, long from, int count, DoozerClient? client = null)
+    private static async Task<List<string>> ReadAsync(DoozerClient client, string glob, long from, int count)
     {
-        using var patience = new CancellationTokenSource(TestTimeout);
         var seen = new List<string>();
-        await foreach (var change in (client ?? _client).WatchAsync(glob, new Revision(from), patience.Token))
+        await foreach (var change in client.WatchAsync(glob, new Revision(from)))
         {
             seen.Add($"{change.Path}@{change.Revision}");
             if (seen.Count == count)
@@ -305,7 +300,7 @@ public sealed class ClientWatchTests
         Task.FromResult(new WatchStreamReply(default, [.. events.Select(Change)], new(next), changes));
 
     private static Task<WatchStreamReply> Refused(DoozerErrorCode error) =>
-        Task.FromResult(new WatchStreamReply(new(error, "said so", default, 0), [], default, 0));
+        Task.FromResult(new WatchStreamReply(new(error, "scripted error", default, 0), [], default, 0));
 
     private static Task<WatchReply> Events(long next, params int[] revisions) => Task.FromResult(
         new WatchReply(new(DoozerErrorCode.None, null, new(next - 1), 8), [.. revisions.Select(revision => Change($"/d/f@{revision}"))], new(next)));
@@ -325,8 +320,18 @@ public sealed class ClientWatchTests
 
         public TaskCompletionSource<WatchStreamChanged> Answer { get; } = new();
 
-        public Task<WatchStreamChanged> Change(WatchStreamChange change) =>
-            Interlocked.Increment(ref _changes) == 1 ? Task.FromResult(new WatchStreamChanged(default, [])) : Answer.Task;
+        public TaskCompletionSource SecondChange { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+        public Task<WatchStreamChanged> Change(WatchStreamChange change)
+        {
+            if (Interlocked.Increment(ref _changes) == 1)
+            {
+                return Task.FromResult(new WatchStreamChanged(default, []));
+            }
+
+            SecondChange.TrySetResult();
+            return Answer.Task;
+        }
 
         public Task<WatchStreamReply> Follow(WatchStreamRequest request, CancellationToken cancellationToken) => StreamReply(9, Changes);
 

@@ -6,8 +6,7 @@ namespace Orleans.Doozer.Client.Tests;
 /// <summary>Tests an application that starts before its cluster.</summary>
 public sealed class ConnectionTests
 {
-    private static readonly TimeSpan TestTimeout = TimeSpan.FromSeconds(20);
-    private readonly TimerTrackingTime _time = new();
+    private readonly VirtualTime _time = new();
     private readonly TaskCompletionSource _opened = new();
     private readonly ClusterConnection _connection;
     private readonly FakeStore _store;
@@ -31,8 +30,8 @@ public sealed class ConnectionTests
         _store.IsConnected = true;
         _opened.SetResult();
 
-        Assert.NotNull(await read.WaitAsync(TestTimeout));
-        Assert.Equal(new Revision(1), await write.WaitAsync(TestTimeout));
+        Assert.NotNull(await read.WaitAsync(TestTimes.Hang));
+        Assert.Equal(new Revision(1), await write.WaitAsync(TestTimes.Hang));
     }
 
     [Fact]
@@ -45,7 +44,7 @@ public sealed class ConnectionTests
 
         _time.Advance(TimeSpan.FromTicks(1));
 
-        var error = await Assert.ThrowsAsync<DoozerUnavailableException>(() => write.WaitAsync(TestTimeout));
+        var error = await Assert.ThrowsAsync<DoozerUnavailableException>(() => write.WaitAsync(TestTimes.Hang));
         Assert.Contains("nobody answers at db1:8046", error.Message, StringComparison.Ordinal);
     }
 
@@ -65,7 +64,7 @@ public sealed class ConnectionTests
         Assert.False(read.IsCompleted);
         _store.IsConnected = true;
         _opened.SetResult();
-        Assert.NotNull(await read.WaitAsync(TestTimeout));
+        Assert.NotNull(await read.WaitAsync(TestTimes.Hang));
     }
 
     [Fact]
@@ -81,7 +80,7 @@ public sealed class ConnectionTests
         await _time.PassAsync(limit, 4);
 
         // The message reports the elapsed time, not the timeout.
-        var error = await Assert.ThrowsAsync<DoozerUnavailableException>(() => write.WaitAsync(TestTimeout));
+        var error = await Assert.ThrowsAsync<DoozerUnavailableException>(() => write.WaitAsync(TestTimes.Hang));
         Assert.Contains("did not answer within 30 s", error.Message, StringComparison.Ordinal);
     }
 
@@ -96,7 +95,7 @@ public sealed class ConnectionTests
             _connection.Advance(ConnectionStep.Found, _time.GetTimestamp());
         }
 
-        await Assert.ThrowsAsync<DoozerUnavailableException>(() => write.WaitAsync(TestTimeout));
+        await Assert.ThrowsAsync<DoozerUnavailableException>(() => write.WaitAsync(TestTimes.Hang));
     }
 
     [Fact]
@@ -104,7 +103,7 @@ public sealed class ConnectionTests
     {
         var acquiring = _client.TryAcquireLockAsync("l", TimeSpan.FromSeconds(1));
         _time.Advance(TimeSpan.FromSeconds(3));
-        await Assert.ThrowsAsync<DoozerUnavailableException>(() => acquiring.WaitAsync(TestTimeout));
+        await Assert.ThrowsAsync<DoozerUnavailableException>(() => acquiring.WaitAsync(TestTimes.Hang));
     }
 
     [Fact]
@@ -118,7 +117,7 @@ public sealed class ConnectionTests
             var again = retry.ShouldRetryConnectionAttempt(new IOException("refused"), CancellationToken.None);
             Assert.False(again.IsCompleted);
             _time.Advance(ConnectionRetry.RetryDelay);
-            Assert.True(await again.WaitAsync(TestTimeout));
+            Assert.True(await again.WaitAsync(TestTimes.Hang));
         }
 
         Assert.Equal(2, log.Written.Count);
@@ -134,7 +133,7 @@ public sealed class ConnectionTests
         var again = new ConnectionRetry(_connection, new Gateways(), log, _time).ShouldRetryConnectionAttempt(new NodeNotReadyException("it waits"), CancellationToken.None);
         _time.Advance(ConnectionRetry.RetryDelay);
 
-        Assert.True(await again.WaitAsync(TestTimeout));
+        Assert.True(await again.WaitAsync(TestTimes.Hang));
         Assert.Contains("db1. Start the nodes that are down; ", Assert.Single(log.Written), StringComparison.Ordinal);
     }
 
@@ -147,7 +146,7 @@ public sealed class ConnectionTests
         var again = new ConnectionRetry(_connection, new Gateways(), log, _time).ShouldRetryConnectionAttempt(new IOException("no answer"), CancellationToken.None);
         _time.Advance(ConnectionRetry.RetryDelay);
 
-        Assert.True(await again.WaitAsync(TestTimeout));
+        Assert.True(await again.WaitAsync(TestTimes.Hang));
         Assert.Contains("this program has waited 7 s for CPU time", Assert.Single(log.Written), StringComparison.Ordinal);
     }
 
@@ -158,7 +157,7 @@ public sealed class ConnectionTests
         var retry = new ConnectionRetry(_connection, new Gateways(), new Lines(), _time);
         var again = retry.ShouldRetryConnectionAttempt(new IOException("refused"), cancel.Token);
         await cancel.CancelAsync();
-        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => again.WaitAsync(TestTimeout));
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => again.WaitAsync(TestTimes.Hang));
     }
 
     [Fact]
@@ -166,7 +165,7 @@ public sealed class ConnectionTests
     {
         var retry = new ConnectionRetry(_connection, new Gateways(), new Lines(), _time);
         var mistake = new OrleansConfigurationException("the cluster has another name");
-        Assert.False(await retry.ShouldRetryConnectionAttempt(mistake, CancellationToken.None).WaitAsync(TestTimeout));
+        Assert.False(await retry.ShouldRetryConnectionAttempt(mistake, CancellationToken.None).WaitAsync(TestTimes.Hang));
     }
 
     private sealed class Gateways : IGatewayListProvider

@@ -11,15 +11,16 @@ public sealed class DoozerClientTests
 {
     private const int LastAttempt = 3;
     private static readonly TimeSpan Limit = TimeSpan.FromDays(1);
+    private static readonly DoozerClientOptions Defaults = new();
     private readonly IGrainFactory _grains;
     private readonly FakeStore _store;
-    private readonly FakeTimeProvider _time = new();
+    private readonly VirtualTime _time = new();
     private readonly DoozerClient _client;
 
     public DoozerClientTests()
     {
         (_grains, _store) = FakeStore.Create();
-        _client = new DoozerClient(_grains, new DoozerClientOptions { RequestTimeout = Limit }, _time);
+        _client = _store.CreateClient(_time, new() { RequestTimeout = Limit });
     }
 
     [Fact]
@@ -28,14 +29,15 @@ public sealed class DoozerClientTests
         _store.OnWrite = attempt => attempt switch
         {
             0 => throw new TimeoutException("lost"),
-            1 => Task.FromException<WriteReply>(new InvalidOperationException("the gateway fell")),
+            1 => Task.FromException<WriteReply>(new InvalidOperationException("the gateway failed")),
             2 => new TaskCompletionSource<WriteReply>().Task,
             _ => Reply(DoozerErrorCode.None, 9),
         };
-        Assert.Equal(new Revision(9), await InTimeAsync(_client.SetAsync("/f", default, Revision.Clobber)));
+        // The silence timeout doubles with each attempt, so only that of the unanswered third attempt expires.
+        var write = _client.SetAsync("/f", default, Revision.Clobber);
+        Assert.Equal(new Revision(9), await _time.RunAsync(write, timeout => timeout == 4 * Defaults.SilenceTimeout));
 
-        // On a busy machine, the last attempt may time out before its reply is observed.
-        Assert.InRange(_store.Writes.Count, 4, int.MaxValue);
+        Assert.Equal(4, _store.Writes.Count);
         var id = Assert.Single(_store.Writes.Select(request => request.Id).Distinct());
         Assert.Equal(7, id.Since);
     }
@@ -49,9 +51,7 @@ public sealed class DoozerClientTests
         var answer = _store.OnGet;
         _store.OnGet = request => ++asked == new DoozerClientOptions().FrontDoors && lastHasIt ? answer(request) : throw new StoreMissingException("call AddDoozer");
 
-        // An attempt that timed out would hide its reply from the client and change the count.
-        var options = new DoozerClientOptions { SilenceTimeout = Limit, AttemptTimeout = Limit, RequestTimeout = Limit };
-        var read = InTimeAsync(new DoozerClient(_grains, options, _time).GetAsync("/f"));
+        var read = _time.RunAsync(_client.GetAsync("/f"));
 
         if (lastHasIt)
         {
@@ -87,15 +87,20 @@ public sealed class DoozerClientTests
     [Fact]
     public async Task Write_NeverAnswered_OutcomeUnknown()
     {
-        _store.OnWrite = attempt => AtTheLimit(attempt, new TaskCompletionSource<WriteReply>().Task);
-        await Assert.ThrowsAsync<DoozerOutcomeUnknownException>(() => InTimeAsync(_client.NopAsync()));
+        _store.OnWrite = _ => new TaskCompletionSource<WriteReply>().Task;
+        var started = _time.GetTimestamp();
+
+        var write = _store.CreateClient(_time).NopAsync();
+
+        await Assert.ThrowsAsync<DoozerOutcomeUnknownException>(() => _time.RunAsync(write, expires: _ => true));
+        Assert.Equal(Defaults.RequestTimeout, _time.GetElapsedTime(started));
     }
 
     [Fact]
     public async Task Write_AlwaysUnavailable_NothingWasChanged()
     {
         _store.OnWrite = attempt => AtTheLimit(attempt, Reply(DoozerErrorCode.Unavailable, 0));
-        var error = await Assert.ThrowsAsync<DoozerUnavailableException>(() => InTimeAsync(_client.NopAsync()));
+        var error = await Assert.ThrowsAsync<DoozerUnavailableException>(() => _time.RunAsync(_client.NopAsync()));
         Assert.Contains("nothing was changed", error.Message, StringComparison.Ordinal);
         Assert.Equal(LastAttempt + 1, _store.Writes.Count);
     }
@@ -105,7 +110,7 @@ public sealed class DoozerClientTests
     {
         // The lost attempt may have been applied, regardless of the later replies.
         _store.OnWrite = attempt => attempt == 0 ? throw new TimeoutException("lost") : AtTheLimit(attempt, Reply(DoozerErrorCode.Unavailable, 0));
-        await Assert.ThrowsAsync<DoozerOutcomeUnknownException>(() => InTimeAsync(_client.NopAsync()));
+        await Assert.ThrowsAsync<DoozerOutcomeUnknownException>(() => _time.RunAsync(_client.NopAsync()));
     }
 
     [Fact]
@@ -117,7 +122,7 @@ public sealed class DoozerClientTests
             1 => Reply(DoozerErrorCode.LimitExceeded, 0),
             _ => Reply(DoozerErrorCode.None, 3),
         };
-        Assert.Equal(new Revision(3), await InTimeAsync(_client.NopAsync()));
+        Assert.Equal(new Revision(3), await _time.RunAsync(_client.NopAsync()));
     }
 
     [Fact]
@@ -134,7 +139,7 @@ public sealed class DoozerClientTests
     {
         using var cancel = new CancellationTokenSource();
         _store.OnWrite = _ => new TaskCompletionSource<WriteReply>().Task;
-        var write = new DoozerClient(_grains).NopAsync(cancel.Token);
+        var write = _client.NopAsync(cancel.Token);
         await cancel.CancelAsync();
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => write);
     }
@@ -147,57 +152,56 @@ public sealed class DoozerClientTests
             _time.Advance(Limit / 3);
             throw new TimeoutException("no gateway");
         };
-        await Assert.ThrowsAsync<DoozerUnavailableException>(() => InTimeAsync(_client.NopAsync()));
+        await Assert.ThrowsAsync<DoozerUnavailableException>(() => _time.RunAsync(_client.NopAsync()));
         Assert.Empty(_store.Writes);
     }
 
     [Fact]
     public async Task Write_CalledWhileAnotherIsAboutToFail_HasItsOwnTimeout()
     {
-        var (isAway, answer) = (true, _store.OnRoute);
-        _store.OnRoute = () => isAway ? throw new TimeoutException("no gateway") : answer();
+        var (isUnreachable, answer) = (true, _store.OnRoute);
+        _store.OnRoute = () => isUnreachable ? throw new TimeoutException("no gateway") : answer();
         var first = _client.NopAsync();
         _time.Advance(Limit - TimeSpan.FromSeconds(1));
         var second = _client.NopAsync();
-        await _time.PassUntilAsync(first);
-        await Assert.ThrowsAsync<DoozerUnavailableException>(() => first);
+        _time.Advance(TimeSpan.FromSeconds(1));
+        await Assert.ThrowsAsync<DoozerUnavailableException>(() => first.WaitAsync(TestTimes.Hang));
 
-        isAway = false;
+        isUnreachable = false;
 
-        Assert.Equal(new Revision(1), await InTimeAsync(second));
+        Assert.Equal(new Revision(1), await _time.RunAsync(second));
     }
 
     [Fact]
     public async Task Read_WaitingForARevision_RespectsTheRequestTimeout()
     {
-        var (time, limit) = (new TimerTrackingTime(), TimeSpan.FromSeconds(0.5));
+        var (time, limit) = (new VirtualTime(), TimeSpan.FromSeconds(0.5));
         _store.OnPosition = () => new TaskCompletionSource<ReadStatus>().Task;
-        var read = new DoozerClient(_grains, new DoozerClientOptions { RequestTimeout = limit }, time).RevisionAsync(DoozerRead.AtLeast(new(9)));
+        var read = _store.CreateClient(time, new() { RequestTimeout = limit }).RevisionAsync(DoozerRead.AtLeast(new(9)));
         await time.PassAsync(limit);
-        var error = await Assert.ThrowsAsync<DoozerUnavailableException>(() => read.WaitAsync(TimeSpan.FromSeconds(20)));
+        var error = await Assert.ThrowsAsync<DoozerUnavailableException>(() => read.WaitAsync(TestTimes.Hang));
         Assert.Contains("within 0.5 s", error.Message, StringComparison.Ordinal);
     }
 
     [Fact]
     public async Task Read_WaitingForARevision_LeavesAFrozenChannel()
     {
-        var (time, silence, asked) = (new TimerTrackingTime(), new DoozerClientOptions().SilenceTimeout, 0);
+        var (time, silence, asked) = (new VirtualTime(), new DoozerClientOptions().SilenceTimeout, 0);
         var answer = _store.OnPosition;
         _store.OnPosition = () => asked++ == 0 ? new TaskCompletionSource<ReadStatus>().Task : answer();
         _store.FrozenChannels = [.. Enumerable.Range(0, 8).Select(channel => StoreGrainKeys.Create("default", channel))];
-        var read = new DoozerClient(_grains, time: time).RevisionAsync(DoozerRead.AtLeast(new(5)));
+        var read = _store.CreateClient(time).RevisionAsync(DoozerRead.AtLeast(new(5)));
 
         await time.PassAsync(silence);
         await time.PassAsync(silence, 2);
-        await time.PassPauseAsync();
 
-        Assert.Equal(new Revision(5), await read.WaitAsync(TimeSpan.FromSeconds(20)));
+        Assert.Equal(new Revision(5), await time.RunAsync(read));
     }
 
     [Fact]
     public async Task Write_ChannelIsUnresponsive_FailsOverBeforeTheAttemptTimeout()
     {
-        var client = new DoozerClient(_grains, new DoozerClientOptions { AttemptTimeout = Limit, RequestTimeout = Limit }, _time);
+        var client = _store.CreateClient(_time, new() { AttemptTimeout = Limit, RequestTimeout = Limit });
         _store.OnWrite = attempt => attempt == 0 ? new TaskCompletionSource<WriteReply>().Task : Reply(DoozerErrorCode.None, 9);
 
         var write = client.NopAsync();
@@ -205,15 +209,15 @@ public sealed class DoozerClientTests
         _time.Advance(TimeSpan.FromMilliseconds(599));
         Assert.Single(_store.Writes);
 
-        // This covers the attempt and the backoff after it.
-        Assert.Equal(new Revision(9), await InTimeAsync(write));
+        _time.Advance(TimeSpan.FromMilliseconds(1));
+        Assert.Equal(new Revision(9), await _time.RunAsync(write));
         Assert.Single(_store.Writes.Select(request => request.Id).Distinct());
     }
 
     [Fact]
     public async Task Write_ChannelAnswersOtherCalls_WaitsForTheFullAttemptTimeout()
     {
-        var client = new DoozerClient(_grains, new DoozerClientOptions { FrontDoors = 1 }, _time);
+        var client = _store.CreateClient(_time, new() { FrontDoors = 1 });
         var slow = new TaskCompletionSource<WriteReply>();
         _store.OnWrite = attempt => attempt == 0 ? slow.Task : Reply(DoozerErrorCode.None, 9);
 
@@ -224,7 +228,7 @@ public sealed class DoozerClientTests
         Assert.Equal(2, _store.Writes.Count);
 
         slow.SetResult(new(DoozerErrorCode.None, null, new Revision(3), 8));
-        Assert.Equal(new Revision(3), await write.WaitAsync(TimeSpan.FromSeconds(10)));
+        Assert.Equal(new Revision(3), await write.WaitAsync(TestTimes.Hang));
     }
 
     [Fact]
@@ -238,7 +242,7 @@ public sealed class DoozerClientTests
         // Without a synchronization context, the reply reaches the attempt before the client handles the timeout.
         var write = Task.Run(() => client.NopAsync());
 
-        Assert.Equal(new Revision(3), await write.WaitAsync(TimeSpan.FromSeconds(20)));
+        Assert.Equal(new Revision(3), await write.WaitAsync(TestTimes.Hang));
         Assert.Single(_store.Writes);
     }
 
@@ -260,7 +264,7 @@ public sealed class DoozerClientTests
 
         var lease = await _client.TakeLeaseAsync(TimeSpan.FromSeconds(10));
 
-        await renewed.Task.WaitAsync(TimeSpan.FromSeconds(10));
+        await renewed.Task.WaitAsync(TestTimes.Hang);
         Assert.False(lease.Lost.IsCancellationRequested);
     }
 
@@ -274,7 +278,9 @@ public sealed class DoozerClientTests
         void AssertRefused(DoozerClientOptions options, string setting)
         {
             Assert.Contains(setting, Assert.Throws<ArgumentException>(() => new DoozerClient(_grains, options)).Message, StringComparison.Ordinal);
-            Assert.Contains(setting, Assert.Throws<ArgumentException>(() => DoozerClient.Connect("doozer:?ca=127.0.0.1:1", options)).Message, StringComparison.Ordinal);
+            var uri = $"doozer:?ca=127.0.0.1:{TestPorts.Take()}";
+            var error = Assert.Throws<ArgumentException>(() => DoozerClient.Connect(uri, options));
+            Assert.Contains(setting, error.Message, StringComparison.Ordinal);
         }
     }
 
@@ -286,8 +292,10 @@ public sealed class DoozerClientTests
         _client.Dispose();
 
         await Assert.ThrowsAsync<ObjectDisposedException>(() => reading);
-        await _time.PassUntilAsync(watching);
-        await Assert.ThrowsAsync<ObjectDisposedException>(() => watching);
+
+        // A long poll that starts during the disposal notices it with its first probe.
+        await Assert.ThrowsAsync<ObjectDisposedException>(
+            () => _time.RunAsync(watching, timeout => timeout == Defaults.SilenceTimeout));
         await Assert.ThrowsAsync<ObjectDisposedException>(() => _client.GetAsync("/a"));
         await Assert.ThrowsAsync<ObjectDisposedException>(() => _client.SetAsync("/a", default, Revision.Clobber));
         await Assert.ThrowsAsync<ObjectDisposedException>(() => _client.AcquireLockAsync("a"));
@@ -337,7 +345,7 @@ public sealed class DoozerClientTests
         await client.RevisionAsync();
         await services.DisposeAsync();
 
-        var read = await Assert.ThrowsAsync<ObjectDisposedException>(() => InTimeAsync(client.GetAsync("/f")));
+        var read = await Assert.ThrowsAsync<ObjectDisposedException>(() => _time.RunAsync(client.GetAsync("/f")));
         Assert.Contains("host was disposed of", read.Message, StringComparison.Ordinal);
         await Assert.ThrowsAsync<ObjectDisposedException>(() => client.NopAsync());
     }
@@ -383,14 +391,8 @@ public sealed class DoozerClientTests
         return answer;
     }
 
-    private async Task<T> InTimeAsync<T>(Task<T> call)
-    {
-        await _time.PassUntilAsync(call);
-        return await call;
-    }
-
     private static Task<WriteReply> Reply(DoozerErrorCode error, long revision) =>
-        Task.FromResult(new WriteReply(error, error == DoozerErrorCode.None ? null : "said so", new Revision(revision), 8));
+        Task.FromResult(new WriteReply(error, error == DoozerErrorCode.None ? null : "scripted error", new Revision(revision), 8));
 
     /// <summary>A clock that fires each timer as it is created, and then runs an action.</summary>
     private sealed class ExpiringTime(Action afterExpiry) : FakeTimeProvider

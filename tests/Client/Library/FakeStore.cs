@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Reflection;
+using System.Runtime.CompilerServices;
 using Orleans.Doozer.Grains;
 
 namespace Orleans.Doozer.Client.Tests;
@@ -85,6 +86,9 @@ public class FakeStore : DispatchProxy
     /// <summary>The store's revision.</summary>
     public Func<Task<ReadStatus>> OnPosition { get; set; } = () => Task.FromResult(new ReadStatus(DoozerErrorCode.None, null, new Revision(5), 7));
 
+    /// <summary>Reports each grain call after it was recorded.</summary>
+    internal ChangeMonitor Calls { get; } = new();
+
     /// <summary>Records a write attempt and returns its zero-based index, which is unique among concurrent attempts.</summary>
     public int RecordWrite(string key, WriteRequest request)
     {
@@ -109,6 +113,18 @@ public class FakeStore : DispatchProxy
         var number = Interlocked.Increment(ref _follows) - 1;
         return number < OnFollow.Count ? OnFollow[number]() : new TaskCompletionSource<WatchStreamReply>().Task;
     }
+
+    /// <summary>Waits for a condition on the recorded calls.</summary>
+    public Task UntilAsync(Func<bool> condition, [CallerArgumentExpression(nameof(condition))] string description = "") =>
+        Calls.UntilAsync(condition, description);
+
+    /// <summary>Creates a client of this store whose jitter and choice of channels are the same in every run.</summary>
+    internal DoozerClient CreateClient(VirtualTime time, DoozerClientOptions? options = null, LogLines? log = null) => new(
+        () => (IGrainFactory)(object)this,
+        options,
+        new ClusterConnection { Retry = RetrySchedule.Default with { Random = new Random(1) } },
+        time,
+        loggers: log);
 
     public static (IGrainFactory Grains, FakeStore Store) Create()
     {
@@ -147,7 +163,19 @@ public class FakeGrain : DispatchProxy
 
     protected override object? Invoke(MethodInfo? targetMethod, object?[]? args)
     {
-        switch (targetMethod!.Name)
+        try
+        {
+            return Dispatch(targetMethod!, args);
+        }
+        finally
+        {
+            _store.Calls.Notify();
+        }
+    }
+
+    private object Dispatch(MethodInfo targetMethod, object?[]? args)
+    {
+        switch (targetMethod.Name)
         {
             case nameof(IStoreGrain.Write):
                 return WriteAsync((WriteRequest)args![0]!);

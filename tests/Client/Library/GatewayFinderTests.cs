@@ -6,10 +6,9 @@ namespace Orleans.Doozer.Client.Tests;
 /// <summary>Tests which cluster a client uses when its addresses lead to two clusters, or the cluster is replaced.</summary>
 public sealed class GatewayFinderTests : IDisposable
 {
-    private static readonly TimeSpan TestTimeout = TimeSpan.FromSeconds(20);
     private readonly Dictionary<string, Func<Task<ClusterTable>>> _answers = [];
     private readonly LogLines _log = new();
-    private readonly TimerTrackingTime _time = new();
+    private readonly VirtualTime _time = new();
     private string? _greets;
 
     public void Dispose() => _log.Dispose();
@@ -35,7 +34,7 @@ public sealed class GatewayFinderTests : IDisposable
         var found = Finder("a", "b", "c").FindAsync(default);
         await _time.PassAsync(GatewayFinder.GracePeriod);
 
-        Assert.Equal("one", (await found.WaitAsync(TestTimeout)).ClusterId);
+        Assert.Equal("one", (await found.WaitAsync(TestTimes.Hang)).ClusterId);
     }
 
     [Fact]
@@ -131,7 +130,7 @@ public sealed class GatewayFinderTests : IDisposable
         var finder = Finder("a");
         var first = finder.FindAsync(default);
         await _time.PassAsync(TimeSpan.FromSeconds(2));
-        await Assert.ThrowsAsync<IOException>(() => first.WaitAsync(TestTimeout));
+        await Assert.ThrowsAsync<IOException>(() => first.WaitAsync(TestTimes.Hang));
 
         answer.SetResult(new("one", "local", [], []));
 
@@ -149,7 +148,7 @@ public sealed class GatewayFinderTests : IDisposable
         var finding = Finder("a", "b").FindAsync(default);
         await _time.PassAsync(TimeSpan.FromSeconds(2));
 
-        var error = await Assert.ThrowsAsync<NodeNotReadyException>(() => finding.WaitAsync(TestTimeout));
+        var error = await Assert.ThrowsAsync<NodeNotReadyException>(() => finding.WaitAsync(TestTimes.Hang));
         Assert.Equal("a: the node is running, but its cluster has no quorum; b: connection refused", error.Message);
     }
 

@@ -6,8 +6,8 @@ namespace Orleans.Doozer.Client.Tests;
 public sealed class GatewayLossTests
 {
     private static readonly TimeSpan Long = TimeSpan.FromDays(1);
-    private static readonly TimeSpan TestTimeout = TimeSpan.FromSeconds(20);
-    private readonly ClusterConnection _connection = new();
+    private readonly ClusterConnection _connection = new() { Retry = RetrySchedule.Default with { Random = new Random(1) } };
+    private readonly VirtualTime _time = new();
     private readonly FakeStore _store;
     private readonly DoozerClient _client;
 
@@ -15,7 +15,7 @@ public sealed class GatewayLossTests
     {
         (var grains, _store) = FakeStore.Create();
         _client = new DoozerClient(
-            () => grains, new DoozerClientOptions { SilenceTimeout = Long, AttemptTimeout = Long, RequestTimeout = Long }, _connection, time: null);
+            () => grains, new() { SilenceTimeout = Long, AttemptTimeout = Long, RequestTimeout = Long }, _connection, _time);
     }
 
     [Fact]
@@ -27,7 +27,7 @@ public sealed class GatewayLossTests
 
         _connection.OnGatewayLost();
 
-        Assert.Equal(new Revision(9), await write.WaitAsync(TestTimeout));
+        Assert.Equal(new Revision(9), await _time.RunAsync(write));
         Assert.Equal(2, _store.Writes.Count);
         Assert.Single(_store.Writes.Select(request => request.Id).Distinct());
     }
@@ -37,34 +37,22 @@ public sealed class GatewayLossTests
     {
         _connection.OnGatewayLost();
         _store.OnWrite = _ => Reply(3);
-        Assert.Equal(new Revision(3), await _client.NopAsync().WaitAsync(TestTimeout));
+        Assert.Equal(new Revision(3), await _client.NopAsync().WaitAsync(TestTimes.Hang));
         Assert.Single(_store.Writes);
     }
 
     [Fact]
     public async Task Read_InFlightWhenAGatewayIsLost_IsRetried()
     {
-        using var asked = new SemaphoreSlim(0);
-        using var release = new ManualResetEventSlim();
-        var gets = 0;
-        _store.OnGet = request =>
-        {
-            if (Interlocked.Increment(ref gets) == 1)
-            {
-                asked.Release();
-                release.Wait();
-            }
-
-            return new GetReply(new ReadStatus(DoozerErrorCode.None, null, new Revision(5), 7), new DoozerEntry(request.Path, default, new Revision(5)));
-        };
+        // The first attempt is never answered.
+        _store.Answering = new TaskCompletionSource().Task;
         var read = _client.GetAsync("/f");
-        await asked.WaitAsync(TestTimeout);
+        _store.Answering = Task.CompletedTask;
+        Assert.False(read.IsCompleted);
 
         _connection.OnGatewayLost();
 
-        Assert.Equal(new Revision(5), (await read.WaitAsync(TestTimeout))!.Revision);
-        Assert.Equal(2, gets);
-        release.Set();
+        Assert.Equal(new Revision(5), (await _time.RunAsync(read))!.Revision);
     }
 
     [Fact]
@@ -87,11 +75,11 @@ public sealed class GatewayLossTests
             {
             }
         });
-        await ClientWatchTests.UntilAsync(() => !_store.Changes.IsEmpty);
+        await _time.WaitForTimerAsync(new DoozerClientOptions().WatchWait + WatchMultiplexer.Margin);
 
         _connection.OnGatewayLost();
 
-        Assert.True(await again.WaitAsync(TestTimeout));
+        await _time.RunAsync(again.WaitAsync());
         await stop.CancelAsync();
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => watch);
     }

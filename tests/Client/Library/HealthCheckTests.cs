@@ -33,7 +33,7 @@ public sealed class HealthCheckTests
     public async Task AddDoozerJobs_ClusterIsUnreachable_IsDegraded()
     {
         var (grains, store) = FakeStore.Create();
-        store.OnPosition = () => Task.FromResult(new ReadStatus(DoozerErrorCode.Unavailable, "away", default, 0));
+        store.OnPosition = () => Task.FromResult(new ReadStatus(DoozerErrorCode.Unavailable, "unreachable", default, 0));
         await using var client = new DoozerClient(grains, new() { RequestTimeout = TimeSpan.FromMilliseconds(10) });
         _services.AddSingleton<IDoozer>(client).AddScheduledJob("report", "0 2 * * *", (_, _) => Task.CompletedTask).AddHealthChecks().AddDoozerJobs();
 

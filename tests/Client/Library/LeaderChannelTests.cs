@@ -1,4 +1,3 @@
-using Microsoft.Extensions.Time.Testing;
 using Orleans.Doozer.Grains;
 
 namespace Orleans.Doozer.Client.Tests;
@@ -9,15 +8,15 @@ namespace Orleans.Doozer.Client.Tests;
 public sealed class LeaderChannelTests
 {
     private const int Round = 300;
-    private readonly FakeTimeProvider _time = new();
+    private readonly VirtualTime _time = new();
     private readonly FakeStore _store;
     private readonly DoozerClient _client;
 
     public LeaderChannelTests()
     {
-        (var grains, _store) = FakeStore.Create();
+        _store = FakeStore.Create().Store;
         var day = TimeSpan.FromDays(1);
-        _client = new DoozerClient(grains, new DoozerClientOptions { AttemptTimeout = day, RequestTimeout = day }, _time);
+        _client = _store.CreateClient(_time, new() { AttemptTimeout = day, RequestTimeout = day });
     }
 
     [Fact]
@@ -80,7 +79,7 @@ public sealed class LeaderChannelTests
         await WriteAsync(Round, TimeSpan.FromMilliseconds(100));
         Assert.Equal(1, CountFrom(Round, _store.FrozenChannels));
         Assert.Equal(_store.FrozenChannels, _store.RouteChannels.Where(_store.FrozenChannels.Contains).Distinct().Order());
-        await WriteUntilNearlyAllGoThroughAsync(ChannelKeys(2));
+        await AssertNearlyAllWritesUseAsync(ChannelKeys(2));
     }
 
     [Fact]
@@ -94,40 +93,32 @@ public sealed class LeaderChannelTests
         _store.FrozenChannels = [];
         _store.LeaderChannels = ChannelKeys(4);
         await WriteAsync(Round, TimeSpan.FromMilliseconds(100));
-        await WriteUntilNearlyAllGoThroughAsync(ChannelKeys(4));
+        await AssertNearlyAllWritesUseAsync(ChannelKeys(4));
     }
 
     private static string[] ChannelKeys(params int[] numbers) => Array.ConvertAll(numbers, number => StoreGrainKeys.Create("default", number));
 
     private int CountFrom(int start, string[] channels) => _store.WriteChannels.Skip(start).Count(channels.Contains);
 
-    /// <summary>
-    /// Writes until the client converges on the channels. The time this takes depends on the machine's speed relative to the fake
-    /// clock.
-    /// </summary>
-    private async Task WriteUntilNearlyAllGoThroughAsync(string[] channels)
+    private async Task AssertNearlyAllWritesUseAsync(string[] channels)
     {
-        for (var i = 0; i < 20; i++)
-        {
-            var start = _store.WriteChannels.Count;
-            await WriteAsync(Round);
-            if (CountFrom(start, channels) >= Round * 9 / 10)
-            {
-                return;
-            }
-        }
-
-        Assert.Fail($"writes still do not go through {string.Join(", ", channels)}");
+        var start = _store.WriteChannels.Count;
+        await WriteAsync(Round);
+        Assert.InRange(CountFrom(start, channels), Round * 9 / 10, Round);
     }
 
-    /// <summary>Writes sequentially, advancing the clock between writes and while a write is unanswered.</summary>
+    /// <summary>Writes sequentially. The clock advances between writes, and when a write goes to a frozen channel.</summary>
     private async Task WriteAsync(int count, TimeSpan pause = default)
     {
         for (var i = 0; i < count; i++)
         {
             var write = _client.NopAsync(CancellationToken.None);
-            await _time.PassUntilAsync(write);
-            await write;
+            if (!write.IsCompleted && _store.FrozenChannels.Contains(_store.WriteChannels.Last()))
+            {
+                _time.Advance(new DoozerClientOptions().SilenceTimeout);
+            }
+
+            await _time.RunAsync(write);
             _time.Advance(pause);
         }
     }

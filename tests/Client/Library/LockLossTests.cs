@@ -1,4 +1,3 @@
-using Microsoft.Extensions.Time.Testing;
 using Orleans.Doozer.Grains;
 
 namespace Orleans.Doozer.Client.Tests;
@@ -6,21 +5,17 @@ namespace Orleans.Doozer.Client.Tests;
 /// <summary>Tests how a client detects a lost lock, and what remains in the store after a badly timed cancellation.</summary>
 public sealed class LockLossTests : IAsyncDisposable
 {
-    private static readonly TimeSpan TestTimeout = TimeSpan.FromSeconds(20);
-
-    // The fake clock may run ahead of the test's threads, so timeouts that must not expire have to be long.
     private static readonly TimeSpan Day = TimeSpan.FromDays(1);
-    private readonly FakeTimeProvider _time = new();
+    private readonly VirtualTime _time = new();
     private readonly LogLines _log = new();
-    private readonly IGrainFactory _grains;
     private readonly FakeStore _store;
     private readonly DoozerClient _client;
     private bool _isFree = true;
-    private readonly TaskCompletionSource _leaseIsTakenAway = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly TaskCompletionSource _leaseRevoked = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     public LockLossTests()
     {
-        (_grains, _store) = FakeStore.Create();
+        _store = FakeStore.Create().Store;
         _store.OnWrite = number => Task.FromResult(Answer(_store.Writes.ElementAt(number), number + 1));
         _store.OnLeases = _ => Task.FromResult(new LeaseReply(Status, [10_000]));
         _store.OnGet = request => new GetReply(Status, new DoozerEntry(request.Path, default, new Revision(Convert.ToInt64(request.Path.Split('/')[^1], 10))));
@@ -68,8 +63,8 @@ public sealed class LockLossTests : IAsyncDisposable
 
         var taking = _client.TryAcquireLockAsync("x", TimeSpan.FromSeconds(1));
 
-        await _time.PassUntilAsync(taking);
-        await Assert.ThrowsAsync<DoozerUnavailableException>(() => taking);
+        await _time.PassAsync(((ILockStore)_client).LockResponseTimeout);
+        await Assert.ThrowsAsync<DoozerUnavailableException>(() => taking.WaitAsync(TestTimes.Hang));
     }
 
     /// <summary>Queued behind its own stale entry, the call would report that another client holds the lock.</summary>
@@ -81,9 +76,9 @@ public sealed class LockLossTests : IAsyncDisposable
         await using var registration = held.Lost.Register(lost.SetResult);
         _store.OnLeases = _ => Task.FromResult(new LeaseReply(Status, [-1]));
 
-        // The first renewal is six hours away, which is too far to reach in steps of a millisecond.
+        // The first renewal is due after a quarter of the lease time.
         _time.Advance(Day / 4);
-        await lost.Task.WaitAsync(TestTimeout);
+        await lost.Task.WaitAsync(TestTimes.Hang);
         await held.DisposeAsync();
         (_store.OnLeases, var before) = (renewal, _store.Writes.Count);
 
@@ -103,7 +98,7 @@ public sealed class LockLossTests : IAsyncDisposable
 
         async Task RequireAnswerAsync(Func<DoozerClient, Task> call, string message)
         {
-            var (time, answer) = (new TimerTrackingTime(), _store.OnWrite);
+            var (time, answer) = (new VirtualTime(), _store.OnWrite);
             var client = NewClient(time, TimeSpan.FromSeconds(10));
             await client.AcquireLockAsync("x");
             _store.OnWrite = _ => new TaskCompletionSource<WriteReply>().Task;
@@ -111,7 +106,8 @@ public sealed class LockLossTests : IAsyncDisposable
             var calling = call(client);
             await time.PassAsync(Day);
 
-            Assert.StartsWith(message, (await Assert.ThrowsAsync<DoozerUnavailableException>(() => calling.WaitAsync(TestTimeout))).Message, StringComparison.Ordinal);
+            var error = await Assert.ThrowsAsync<DoozerUnavailableException>(() => calling.WaitAsync(TestTimes.Hang));
+            Assert.StartsWith(message, error.Message, StringComparison.Ordinal);
             _store.OnWrite = answer;
         }
     }
@@ -126,8 +122,9 @@ public sealed class LockLossTests : IAsyncDisposable
 
         var taking = _client.TryAcquireLockAsync("x", TimeSpan.FromSeconds(3));
 
-        await _time.PassUntilAsync(taking);
-        Assert.Null(await taking);
+        await _store.UntilAsync(() => !_store.Changes.IsEmpty);
+        _time.Advance(TimeSpan.FromSeconds(3));
+        Assert.Null(await taking.WaitAsync(TestTimes.Hang));
     }
 
     /// <summary>Otherwise a service that only waits for the lock would stop its application.</summary>
@@ -135,11 +132,11 @@ public sealed class LockLossTests : IAsyncDisposable
     public async Task Acquire_DuringALongOutage_KeepsWaiting()
     {
         var answer = _store.OnWrite;
-        _store.OnWrite = number => number < 5 ? Task.FromResult(new WriteReply(DoozerErrorCode.Unavailable, "away", default, 8)) : answer(number);
+        _store.OnWrite = number => number < 5 ? Task.FromResult(new WriteReply(DoozerErrorCode.Unavailable, "unreachable", default, 8)) : answer(number);
 
         var taking = _client.AcquireLockAsync("x");
 
-        await _time.PassUntilAsync(taking);
+        await _time.RunAsync(taking);
         await using var held = await taking;
     }
 
@@ -155,9 +152,9 @@ public sealed class LockLossTests : IAsyncDisposable
         var since = _time.GetTimestamp();
         _store.OnGet = _ => new GetReply(Status with { Error = answer }, null);
 
-        await _time.PassUntilAsync(lost.Task);
+        await _time.RunAsync(lost.Task);
 
-        Assert.True(_time.GetElapsedTime(since) < Day / 4);
+        Assert.InRange(_time.GetElapsedTime(since), TimeSpan.Zero, TimeSpan.FromSeconds(2.5));
         await _log.UntilAsync(line => line.StartsWith("The lock 'x' is lost", StringComparison.Ordinal));
     }
 
@@ -171,7 +168,7 @@ public sealed class LockLossTests : IAsyncDisposable
 
         _time.Advance(Day / 4);
 
-        await lost.Task.WaitAsync(TestTimeout);
+        await lost.Task.WaitAsync(TestTimes.Hang);
     }
 
     [Fact]
@@ -200,13 +197,20 @@ public sealed class LockLossTests : IAsyncDisposable
         var lost = new TaskCompletionSource();
         await using var registration = held.Lost.Register(lost.SetResult);
         var answer = _store.OnWrite;
-        (_store.OnLeases, _store.OnWrite) = (_ => throw new TimeoutException("away"), _ => throw new TimeoutException("away"));
-        await _time.PassUntilAsync(lost.Task);
-        Assert.False(_leaseIsTakenAway.Task.IsCompleted);
+        _store.OnLeases = _ => throw new TimeoutException("unreachable");
+        _store.OnWrite = _ => throw new TimeoutException("unreachable");
+        _time.Advance(TimeSpan.FromSeconds(8));
+        await lost.Task.WaitAsync(TestTimes.Hang);
+
+        // The client revokes the lease after its last renewal has timed out.
+        var before = _store.Writes.Count;
+        _time.Advance(TimeSpan.FromSeconds(2.5));
+        await _store.UntilAsync(() => _store.Writes.Count > before);
+        Assert.False(_leaseRevoked.Task.IsCompleted);
 
         _store.OnWrite = answer;
 
-        await _time.PassUntilAsync(_leaseIsTakenAway.Task);
+        await _time.RunAsync(_leaseRevoked.Task);
     }
 
     [Fact]
@@ -220,7 +224,7 @@ public sealed class LockLossTests : IAsyncDisposable
         answering.SetResult();
 
         await disposing;
-        await _leaseIsTakenAway.Task.WaitAsync(TestTimeout);
+        await _leaseRevoked.Task.WaitAsync(TestTimes.Hang);
         await Assert.ThrowsAsync<ObjectDisposedException>(() => taking);
     }
 
@@ -236,7 +240,7 @@ public sealed class LockLossTests : IAsyncDisposable
 
         answering.SetResult();
 
-        await _leaseIsTakenAway.Task.WaitAsync(TestTimeout);
+        await _leaseRevoked.Task.WaitAsync(TestTimes.Hang);
     }
 
     /// <summary>The candidate has won the election but cannot publish its value.</summary>
@@ -272,39 +276,39 @@ public sealed class LockLossTests : IAsyncDisposable
         await Assert.ThrowsAnyAsync<Exception>(() => _client.CampaignAsync("x", default, stop.Token));
         published.SetResult(new(DoozerErrorCode.None, null, new Revision(3), 8));
 
-        await released.Task.WaitAsync(TestTimeout);
+        await released.Task.WaitAsync(TestTimes.Hang);
     }
 
     [Fact]
     public async Task Campaign_OutageAtItsLastStep_KeepsWaiting()
     {
-        var client = new DoozerClient(() => _grains, new() { LeaseTime = Day, RequestTimeout = TimeSpan.FromSeconds(1) }, new ClusterConnection(), _time, loggers: _log);
+        var client = _store.CreateClient(_time, new() { LeaseTime = Day, RequestTimeout = TimeSpan.FromSeconds(1) }, _log);
         var (answer, lost) = (_store.OnWrite, default(RequestId?));
         _store.OnWrite = number =>
         {
             var request = _store.Writes.ElementAt(number);
             lost ??= request.Transaction.Then.Any(write => write.Path == "/leader/x") ? request.Id : null;
-            return request.Id == lost ? Task.FromResult(new WriteReply(DoozerErrorCode.Unavailable, "away", default, 8)) : answer(number);
+            return request.Id == lost ? Task.FromResult(new WriteReply(DoozerErrorCode.Unavailable, "unreachable", default, 8)) : answer(number);
         };
 
         var waiting = client.CampaignAsync("x", default);
 
-        await _time.PassUntilAsync(waiting);
+        await _time.RunAsync(waiting);
         Assert.NotNull(lost);
         Assert.False((await waiting).Lost.IsCancellationRequested);
     }
 
     /// <summary>
-    /// A single-instance program acquires a lock and drops the handle. The test uses the system clock, because a fake clock would
-    /// keep the objects reachable.
+    /// A single-instance program acquires a lock and drops the handle. Like the system clock, the virtual clock keeps only
+    /// pending timers reachable.
     /// </summary>
     [Fact]
     public async Task Lock_ItsHandleIsCollected_StaysHeld()
     {
-        var renewed = new SemaphoreSlim(0);
+        var renewed = new TaskCompletionSource();
         _store.OnLeases = _ =>
         {
-            renewed.Release();
+            renewed.TrySetResult();
             return Task.FromResult(new LeaseReply(Status, [3_000]));
         };
         await ForgetAsync();
@@ -315,12 +319,10 @@ public sealed class LockLossTests : IAsyncDisposable
             GC.WaitForPendingFinalizers();
         }
 
-        while (renewed.Wait(0))
-        {
-            // Only activity after the garbage collection counts.
-        }
+        Assert.False(renewed.Task.IsCompleted);
+        await _time.PassAsync(TimeSpan.FromSeconds(3) / 4);
 
-        Assert.True(await renewed.WaitAsync(TestTimeout));
+        await renewed.Task.WaitAsync(TestTimes.Hang);
         Assert.DoesNotContain(_store.Writes, request => request.Transaction.Then.Any(write => write.Kind == WriteKind.Delete));
     }
 
@@ -334,9 +336,9 @@ public sealed class LockLossTests : IAsyncDisposable
 
         var inner = _client.AcquireLockAsync("stock", stop.Token);
 
-        var told = _log.UntilAsync(line => line.Contains("waits for the lock 'stock', which it holds itself", StringComparison.Ordinal));
-        await _time.PassUntilAsync(told);
-        await told;
+        var warned = _log.UntilAsync(line => line.Contains("waits for the lock 'stock', which it holds itself", StringComparison.Ordinal));
+        await _time.PassAsync(TimeSpan.FromSeconds(5));
+        await warned;
         await stop.CancelAsync();
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => inner);
     }
@@ -345,7 +347,7 @@ public sealed class LockLossTests : IAsyncDisposable
     [Fact]
     public async Task Stop_ClusterIsUnreachable_SharesOneTimeoutForAllReleases()
     {
-        var time = new TimerTrackingTime();
+        var time = new VirtualTime();
         var client = NewClient(time, Day);
         var leadership = await client.CampaignAsync("x", default);
         var held = await client.AcquireLockAsync("y");
@@ -353,9 +355,11 @@ public sealed class LockLossTests : IAsyncDisposable
         _store.OnWrite = _ => new TaskCompletionSource<WriteReply>().Task;
 
         var stopping = StopAsync();
-        await time.PassAsync(ReleaseTimeout.Duration);
 
-        await stopping.WaitAsync(TestTimeout);
+        // Resigning starts a timer each for the leadership, its lock and the deletion of its files.
+        await time.PassAsync(ReleaseTimeout.Duration, 3);
+
+        await stopping.WaitAsync(TestTimes.Hang);
         Assert.True(lease.Lost.IsCancellationRequested);
 
         async Task StopAsync()
@@ -378,8 +382,10 @@ public sealed class LockLossTests : IAsyncDisposable
         answers[0].SetException(new DoozerUnavailableException("the first"));
         answers[1].SetException(new DoozerUnavailableException("the second"));
 
-        Assert.Equal("the first", (await Assert.ThrowsAsync<DoozerUnavailableException>(() => earlier.WaitAsync(TestTimeout))).Message);
-        Assert.Equal("the second", (await Assert.ThrowsAsync<DoozerUnavailableException>(() => later.WaitAsync(TestTimeout))).Message);
+        var first = await Assert.ThrowsAsync<DoozerUnavailableException>(() => earlier.WaitAsync(TestTimes.Hang));
+        Assert.Equal("the first", first.Message);
+        var second = await Assert.ThrowsAsync<DoozerUnavailableException>(() => later.WaitAsync(TestTimes.Hang));
+        Assert.Equal("the second", second.Message);
     }
 
     /// <summary>Another lock keeps the shared lease alive, so the files would never expire.</summary>
@@ -389,8 +395,10 @@ public sealed class LockLossTests : IAsyncDisposable
         await using var other = await _client.AcquireLockAsync("other");
         var leadership = await _client.CampaignAsync("x", default);
         var (answer, deleted) = (_store.OnWrite, new TaskCompletionSource<IEnumerable<string>>());
-        _store.OnWrite = _ => throw new TimeoutException("away");
-        await _time.PassUntilAsync(leadership.DisposeAsync().AsTask());
+        _store.OnWrite = _ => throw new TimeoutException("unreachable");
+        var resigning = leadership.DisposeAsync().AsTask();
+        await _time.PassAsync(ReleaseTimeout.Duration, 3);
+        await resigning.WaitAsync(TestTimes.Hang);
         _time.Advance(ReleaseTimeout.Duration);
 
         _store.OnWrite = number =>
@@ -400,25 +408,25 @@ public sealed class LockLossTests : IAsyncDisposable
             return answer(number);
         };
 
-        await _time.PassUntilAsync(deleted.Task);
+        await _time.RunAsync(deleted.Task);
         var entry = DoozerWrite.AppendedPath(LockTarget.Exclusive("leader/x").Path, leadership.Lock.Token);
         Assert.Equal(["/leader/x", entry], await deleted.Task);
     }
 
     private async Task ForgetAsync()
     {
-        var client = NewClient(TimeProvider.System, TimeSpan.FromSeconds(3));
+        var client = NewClient(_time, TimeSpan.FromSeconds(3));
         _ = await client.AcquireLockAsync("once");
     }
 
-    private DoozerClient NewClient(TimeProvider time, TimeSpan lease) =>
-        new(() => _grains, new DoozerClientOptions { LeaseTime = lease, RequestTimeout = Day }, new ClusterConnection(), time, loggers: _log);
+    private DoozerClient NewClient(VirtualTime time, TimeSpan lease) =>
+        _store.CreateClient(time, new() { LeaseTime = lease, RequestTimeout = Day }, _log);
 
     private WriteReply Answer(WriteRequest request, long revision)
     {
         if (request.Transaction.Then is [{ Kind: WriteKind.Delete } delete] && LeaseId.TryParsePath(delete.Path, out _))
         {
-            _leaseIsTakenAway.TrySetResult();
+            _leaseRevoked.TrySetResult();
         }
 
         var before = _isFree ? 1 : 2;

@@ -9,8 +9,8 @@ namespace Orleans.Doozer.Client.Tests;
 /// <summary>Tests which client an application resolves, and the error when there is none.</summary>
 public sealed class RegistrationTests
 {
-    private const string One = "doozer:?ca=127.0.0.1:1";
-    private const string Other = "doozer:?ca=127.0.0.1:2";
+    private static readonly string One = $"doozer:?ca=127.0.0.1:{TestPorts.Take()}";
+    private static readonly string Other = $"doozer:?ca=127.0.0.1:{TestPorts.Take()}";
     private readonly ServiceCollection _services = [];
 
     [Fact]

@@ -7,12 +7,12 @@ public sealed class RequestContextTests
 {
     [Fact]
     public async Task Call_ThroughTheApplicationsCluster_CarriesTheContext() =>
-        Assert.Equal("acme", await GetSentTenantAsync(grains => new DoozerClient(grains)));
+        Assert.Equal("acme", await GetSentTenantAsync(grains => new DoozerClient(grains, time: new VirtualTime())));
 
     [Fact]
     public async Task Call_ThroughADedicatedTransport_OmitsTheContext() => Assert.Null(await GetSentTenantAsync(grains => new(
         options => new OrleansTransport(() => grains, options, clearsContext: true),
-        null, new ClusterConnection(), null, null, null)));
+        null, new ClusterConnection(), new VirtualTime(), null, null)));
 
     private static async Task<object?> GetSentTenantAsync(Func<IGrainFactory, DoozerClient> createClient)
     {

@@ -110,7 +110,7 @@ public sealed class SettingFilesTests : IDisposable
     public void Start_EmptyCacheAndUnreachableCluster_BehavesAsWithoutACache(bool isOptional)
     {
         File.WriteAllText(_copy, "");
-        var builder = new ConfigurationBuilder().AddDoozer("doozer:?ca=127.0.0.1:1", "/c", source =>
+        var builder = new ConfigurationBuilder().AddDoozer($"doozer:?ca=127.0.0.1:{TestPorts.Take()}", "/c", source =>
             (source.LastCopy, source.Optional, source.Timeout, source.Report) = (_copy, isOptional, TimeSpan.FromMilliseconds(1), _reports.Add));
 
         if (isOptional)
@@ -130,7 +130,7 @@ public sealed class SettingFilesTests : IDisposable
     public void Start_ClusterIsUnresponsive_ReportsTheWaitAndItsCause()
     {
         var (client, source) = Unanswered(new(new TaskCompletionSource().Task) { Problem = "nobody answers at db1:8046" });
-        source.Timeout = TimeSpan.FromSeconds(20);
+        source.Timeout = TimeSpan.FromSeconds(60);
         source.Report = message =>
         {
             _reports.Add(message);
@@ -139,7 +139,7 @@ public sealed class SettingFilesTests : IDisposable
 
         Assert.Throws<ObjectDisposedException>(() => new ConfigurationBuilder().Add(source).Build());
 
-        Assert.Equal("Startup is waiting for the settings below /c, for at most 20 s. The cluster at db1 has not answered yet: nobody answers at db1:8046.", Assert.Single(_reports));
+        Assert.Equal("Startup is waiting for the settings below /c, for at most 60 s. The cluster at db1 has not answered yet: nobody answers at db1:8046.", Assert.Single(_reports));
     }
 
     /// <summary>
@@ -174,11 +174,11 @@ public sealed class SettingFilesTests : IDisposable
     [InlineData("NSwag.AspNetCore.Launcher")]
     public void Provider_DuringOpenApiDocumentGeneration_SkipsTheCluster(string tool)
     {
-        var source = new DoozerConfigurationSource("c", "/c", () => throw new NotSupportedException("the cluster is asked")) { EntryAssemblyName = tool };
+        var source = new DoozerConfigurationSource("c", "/c", () => throw new NotSupportedException("the provider contacted the cluster")) { EntryAssemblyName = tool };
 
         new ConfigurationBuilder().Add(source).Build();
 
-        var other = new DoozerConfigurationSource("c", "/c", () => throw new NotSupportedException("the cluster is asked"));
+        var other = new DoozerConfigurationSource("c", "/c", () => throw new NotSupportedException("the provider contacted the cluster"));
         Assert.Throws<NotSupportedException>(() => new ConfigurationBuilder().Add(other).Build());
     }
 

@@ -6,15 +6,15 @@ namespace Orleans.Doozer.Client.Tests;
 public sealed class SharedCallTests
 {
     private const int Burst = 200;
-    private static readonly TimeSpan TestTimeout = TimeSpan.FromSeconds(20);
     private readonly FakeStore _store;
     private readonly DoozerClient _client;
 
     public SharedCallTests()
     {
-        (var grains, _store) = FakeStore.Create();
-        // The long timeouts ensure that only calls that a test drops are retried.
-        _client = new DoozerClient(grains, new DoozerClientOptions { SilenceTimeout = TestTimeout, AttemptTimeout = TestTimeout });
+        _store = FakeStore.Create().Store;
+
+        // No call times out, so only calls that a test drops are retried.
+        _client = _store.CreateClient(new VirtualTime { PausesInRealTime = true });
     }
 
     [Fact]
@@ -41,10 +41,10 @@ public sealed class SharedCallTests
         var frozen = new TaskCompletionSource<WriteReply>();
         _store.OnWrite = attempt => attempt == 0 ? frozen.Task : Reply(attempt);
         var first = _client.NopAsync();
-        await Task.WhenAll(Enumerable.Range(0, Burst).Select(_ => _client.NopAsync())).WaitAsync(TestTimeout);
+        await Task.WhenAll(Enumerable.Range(0, Burst).Select(_ => _client.NopAsync())).WaitAsync(TestTimes.Hang);
         Assert.False(first.IsCompleted);
         frozen.SetResult(await Reply(7));
-        Assert.Equal(new Revision(7), await first.WaitAsync(TestTimeout));
+        Assert.Equal(new Revision(7), await first.WaitAsync(TestTimes.Hang));
     }
 
     [Fact]
@@ -78,7 +78,7 @@ public sealed class SharedCallTests
     private Task BurstAsync(Func<int, Task> request)
     {
         _store.Answering = _store.Shared.Task;
-        return Task.WhenAll(Enumerable.Range(0, Burst).Select(request)).WaitAsync(TestTimeout);
+        return Task.WhenAll(Enumerable.Range(0, Burst).Select(request)).WaitAsync(TestTimes.Hang);
     }
 
     private static async Task<WriteReply> Reply(int revision)

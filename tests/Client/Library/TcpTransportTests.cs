@@ -3,7 +3,6 @@ using System.Collections.Concurrent;
 using System.Net;
 using System.Net.Sockets;
 using Google.Protobuf;
-using Microsoft.Extensions.Time.Testing;
 using Orleans.Doozer.Grains;
 using Orleans.Doozer.Protocol;
 using Orleans.Doozer.Protocol.Wire;
@@ -14,7 +13,8 @@ namespace Orleans.Doozer.Client.Tests;
 /// <summary>Tests how the TCP transport handles the nodes that it connects to.</summary>
 public sealed class TcpTransportTests
 {
-    private static readonly TimeSpan TestTimeout = TimeSpan.FromSeconds(20);
+    private static readonly TimeSpan RequestTimeout = new DoozerClientOptions().RequestTimeout;
+    private readonly VirtualTime _time = new() { PausesInRealTime = true };
 
     [Fact]
     public async Task Call_AllNodesAreOfAnOlderVersion_FailsFastWithTheRemedy()
@@ -22,7 +22,7 @@ public sealed class TcpTransportTests
         await using var old = new ScriptedNode(_ => new() { ErrCode = (int)DoozerErrorCode.UnknownVerb });
         await using var client = Connect(old);
 
-        var refusal = await Assert.ThrowsAsync<DoozerException>(() => client.RevisionAsync().WaitAsync(TestTimeout));
+        var refusal = await Assert.ThrowsAsync<DoozerException>(() => client.RevisionAsync().WaitAsync(TestTimes.Hang));
 
         Assert.Contains("this node's version serves .NET programs through Orleans only", refusal.Message, StringComparison.Ordinal);
     }
@@ -36,11 +36,10 @@ public sealed class TcpTransportTests
 
         for (var i = 0; i < 10; i++)
         {
-            Assert.Equal(new Revision(7), await client.RevisionAsync().WaitAsync(TestTimeout));
+            Assert.Equal(new Revision(7), await client.RevisionAsync().WaitAsync(TestTimes.Hang));
         }
 
-        // The keepalive pings a node that is slow to answer the handshake.
-        Assert.All(old.Requests.Where(request => request.Verb != DoozerVerb.Self), request => Assert.Equal(DoozerVerb.Route, request.Verb));
+        Assert.All(old.Requests, request => Assert.Equal(DoozerVerb.Route, request.Verb));
     }
 
     [Fact]
@@ -48,9 +47,9 @@ public sealed class TcpTransportTests
     {
         await using var one = new ScriptedNode(Answer("c1"));
         await using var other = new ScriptedNode(Answer("c2"));
-        await using var client = Connect(new FakeTimeProvider(), one, other);      // so that a slow reply cannot time out
+        await using var client = Connect(one, other);
 
-        var refusal = await Assert.ThrowsAsync<DoozerException>(() => client.RevisionAsync().WaitAsync(TestTimeout));
+        var refusal = await Assert.ThrowsAsync<DoozerException>(() => client.RevisionAsync().WaitAsync(TestTimes.Hang));
 
         Assert.Contains($"{one.Address} to c1", refusal.Message, StringComparison.Ordinal);
         Assert.Contains($"{other.Address} to c2", refusal.Message, StringComparison.Ordinal);
@@ -63,17 +62,20 @@ public sealed class TcpTransportTests
     [Fact]
     public async Task Write_OnlyTheSupersededClusterIsReachable_IsNotSent()
     {
-        var time = new FakeTimeProvider();
         await using var old = new ScriptedNode(Answer("c1"));
         var recovered = new ScriptedNode(Answer("c1~7"));
-        await using var client = Connect(time, recovered, old);
-        await client.RevisionAsync().WaitAsync(TestTimeout);
+        await using var client = Connect(recovered, old);
+        await client.RevisionAsync().WaitAsync(TestTimes.Hang);
 
         await recovered.DisposeAsync();
         var write = client.SetAsync("/f", "", Revision.Clobber);
-        await time.PassUntilAsync(write);
 
-        await Assert.ThrowsAnyAsync<DoozerException>(() => write);
+        // The client has evaluated the first of these handshakes when it sends the second.
+        var handshakes = old.Requests.Count;
+        await old.Received.UntilAsync(() => old.Requests.Count >= handshakes + 2);
+        _time.Advance(RequestTimeout);
+
+        await Assert.ThrowsAnyAsync<DoozerException>(() => write.WaitAsync(TestTimes.Hang));
         Assert.DoesNotContain(old.Requests, request => request.Verb == DoozerVerb.Transaction);
     }
 
@@ -85,7 +87,7 @@ public sealed class TcpTransportTests
         await using var node = new ScriptedNode(request => request.Verb == DoozerVerb.Transaction && Interlocked.Increment(ref cuts) == 1 ? null : answer(request));
         await using var client = Connect(node);
 
-        Assert.Equal(new Revision(8), await client.NopAsync().WaitAsync(TestTimeout));
+        Assert.Equal(new Revision(8), await client.NopAsync().WaitAsync(TestTimes.Hang));
 
         var ids = node.Requests.Where(request => request.Verb == DoozerVerb.Transaction).Select(request => TransactionCall.Parser.ParseFrom(request.Value).Id).ToList();
         Assert.Equal(2, ids.Count);
@@ -95,19 +97,21 @@ public sealed class TcpTransportTests
     [Fact]
     public async Task Write_NodeIsDown_IsReportedAsNotApplied()
     {
-        var time = new FakeTimeProvider();
         var node = new ScriptedNode(Answer("c1"));
-        await using var client = Connect(time, node);
-        await client.RevisionAsync().WaitAsync(TestTimeout);
+        await using var client = Connect(node);
+        await client.RevisionAsync().WaitAsync(TestTimes.Hang);
         await node.DisposeAsync();
         var read = client.RevisionAsync();
-        await time.PassUntilAsync(read);
-        await Assert.ThrowsAsync<DoozerUnavailableException>(() => read);
+
+        // A backoff shows that the client has noticed the closed connection.
+        await _time.WaitForPauseAsync();
+        _time.Advance(RequestTimeout);
+        await Assert.ThrowsAsync<DoozerUnavailableException>(() => read.WaitAsync(TestTimes.Hang));
 
         var write = client.SetAsync("/f", "", Revision.Clobber);
-        await time.PassUntilAsync(write);
+        _time.Advance(RequestTimeout);
 
-        await Assert.ThrowsAsync<DoozerUnavailableException>(() => write);
+        await Assert.ThrowsAsync<DoozerUnavailableException>(() => write.WaitAsync(TestTimes.Hang));
     }
 
     /// <summary>The close races with the read of the omitted value. Neither order may report the write as unsent.</summary>
@@ -124,19 +128,19 @@ public sealed class TcpTransportTests
             var wire = await WireConnection.OpenAsync(address, CancellationToken.None);
             using var channel = new TcpChannel(wire, new() { FrameBytes = 1000 }, _ => throw new NotSupportedException());
 
-            var failure = await Record.ExceptionAsync(() => channel.Write(request, CancellationToken.None).WaitAsync(TestTimeout));
+            var write = channel.Write(request, CancellationToken.None);
+            var failure = await Record.ExceptionAsync(() => write.WaitAsync(TestTimes.Hang));
 
-            Assert.True(failure is (IOException or ConnectionLostException) and not NotSentException, $"{failure}");
+            Assert.True(
+                failure is (IOException or ConnectionLostException) and not NotSentException,
+                $"the write failed with {failure}");
         }
     }
 
-    private static DoozerClient Connect(params ScriptedNode[] nodes) => Connect(TimeProvider.System, nodes);
-
-    // The long timeouts ensure that a slow reply does not cause an extra attempt.
-    private static DoozerClient Connect(TimeProvider time, params ScriptedNode[] nodes) => DoozerClient.Connect(
+    private DoozerClient Connect(params ScriptedNode[] nodes) => DoozerClient.Connect(
         $"doozer:?{string.Join('&', nodes.Select(node => $"ca={node.Address}"))}",
-        new() { SinglePort = true, Identity = new IdentitySettings(), SilenceTimeout = TestTimeout, AttemptTimeout = TestTimeout },
-        time: time);
+        new() { SinglePort = true, Identity = new IdentitySettings() },
+        time: _time);
 
     private static Func<Request, Response?> Answer(string cluster) => request => new()
     {
@@ -148,10 +152,11 @@ public sealed class TcpTransportTests
         },
     };
 
-    /// <summary>A node with scripted responses. A null response closes the connection.</summary>
+    /// <summary>A node with scripted responses. A null response closes the connection. Keepalives are answered.</summary>
     private sealed class ScriptedNode : IAsyncDisposable
     {
-        private readonly TcpListener _listener = new(IPAddress.Loopback, 0);
+        // A client keeps reconnecting to a stopped node, so no other test may receive its port.
+        private readonly TcpListener _listener = new(IPAddress.Loopback, TestPorts.Take());
         private readonly ConcurrentBag<TcpClient> _clients = [];
         private readonly Func<Request, Response?> _answer;
         private readonly bool _closesAfterAnswer;
@@ -167,6 +172,8 @@ public sealed class TcpTransportTests
 
         public ConcurrentQueue<Request> Requests { get; } = new();
 
+        public ChangeMonitor Received { get; } = new();
+
         public ValueTask DisposeAsync()
         {
             _listener.Dispose();
@@ -176,6 +183,18 @@ public sealed class TcpTransportTests
             }
 
             return default;
+        }
+
+        private Response? Respond(Request request)
+        {
+            if (request.Verb == DoozerVerb.Self)
+            {
+                return new();
+            }
+
+            Requests.Enqueue(request);
+            Received.Notify();
+            return _answer(request);
         }
 
         private async Task AcceptAsync()
@@ -198,8 +217,7 @@ public sealed class TcpTransportTests
                 var frame = new byte[BinaryPrimitives.ReadInt32BigEndian(length)];
                 await stream.ReadExactlyAsync(frame);
                 var request = Request.Parser.ParseFrom(frame);
-                Requests.Enqueue(request);
-                if (_answer(request) is not { } answer)
+                if (Respond(request) is not { } answer)
                 {
                     return;
                 }

@@ -21,8 +21,8 @@ public sealed class TelemetryTests
             ActivityStopped = span => spans.Enqueue($"{span.DisplayName} {span.Status}"),
         };
         ActivitySource.AddActivityListener(traces);
-        var (grains, store) = FakeStore.Create();
-        var client = new DoozerClient(grains, new DoozerClientOptions { Store = "telemetry" });
+        var store = FakeStore.Create().Store;
+        var client = store.CreateClient(new VirtualTime(), new() { Store = "telemetry" });
 
         await client.GetAsync("/a");
         store.OnGet = request => new(new(DoozerErrorCode.IsDirectory, null, new(5), 7), null);

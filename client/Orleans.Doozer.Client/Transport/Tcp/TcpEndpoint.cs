@@ -50,8 +50,8 @@ internal sealed class TcpEndpoint(ServerAddress address, bool isSeed)
     /// <returns>The channel, or the reason for the failure and whether it is a rejection.</returns>
     public async Task<Result> ConnectAsync(DoozerUri uri, HandshakeHandler handshake, TimeProvider time, CancellationToken stop)
     {
-        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(stop);
-        timeout.CancelAfter(ConnectFailure.ConnectTimeout);
+        using var timer = new CancellationTokenSource(ConnectFailure.ConnectTimeout, time);
+        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(stop, timer.Token);
         WireConnection? wire = null;
         try
         {

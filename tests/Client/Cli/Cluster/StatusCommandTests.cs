@@ -99,10 +99,21 @@ public sealed class StatusCommandTests
     public async Task Status_NodeHangs_DelaysOnlyItsOwnLine()
     {
         await using MemberStore store = Three(out string[] addresses);
-        await using var mute = new ScriptedPeer(connection => connection.WaitForClientToLeaveAsync());
+        (var run, var timeout) = (new CommandRun(), TimeSpan.FromMilliseconds(500));
+        await using var mute = new ScriptedPeer(async connection =>
+        {
+            // The timeout expires once the other nodes have answered.
+            await connection.ReceiveAsync();
+            await run.Time.WaitForOnlyTimerAsync(timeout);
+            run.Time.Advance(timeout);
+            await connection.WaitForClientToLeaveAsync();
+        })
+        {
+            IsOld = false,
+        };
         store.Put("/ctl/node/NODE3/addr", mute.Address);
 
-        CommandResult result = await CommandRun.OfAsync("-a", $"doozer:?ca={addresses[0]}", "status", "--timeout", "500ms");
+        CommandResult result = await run.RunAsync(["-a", $"doozer:?ca={addresses[0]}", "status", "--timeout", "500ms"], []);
 
         Assert.Equal(0, result.ExitCode);
         Assert.Contains("unreachable: no answer within 0.5 s", result.Output, StringComparison.Ordinal);

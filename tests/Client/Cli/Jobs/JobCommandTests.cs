@@ -9,7 +9,7 @@ namespace Doozer.Cli.Tests.Jobs;
 public sealed class JobCommandTests : IAsyncLifetime
 {
     private const string Never = "0 0 1 1 *";
-    private static readonly string Program = Path.Combine(AppContext.BaseDirectory, "doozer");
+    private static readonly string Program = Programs.Doozer;
     private readonly CancellationTokenSource _stop = new();
     private GatewayHost _host = null!;
 
@@ -17,7 +17,7 @@ public sealed class JobCommandTests : IAsyncLifetime
 
     public async Task InitializeAsync()
     {
-        Skip.If(OperatingSystem.IsWindows(), "the commands are for sh");
+        Skip.If(OperatingSystem.IsWindows(), "the commands need a POSIX shell");
         _host = await GatewayHost.StartAsync();
         _host.Store.WallMs = new DateTimeOffset(2026, 6, 1, 12, 0, 0, TimeSpan.Zero).ToUnixTimeMilliseconds();
     }
@@ -31,6 +31,7 @@ public sealed class JobCommandTests : IAsyncLifetime
     [SkippableTheory]
     [InlineData("test $DOOZER_JOB_COUNT$DOOZER_JOB_ATTEMPT = 01 && exec $0 -a $1 get $DOOZER_LOCK_FILE >/dev/null", "well, after")]
     [InlineData("exit 7", "failed: exit code 7")]
+    [Trait(Tier.Name, Tier.Ci)]
     public async Task Job_TriggeredManually_RunsTheCommandAndReportsTheOutcome(string script, string ended)
     {
         Task<CommandResult> job = Start("sh", "-c", script, Program, Uri);
@@ -47,18 +48,21 @@ public sealed class JobCommandTests : IAsyncLifetime
     }
 
     [SkippableFact]
+    [Trait(Tier.Name, Tier.Ci)]
     public async Task Job_InterruptedWhileItsCommandRuns_LeavesTheRunToOthers()
     {
-        using var job = System.Diagnostics.Process.Start(Program, ["-a", Uri, "job", "a report", Never, "--", "sleep", "600"]);
+        string[] arguments = ["-a", Uri, "job", "a report", Never, "--", "sh", "-c", "echo up; exec sleep 600"];
+        using var job = Programs.Start(Program, arguments, Path.GetTempPath());
         await WaitAsync("waits");
         await RunAsync("jobs", "run", "a report");
         await WaitAsync("runs: ");
+        Assert.Equal("up", await job.StandardOutput.ReadLineAsync().WaitAsync(TestTimes.Hang));
         Assert.Contains("is already running: ", (await RunAsync("jobs", "run", "a report")).Error, StringComparison.Ordinal);
         Assert.Contains("is already running: ", (await RunAsync("jobs", "forget", "a report")).Error, StringComparison.Ordinal);
 
         _ = SendSignal(job.Id, 15);
 
-        await job.WaitForExitAsync().WaitAsync(TimeSpan.FromSeconds(30));
+        await job.WaitForExitAsync().WaitAsync(TestTimes.Hang);
         Assert.Equal(143, job.ExitCode);
         await WaitAsync("begins");
         Assert.Equal(0, _host.Store.Current.Stat("/ctl/lease").Length);
@@ -88,7 +92,7 @@ public sealed class JobCommandTests : IAsyncLifetime
         await job;
         CommandResult early = await RunAsync("jobs");
         var later = new CommandRun();
-        later.Time.SetUtcNow(new(2027, 1, 1, 0, 2, 0, TimeSpan.Zero));
+        later.Time.Advance(new DateTimeOffset(2027, 1, 1, 0, 2, 0, TimeSpan.Zero) - later.Time.GetUtcNow());
 
         CommandResult late = await later.RunAsync(["-a", Uri, "jobs"], []);
         CommandResult run = await RunAsync("jobs", "run", "a report");
@@ -121,14 +125,16 @@ public sealed class JobCommandTests : IAsyncLifetime
     /// <summary>Waits until the job's line contains <paramref name="text"/>, and returns the line.</summary>
     private async Task<string> WaitAsync(string text)
     {
-        using var timeout = new CancellationTokenSource(TimeSpan.FromSeconds(30));
+        using var timeout = new CancellationTokenSource(TestTimes.Hang);
         while (true)
         {
-            timeout.Token.ThrowIfCancellationRequested();
+            var seen = _host.Store.Current.Revision;
             if ((await RunAsync("jobs")).Output.Split('\n').FirstOrDefault(line => line.Contains(text, StringComparison.Ordinal)) is { } found)
             {
                 return found;
             }
+
+            await _host.Store.ReadAsync(Orleans.Doozer.DoozerRead.At(seen.Next), timeout.Token);
         }
     }
 }

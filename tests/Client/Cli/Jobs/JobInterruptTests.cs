@@ -9,6 +9,8 @@ public sealed class JobInterruptTests : GatewayTest
     private const string StateFile = $"/job/{Name}/state";
     private const string ClaimFile = $"/job/{Name}/claim";
     private readonly TaskCompletionSource _finished = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly TaskCompletionSource _interrupted = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly CommandRun _job = new();
 
     [Fact]
     public async Task Job_InterruptedWhileClaimingARun_Exits()
@@ -18,6 +20,10 @@ public sealed class JobInterruptTests : GatewayTest
         InterruptAtWrite(ClaimFile, interrupt);
 
         await RunAsync("jobs", "run", Name);
+        await _interrupted.Task.WaitAsync(TestTimes.Hang);
+
+        // The command waits this long for the outcome of its claim.
+        _job.Time.Advance(TimeSpan.FromSeconds(2));
         CommandResult result = await job;
         _finished.SetResult();
 
@@ -45,7 +51,7 @@ public sealed class JobInterruptTests : GatewayTest
     private async Task<Task<CommandResult>> StartJobAsync(CancellationToken interrupted)
     {
         Store.WallMs = new DateTimeOffset(2026, 6, 1, 12, 0, 0, TimeSpan.Zero).ToUnixTimeMilliseconds();
-        Task<CommandResult> job = new CommandRun().RunAsync(["-a", Uri, "job", Name, "0 0 1 1 *", "--", "true"], [], interrupted);
+        Task<CommandResult> job = _job.RunAsync(["-a", Uri, "job", Name, "0 0 1 1 *", "--", "true"], [], interrupted);
         Assert.Equal(0, (await RunAsync("-r", "1", "wait", StateFile)).ExitCode);
         return job;
     }
@@ -55,6 +61,7 @@ public sealed class JobInterruptTests : GatewayTest
         if (request.Transaction.Then.Any(write => write.Path == path))
         {
             await interrupt.CancelAsync();
+            _interrupted.TrySetResult();
             await _finished.Task;
         }
 

@@ -12,7 +12,7 @@ namespace Doozer.Cli.Tests.Locks;
 /// </summary>
 public sealed class ElectionTests
 {
-    private static readonly string Program = Environment.GetEnvironmentVariable("DOOZER_TEST_DOOZER") ?? Path.Combine(AppContext.BaseDirectory, "doozer");
+    private static readonly string Program = Programs.Doozer;
 
     [SkippableTheory]
     [InlineData("test \"$($0 -a $1 leader 'a b')\" = here && exit 7", 7)]
@@ -20,9 +20,10 @@ public sealed class ElectionTests
     [InlineData("$0 -a $1 elect -t 0 'a b' -- true 2>/dev/null", 124)]
     [InlineData("$0 -a $1 elect -t 0 other -- true", 0)]
     [InlineData("$0 -a $1 del $DOOZER_LOCK_FILE -1 && sleep 600", 123)]
+    [Trait(Tier.Name, Tier.Ci)]
     public async Task Elect_NoLeader_PublishesAndRunsTheCommandAndResigns(string script, int exitCode)
     {
-        Skip.If(OperatingSystem.IsWindows(), "the commands are for sh");
+        Skip.If(OperatingSystem.IsWindows(), "the commands need a POSIX shell");
         await using GatewayHost host = await GatewayHost.StartAsync();
         string uri = $"doozer:?ca={host.Address}";
 

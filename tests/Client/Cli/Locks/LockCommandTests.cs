@@ -13,7 +13,7 @@ namespace Doozer.Cli.Tests.Locks;
 /// </summary>
 public sealed class LockCommandTests : IAsyncLifetime
 {
-    private static readonly string Program = Environment.GetEnvironmentVariable("DOOZER_TEST_DOOZER") ?? Path.Combine(AppContext.BaseDirectory, "doozer");
+    private static readonly string Program = Programs.Doozer;
     private const string NotTaken = "; the lock was not acquired, and any queue entry expires with its lease within 20 s\n";
     private GatewayHost _host = null!;
 
@@ -21,7 +21,7 @@ public sealed class LockCommandTests : IAsyncLifetime
 
     public async Task InitializeAsync()
     {
-        Skip.If(OperatingSystem.IsWindows(), "the commands are for sh");
+        Skip.If(OperatingSystem.IsWindows(), "the commands need a POSIX shell");
         _host = await GatewayHost.StartAsync();
     }
 
@@ -35,6 +35,7 @@ public sealed class LockCommandTests : IAsyncLifetime
     [InlineData("$0 -a $1 lock -t 0 other -- true", 0)]
     [InlineData("$0 -a $1 del $DOOZER_LOCK_FILE -1 && sleep 600", 123)]
     [InlineData("$0 -a $1 lease end $($0 -a $1 lease | sed -n 's/ .*//;2p') && sleep 600 & wait", 123)]
+    [Trait(Tier.Name, Tier.Ci)]
     public async Task Lock_Free_RunsTheCommandAndReleases(string script, int exitCode)
     {
         CommandResult result = await LockAsync("-t", "0", "job", "--", "sh", "-c", script, Program, Uri);
@@ -46,24 +47,27 @@ public sealed class LockCommandTests : IAsyncLifetime
     [SkippableTheory]
     [InlineData("no-such-program", 127)]
     [InlineData("/dev/null", 126)]
+    [Trait(Tier.Name, Tier.Ci)]
     public async Task Lock_CommandCannotRun_UsesTheShellExitCode(string command, int exitCode) =>
         Assert.Equal(exitCode, (await LockAsync("job", "--", command)).ExitCode);
 
     [SkippableFact]
+    [Trait(Tier.Name, Tier.Ci)]
     public async Task Lock_DoozerIsKilled_TerminatesTheCommand()
     {
-        Skip.IfNot(OperatingSystem.IsLinux(), "only Linux does that");
+        Skip.IfNot(OperatingSystem.IsLinux(), "only Linux has a parent-death signal");
         string[] arguments = ["-a", Uri, "lock", "job", "--", "sh", "-c", "echo up; exec sleep 600"];
         using var doozer = System.Diagnostics.Process.Start(new System.Diagnostics.ProcessStartInfo(Program, arguments) { RedirectStandardOutput = true })!;
-        Assert.Equal("up", await doozer.StandardOutput.ReadLineAsync().WaitAsync(TimeSpan.FromSeconds(60)));
+        Assert.Equal("up", await doozer.StandardOutput.ReadLineAsync().WaitAsync(TestTimes.Hang));
 
         doozer.Kill();
 
         // The command keeps the pipe's write end open until it exits.
-        Assert.Equal("", await doozer.StandardOutput.ReadToEndAsync().WaitAsync(TimeSpan.FromSeconds(60)));
+        Assert.Equal("", await doozer.StandardOutput.ReadToEndAsync().WaitAsync(TestTimes.Hang));
     }
 
     [SkippableFact]
+    [Trait(Tier.Name, Tier.Ci)]
     public async Task Lock_DoozerReceivesSignals_ForwardsThemAndKeepsTheLock()
     {
         // USR1, USR2, ALRM, CONT, WINCH and a real-time signal. No shell can catch HUP under nohup, or QUIT in the background.
@@ -84,12 +88,13 @@ public sealed class LockCommandTests : IAsyncLifetime
         Assert.Equal(1, _host.Store.Current.Stat("/lock/job").Length);
         doozer.Kill(entireProcessTree: true);
 
-        Task<string?> ReadLineAsync() => doozer.StandardOutput.ReadLineAsync().WaitAsync(TimeSpan.FromSeconds(60));
+        Task<string?> ReadLineAsync() => doozer.StandardOutput.ReadLineAsync().WaitAsync(TestTimes.Hang);
     }
 
     [SkippableTheory]
     [InlineData("access remove team", "the access token is not known here")]
     [InlineData("access change team --read /lock/** --write /other/**", "permission denied")]
+    [Trait(Tier.Name, Tier.Ci)]
     public async Task Lock_PermissionsRevoked_TerminatesTheCommandImmediately(string change, string reason)
     {
         string secret = ClusterSecret.Create();
@@ -109,6 +114,7 @@ public sealed class LockCommandTests : IAsyncLifetime
     }
 
     [SkippableFact]
+    [Trait(Tier.Name, Tier.Ci)]
     public async Task Lock_Contended_WaitsForItsPredecessorAndThenForTheHolder()
     {
         string[] others = [File(1), File(2), "/lock/job/shared/0000000000000003"];
@@ -174,12 +180,12 @@ public sealed class LockCommandTests : IAsyncLifetime
             asked.TrySetResult();
             await connection.WaitForClientToLeaveAsync();
         })
-        { IsOld = false };
+        { IsOld = false, AnswersKeepAlives = false };
         var run = new CommandRun();
 
-        Task<CommandResult> command = run.RunAsync(["-a", peer.Uri, verb, "-t", "5s", "job", "--", "true"], []);
-        await asked.Task.WaitAsync(TimeSpan.FromSeconds(60));
-        run.Time.Advance(TimeSpan.FromSeconds(5));
+        Task<CommandResult> command = run.RunAsync(["-a", peer.Uri, verb, "-t", "1s", "job", "--", "true"], []);
+        await asked.Task.WaitAsync(TestTimes.Hang);
+        run.Time.Advance(TimeSpan.FromSeconds(1));
 
         Assert.Equal((125, $"Error: no response within the timeout (-t){NotTaken}"), ((await command).ExitCode, (await command).Error));
     }

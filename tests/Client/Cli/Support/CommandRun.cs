@@ -1,5 +1,4 @@
 using System.Text;
-using Microsoft.Extensions.Time.Testing;
 
 namespace Doozer.Cli.Tests.Support;
 
@@ -8,12 +7,15 @@ namespace Doozer.Cli.Tests.Support;
 /// </summary>
 internal sealed class CommandRun
 {
-    internal Dictionary<string, string> Environment { get; } = [];
+    // Without it, a command that is given no address would contact a doozerd that runs on the developer's machine.
+    private static readonly string DeadUri = $"doozer:?ca={ScriptedPeer.DeadAddress()}";
+
+    internal Dictionary<string, string> Environment { get; } = new() { ["DOOZER_URI"] = DeadUri };
 
     internal Stream Output { get; init; } = new MemoryStream();
 
-    /// <summary>Gets the clock, which advances only when the command sleeps, so that a delay takes no real time.</summary>
-    internal FakeTimeProvider Time { get; init; } = new ManualTime();
+    /// <summary>Gets the clock, which advances only when the command backs off or the test advances it.</summary>
+    internal VirtualTime Time { get; } = new() { PausesInRealTime = true };
 
     internal List<TimeSpan> Pauses { get; } = [];
 
@@ -25,12 +27,12 @@ internal sealed class CommandRun
             Variable = name => Environment.GetValueOrDefault(name),
             Random = new FirstRandom(),
             Time = Time,
-            SelfCommandLine = [Path.Combine(AppContext.BaseDirectory, "doozer")],
+            SelfCommandLine = [Programs.Doozer],
             DelayAsync = PauseAsync,
         };
 
         // A test that hangs fails instead of blocking the suite.
-        int exitCode = await Program.RunAsync(args, console, cancellationToken).WaitAsync(TimeSpan.FromSeconds(60), CancellationToken.None);
+        int exitCode = await Program.RunAsync(args, console, cancellationToken).WaitAsync(TestTimes.Hang, CancellationToken.None);
         byte[] output = Output is MemoryStream memory ? memory.ToArray() : [];
         return new CommandResult(exitCode, output, Encoding.UTF8.GetString(error.ToArray()));
     }
@@ -48,18 +50,11 @@ internal sealed class CommandRun
         cancellationToken.ThrowIfCancellationRequested();
     }
 
-    /// <summary>Fires timers of up to 100 ms in real time, because a lock is held for that long before it is monitored.</summary>
-    private sealed class ManualTime : FakeTimeProvider
-    {
-        private static readonly TimeSpan Moment = TimeSpan.FromMilliseconds(100);
-
-        public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period) =>
-            dueTime > TimeSpan.Zero && dueTime <= Moment ? TimeProvider.System.CreateTimer(callback, state, dueTime, period) : base.CreateTimer(callback, state, dueTime, period);
-    }
-
     /// <summary>Always picks the first remaining item, so that addresses are tried in URI order.</summary>
     private sealed class FirstRandom : Random
     {
+        public override int Next() => 0;
+
         public override int Next(int maxValue) => 0;
 
         public override double NextDouble() => 0;

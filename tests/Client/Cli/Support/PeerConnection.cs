@@ -7,7 +7,8 @@ using Orleans.Doozer.Protocol.Wire;
 namespace Doozer.Cli.Tests.Support;
 
 /// <summary>The server side of one connection. It implements the wire format independently of the code under test.</summary>
-internal sealed class PeerConnection(Socket socket, bool isOld, CancellationToken cancellationToken) : IDisposable
+internal sealed class PeerConnection(Socket socket, bool isOld, bool answersKeepAlives, CancellationToken cancellationToken)
+    : IDisposable
 {
     private readonly NetworkStream stream = new(socket, ownsSocket: true);
 
@@ -19,11 +20,7 @@ internal sealed class PeerConnection(Socket socket, bool isOld, CancellationToke
     {
         while (true)
         {
-            byte[] header = new byte[4];
-            await stream.ReadExactlyAsync(header, cancellationToken);
-            byte[] body = new byte[BinaryPrimitives.ReadInt32BigEndian(header)];
-            await stream.ReadExactlyAsync(body, cancellationToken);
-            Request request = Request.Parser.ParseFrom(body);
+            Request request = await ReceiveSkippingKeepAlivesAsync();
             if (!isOld || request.Verb < DoozerVerb.Status)
             {
                 return request;
@@ -62,12 +59,19 @@ internal sealed class PeerConnection(Socket socket, bool isOld, CancellationToke
         await stream.FlushAsync(cancellationToken);
     }
 
-    /// <summary>Keeps the connection open without responding until the client disconnects or the test completes.</summary>
+    /// <summary>Answers only keepalives until the client disconnects or the test completes.</summary>
     internal async Task WaitForClientToLeaveAsync()
     {
-        byte[] buffer = new byte[256];
-        while (await stream.ReadAsync(buffer, cancellationToken) > 0)
+        try
         {
+            while (true)
+            {
+                await ReceiveSkippingKeepAlivesAsync();
+            }
+        }
+        catch (EndOfStreamException)
+        {
+            // The client has closed the connection.
         }
     }
 
@@ -81,4 +85,22 @@ internal sealed class PeerConnection(Socket socket, bool isOld, CancellationToke
     }
 
     public void Dispose() => stream.Dispose();
+
+    private async Task<Request> ReceiveSkippingKeepAlivesAsync()
+    {
+        while (true)
+        {
+            byte[] header = new byte[4];
+            await stream.ReadExactlyAsync(header, cancellationToken);
+            byte[] body = new byte[BinaryPrimitives.ReadInt32BigEndian(header)];
+            await stream.ReadExactlyAsync(body, cancellationToken);
+            Request request = Request.Parser.ParseFrom(body);
+            if (!answersKeepAlives || request.Verb != DoozerVerb.Self)
+            {
+                return request;
+            }
+
+            await AnswerAsync(request, new Response());
+        }
+    }
 }

@@ -6,13 +6,19 @@ namespace Doozer.Cli.Tests.Support;
 /// <summary>A scripted loopback server: the nth connection runs the nth script.</summary>
 internal sealed class ScriptedPeer : IAsyncDisposable
 {
-    private readonly TcpListener listener = new(IPAddress.Loopback, 0);
+    private readonly TcpListener listener;
     private readonly CancellationTokenSource stop = new();
     private readonly Task serving;
     private int connections;
 
     internal ScriptedPeer(params Func<PeerConnection, Task>[] scripts)
+        : this(port: 0, scripts)
     {
+    }
+
+    internal ScriptedPeer(int port, params Func<PeerConnection, Task>[] scripts)
+    {
+        listener = new(IPAddress.Loopback, port);
         listener.Start();
         Address = listener.LocalEndpoint.ToString()!;
         serving = ServeAsync(scripts);
@@ -20,6 +26,12 @@ internal sealed class ScriptedPeer : IAsyncDisposable
 
     /// <summary>Whether the peer emulates the original doozerd (2011), which lacks the newer verbs.</summary>
     internal bool IsOld { get; init; } = true;
+
+    /// <summary>
+    /// Whether the peer answers keepalives without involving its script. A keepalive is a SELF request, so tests of keepalives,
+    /// of paused nodes and of <c>doozer self</c> turn this off.
+    /// </summary>
+    internal bool AnswersKeepAlives { get; init; } = true;
 
     internal string Address { get; }
 
@@ -69,7 +81,7 @@ internal sealed class ScriptedPeer : IAsyncDisposable
 
     private async Task RunAsync(Func<PeerConnection, Task> script, Socket socket)
     {
-        using var connection = new PeerConnection(socket, IsOld, stop.Token);
+        using var connection = new PeerConnection(socket, IsOld, AnswersKeepAlives, stop.Token);
         try
         {
             await script(connection);
