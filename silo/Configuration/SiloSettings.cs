@@ -59,6 +59,9 @@ internal sealed record SiloSettings(
     /// <summary>Gets the IP address advertised to other silos.</summary>
     public required IPAddress Address { get; init; }
 
+    /// <summary>Gets how long --recover and --restore wait for another node before they consider it stopped.</summary>
+    public TimeSpan ProbeTimeout { get; init; } = TimeSpan.FromSeconds(2);
+
     /// <summary>Gets the path of the backup to bootstrap a cluster from, or null.</summary>
     public string? Restore { get; init; }
 

@@ -28,9 +28,9 @@ internal static class SiloProcess
     /// <returns>True if the node stopped on request, false after a fault.</returns>
     public static async Task<bool> RunAsync(SiloSettings settings, CancellationToken stop)
     {
-        var threads = new ThreadPoolSizer(new SystemWorkerPool(), Environment.ProcessorCount);
         FenceMarkers.RequireNone(settings.DataDirectory, settings.Restore is not null);
         settings.CheckWarnings();
+        var threads = new ThreadPoolSizer(new SystemWorkerPool(), Environment.ProcessorCount);
         foreach (var port in new[] { settings.Listen.Port, settings.SiloPort, settings.GatewayPort, settings.RegisterPort })
         {
             await FreePorts.RequireAsync(new(settings.Listen.Address, port), TimeProvider.System, stop);

@@ -7,8 +7,8 @@ namespace Doozer.Silo;
 /// <summary>Queries the identity of other nodes before this node starts.</summary>
 internal sealed class PeerProbe(SiloSettings settings) : IDisposable
 {
-    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(2);
-    private readonly RegisterClient _client = new(Timeout, Timeout, TimeProvider.System, settings.ClusterIdentity);
+    private readonly RegisterClient _client =
+        new(settings.ProbeTimeout, settings.ProbeTimeout, TimeProvider.System, settings.ClusterIdentity);
 
     /// <summary>Gathers the facts of the cluster members that answer on the node list or at further register addresses.</summary>
     /// <exception cref="SettingsException">

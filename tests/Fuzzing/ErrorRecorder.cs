@@ -27,7 +27,7 @@ internal sealed class ErrorRecorder : ILoggerProvider, ILogger
         var line = formatter(state, exception);
         if (logLevel >= LogLevel.Error)
         {
-            _error ??= $"it was logged: {line} {exception}";
+            _error ??= $"the listener logged an error: {line} {exception}";
         }
     }
 

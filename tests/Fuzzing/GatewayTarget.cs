@@ -107,7 +107,7 @@ internal sealed class GatewayTarget : ITarget
         var client = connection.RemoteEndPoint;
         if (!_guards.AddressWaits.TryAdd(client, Open.MaxWaitingOfAddress))
         {
-            return "something still waits for a client that has gone";
+            return "a wait leaked after its client disconnected";
         }
 
         _guards.AddressWaits.Remove(client, Open.MaxWaitingOfAddress);
@@ -129,11 +129,11 @@ internal sealed class GatewayTarget : ITarget
             if ((caller is Caller.Stranger or Caller.TokenHolder && frame.ToArray().AsSpan().IndexOf("TOPSECRET"u8) >= 0)
                 || (caller == Caller.Plain && !answer.HasErrCode))
             {
-                return $"he was told {answer}";
+                return $"an unauthorized caller received {answer}";
             }
         }
 
-        return answers.IsEmpty ? null : "the last answer is not whole";
+        return answers.IsEmpty ? null : "the last response is truncated";
     }
 
     private static string? JudgeStore(Caller caller, SingleNodeStore store, Revision before)
@@ -146,7 +146,7 @@ internal sealed class GatewayTarget : ITarget
         // Any caller that knows a lease's ID may use the lease.
         var changes = store.WatchAsync(new("/**", before.Next, TimeSpan.Zero, int.MaxValue), CancellationToken.None).Result.Events;
         return Array.Find(changes, change => caller != Caller.TokenHolder || !(change.Path.StartsWith("/own/", StringComparison.Ordinal)
-            || change.Path.StartsWith("/ctl/lease/", StringComparison.Ordinal) || change.Path == "/")) is { } wrong ? $"he has changed {wrong.Path}" : null;
+            || change.Path.StartsWith("/ctl/lease/", StringComparison.Ordinal) || change.Path == "/")) is { } wrong ? $"an unauthorized caller changed {wrong.Path}" : null;
     }
 
     private SingleNodeStore NewStore()
@@ -178,7 +178,7 @@ internal sealed class GatewayTarget : ITarget
         }
 
         public string? FindViolation(Caller caller) =>
-            caller is Caller.Anybody || _store is null || _store.Current.Revision == _before ? null : "he has changed another store";
+            caller is Caller.Anybody || _store is null || _store.Current.Revision == _before ? null : "an unauthorized caller changed another store";
     }
 
     private sealed record Line(PipeReader Input, PipeWriter Output) : IDuplexPipe;

@@ -11,7 +11,7 @@ internal static class Program
     // This allows for caches filling up. A leak of one byte per connection eventually exceeds it.
     private const long MaxGrowth = 16 << 20;
 
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan InputTimeout = TimeSpan.FromSeconds(50);
 
     private static readonly Dictionary<string, Func<ITarget>> Targets = new()
     {
@@ -49,7 +49,7 @@ internal static class Program
         Tell(name, search, clock);
         search.Forget();
         var after = GC.GetTotalMemory(forceFullCollection: true);
-        problem ??= after > before + MaxGrowth ? "the listener keeps something of each connection" : "no problem";
+        problem ??= after > before + MaxGrowth ? "the listener leaks memory" : "no problem";
         Console.WriteLine(string.Create(
             CultureInfo.InvariantCulture, $"{name}: {before / 1e6:0.0} MB in use after a twentieth of the frames, {after / 1e6:0.0} MB at the end; {problem}"));
         return problem == "no problem";
@@ -57,9 +57,9 @@ internal static class Program
 
     private static void Tell(string name, Search search, Stopwatch clock)
     {
-        if (search.Elapsed > Patience)
+        if (search.Elapsed > InputTimeout)
         {
-            Environment.FailFast($"{name} does not come to an end with this: {search.Current}");
+            Environment.FailFast($"{name} hangs on this input: {search.Current}");
         }
 
         Console.WriteLine(string.Create(

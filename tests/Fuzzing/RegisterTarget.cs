@@ -21,7 +21,7 @@ internal sealed class RegisterTarget : ITarget
     private const int LongestRefusal = 16 * 1024;
     private static readonly NodeId Self = NodeId.Parse("A");
     private static readonly NodeId Honest = NodeId.Parse("HONEST");
-    private static readonly TimeSpan Patience = TimeSpan.FromMilliseconds(10);
+    private static readonly TimeSpan CallTimeout = TimeSpan.FromMilliseconds(10);
     private readonly ErrorRecorder _alarm = new();
     private readonly Node?[] _nodes = new Node?[3];
     private int _connections;
@@ -60,13 +60,13 @@ internal sealed class RegisterTarget : ITarget
         {
             if (PeerRules.Validate(reply) is { } flaw || (reply is RejectedReply { Reason: var reason } && reason.Length > LongestRefusal))
             {
-                return $"other nodes refuse what it answers: {reply}";
+                return $"the node sent a reply that its peers reject: {reply}";
             }
         }
 
         var votes = node.Storage.Load();
         return _alarm.Take() ?? (votes is null || ReferenceEquals(votes, before) ? null
-            : caller == Caller.Member ? CheckVotes(votes) : "a stranger has changed its votes");
+            : caller == Caller.Member ? CheckVotes(votes) : "a non-member changed the node's votes");
     }
 
     /// <summary>Checks that a node can restart from its votes and take part in the next change.</summary>
@@ -75,14 +75,14 @@ internal sealed class RegisterTarget : ITarget
         var bytes = RegisterVotesCodec.Encode(votes);
         if (!RegisterVotesCodec.Encode(RegisterVotesCodec.Decode(bytes)).AsSpan().SequenceEqual(bytes))
         {
-            return "its votes are others after a restart";
+            return "the node's votes differ after a restart";
         }
 
         var next = votes.Promised.NextFor(Honest);
         var table = votes.Accepted!;
         _ = MembershipRows.ToTable(table, new Dictionary<string, long>(), null);
         return PeerRules.Validate(new PrepareRequest(next), votes.Promised) ?? PeerRules.Validate(new AcceptRequest(next, table.After(table, 7)), next)
-            ?? (RegisterAcceptor.Decide(votes, votes.ClusterId, new PrepareRequest(next)).Reply is PromiseReply ? null : "it votes no more");
+            ?? (RegisterAcceptor.Decide(votes, votes.ClusterId, new PrepareRequest(next)).Reply is PromiseReply ? null : "the node no longer votes");
     }
 
     private static IEnumerable<string> Traffic()
@@ -139,8 +139,8 @@ internal sealed class RegisterTarget : ITarget
                 ClusterId = clusterId,
                 ListenEndpoint = new(IPAddress.Loopback, 0),
                 Storage = Storage,
-                CallTimeout = Patience,
-                OperationTimeout = Patience,
+                CallTimeout = CallTimeout,
+                OperationTimeout = CallTimeout,
             };
             if (clusterId is null)
             {

@@ -88,7 +88,7 @@ internal sealed class Search(ITarget target, int seed = 1)
         try
         {
             return _thread.Run(() => target.ServeAsync(input)) ?? (GC.GetAllocatedBytesForCurrentThread() - before is > MaxBytes and var bytes
-                ? $"it took {bytes >> 20} MiB to answer" : null);
+                ? $"the listener allocated {bytes >> 20} MiB for one input" : null);
         }
         catch (Exception exception)
         {
@@ -101,7 +101,7 @@ internal sealed class Search(ITarget target, int seed = 1)
     {
         if (Serve(input) is null)
         {
-            return $"{problem}\nIt did not happen again.\n\n{Current}";
+            return $"{problem}\nThe failure did not reproduce.\n\n{Current}";
         }
 
         for (var at = input.Frames.Length - 1; at >= 0 && input.Frames.Length > 1; at--)

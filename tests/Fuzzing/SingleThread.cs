@@ -7,7 +7,8 @@ namespace Orleans.Doozer.Fuzzing;
 /// <param name="time">The clock, which advances when no work is queued.</param>
 internal sealed class SingleThread(FakeTimeProvider time) : SynchronizationContext
 {
-    private const int MostSteps = 5000;
+    // Each step waits a real millisecond for work on other threads, so this guard against a hang lasts at least 30 s.
+    private const int MaxSteps = 30_000;
     private static readonly TimeSpan Quiet = TimeSpan.FromMilliseconds(1);
     private static readonly TimeSpan Step = TimeSpan.FromSeconds(10);
     private readonly ConcurrentQueue<(SendOrPostCallback Work, object? State)> _work = [];
@@ -41,7 +42,7 @@ internal sealed class SingleThread(FakeTimeProvider time) : SynchronizationConte
                 }
                 else if (!_posted.WaitOne(Quiet))
                 {
-                    time.Advance(++steps < MostSteps ? Step : throw new TimeoutException("the connection does not end"));
+                    time.Advance(++steps < MaxSteps ? Step : throw new TimeoutException("the connection did not close"));
                 }
             }
 

@@ -66,12 +66,12 @@ internal sealed class WebTarget : ITarget
             if (await browser.AskAsync(request, messages, input.Damage) is (var status, var body) && (status == StatusCodes.Status500InternalServerError
                 || (caller is Caller.Far or Caller.Stranger && body.AsSpan().IndexOf("TOPSECRET"u8) >= 0)))
             {
-                return $"{_alarm.Take()}\nhe was told {status} {Encoding.UTF8.GetString(body)}";
+                return $"{_alarm.Take()}\nthe caller received {status} {Encoding.UTF8.GetString(body)}";
             }
         }
 
         Time.Advance(TimeSpan.FromSeconds(1));
-        return _alarm.Take() ?? (caller != Caller.Writer && _store.Current.Revision != before ? "he has written" : null);
+        return _alarm.Take() ?? (caller != Caller.Writer && _store.Current.Revision != before ? "an unauthorized caller changed the store" : null);
     }
 
     private void Renew()

@@ -34,6 +34,9 @@ internal sealed record JournalOptions
     /// <summary>Called on the journal's thread with the duration of each sync. It must return quickly.</summary>
     public Action<TimeSpan>? Synced { get; init; }
 
+    /// <summary>Gets the clock that measures how long a commit takes.</summary>
+    public TimeProvider Time { get; init; } = TimeProvider.System;
+
     /// <summary>Called on the journal's thread at each <see cref="JournalStep"/>, so that tests can simulate a crash.</summary>
     public Action<JournalStep>? Probe { get; init; }
 }

@@ -22,7 +22,7 @@ internal sealed class JournalWriter(
     // This is an object instead of a Lock because the thread calls Monitor.Wait on it.
     private readonly object _gate = new();
     private readonly Queue<Work> _pieces = new();
-    private readonly SyncLatency _latency = new(path, TimeProvider.System);
+    private readonly SyncLatency _latency = new(path, options.Time);
     private readonly Action _commit = storage.Commit;
     private List<Work> _queue = new(256);
     private List<Work> _batch = new(256);

@@ -17,7 +17,7 @@ public sealed class AddressTests
 
         var alone = await cluster.StartNodeAsync(0, options =>
         {
-            RegisterCluster.UseShortTimeouts(options);
+            RegisterTimeouts.UseShortTimeouts(options);
             options.ListenEndpoint = addressOfAnother;
         });
 

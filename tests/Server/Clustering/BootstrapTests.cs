@@ -5,7 +5,6 @@ namespace Orleans.Doozer.Clustering.Tests;
 /// <summary>Nodes that were all given the same addresses, over loopback TCP.</summary>
 public sealed class BootstrapTests : IAsyncDisposable
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(2);
     private readonly string[] _addresses = [.. Enumerable.Range(0, 3).Select(_ => $"{RegisterCluster.NewAddress()}")];
     private readonly List<RegisterNode> _nodes = [];
     private int _created;
@@ -23,14 +22,14 @@ public sealed class BootstrapTests : IAsyncDisposable
     {
         var first = Create(0, "FIRST", _addresses);
         var starting = new[] { first.StartAsync(), Create(1, "SECOND", _addresses).StartAsync() };
-        await Poll.UntilAsync(() => Task.FromResult(first.Address.Length > 0), Patience, "the first one is there");
+        await Wait.UntilAsync(() => Task.FromResult(first.Address.Length > 0), "the first node listens");
         Assert.All(starting, task => Assert.False(task.IsCompleted));
 
         await Create(2, "THIRD", _addresses).StartAsync();
-        await Task.WhenAll(starting).WaitAsync(Patience);
+        await Task.WhenAll(starting).WaitAsync(TestTimes.Hang);
         await first.DisposeAsync();
         var fresh = Create(0, "FRESH", _addresses);
-        await fresh.StartAsync().WaitAsync(Patience);
+        await fresh.StartAsync().WaitAsync(TestTimes.Hang);
 
         Assert.Equal(["1"], _nodes.Select(node => node.ClusterId).Distinct());
     }
@@ -40,7 +39,7 @@ public sealed class BootstrapTests : IAsyncDisposable
     {
         // The last two do not know each other.
         var starting = _addresses.Select((own, i) => Create(i, $"N{i ^ 1}", i == 0 ? _addresses : [own, _addresses[0]]).StartAsync()).ToList();
-        await Task.WhenAll(starting).WaitAsync(Patience);
+        await Task.WhenAll(starting).WaitAsync(TestTimes.Hang);
 
         Assert.Equal(["1"], _nodes.Select(node => node.ClusterId).Distinct());
         Assert.Equal(1, _created);
@@ -56,11 +55,11 @@ public sealed class BootstrapTests : IAsyncDisposable
         var member = cluster.Nodes[0];
         var node = Create(0, "WIPED", _addresses[..2]);
         var starting = node.StartAsync();
-        using var client = new RegisterClient(Patience, Patience, TimeProvider.System);
+        using var client = new RegisterClient(TestTimes.Hang, TestTimes.Hang, TimeProvider.System);
 
         await client.CallAsync(_addresses[0], cluster.ClusterId, new HelloRequest(member.Self, member.Address), default);
 
-        await starting.WaitAsync(Patience);
+        await starting.WaitAsync(TestTimes.Hang);
         Assert.Equal((cluster.ClusterId, 0), (node.ClusterId, _created));
     }
 
@@ -77,9 +76,9 @@ public sealed class BootstrapTests : IAsyncDisposable
             ListenEndpoint = System.Net.IPEndPoint.Parse(_addresses[0]),
             Displaces = told.Add,
         };
-        await using var node = new RegisterNode(options);
+        await using var node = new RegisterNode(options.WithLongTimeouts());
         await node.StartAsync();
-        using var client = new RegisterClient(Patience, Patience, TimeProvider.System);
+        using var client = new RegisterClient(TestTimes.Hang, TestTimes.Hang, TimeProvider.System);
 
         await client.CallAsync(_addresses[0], "own", new ReadRequest(), default, NodeId.Parse("ALONE"));
         Assert.Empty(told);
@@ -97,15 +96,15 @@ public sealed class BootstrapTests : IAsyncDisposable
         var member = cluster.Nodes[0];
         var called = Create(0, "WIPED", _addresses[..2]);
         var starting = new List<Task> { called.StartAsync() };
-        using var client = new RegisterClient(Patience, Patience, TimeProvider.System);
+        using var client = new RegisterClient(TestTimes.Hang, TestTimes.Hang, TimeProvider.System);
         await client.CallAsync(_addresses[0], cluster.ClusterId, new HeartbeatRequest([]), default, NodeId.Parse("LOST"));
 
         var other = Create(1, "OTHER", _addresses[..2]);
         starting.Add(other.StartAsync());
-        await Poll.UntilAsync(() => Task.FromResult(called.WaitReason?.Contains(
-            "still running", StringComparison.Ordinal) == true && other.WaitReason is not null), Patience, "both wait");
+        await Wait.UntilAsync(() => Task.FromResult(called.WaitReason?.Contains(
+            "still running", StringComparison.Ordinal) == true && other.WaitReason is not null), "both nodes wait");
         await client.CallAsync(_addresses[0], cluster.ClusterId, new HelloRequest(member.Self, member.Address), default);
-        await Task.WhenAll(starting).WaitAsync(Patience);
+        await Task.WhenAll(starting).WaitAsync(TestTimes.Hang);
 
         Assert.Equal(0, _created);
         Assert.Equal([cluster.ClusterId], _nodes.Select(node => node.ClusterId).Distinct());
@@ -121,7 +120,7 @@ public sealed class BootstrapTests : IAsyncDisposable
             CreateCluster = _ => Task.FromResult($"{Interlocked.Increment(ref _created)}"),
         };
         Array.ForEach(attach, options.Attach.Add);
-        var node = new RegisterNode(options);
+        var node = new RegisterNode(options.WithLongTimeouts());
         _nodes.Add(node);
         return node;
     }

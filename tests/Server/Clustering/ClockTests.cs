@@ -7,21 +7,22 @@ namespace Orleans.Doozer.Clustering.Tests;
 /// <summary>Nodes whose clocks are an hour apart.</summary>
 public sealed class ClockTests
 {
-    private static readonly DoozerTableOptions Patient = new() { WatchFor = TimeSpan.FromHours(1) };
+    private static readonly DoozerTableOptions Options = RegisterTimeouts.LongProbes;
 
     [Fact]
     public async Task Joining_DeadSilosHeartbeatsAreAnHourAhead_StillMarksItDead()
     {
         await using var cluster = await RegisterCluster.StartAsync(1);
-        var gone = await InsertAsync(cluster, "GONE", port: 9, DateTime.UtcNow.AddHours(1));
-        var joining = await InsertAsync(cluster, "NODE0", port: 8, DateTime.UtcNow, SiloStatus.Joining);
-        using var table = new DoozerMembershipTable(cluster.Nodes[0], new SiloIdentity("NODE0", joining.SiloAddress), Patient, time: new FastTime());
+        var gone = await InsertAsync(cluster, "GONE", ClosedPort, DateTime.UtcNow.AddHours(1));
+        var joining = await InsertAsync(cluster, "NODE0", TestPorts.Take(), DateTime.UtcNow, SiloStatus.Joining);
+        var time = new SteppedTime();
+        using var table = new DoozerMembershipTable(cluster.Nodes[0], new("NODE0", joining.SiloAddress), Options, time: time);
         await table.InitializeMembershipTableAsync(true, default);
+        Assert.Equal(SiloStatus.Active, await StatusAsync(table, gone));
 
-        await Poll.UntilAsync(
-            async () => (await table.ReadAllAsync(default)).TryGet(gone.SiloAddress)!.Item1.Status == SiloStatus.Dead,
-            TimeSpan.FromMinutes(2),
-            "the silo that is gone is marked dead, though its last sign of life is of the future");
+        await time.RunForAsync(Options.SilentAfter);
+
+        Assert.Equal(SiloStatus.Dead, await StatusAsync(table, gone));
     }
 
     [Theory]
@@ -33,26 +34,27 @@ public sealed class ClockTests
         using var listening = new TcpListener(IPAddress.Loopback, 0);
         listening.Start();
         var alive = await InsertAsync(cluster, "ALIVE", ((IPEndPoint)listening.LocalEndpoint).Port, DateTime.UtcNow);
-        var gone = await InsertAsync(cluster, "GONE", port: 9, DateTime.UtcNow.AddMinutes(-1));
-        var joining = await InsertAsync(cluster, "NODE0", port: 8, DateTime.UtcNow, SiloStatus.Joining);
+        var gone = await InsertAsync(cluster, "GONE", ClosedPort, DateTime.UtcNow.AddMinutes(-1));
+        var joining = await InsertAsync(cluster, "NODE0", TestPorts.Take(), DateTime.UtcNow, SiloStatus.Joining);
 
-        using var table = new DoozerMembershipTable(
-            cluster.Nodes[0], new SiloIdentity("NODE0", joining.SiloAddress), Patient, time: new FastTime(TimeSpan.FromHours(hours)));
+        var time = new SteppedTime(TimeSpan.FromHours(hours));
+        using var table = new DoozerMembershipTable(cluster.Nodes[0], new("NODE0", joining.SiloAddress), Options, time: time);
         await table.InitializeMembershipTableAsync(true, default);
-        await Poll.UntilAsync(
-            async () => (await table.ReadAllAsync(default)).TryGet(gone.SiloAddress)!.Item1.Status == SiloStatus.Dead,
-            TimeSpan.FromMinutes(2),
-            "the silo that is gone is marked dead");
+        await time.RunForAsync(Options.SilentAfter);
 
-        Assert.Equal(SiloStatus.Active, (await table.ReadAllAsync(default)).TryGet(alive.SiloAddress)!.Item1.Status);
+        Assert.Equal(SiloStatus.Dead, await StatusAsync(table, gone));
+        Assert.Equal(SiloStatus.Active, await StatusAsync(table, alive));
     }
 
+    private static async Task<SiloStatus> StatusAsync(DoozerMembershipTable table, MembershipEntry silo) =>
+        (await table.ReadAllAsync(default)).TryGet(silo.SiloAddress)!.Item1.Status;
+
     private static async Task<MembershipEntry> InsertAsync(
-        RegisterCluster cluster, string name, int port, DateTime sign, SiloStatus status = SiloStatus.Active)
+        RegisterCluster cluster, string name, int port, DateTime heartbeat, SiloStatus status = SiloStatus.Active)
     {
         using var table = new DoozerMembershipTable(cluster.Nodes[0]);
         var entry = Entry(name, port);
-        (entry.Status, entry.StartTime, entry.IAmAliveTime) = (status, sign, sign);
+        (entry.Status, entry.StartTime, entry.IAmAliveTime) = (status, heartbeat, heartbeat);
         Assert.True(await table.InsertRowAsync(entry, (await table.ReadAllAsync(default)).Version.Next(), default));
         return entry;
     }

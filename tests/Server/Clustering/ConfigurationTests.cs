@@ -11,8 +11,10 @@ namespace Orleans.Doozer.Clustering.Tests;
 /// <summary>
 /// Tests silos and clients that are clustered through configuration only, and a store with another clustering provider.
 /// </summary>
+[Trait(Tier.Name, Tier.Ci)]
 public sealed class ConfigurationTests : IDisposable
 {
+    private static readonly string Listen = $"{RegisterCluster.NewAddress()}";
     private readonly string _root = Directory.CreateTempSubdirectory("doozer-configuration-").FullName;
 
     public void Dispose() => Directory.Delete(_root, recursive: true);
@@ -20,7 +22,7 @@ public sealed class ConfigurationTests : IDisposable
     [Fact]
     public void Configuration_ClusterId_NamesTheClusterUnlessTheSectionDoes()
     {
-        (string, string?)[] section = Section("127.0.0.1:1", ("InMemory", "true"));
+        (string, string?)[] section = Section(Listen, ("InMemory", "true"));
 
         using var named = Silo([.. section, ("Orleans:ClusterId", "east"), ("Orleans:ServiceId", "shop")]);
         using var own = Silo([.. section, ("Orleans:ClusterId", "east"), ("Orleans:Clustering:ClusterName", "west")]);
@@ -63,7 +65,7 @@ public sealed class ConfigurationTests : IDisposable
     [InlineData("Acceptors", "2", "must be 1, 3 or 5")]
     public async Task Configuration_InvalidSiloSettings_AreRejectedInOneLine(string key, string? value, string expected)
     {
-        var section = Section("127.0.0.1:1", ("InMemory", "true")).Where(pair => pair.Key != $"Orleans:Clustering:{key}")
+        var section = Section(Listen, ("InMemory", "true")).Where(pair => pair.Key != $"Orleans:Clustering:{key}")
             .Append(($"Orleans:Clustering:{key}", value)).ToArray();
 
         await RequireRefusalAsync(() => Silo(section), expected);
@@ -86,14 +88,14 @@ public sealed class ConfigurationTests : IDisposable
     {
         var file = Path.Combine(_root, "file");
         await File.WriteAllTextAsync(file, "x");
-        await RequireRefusalAsync(() => Silo(Section("127.0.0.1:1", ("Data", file))), "is a file");
+        await RequireRefusalAsync(() => Silo(Section(Listen, ("Data", file))), "is a file");
 
         var foreign = Directory.CreateDirectory(Path.Combine(_root, "foreign")).FullName;
         await File.WriteAllTextAsync(Path.Combine(foreign, "register.db"), new string('x', 4096));
-        await RequireRefusalAsync(() => Silo(Section("127.0.0.1:1", ("Data", foreign))), "is not the database of a node");
+        await RequireRefusalAsync(() => Silo(Section(Listen, ("Data", foreign))), "is not the database of a node");
 
         using var held = SqliteRegisterStorage.Open(Path.Combine(_root, "held"));
-        await RequireRefusalAsync(() => Silo(Section("127.0.0.1:1", ("Data", Path.Combine(_root, "held")))), "is in use by another process");
+        await RequireRefusalAsync(() => Silo(Section(Listen, ("Data", Path.Combine(_root, "held")))), "is in use by another process");
     }
 
     [Fact]
@@ -175,7 +177,7 @@ public sealed class ConfigurationTests : IDisposable
     private static async Task RequireStoreAsync(IHost host)
     {
         var store = host.Services.GetRequiredService<Runtime.IStoreNodes>().Get("default");
-        await Poll.UntilAsync(() => Task.FromResult(store.Leader == store.Self), TimeSpan.FromMinutes(2), "the node leads its store");
+        await Wait.UntilAsync(() => Task.FromResult(store.Leader == store.Self), "the node leads its store");
         var view = await store.ReadAsync(DoozerRead.Linearizable, default);
         Assert.True(view.Get("/ctl/name").Revision.IsFile);
     }

@@ -49,6 +49,7 @@ public sealed class ConnectionLimitsTests
     }
 
     [Fact]
+    [Trait(Tier.Name, Tier.Ci)]
     public async Task Listener_FloodOfSilentConnections_StillServesItsPeers()
     {
         await using var cluster = await RegisterCluster.StartAsync(3);

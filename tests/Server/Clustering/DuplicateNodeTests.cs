@@ -68,21 +68,15 @@ public sealed class DuplicateNodeTests
         using var listening = new TcpListener(IPAddress.Loopback, 0);
         listening.Start();
         var entry = await InsertAsync(cluster, "NODE0", ((IPEndPoint)listening.LocalEndpoint).Port);
-        using var done = new CancellationTokenSource();
-        var beating = Task.Run(async () =>
-        {
-            using var beat = new PeriodicTimer(TimeSpan.FromMilliseconds(100));
-            while (!done.IsCancellationRequested && await beat.WaitForNextTickAsync())
-            {
-                await cluster.Nodes[0].NoteAliveAsync(entry.SiloAddress.ToParsableString(), DateTime.UtcNow.Ticks);
-            }
-        });
+        var time = new SteppedTime();
+        using var table = new DoozerMembershipTable(
+            cluster.Nodes[0], new SiloIdentity("NODE0", Address()), RegisterTimeouts.LongProbes, time: time);
+        var starting = table.InitializeMembershipTableAsync(true, default);
+        var nextCheck = await time.UntilSleepingAsync();
 
-        using var table = new DoozerMembershipTable(cluster.Nodes[0], new SiloIdentity("NODE0", Address()));
-        var refusal = await Assert.ThrowsAsync<RegisterConfigurationException>(() => table.InitializeMembershipTableAsync(true, default));
+        await cluster.Nodes[0].NoteAliveAsync(entry.SiloAddress.ToParsableString(), nextCheck.UtcTicks);
 
-        await done.CancelAsync();
-        await beating;
+        var refusal = await Assert.ThrowsAsync<RegisterConfigurationException>(() => time.RunAsync(starting));
         Assert.Contains("NODE0 is already running", refusal.Message, StringComparison.Ordinal);
         Assert.Equal(SiloStatus.Active, Assert.Single((await table.ReadAllAsync(default)).Members).Item1.Status);
     }
@@ -95,8 +89,10 @@ public sealed class DuplicateNodeTests
         listening.Start();
         await InsertAsync(cluster, "NODE0", ((IPEndPoint)listening.LocalEndpoint).Port);
 
-        using var table = new DoozerMembershipTable(cluster.Nodes[0], new SiloIdentity("NODE0", Address()), time: new FastTime());
-        await table.InitializeMembershipTableAsync(true, default);
+        var time = new SteppedTime();
+        using var table = new DoozerMembershipTable(
+            cluster.Nodes[0], new SiloIdentity("NODE0", Address()), RegisterTimeouts.LongProbes, time: time);
+        await time.RunAsync(table.InitializeMembershipTableAsync(true, default));
 
         Assert.Equal(SiloStatus.Dead, Assert.Single((await table.ReadAllAsync(default)).Members).Item1.Status);
     }
@@ -127,7 +123,7 @@ public sealed class DuplicateNodeTests
             Storage = storage,
             ClusterName = "test",
             ListenEndpoint = listen ?? IPEndPoint.Parse("127.0.0.1:0"),
-        });
+        }.WithLongTimeouts());
         await node.StartAsync();
         return node;
     }

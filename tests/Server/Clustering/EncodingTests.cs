@@ -200,7 +200,7 @@ public sealed class EncodingTests
         await client.GetStream().WriteAsync(Frame([0xD2, 1, 1, .. new byte[16]]));
 
         var answer = new MemoryStream();
-        await client.GetStream().CopyToAsync(answer).WaitAsync(TimeSpan.FromMinutes(2));
+        await client.GetStream().CopyToAsync(answer).WaitAsync(TestTimes.Hang);
 
         // A version 1 node reads the marker and the version, and logs the mismatch.
         Assert.Equal([0xD2, 2], answer.ToArray()[4..6]);

@@ -7,9 +7,13 @@ internal static class Entries
 {
     private static int _generation = 1;
 
-    public static SiloAddress Address(int port = 9) => SiloAddress.New(IPAddress.Loopback, port, Interlocked.Increment(ref _generation));
+    /// <summary>Gets a reserved port that refuses connections.</summary>
+    public static int ClosedPort { get; } = TestPorts.Take();
 
-    public static MembershipEntry Entry(string name = "TestSiloName", int port = 9) => new()
+    public static SiloAddress Address(int? port = null) =>
+        SiloAddress.New(IPAddress.Loopback, port ?? ClosedPort, Interlocked.Increment(ref _generation));
+
+    public static MembershipEntry Entry(string name = "TestSiloName", int? port = null) => new()
     {
         SiloAddress = Address(port),
         HostName = "host",

@@ -8,6 +8,7 @@ using Orleans.Doozer.Consensus;
 
 namespace Orleans.Doozer.Clustering.Tests;
 
+[Trait(Tier.Name, Tier.Ci)]
 public sealed class HostingTests
 {
     [Fact]

@@ -114,7 +114,7 @@ public sealed class MembershipTableContractTests
                     // Racing proposers may starve one another for a while; Orleans also retries.
                 }
             }
-        })).WaitAsync(TimeSpan.FromMinutes(2));
+        })).WaitAsync(TestTimes.Hang);
 
         var all = await tables[0].ReadAllAsync(default);
         Assert.Equal(20, all.Version.Version);
@@ -206,7 +206,7 @@ public sealed class MembershipTableContractTests
 
         await cluster.StartNodeAsync(2);
 
-        await waiting.WaitAsync(TimeSpan.FromMinutes(2));
+        await waiting.WaitAsync(TestTimes.Hang);
     }
 
     [Fact]
@@ -221,7 +221,7 @@ public sealed class MembershipTableContractTests
 
         await leaving.CancelAsync();
 
-        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => waiting.WaitAsync(TimeSpan.FromMinutes(2)));
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => waiting.WaitAsync(TestTimes.Hang));
     }
 
     [Fact]
@@ -240,7 +240,7 @@ public sealed class MembershipTableContractTests
 
         var underWay = table.ReadAllAsync(default);
         await leaving.CancelAsync();
-        var data = await underWay.WaitAsync(TimeSpan.FromMinutes(2));
+        var data = await underWay.WaitAsync(TestTimes.Hang);
         own.Status = SiloStatus.Dead;
 
         Assert.Equal(before.Version, data.Version);
@@ -308,6 +308,7 @@ public sealed class MembershipTableContractTests
     [Fact]
     public async Task InitializeMembershipTable_SilentRows_MarksDeadOnlyThoseWithoutAListener()
     {
+        var stopped = new SteppedTime();
         await using var cluster = await RegisterCluster.StartAsync(1);
         using var earlier = new DoozerMembershipTable(cluster.Nodes[0]);
         using var listening = new System.Net.Sockets.TcpListener(IPAddress.Loopback, 0);
@@ -321,7 +322,8 @@ public sealed class MembershipTableContractTests
             Assert.True(await earlier.InsertRowAsync(entry, (await earlier.ReadAllAsync(default)).Version.Next(), default));
         }
 
-        using var table = new DoozerMembershipTable(cluster.Nodes[0], new SiloIdentity("NODE0", Address()));
+        using var table = new DoozerMembershipTable(
+            cluster.Nodes[0], new SiloIdentity("NODE0", Address()), RegisterTimeouts.LongProbes, time: stopped);
         await table.InitializeMembershipTableAsync(true, default);
 
         var data = await table.ReadAllAsync(default);
@@ -343,7 +345,8 @@ public sealed class MembershipTableContractTests
             Assert.True(await table.InsertRowAsync(entry, (await table.ReadAllAsync(default)).Version.Next(), default));
         }
 
-        var client = new ServiceCollection().AddOrleansClient(client => client.UseDoozerClustering(["127.0.0.1:1", cluster.Nodes[2].Address], "test"));
+        string[] addresses = [$"{RegisterCluster.NewAddress()}", cluster.Nodes[2].Address];
+        var client = new ServiceCollection().AddOrleansClient(client => client.UseDoozerClustering(addresses, "test"));
         await using var services = client.BuildServiceProvider();
         var gateway = Assert.Single(await services.GetRequiredService<IGatewayListProvider>().GetGateways());
 

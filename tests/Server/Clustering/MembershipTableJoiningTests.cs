@@ -8,6 +8,8 @@ namespace Orleans.Doozer.Clustering.Tests;
 /// </summary>
 public sealed class MembershipTableJoiningTests
 {
+    private readonly SteppedTime _time = new();
+
     [Fact]
     public async Task InsertRow_OwnJoiningRowWhileOthersChangeTheTable_SucceedsImmediately()
     {
@@ -19,7 +21,7 @@ public sealed class MembershipTableJoiningTests
 
         Assert.True(await table.InsertRowAsync(own, before.Version.Next(), default));
 
-        Assert.Equal(2, (await table.ReadAllAsync(default)).Members.Count);
+        Assert.Equal(2, (await ReadAsync(table)).Members.Count);
     }
 
     /// <summary>After a successful insert, Orleans would take the refreshed table as proof that the silo is dead.</summary>
@@ -44,19 +46,19 @@ public sealed class MembershipTableJoiningTests
     public async Task Join_AnotherSiloIsBecomingActive_WaitsBeforeItReadsTheVersionToInsertAt()
     {
         await using var cluster = await RegisterCluster.StartAsync(1);
-        var (first, second, time) = (Entry("ONE"), Entry("TWO"), new SlowTime());
+        var (first, second, time) = (Entry("ONE"), Entry("TWO"), new SteppedTime());
         using var tableOfFirst = Table(cluster, first);
         using var tableOfSecond = Table(cluster, second, time);
         await JoinAsync(tableOfFirst, first);
         var read = await tableOfFirst.ReadAllAsync(default);
 
         var reading = tableOfSecond.ReadAllAsync(default);
-        await Task.WhenAny(reading, time.FirstWait.Task);
+        await time.UntilSleepingAsync();
 
         first.Status = SiloStatus.Active;
         var etag = read.TryGet(first.SiloAddress)!.Item2;
         Assert.True(await tableOfFirst.UpdateRowAsync(first, etag, read.Version.Next(), default));
-        Assert.Equal(read.Version.Version + 1, (await reading).Version.Version);
+        Assert.Equal(read.Version.Version + 1, (await time.RunAsync(reading)).Version.Version);
     }
 
     [Fact]
@@ -65,7 +67,8 @@ public sealed class MembershipTableJoiningTests
         await using var cluster = await RegisterCluster.StartAsync(1);
         var (first, second) = InOrder();
         using var tableOfFirst = Table(cluster, first);
-        using var tableOfSecond = Table(cluster, second, new SlowTime());
+        var time = new SteppedTime();
+        using var tableOfSecond = Table(cluster, second, time);
         await JoinAsync(tableOfFirst, first);
 
         // Both can be joining if they read the table at the same time, or if one runs an earlier version.
@@ -73,8 +76,9 @@ public sealed class MembershipTableJoiningTests
         await JoinAsync(tableThatDoesNotWait, second);
 
         var waiting = tableOfSecond.ReadAllAsync(default);
+        await time.UntilSleepingAsync();
         await BecomeActiveAsync(tableOfFirst, first);
-        var seen = await waiting;
+        var seen = await time.RunAsync(waiting);
 
         Assert.Equal(SiloStatus.Active, seen.TryGet(first.SiloAddress)!.Item1.Status);
         await BecomeActiveAsync(tableOfSecond, second);
@@ -89,11 +93,15 @@ public sealed class MembershipTableJoiningTests
         Assert.True(await table.InsertRowAsync(dead, (await table.ReadAllAsync(default)).Version.Next(), default));
         await JoinAsync(table, own);
 
-        await BecomeActiveAsync(table, own).WaitAsync(TimeSpan.FromMinutes(2));
+        await BecomeActiveAsync(table, own);
+
+        Assert.Equal(TimeSpan.FromSeconds(1), _time.GetUtcNow() - _time.Start);
     }
 
-    private static DoozerMembershipTable Table(RegisterCluster cluster, MembershipEntry own, TimeProvider? time = null) =>
-        new(cluster.Nodes[0], new SiloIdentity(own.SiloName, own.SiloAddress), time: time ?? new FastTime());
+    private DoozerMembershipTable Table(RegisterCluster cluster, MembershipEntry own, TimeProvider? time = null) =>
+        new(cluster.Nodes[0], new SiloIdentity(own.SiloName, own.SiloAddress), time: time ?? _time);
+
+    private Task<MembershipTableData> ReadAsync(DoozerMembershipTable table) => _time.RunAsync(table.ReadAllAsync(default));
 
     private static (MembershipEntry First, MembershipEntry Second) InOrder()
     {
@@ -102,25 +110,13 @@ public sealed class MembershipTableJoiningTests
         return (entries[0], entries[1]);
     }
 
-    private static async Task JoinAsync(DoozerMembershipTable table, MembershipEntry own) =>
-        Assert.True(await table.InsertRowAsync(own, (await table.ReadAllAsync(default)).Version.Next(), default));
+    private async Task JoinAsync(DoozerMembershipTable table, MembershipEntry own) =>
+        Assert.True(await table.InsertRowAsync(own, (await ReadAsync(table)).Version.Next(), default));
 
-    private static async Task BecomeActiveAsync(DoozerMembershipTable table, MembershipEntry own)
+    private async Task BecomeActiveAsync(DoozerMembershipTable table, MembershipEntry own)
     {
-        var data = await table.ReadAllAsync(default);
+        var data = await ReadAsync(table);
         own.Status = SiloStatus.Active;
         Assert.True(await table.UpdateRowAsync(own, data.TryGet(own.SiloAddress)!.Item2, data.Version.Next(), default));
-    }
-
-    /// <summary>Makes timeouts 20 times as long, so that they do not expire on a busy machine.</summary>
-    private sealed class SlowTime : TimeProvider
-    {
-        public TaskCompletionSource FirstWait { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
-
-        public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period)
-        {
-            FirstWait.TrySetResult();
-            return System.CreateTimer(callback, state, dueTime > TimeSpan.Zero ? dueTime * 20 : dueTime, period);
-        }
     }
 }

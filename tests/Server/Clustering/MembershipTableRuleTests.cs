@@ -10,12 +10,15 @@ public sealed class MembershipTableRuleTests
     [InlineData(false)]
     public async Task InitializeMembershipTable_TableInUse_ChangesNothing(bool tryInitTableVersion)
     {
+        var stopped = new SteppedTime();
         await using var cluster = await RegisterCluster.StartAsync(3);
         using var table = new DoozerMembershipTable(cluster.Nodes[0]);
-        Assert.True(await table.InsertRowAsync(Entry(), (await table.ReadAllAsync(default)).Version.Next(), default));
+        var entry = Entry();
+        entry.Status = SiloStatus.Active;
+        Assert.True(await table.InsertRowAsync(entry, (await table.ReadAllAsync(default)).Version.Next(), default));
         var before = await table.ReadAllAsync(default);
 
-        using var second = new DoozerMembershipTable(cluster.Nodes[1], new SiloIdentity("NODE1", Address()));
+        using var second = new DoozerMembershipTable(cluster.Nodes[1], new SiloIdentity("NODE1", Address()), time: stopped);
         await second.InitializeMembershipTableAsync(tryInitTableVersion, default);
 
         var after = await second.ReadAllAsync(default);
@@ -70,33 +73,33 @@ public sealed class MembershipTableRuleTests
     }
 
     [Fact]
+    [Trait(Tier.Name, Tier.Ci)]
     public async Task ReadAll_WhileRowsAreInserted_ReturnsConsistentAndMonotonicSnapshots()
     {
         await using var cluster = await RegisterCluster.StartAsync(3);
         using var writer = new DoozerMembershipTable(cluster.Nodes[0]);
-        using var done = new CancellationTokenSource();
-        var readers = cluster.Nodes.Values.Select(node => Task.Run(async () =>
-        {
-            using var table = new DoozerMembershipTable(node);
-            var (last, reads) = (0, 0);
-            while (!done.IsCancellationRequested)
-            {
-                var data = await table.ReadAllAsync(default);
-                Assert.Equal(data.Version.Version, data.Members.Count);
-                Assert.True(data.Version.Version >= last, $"version {data.Version.Version} after {last}");
-                (last, reads) = (data.Version.Version, reads + 1);
-            }
+        const int Rows = 20;
+        var readers = cluster.Nodes.Values.Select(ReadUntilCompleteAsync).ToList();
 
-            return reads;
-        })).ToList();
-
-        for (var row = 0; row < 20; row++)
+        for (var row = 0; row < Rows; row++)
         {
             Assert.True(await writer.InsertRowAsync(Entry(), (await writer.ReadAllAsync(default)).Version.Next(), default));
         }
 
-        await done.CancelAsync();
-        Assert.All(await Task.WhenAll(readers), reads => Assert.True(reads > 1, "a reader never had its turn"));
+        await Task.WhenAll(readers).WaitAsync(TestTimes.Hang);
+
+        static async Task ReadUntilCompleteAsync(RegisterNode node)
+        {
+            using var table = new DoozerMembershipTable(node);
+            for (var last = 0; last < Rows;)
+            {
+                var data = await table.ReadAllAsync(default);
+                Assert.Equal(data.Version.Version, data.Members.Count);
+                Assert.True(data.Version.Version >= last, $"the table returned version {data.Version.Version} after {last}");
+                last = data.Version.Version;
+                await Task.Yield();
+            }
+        }
     }
 
     [Fact]

@@ -29,13 +29,8 @@ internal sealed class RegisterCluster : IAsyncDisposable
     /// <summary>Reserves an address that no other test receives, even while its node restarts.</summary>
     public static IPEndPoint NewAddress() => new(IPAddress.Loopback, TestPorts.Take());
 
-    /// <summary>
-    /// Shortens the timeouts of a node that is expected to lack a majority, so that it does not retry for seconds.
-    /// </summary>
-    public static void UseShortTimeouts(RegisterNodeOptions options) =>
-        options.CallTimeout = options.OperationTimeout = TimeSpan.FromMilliseconds(300);
-
-    public async Task<RegisterNode> StartNodeAsync(int index, Action<RegisterNodeOptions>? configure = null)
+    public async Task<RegisterNode> StartNodeAsync(
+        int index, Action<RegisterNodeOptions>? configure = null, TimeProvider? time = null)
     {
         if (!_disks.TryGetValue(index, out var disk))
         {
@@ -49,14 +44,14 @@ internal sealed class RegisterCluster : IAsyncDisposable
             ClusterId = index == 0 ? ClusterId : null,
             ClusterName = "test",
             ListenEndpoint = _addresses.GetValueOrDefault(index) ?? NewAddress(),
-        };
+        }.WithLongTimeouts();
         if (index > 0 && _addresses.TryGetValue(0, out var first))
         {
             options.Attach.Add(first.ToString());
         }
 
         configure?.Invoke(options);
-        var node = new RegisterNode(options);
+        var node = new RegisterNode(options, time: time);
         await node.StartAsync();
         _addresses[index] = options.ListenEndpoint!;
         return Nodes[index] = node;
@@ -70,7 +65,7 @@ internal sealed class RegisterCluster : IAsyncDisposable
             await StopAsync(index);
         }
 
-        return await StartNodeAsync(0, UseShortTimeouts);
+        return await StartNodeAsync(0, RegisterTimeouts.UseShortTimeouts);
     }
 
     public MemoryRegisterStorage Storage(int index) => _disks[index].Storage;

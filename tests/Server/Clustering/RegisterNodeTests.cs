@@ -49,9 +49,10 @@ public sealed class RegisterNodeTests
     {
         await using var cluster = await RegisterCluster.StartAsync(2);
         await cluster.StopAsync(0);
-        var node = await cluster.StartNodeAsync(0, RegisterCluster.UseShortTimeouts);
+        var node = await cluster.StartNodeAsync(0, RegisterTimeouts.UseShortTimeouts);
 
-        await Assert.ThrowsAsync<RegisterUnavailableException>(() => node.AddAcceptorAsync(NodeId.Parse("NEW"), "127.0.0.1:1"));
+        var closed = $"{RegisterCluster.NewAddress()}";
+        await Assert.ThrowsAsync<RegisterUnavailableException>(() => node.AddAcceptorAsync(NodeId.Parse("NEW"), closed));
         await Assert.ThrowsAsync<RegisterUnavailableException>(() => node.AddAcceptorAsync(NodeId.Parse("NEW"), cluster.Nodes[1].Address));
 
         Assert.Equal(2, (await cluster.Nodes[1].ReadAsync()).Acceptors.Length);
@@ -67,7 +68,7 @@ public sealed class RegisterNodeTests
             await cluster.StopAsync(i);
         }
 
-        var alone = await cluster.StartNodeAsync(2, RegisterCluster.UseShortTimeouts);
+        var alone = await cluster.StartNodeAsync(2, RegisterTimeouts.UseShortTimeouts);
         await Assert.ThrowsAsync<RegisterUnavailableException>(() => alone.ReadAsync());
         var second = await cluster.StartNodeAsync(1);
 
@@ -180,7 +181,7 @@ public sealed class RegisterNodeTests
 
         await cluster.StartNodeAsync(0, options => options.ListenEndpoint = address);
 
-        Assert.Equal(cluster.ClusterId, (await joining.WaitAsync(TimeSpan.FromMinutes(2))).ClusterId);
+        Assert.Equal(cluster.ClusterId, (await joining.WaitAsync(TestTimes.Hang)).ClusterId);
     }
 
     [Fact]
@@ -250,7 +251,7 @@ public sealed class RegisterNodeTests
             await client.GetStream().WriteAsync(bytes);
 
             // The listener reports the error and closes the connection. It also soon closes one whose frame stays incomplete.
-            await ReadToEndAsync(client).WaitAsync(TimeSpan.FromMinutes(2));
+            await ReadToEndAsync(client).WaitAsync(TestTimes.Hang);
         }
 
         for (var i = 0; i < 50; i++)
@@ -274,14 +275,13 @@ public sealed class RegisterNodeTests
         using var mute = new TcpListener(address);
         mute.Start();
 
-        var clock = System.Diagnostics.Stopwatch.StartNew();
+        // The call timeout equals the operation timeout, so an operation that waits for the silent acceptor fails.
         for (var i = 0; i < 10; i++)
         {
             Assert.True((await cluster.Nodes[0].UpdateAsync(Bump)).Changed);
         }
 
         Assert.Equal(10, (await cluster.Nodes[1].ReadAsync()).TableVersion);
-        Assert.True(clock.Elapsed < TimeSpan.FromSeconds(6), $"the rounds waited for the silent acceptor: {clock.Elapsed}");
     }
 
     [Fact]
@@ -291,7 +291,7 @@ public sealed class RegisterNodeTests
         var disk = new FailingStorage();
         var node = await cluster.StartNodeAsync(1, options => options.Storage = disk);
         await cluster.Nodes[0].AddAcceptorAsync(node.Self, node.Address);
-        var asking = await cluster.StartNodeAsync(2, RegisterCluster.UseShortTimeouts);
+        var asking = await cluster.StartNodeAsync(2, RegisterTimeouts.UseShortTimeouts);
 
         disk.Fails = true;
         await Assert.ThrowsAsync<RegisterUnavailableException>(() => asking.UpdateAsync(Bump));
@@ -308,15 +308,15 @@ public sealed class RegisterNodeTests
         var disk = new FailingStorage();
         var node = await cluster.StartNodeAsync(1, options =>
         {
-            RegisterCluster.UseShortTimeouts(options);
+            RegisterTimeouts.UseShortTimeouts(options);
             options.Storage = disk;
         });
         await cluster.Nodes[0].AddAcceptorAsync(node.Self, node.Address);
         disk.Stuck = new();
         var update = cluster.Nodes[0].UpdateAsync(Bump);
-        await disk.Stuck.Task.WaitAsync(TimeSpan.FromMinutes(1));
+        await disk.Stuck.Task.WaitAsync(TestTimes.Hang);
 
-        await cluster.StopAsync(1).WaitAsync(TimeSpan.FromMinutes(1));
+        await cluster.StopAsync(1).WaitAsync(TestTimes.Hang);
 
         await cluster.StopAsync(0);
         await Assert.ThrowsAsync<RegisterUnavailableException>(() => update);

@@ -58,7 +58,7 @@ public sealed class ReplacedClusterTests
         await using var survivor = await StartSurvivorAsync(Recovered(cluster.ClusterId, 7), address);
         Assert.Equal(Recovered(cluster.ClusterId, 7), survivor.ClusterId);
         await cluster.Nodes[0].NoteAliveAsync("127.0.0.1:1@1", 1);
-        await told.Task.WaitAsync(TimeSpan.FromMinutes(2));
+        await told.Task.WaitAsync(TestTimes.Hang);
 
         await cluster.StopAsync(1);
         var refusal = await Assert.ThrowsAsync<RegisterConfigurationException>(() => cluster.StartNodeAsync(1));
@@ -112,7 +112,7 @@ public sealed class ReplacedClusterTests
         await using var serving = await StartSurvivorAsync(Restored(first, 7, []), address);
 
         var refusal = await Assert.ThrowsAsync<RegisterConfigurationException>(
-            () => StartSurvivorAsync(Restored(second, 7, []), RegisterCluster.NewAddress(), UseShortOperationTimeout, $"{address}"));
+            () => StartRestoredInVirtualTimeAsync(second, $"{address}"));
 
         Assert.True(refusal.IsReplaced);
         Assert.Contains($"so did the node at {address}. Use --restore on one node only", refusal.Message,
@@ -131,8 +131,16 @@ public sealed class ReplacedClusterTests
             await cluster.StopAsync(i);
         }
 
+        if (stopped > 0)
+        {
+            // The restored node asks for the table in each round, and waits until the old node's read has timed out.
+            await cluster.StopAsync(0);
+            await cluster.StartNodeAsync(
+                0, options => options.CallTimeout = options.OperationTimeout = TimeSpan.FromMilliseconds(50));
+        }
+
         var refusal = await Assert.ThrowsAsync<RegisterConfigurationException>(
-            () => StartSurvivorAsync(Restored("new", 7, []), RegisterCluster.NewAddress(), UseShortOperationTimeout, cluster.Nodes[0].Address));
+            () => StartRestoredInVirtualTimeAsync("new", cluster.Nodes[0].Address));
 
         Assert.Equal(expected, refusal.IsReplaced);
     }
@@ -170,12 +178,20 @@ public sealed class ReplacedClusterTests
 
         var told = new TaskCompletionSource<string>(TaskCreationOptions.RunContinuationsAsynchronously);
         var alone = await StartAloneAsync(address, other => told.TrySetResult(other));
-        var starting = cluster.StartNodeAsync(1, options => Attach(options, address));
+        var time = new SteppedTime();
+        var starting = cluster.StartNodeAsync(
+            1,
+            options =>
+            {
+                Attach(options, address);
+                options.CallTimeout = options.OperationTimeout = TimeSpan.FromSeconds(1);
+            },
+            time);
 
-        Assert.Equal(cluster.ClusterId, await told.Task.WaitAsync(TimeSpan.FromMinutes(2)));
+        Assert.Equal(cluster.ClusterId, await time.RunAsync(told.Task));
         Assert.False(starting.IsCompleted);
         await alone.DisposeAsync();
-        Assert.Equal(cluster.ClusterId, (await starting).ClusterId);
+        Assert.Equal(cluster.ClusterId, (await time.RunAsync(starting)).ClusterId);
     }
 
     [Fact]
@@ -269,29 +285,41 @@ public sealed class ReplacedClusterTests
     private static void Attach(RegisterNodeOptions options, IPEndPoint address)
     {
         options.Attach.Add($"{address}");
-        options.Displaces = other => Assert.Fail($"it has had others, and gives way to {other}");
+        options.Displaces = other => Assert.Fail($"a cluster that had several members yielded to {other}");
     }
 
     private static async Task<RegisterNode> StartAloneAsync(IPEndPoint address, Action<string> displaces)
     {
         var options = new RegisterNodeOptions { Self = NodeId.Parse("ALONE"), ClusterId = "alone", ClusterName = "test", ListenEndpoint = address, Displaces = displaces };
         await options.Storage.SaveAsync(RegisterVotes.Bootstrap(new(options.Self, $"{address}"), "alone", "test"), default);
-        var node = new RegisterNode(options);
+        var node = new RegisterNode(options.WithLongTimeouts());
         await node.StartAsync();
         return node;
     }
 
-    private static void UseShortOperationTimeout(RegisterNodeOptions options) => options.OperationTimeout = options.CallTimeout;
+    /// <summary>Starts a restored node, and skips the grace period in which it waits for the other cluster to stop.</summary>
+    private static Task<RegisterNode> StartRestoredInVirtualTimeAsync(string id, string attach)
+    {
+        var time = new SteppedTime();
+        return time.RunAsync(StartSurvivorAsync(Restored(id, 7, []), RegisterCluster.NewAddress(), time, attach));
+    }
 
-    private static Task<RegisterNode> StartSurvivorAsync(string clusterId, IPEndPoint address, params string[] attach) => StartSurvivorAsync(clusterId, address, _ => { }, attach);
+    private static Task<RegisterNode> StartSurvivorAsync(string clusterId, IPEndPoint address, params string[] attach) =>
+        StartSurvivorAsync(clusterId, address, virtualTime: null, attach);
 
-    private static async Task<RegisterNode> StartSurvivorAsync(string clusterId, IPEndPoint address, Action<RegisterNodeOptions> configure, params string[] attach)
+    private static async Task<RegisterNode> StartSurvivorAsync(
+        string clusterId, IPEndPoint address, SteppedTime? virtualTime, params string[] attach)
     {
         var options = new RegisterNodeOptions { Self = NodeId.Parse($"SURVIVOR{address.Port}"), ClusterName = "test", ListenEndpoint = address };
         Array.ForEach(attach, options.Attach.Add);
-        configure(options);
+        options.WithLongTimeouts();
+        if (virtualTime is not null)
+        {
+            RegisterTimeouts.UseShortTimeouts(options);
+        }
+
         await options.Storage.SaveAsync(RegisterVotes.Bootstrap(new(options.Self, $"{address}"), clusterId, "test"), default);
-        var node = new RegisterNode(options);
+        var node = new RegisterNode(options, time: virtualTime);
         await node.StartAsync();
         return node;
     }

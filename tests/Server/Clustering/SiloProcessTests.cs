@@ -2,11 +2,9 @@ using Xunit.Abstractions;
 
 namespace Orleans.Doozer.Clustering.Tests;
 
+[Trait(Tier.Name, Tier.Ci)]
 public sealed class SiloProcessTests(ITestOutputHelper output)
 {
-    private static readonly TimeSpan Start = TimeSpan.FromMinutes(2);
-    private static readonly TimeSpan Notice = TimeSpan.FromMinutes(1);
-
     [Testing.UnixFact("sh")]
     public async Task Cluster_OneKilledThenAllAndTheBootstrapNodeStaysDown_DetectsItAndRecovers()
     {
@@ -16,10 +14,10 @@ public sealed class SiloProcessTests(ITestOutputHelper output)
             silos.Start(index);
         }
 
-        Report("all Active", await silos.UntilAsync(Start, at: 0, acceptors: 3, SiloStatus.Active, SiloStatus.Active, SiloStatus.Active));
+        Report("all Active", await silos.UntilAsync(at: 0, acceptors: 3, SiloStatus.Active, SiloStatus.Active, SiloStatus.Active));
 
         silos.Kill(2);
-        Report("Dead after kill -9", await silos.UntilAsync(Notice, at: 0, acceptors: 3, SiloStatus.Active, SiloStatus.Active, SiloStatus.Dead));
+        Report("Dead after kill -9", await silos.UntilAsync(at: 0, acceptors: 3, SiloStatus.Active, SiloStatus.Active, SiloStatus.Dead));
 
         // The row of a silo that never returns stays Active, and must not block the others from joining.
         silos.Kill(0);
@@ -28,7 +26,7 @@ public sealed class SiloProcessTests(ITestOutputHelper output)
         silos.Start(2);
         Report(
             "two Active again, the third Dead",
-            await silos.UntilAsync(Start, at: 1, acceptors: 3, SiloStatus.Dead, SiloStatus.Active, SiloStatus.Active));
+            await silos.UntilAsync(at: 1, acceptors: 3, SiloStatus.Dead, SiloStatus.Active, SiloStatus.Active));
     }
 
     private void Report(string what, TimeSpan took) => output.WriteLine($"{what}: {took.TotalSeconds:0.00} s");

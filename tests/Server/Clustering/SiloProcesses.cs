@@ -5,10 +5,11 @@ namespace Orleans.Doozer.Clustering.Tests;
 /// <summary>Three silos in separate processes, which can be killed and are observed through the register.</summary>
 internal sealed class SiloProcesses : IDisposable
 {
+    private static readonly TimeSpan Timeout = 2 * TestTimes.Hang;
     private readonly string _root = Directory.CreateTempSubdirectory("doozer-register-").FullName;
     private readonly int[] _ports = TestPorts.Take(9);
     private readonly Process?[] _running = new Process?[3];
-    private readonly RegisterClient _client = new(TimeSpan.FromMilliseconds(300), TimeSpan.FromSeconds(1), TimeProvider.System);
+    private readonly RegisterClient _client = new(TestTimes.Hang, TestTimes.Hang, TimeProvider.System);
 
     public void Start(int index)
     {
@@ -28,12 +29,12 @@ internal sealed class SiloProcesses : IDisposable
     /// <summary>
     /// Waits until one silo's register reports the acceptor count and the expected status of each silo's newest generation.
     /// </summary>
-    public async Task<TimeSpan> UntilAsync(TimeSpan deadline, int at, int acceptors, params SiloStatus[] expected)
+    public async Task<TimeSpan> UntilAsync( int at, int acceptors, params SiloStatus[] expected)
     {
         var seen = "nothing";
         try
         {
-            return await Poll.UntilAsync(
+            return await Wait.UntilAsync(
                 async () =>
                 {
                     var state = await ReadAsync(at);
@@ -42,12 +43,12 @@ internal sealed class SiloProcesses : IDisposable
                     seen = $"{state?.Acceptors.Length} acceptors, statuses {string.Join(' ', statuses)}";
                     return state?.Acceptors.Length == acceptors && statuses.SequenceEqual(expected.Select(status => (int?)status));
                 },
-                deadline,
-                string.Join(", ", expected));
+                $"the silos are {string.Join(", ", expected)}",
+                Timeout);
         }
         catch (Exception exception)
         {
-            throw new InvalidOperationException($"seen last: {seen}. Logs: {Tails()}", exception);
+            throw new InvalidOperationException($"The register last reported {seen}. Logs: {Tails()}", exception);
         }
     }
 

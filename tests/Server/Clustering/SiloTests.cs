@@ -17,6 +17,7 @@ public sealed class EchoGrain : Grain, IEchoGrain
 }
 
 /// <summary>An application's silos and its client, clustered by configuration alone.</summary>
+[Trait(Tier.Name, Tier.Ci)]
 public sealed class SiloTests : IAsyncLifetime
 {
     private readonly string _root = Directory.CreateTempSubdirectory("doozer-silos-").FullName;
@@ -46,7 +47,7 @@ public sealed class SiloTests : IAsyncLifetime
             await StartAsync(index);
         }
 
-        await Poll.UntilAsync(() => Task.FromResult(Register(0).Acceptors.Count == 3), TimeSpan.FromMinutes(2), "all three keep the register");
+        await Wait.UntilAsync(() => Task.FromResult(Register(0).Acceptors.Count == 3), "all three silos are acceptors");
         using var client = Build(
             [("ConnectionString", $"doozer:?ca={_registers[1]}&ca={_registers[2]}")], builder => builder.UseOrleansClient(_ => { }));
         await client.StartAsync();

@@ -203,6 +203,7 @@ public sealed class ConcurrencyTests
         await using var client = await host.ConnectAsync();
         await client.SendAsync([.. Enumerable.Range(0, 10).Select(tag => Wait("/b", 1, tag)), Get("/none", tag: 10)]);
         Assert.Equal(10, (await client.ReceiveAsync()).Tag);
+        await looking.UntilAsync(scans => scans > 0);
         Assert.Equal((1, 1), (looking.Value, store.Watching.Value));
 
         release.SetResult();

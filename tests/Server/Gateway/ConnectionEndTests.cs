@@ -1,3 +1,5 @@
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
 using Orleans.Doozer.Gateway.Tests.Support;
 using Orleans.Doozer.Grains;
 using Orleans.Doozer.Protocol;
@@ -47,7 +49,7 @@ public sealed class ConnectionEndTests
     public async Task Connection_HalfClosed_StillReceivesPendingResponses()
     {
         var gate = new TaskCompletionSource();
-        await using var host = await GatewayHost.StartAsync();
+        await using var host = await GatewayHost.StartAsync(options => options.DrainTimeout = TestTimes.Hang);
         host.Store.OnWrite = async _ => { await gate.Task; return null; };
         await using var client = await host.ConnectAsync();
         await client.SendAsync(Set("/a", "v", tag: 1), Ask(DoozerVerb.Self, tag: 2));
@@ -81,15 +83,17 @@ public sealed class ConnectionEndTests
     [Fact]
     public async Task Server_Stops_ClosesConnectionsAndCancelsWaitsPromptly()
     {
-        await using var host = await GatewayHost.StartAsync(options => options.DrainTimeout = TimeSpan.FromHours(1));
+        await using var host = await GatewayHost.StartAsync(
+            options => options.DrainTimeout = TimeSpan.FromHours(1),
+            services: services => services.Configure<HostOptions>(options => options.ShutdownTimeout = TimeSpan.FromHours(1)));
         await using var client = await host.ConnectAsync();
         host.Store.OnWrite = _ => new TaskCompletionSource<WriteReply?>().Task;     // simulates a lost majority
         await client.SendAsync(Wait("/never", 1, tag: 1), Set("/a", "v", tag: 2));
         await host.Store.Watching.UntilAsync(1);
         await host.Store.WritesBegun.UntilAsync(1);
 
-        // By default, the host would wait 30 s for the connections.
-        await host.StopAsync().WaitAsync(TimeSpan.FromSeconds(20));
+        // If the gateway left its connections open, the host would wait an hour for them.
+        await host.StopAsync().WaitAsync(TestTimes.Hang);
 
         Assert.Null(await client.TryReceiveAsync());
         await host.Store.Watching.UntilAsync(0);

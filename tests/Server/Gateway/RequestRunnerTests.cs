@@ -18,12 +18,16 @@ public sealed class RequestRunnerTests
     public async Task Requests_LongRunningBatch_YieldTheThreadInBetween()
     {
         await using var services = new ServiceCollection().AddMetrics().BuildServiceProvider();
-        var begun = 0;
+        var (begun, begunInline) = (0, 0);
+        using var isInline = new ThreadLocal<bool>();
         var store = new SingleNodeStore
         {
             OnRead = (_, _) =>
             {
                 begun++;
+                begunInline += isInline.Value ? 1 : 0;
+
+                // This stands for a request that occupies the thread for at least a millisecond.
                 Thread.Sleep(1);
                 return Task.CompletedTask;
             },
@@ -33,10 +37,12 @@ public sealed class RequestRunnerTests
         await input.Writer.CompleteAsync();
         var context = new DefaultConnectionContext("test", new DuplexPipe(input.Reader, new Pipe().Writer), new DuplexPipe(input.Reader, input.Writer));
         var connection = new GatewayConnection(
-            context, store, new(), new(services.GetRequiredService<IMeterFactory>()), Guards(), NullLogger.Instance, TimeProvider.System);
+            context, store, new(), new(services.GetRequiredService<IMeterFactory>()), Guards(), NullLogger.Instance, new SteppedTime());
+        isInline.Value = true;
         var running = connection.RunAsync();
+        isInline.Value = false;
 
-        Assert.InRange(begun, 1, 99);
+        Assert.InRange(begunInline, 1, 99);
         await running;
         Assert.Equal(100, begun);
     }

@@ -8,6 +8,7 @@ using static Orleans.Doozer.Gateway.Tests.Support.Messages;
 namespace Orleans.Doozer.Gateway.Tests;
 
 /// <summary>Listing n files by offsets costs n steps.</summary>
+[Collection(nameof(Alone))]
 public sealed class WalkCursorTests
 {
     private const int Files = 300;

@@ -25,7 +25,7 @@ public sealed class ReadRequestsTests
         Assert.False(reading.IsCompleted);
         _time.Advance(TimeSpan.FromSeconds(5));
 
-        Assert.Equal(expected, (await reading.WaitAsync(TimeSpan.FromSeconds(10))).Status.Error);
+        Assert.Equal(expected, (await reading.WaitAsync(TestTimes.Hang)).Status.Error);
     }
 }
 

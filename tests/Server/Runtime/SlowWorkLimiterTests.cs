@@ -1,3 +1,4 @@
+using Microsoft.Extensions.Time.Testing;
 using Orleans.Doozer.Consensus;
 using Orleans.Doozer.KeyStore;
 using Orleans.Doozer.Runtime.Requests;
@@ -5,6 +6,7 @@ using Orleans.Doozer.Runtime.Watches;
 
 namespace Orleans.Doozer.Runtime.Tests;
 
+[Collection(nameof(Alone))]
 public sealed class SlowWorkLimiterTests
 {
     [Fact]
@@ -35,9 +37,16 @@ public sealed class SlowWorkLimiterTests
             await work.YieldAsync(default);
         }
 
-        var range = HistoryRange.ReadAsync(machine, new(1), machine.History.Head, 1, _ => false, TimeProvider.System, default);
+        var time = new FakeTimeProvider();
+        var range = HistoryRange.ReadAsync(machine, new(1), machine.History.Head, 1, _ => RejectSlowly(), time, default);
         Assert.False(range.IsCompleted);
         working.ForEach(work => work.Dispose());
         Assert.Equal(machine.History.Head.Next, (await range).Next);
+
+        bool RejectSlowly()
+        {
+            time.Advance(TimeSpan.FromMicroseconds(1));
+            return false;
+        }
     }
 }

@@ -4,7 +4,6 @@ using System.Reflection;
 using System.Runtime.CompilerServices;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
-using Microsoft.Extensions.Time.Testing;
 using Orleans.Doozer.Consensus;
 using Orleans.Doozer.Consensus.Identity;
 using Orleans.Doozer.Runtime.Grains;
@@ -114,30 +113,24 @@ public sealed class StoreBootstrapTests
     [Fact]
     public async Task Decide_UnreachableSiloSendsHeartbeats_BootstrapsNothingUntilTheyStop()
     {
-        var time = new FakeTimeProvider(DateTimeOffset.UnixEpoch);
+        var time = new SteppedTime();
         _silent.Add("OLD");
         var old = new MembershipEntry { SiloAddress = SiloAddress.New(IPAddress.Loopback, 1, 1), SiloName = "OLD", Status = SiloStatus.Active };
         _table.Rows.Add(old);
         _active["OLD"] = true;
         var node = Node();
 
-        var founding = DecideAsync(node, time: time);
+        var deciding = DecideAsync(node, time: time);
         for (var round = 0; round < 10; round++)
         {
+            await time.UntilSleepingAsync();
             old.IAmAliveTime = time.GetUtcNow().UtcDateTime;
-            var reads = _table.Reads;
             time.Advance(TimeSpan.FromSeconds(30));
-            using var timeout = new CancellationTokenSource(TimeSpan.FromSeconds(30));
-            while (_table.Reads <= reads)
-            {
-                timeout.Token.ThrowIfCancellationRequested();
-                await Task.Yield();
-            }
         }
 
-        Assert.False(founding.IsCompleted);
-        await time.PassUntilAsync(founding);
-        Assert.Equal(node.Self, (await founding)!.BootstrapNode);
+        await time.UntilSleepingAsync();
+        Assert.False(deciding.IsCompleted);
+        Assert.Equal(node.Self, (await time.RunAsync(deciding))!.BootstrapNode);
     }
 
     [Fact]
@@ -237,13 +230,8 @@ public sealed class StoreBootstrapTests
 
         public Func<Task>? BeforeInsert { get; set; }
 
-        public int Reads { get; private set; }
-
-        public Task<MembershipTableData> ReadAll()
-        {
-            Reads++;
-            return Task.FromResult(new MembershipTableData(Rows.ConvertAll(row => Tuple.Create(row, "")), new TableVersion(_version, $"{_version}")));
-        }
+        public Task<MembershipTableData> ReadAll() =>
+            Task.FromResult(new MembershipTableData(Rows.ConvertAll(row => Tuple.Create(row, "")), new TableVersion(_version, $"{_version}")));
 
         public async Task<bool> InsertRow(MembershipEntry entry, TableVersion tableVersion)
         {

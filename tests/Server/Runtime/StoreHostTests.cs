@@ -203,7 +203,8 @@ public sealed class StoreHostTests : IDisposable
     {
         await using var journal = new MemoryJournal();
         await using var host = Start(journal, null);
-        var forwarder = new WriteForwarder(host, Services(journal, new() { MaxPendingRequests = requests, MaxPendingBytes = bytes }));
+        var options = new DoozerOptions { MaxPendingRequests = requests, MaxPendingBytes = bytes };
+        var forwarder = new WriteForwarder(host, Services(journal, options, time: new FakeTimeProvider()));
         var waiting = new List<Task<WriteReply>> { WriteAsync(1_000), WriteAsync(1_000) };
         for (var i = 0; i < 10; i++)
         {

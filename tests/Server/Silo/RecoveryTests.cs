@@ -93,7 +93,9 @@ public sealed class RecoveryTests : IDisposable
     private async Task<string> RecoverAsync(TextReader? answers, params string[] arguments)
     {
         var parsed = SiloCommandLine.Create().Parse(["-l", "127.0.0.1:8046", "-d", _root, "--recover", .. arguments]);
-        return await Recovery.RunAsync(SiloCommandLine.Read(parsed, _secret.Length == 0 ? TestSettings.Of() : TestSettings.Of(("DOOZER_SECRET", _secret))), answers, NullLoggerFactory.Instance, default);
+        var environment = _secret.Length == 0 ? TestSettings.Of() : TestSettings.Of(("DOOZER_SECRET", _secret));
+        var settings = SiloCommandLine.Read(parsed, environment) with { ProbeTimeout = TestTimes.Hang };
+        return await Recovery.RunAsync(settings, answers, NullLoggerFactory.Instance, default);
     }
 
     /// <summary>Creates the data of one of three voters.</summary>

@@ -70,16 +70,16 @@ public sealed class RestorationTests : IDisposable
         var old = new StateMachine(new StateMachineOptions());
         await File.WriteAllBytesAsync(file, [.. Backup.Encode(old.Current, Glob.Everything).SelectMany(chunk => chunk)]);
 
-        await RestoreAsync(file, "-d", data, "-a", "127.0.0.1:8047");
+        var port = TestPorts.TakeForDoozerd(1)[0];
+        await RestoreAsync(file, "-d", data, "-a", $"127.0.0.1:{port}");
 
         using var metrics = new DoozerMetrics();
         using var identity = NodeIdentity.Open(new DoozerOptions { DataDirectory = data });
         await using var journal = new NodeJournal(identity, new NodeFault(() => { }), metrics, NullLoggerFactory.Instance);
         await journal.BootstrapAsync(join: true, default);
-        Assert.True(ClusterIncarnation.Parse(
-            identity.ClusterId!).IsRestoredOver(ClusterIncarnation.Parse("old"), ["127.0.0.1:23047"]));
-        Assert.False(
-            ClusterIncarnation.Parse(identity.ClusterId!).IsRestoredOver(ClusterIncarnation.Parse("old"), ["127.0.0.1:23048"]));
+        var (restored, register) = (ClusterIncarnation.Parse(identity.ClusterId!), port + SiloSettings.RegisterOffset);
+        Assert.True(restored.IsRestoredOver(ClusterIncarnation.Parse("old"), [$"127.0.0.1:{register}"]));
+        Assert.False(restored.IsRestoredOver(ClusterIncarnation.Parse("old"), [$"127.0.0.1:{register + 1}"]));
     }
 
     /// <summary>
@@ -154,7 +154,7 @@ public sealed class RestorationTests : IDisposable
     private static async Task<string> RestoreAsync(string file, params string[] arguments)
     {
         var parsed = SiloCommandLine.Create().Parse(["-l", "127.0.0.1:8046", "--restore", file, .. arguments]);
-        var settings = SiloCommandLine.Read(parsed, TestSettings.Of());
+        var settings = SiloCommandLine.Read(parsed, TestSettings.Of()) with { ProbeTimeout = TestTimes.Hang };
         return await Restoration.RunAsync(settings.Restore!, settings, NullLoggerFactory.Instance, default);
     }
 }

@@ -8,6 +8,7 @@ using Orleans.Doozer.Gateway.Tests.Support;
 using Orleans.Doozer.Runtime;
 using Orleans.Doozer.Runtime.Diagnostics;
 using Orleans.Doozer.Runtime.Requests;
+using Orleans.Doozer.Viewer.Tests.Support;
 
 namespace Orleans.Doozer.Viewer.Tests;
 
@@ -68,7 +69,7 @@ public sealed class ClusterHealthTests : IDisposable
         listener.Start();
 
         listener.RecordObservableInstruments();
-        await _nodes.Asked.Task.WaitAsync(TimeSpan.FromSeconds(30));
+        await _nodes.Asked.Task.WaitAsync(TestTimes.Hang);
         await _nodes.Health.ObserveAsync();
         listener.RecordObservableInstruments();
 
@@ -87,7 +88,7 @@ public sealed class ClusterHealthTests : IDisposable
 
         public IReadOnlyList<NodeId> Nodes => [Self, NodeId.Parse("NODE2"), NodeId.Parse("NODE3")];
 
-        public ClusterHealthMonitor Health => field ??= new(Store, this, TimeProvider.System, NullLogger.Instance);
+        public ClusterHealthMonitor Health => field ??= new(Store, this, new ExtendedTimeouts(), NullLogger.Instance);
 
         public void Report(string problem)
         {

@@ -1,18 +1,18 @@
 using System.Text.Json;
 using System.Text.RegularExpressions;
-using Orleans.Doozer.TestingHost;
-using Orleans.Doozer.Viewer.Feeds;
 using Orleans.Doozer.Viewer.Tests.Support;
 
 namespace Orleans.Doozer.Viewer.Tests;
 
 [Collection(nameof(Alone))]
+[Trait(Tier.Name, Tier.Ci)]
 public sealed partial class FeedTests
 {
     [Fact]
     public async Task Feeds_OfThreeNodes_ComeFromEachNodesOwnReport()
     {
-        await using var cluster = await DoozerTestCluster.StartAsync(3);
+        var time = new ExtendedTimeouts();
+        await using var cluster = await StableCluster.StartAsync(3, time: time);
         var leader = await cluster.LeaderAsync();
         await using var site = await Site.StartAsync(cluster.Nodes.First(node => node.Id != leader.Id));
         using var page = await site.ConnectAsync();
@@ -50,6 +50,9 @@ public sealed partial class FeedTests
         Assert.All(seen.Where(node => node.Key != leader.Id.Value), node =>
             Assert.Contains(node.Value, happened => Is(happened, "accepted", "out") && happened.GetProperty("slot").GetInt64() == slot));
 
+        // The last nodes to stop wait for a majority until their timeouts expire.
+        time.IsEnabled = false;
+
         static bool Is(JsonElement happened, string kind, string way) =>
             happened.GetProperty("kind").GetString() == kind && happened.GetProperty("way").GetString() == way;
 
@@ -65,8 +68,7 @@ public sealed partial class FeedTests
     [Fact]
     public async Task Series_AfterSomeLoad_HasItsRatesAndLatencies()
     {
-        await using var cluster = await DoozerTestCluster.StartAsync(
-            1, options => options.OnDisk = true);
+        await using var cluster = await StableCluster.StartAsync(1, onDisk: true);
         await using var site = await Site.StartAsync(cluster.Node(0));
         using var page = await site.ConnectAsync();
         await page.SendAsync(new { type = "feeds", on = new[] { "series" } });
@@ -85,7 +87,7 @@ public sealed partial class FeedTests
             // On a busy machine a frame may hold several points, and the load need not be in the last.
             foreach (var next in (await page.ReceiveAsync("series")).GetProperty("points").EnumerateArray())
             {
-                Assert.True(next.GetProperty("at").GetInt64() > known, "a point came twice");
+                Assert.True(next.GetProperty("at").GetInt64() > known, "the feed sent a point twice");
                 known = next.GetProperty("at").GetInt64();
                 point = next.GetProperty("writes").GetInt64() < 5 ? point : next;
             }
@@ -101,7 +103,7 @@ public sealed partial class FeedTests
     [Fact]
     public async Task Metrics_AfterAWrite_ArePrometheusTextThatCountsIt()
     {
-        await using var cluster = await DoozerTestCluster.StartAsync(1);
+        await using var cluster = await StableCluster.StartAsync(1);
         await using var site = await Site.StartAsync(cluster.Node(0));
         await site.SetAsync("/x", "1");
         using var response = await site.GetAsync("/metrics");
@@ -113,44 +115,6 @@ public sealed partial class FeedTests
         Assert.Contains(lines, line => line.StartsWith("doozer_store_revision{", StringComparison.Ordinal)
             && line.Contains("store=\"default\"", StringComparison.Ordinal));
         Assert.Contains(lines, line => line.StartsWith("dotnet_gc_", StringComparison.Ordinal));
-    }
-
-    [Fact]
-    public void LatencyWindow_KnownSamples_ReportsTheirPercentiles()
-    {
-        var window = new LatencyWindow();
-        for (var i = 1; i <= 1000; i++)
-        {
-            window.Add(i / 1000.0 / 10);
-        }
-
-        var (count, p50, p99) = window.Take();
-        Assert.Equal(1000, count);
-        Assert.InRange(p50!.Value, 50 * 0.88, 50 * 1.12);
-        Assert.InRange(p99!.Value, 99 * 0.88, 99 * 1.12);
-        Assert.Equal((0, null, null), window.Take());
-    }
-
-    [Theory]
-    [InlineData(0, 0.001)]
-    [InlineData(1e-9, 0.001)]
-    [InlineData(1e-6, 0.001)]
-    [InlineData(0.0005, 0.5)]
-    [InlineData(1, 1000)]
-    [InlineData(10, 10_000)]
-    public void LatencyWindow_SingleSample_ApproximatesIt(double seconds, double milliseconds)
-    {
-        var window = new LatencyWindow();
-        window.Add(seconds);
-        Assert.InRange(window.Take().P50!.Value, milliseconds * 0.88, milliseconds * 1.12);
-    }
-
-    [Fact]
-    public void LatencyWindow_SampleOfOneDay_IsCounted()
-    {
-        var window = new LatencyWindow();
-        window.Add(86_400);
-        Assert.Equal(1, window.Take().Count);
     }
 
     [GeneratedRegex("""^[a-zA-Z_:][a-zA-Z0-9_:]*(\{([a-zA-Z_][a-zA-Z0-9_]*="[^"]*",?)*\})? (-?[0-9.eE+-]+|NaN|[+-]Inf)( [0-9]+)?$""")]

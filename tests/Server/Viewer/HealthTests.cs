@@ -7,12 +7,13 @@ using Orleans.Doozer.Viewer.Tests.Support;
 namespace Orleans.Doozer.Viewer.Tests;
 
 [Collection(nameof(Alone))]
+[Trait(Tier.Name, Tier.Ci)]
 public sealed class HealthTests
 {
     [Fact]
     public async Task Checks_OfANodeThatServes_PassByName()
     {
-        await using var cluster = await DoozerTestCluster.StartAsync(1);
+        await using var cluster = await StableCluster.StartAsync(1);
         await using var site = await Site.StartAsync(cluster.Node(0), time: new FakeTimeProvider());
         Assert.Equal((HttpStatusCode.OK, "ok"), await AskAsync(site, "/readyz"));
         Assert.Equal((HttpStatusCode.OK, "ok"), await AskAsync(site, "/livez"));
@@ -25,7 +26,7 @@ public sealed class HealthTests
     [Fact]
     public async Task Checks_IdleConnectionsExhaustTheLimit_StillRespond()
     {
-        await using var cluster = await DoozerTestCluster.StartAsync(1);
+        await using var cluster = await StableCluster.StartAsync(1);
         await using var site = await Site.StartAsync(cluster.Node(0));
         var silent = new List<TcpClient>();
         try
@@ -48,7 +49,7 @@ public sealed class HealthTests
     [Fact]
     public async Task Checks_WithoutASilo_AreAliveButNotReady()
     {
-        await using var cluster = await DoozerTestCluster.StartAsync(1);
+        await using var cluster = await StableCluster.StartAsync(1);
         await using var site = await Site.StartAsync(cluster.Node(0));
         site.Shown.Pause(ViewerNode.Starting, "it looks for its cluster");
         Assert.Equal((HttpStatusCode.OK, "ok"), await AskAsync(site, "/livez"));
@@ -75,21 +76,25 @@ public sealed class HealthTests
     [Fact]
     public async Task Checks_WhenTheQuorumIsLost_AreAliveButNotReady()
     {
-        await using var voters = await DoozerTestCluster.StartAsync(3, options => options.ConfigureNode = (index, node) => node.MaxStoreBytes = index == 2 ? 1 : node.MaxStoreBytes);
-        await using var site = await Site.StartAsync(voters.Node(0));
+        var time = new ExtendedTimeouts();
+        await using var voters = await StableCluster.StartAsync(
+            3, (index, node) => node.MaxStoreBytes = index == 2 ? 1 : node.MaxStoreBytes, time);
+        await using var site = await Site.StartAsync(voters.Node(0), time: time);
         Assert.Equal((HttpStatusCode.OK, "ok"), await AskAsync(site, "/readyz"));
         await RequireOneNodeOverMemoryLimitAsync(site, voters.Node(2));
+        time.IsEnabled = false;
         await voters.StopNodeAsync(1);
         await voters.StopNodeAsync(2);
 
         // The last read's result is cached for a second. Until it expires, only the leader check can fail.
-        var answer = await AskAsync(site, "/readyz?verbose");
-        for (var tries = 0; !answer.Text.Contains("[-]quorum", StringComparison.Ordinal); tries++)
-        {
-            Assert.True(tries < 200, $"still a quorum: {answer.Text}");
-            await Task.Delay(100);
-            answer = await AskAsync(site, "/readyz?verbose");
-        }
+        (HttpStatusCode Status, string Text) answer = default;
+        await Wait.UntilAsync(
+            async () =>
+            {
+                answer = await AskAsync(site, "/readyz?verbose");
+                return answer.Text.Contains("[-]quorum", StringComparison.Ordinal);
+            },
+            "the quorum check fails");
 
         Assert.Equal(HttpStatusCode.ServiceUnavailable, answer.Status);
         Assert.Contains("[-]quorum failed: no majority of the voters answered", answer.Text, StringComparison.Ordinal);

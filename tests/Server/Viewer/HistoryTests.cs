@@ -5,6 +5,7 @@ using Orleans.Doozer.Viewer.Tests.Support;
 
 namespace Orleans.Doozer.Viewer.Tests;
 
+[Trait(Tier.Name, Tier.Ci)]
 public sealed class HistoryTests
 {
     [Fact]
@@ -112,8 +113,8 @@ public sealed class HistoryTests
         Assert.Equal(written, seen);
     }
 
-    private static Task<DoozerTestCluster> QuietAsync(int history) => DoozerTestCluster.StartAsync(1, options =>
-        options.ConfigureNode = (_, node) => node.History = history);
+    private static Task<DoozerTestCluster> QuietAsync(int history) =>
+        StableCluster.StartAsync(1, (_, node) => node.History = history);
 
     private static IEnumerable<long> Revisions(JsonElement reply) =>
         reply.GetProperty("versions").EnumerateArray().Select(version => version.GetProperty("revision").GetInt64());

@@ -7,6 +7,7 @@ namespace Orleans.Doozer.Viewer.Tests;
 
 /// <summary>What generic HTTP clients expect of the API (RFC 9110).</summary>
 [Collection(nameof(OneNode))]
+[Trait(Tier.Name, Tier.Ci)]
 public sealed class HttpSemanticsTests(OneNode one)
 {
     private static readonly (string, string) Writer = ("Authorization", $"Bearer {Site.WriteSecret}");

@@ -1,12 +1,11 @@
 using System.Net.WebSockets;
 using System.Text;
-using System.Text.Json;
-using Orleans.Doozer.TestingHost;
 using Orleans.Doozer.Viewer.Tests.Support;
 
 namespace Orleans.Doozer.Viewer.Tests;
 
 [Collection(nameof(OneNode))]
+[Trait(Tier.Name, Tier.Ci)]
 public sealed class LiveTests(OneNode one)
 {
     [Fact]
@@ -56,10 +55,11 @@ public sealed class LiveTests(OneNode one)
         await using var site = await Site.StartAsync(one.Node);
         var directory = one.NewDirectory();
         var next = await site.SetAsync($"{directory}/start", "x") + 1;
+        const int Writes = 600;
         var written = new List<long>();
         var writing = Task.Run(async () =>
         {
-            for (var i = 0; i < 600; i++)
+            for (var i = 0; i < Writes; i++)
             {
                 written.Add(await site.SetAsync($"{directory}/{i % 7}", $"{i}"));
             }
@@ -67,11 +67,11 @@ public sealed class LiveTests(OneNode one)
 
         // Simulates a page that repeatedly loses its connection after a few frames.
         var seen = new List<long>();
-        while (!writing.IsCompleted || seen.Count < written.Count)
+        while (seen.Count < Writes)
         {
             using var page = await site.ConnectAsync();
             await page.SendAsync(new { type = "watch", id = "w", glob = directory + "/*", from = next, mode = "all" });
-            for (var frames = 0; frames < 2 && (!writing.IsCompleted || seen.Count < written.Count); frames++)
+            for (var frames = 0; frames < 2 && seen.Count < Writes; frames++)
             {
                 var frame = await page.ReceiveAsync("events");
                 seen.AddRange(frame.GetProperty("events").EnumerateArray().Select(change => change.GetProperty("revision").GetInt64()));
@@ -137,48 +137,38 @@ public sealed class LiveTests(OneNode one)
             {
                 foreach (var revision in frame.GetProperty("events").EnumerateArray().Select(change => change.GetProperty("revision").GetInt64()))
                 {
-                    Assert.True(revision >= covered, $"revision {revision} came after {covered} was told to be next");
+                    Assert.True(revision >= covered, $"the server sent revision {revision} after it reported {covered} as the next");
                 }
             }
 
             covered = frame.GetProperty("next").GetInt64();
         }
 
-        Assert.True(skips > 0, "a page that was 40,000 changes behind was not cut");
+        Assert.True(skips > 0, "the server skipped no changes for a page that was 40,000 changes behind");
     }
 
     [Fact]
-    public async Task State_OfAPageThatDidNotReadForLong_IsBehindAndThenLive()
+    public async Task State_WatchLagsForSeconds_IsBehindAndThenLive()
     {
-        await using var site = await Site.StartAsync(one.Node);
+        var time = new SteppedTime();
+        await using var site = await Site.StartAsync(one.Node, time: time);
         var directory = one.NewDirectory();
-        var value = new byte[900];
-        new Random(2).NextBytes(value);
+
+        // A frame holds 500 changes, so the watch needs two frames.
+        var from = (await Task.WhenAll(Enumerable.Range(0, 600).Select(i => site.SetAsync($"{directory}/{i}", "x")))).Min();
         using var page = await site.ConnectAsync();
-        await page.ReceiveAsync("hello");
         Assert.Equal("live", (await page.ReceiveAsync("state")).GetProperty("state").GetString());
-        await page.SendAsync(new { type = "watch", id = "w", glob = directory + "/**", mode = "latest" });
-        var started = TimeProvider.System.GetTimestamp();
-        while (TimeProvider.System.GetElapsedTime(started) < TimeSpan.FromSeconds(5))
-        {
-            await Task.WhenAll(Enumerable.Range(0, 1000).Select(i => site.SetAsync($"{directory}/{i}", value)));
-        }
+        await time.UntilSleepingAsync();
+        await page.SendAsync(new { type = "watch", id = "w", glob = directory + "/**", from, mode = "latest" });
+        await time.UntilSleepingAsync(TimeSpan.FromMilliseconds(100));
 
-        JsonElement state;
-        do
-        {
-            state = await page.ReceiveAsync("state");
-        }
-        while (state.GetProperty("state").GetString() != "behind");
+        time.Advance(TimeSpan.FromSeconds(3));
 
+        var state = await page.ReceiveAsync("state");
+        Assert.Equal("behind", state.GetProperty("state").GetString());
         Assert.True(state.GetProperty("behind").GetInt64() > 0);
-        do
-        {
-            state = await page.ReceiveAsync("state");
-        }
-        while (state.GetProperty("state").GetString() != "live");
-
-        Assert.Equal(0, state.GetProperty("behind").GetInt64());
+        state = await page.ReceiveAsync("state");
+        Assert.Equal(("live", 0), (state.GetProperty("state").GetString(), state.GetProperty("behind").GetInt64()));
     }
 
     [Fact]
@@ -193,7 +183,7 @@ public sealed class LiveTests(OneNode one)
         var value = new byte[900];
         new Random(3).NextBytes(value);
         using var page = await site.ConnectAsync(receiveBuffer: 16 << 10);
-        using var timeout = new CancellationTokenSource(TimeSpan.FromSeconds(60));
+        using var timeout = new CancellationTokenSource(TestTimes.Hang);
         await Assert.ThrowsAsync<WebSocketException>(async () =>
         {
             while (true)
@@ -293,8 +283,7 @@ public sealed class LiveTests(OneNode one)
     [Fact]
     public async Task Watch_FromBeforeTheRetainedHistory_IsTooLate()
     {
-        await using var cluster = await DoozerTestCluster.StartAsync(1, options =>
-            options.ConfigureNode = (_, node) => node.History = 20);
+        await using var cluster = await StableCluster.StartAsync(1, (_, node) => node.History = 20);
         await using var site = await Site.StartAsync(cluster.Node(0));
         for (var i = 0; i < 40; i++)
         {

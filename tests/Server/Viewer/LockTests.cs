@@ -5,6 +5,7 @@ using Orleans.Doozer.Viewer.Tests.Support;
 namespace Orleans.Doozer.Viewer.Tests;
 
 [Collection(nameof(OneNode))]
+[Trait(Tier.Name, Tier.Ci)]
 public sealed class LockTests(OneNode one)
 {
     private static readonly DateTimeOffset Since = new(2026, 12, 17, 21, 0, 0, TimeSpan.Zero);

@@ -6,6 +6,7 @@ using Orleans.Doozer.Viewer.Tests.Support;
 namespace Orleans.Doozer.Viewer.Tests;
 
 [Collection(nameof(OneNode))]
+[Trait(Tier.Name, Tier.Ci)]
 public sealed class PageTests(OneNode one)
 {
     [Theory]

@@ -7,6 +7,7 @@ namespace Orleans.Doozer.Viewer.Tests;
 
 /// <summary>Tests the HTTP API as used by a plain client such as curl.</summary>
 [Collection(nameof(OneNode))]
+[Trait(Tier.Name, Tier.Ci)]
 public sealed class ProgramTests(OneNode one)
 {
     private static readonly (string, string) Member = ("Authorization", $"Bearer {Site.WriteSecret}");

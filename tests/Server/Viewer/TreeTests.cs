@@ -6,6 +6,7 @@ using Orleans.Doozer.Viewer.Tests.Support;
 namespace Orleans.Doozer.Viewer.Tests;
 
 [Collection(nameof(OneNode))]
+[Trait(Tier.Name, Tier.Ci)]
 public sealed class TreeTests(OneNode one)
 {
     [Fact]
@@ -60,7 +61,8 @@ public sealed class TreeTests(OneNode one)
     [InlineData("/api/unknown", HttpStatusCode.NotFound, "notFound")]
     public async Task Read_OfAMissingPath_IsRejectedWithAShortMessage(string address, HttpStatusCode status, string code)
     {
-        await using var site = await Site.StartAsync(one.Node);
+        // A read of a future revision is rejected only after its timeout has expired.
+        await using var site = await Site.StartAsync(one.Node, time: TimeProvider.System);
         using var response = await site.GetAsync(address);
         var body = await AccessTests.RequireRefusalAsync(response, status, code);
         Assert.DoesNotContain("<script>", body.GetRawText(), StringComparison.Ordinal);

@@ -7,27 +7,25 @@ namespace Orleans.Doozer.Clustering.Tests.Security;
 /// <summary>An open connection between two programs.</summary>
 internal sealed class ConnectionPair(Stream caller, Stream called) : IAsyncDisposable
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(10);
-
     public static async Task<ConnectionPair> OpenAsync(ClusterIdentity client, ClusterIdentity server)
     {
-        using var patience = new CancellationTokenSource(Patience);
+        using var timeout = new CancellationTokenSource(TestTimes.Hang);
         using var listener = new TcpListener(IPAddress.Loopback, 0);
         listener.Start();
         var socket = new TcpClient();
-        await socket.ConnectAsync((IPEndPoint)listener.LocalEndpoint, patience.Token);
-        var answering = Handshake.AsServerAsync(await listener.AcceptSocketAsync(patience.Token), server, patience.Token);
-        return new(await Handshake.AsClientAsync(socket.GetStream(), client, "127.0.0.1", patience.Token), (await answering)!);
+        await socket.ConnectAsync((IPEndPoint)listener.LocalEndpoint, timeout.Token);
+        var answering = Handshake.AsServerAsync(await listener.AcceptSocketAsync(timeout.Token), server, timeout.Token);
+        return new(await Handshake.AsClientAsync(socket.GetStream(), client, "127.0.0.1", timeout.Token), (await answering)!);
     }
 
     /// <summary>Checks whether data written on one side reaches the other.</summary>
     public async Task<bool> IsOpenAsync()
     {
-        using var patience = new CancellationTokenSource(Patience);
+        using var timeout = new CancellationTokenSource(TestTimes.Hang);
         try
         {
-            await caller.WriteAsync(new byte[1], patience.Token);
-            return await called.ReadAsync(new byte[1], patience.Token) == 1;
+            await caller.WriteAsync(new byte[1], timeout.Token);
+            return await called.ReadAsync(new byte[1], timeout.Token) == 1;
         }
         catch (Exception exception) when (exception is IOException or ObjectDisposedException)
         {

@@ -9,18 +9,16 @@ namespace Orleans.Doozer.Clustering.Tests.Security;
 /// <param name="Server">Why the server failed, or "plain"; null if it received a request.</param>
 internal sealed record HandshakeResult(string? Client, string? Server)
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(10);
-
     public bool Succeeded => Client is null && Server is null;
 
     /// <summary>Connects the client to the server, which echoes one byte.</summary>
     public static async Task<HandshakeResult> OfAsync(ClusterIdentity? client, ClusterIdentity? server)
     {
-        using var patience = new CancellationTokenSource(Patience);
+        using var timeout = new CancellationTokenSource(TestTimes.Hang);
         using var listener = new TcpListener(IPAddress.Loopback, 0);
         listener.Start();
-        var answering = AnswerAsync(listener, server, patience.Token);
-        var calling = CallAsync((IPEndPoint)listener.LocalEndpoint, client, patience.Token);
+        var answering = AnswerAsync(listener, server, timeout.Token);
+        var calling = CallAsync((IPEndPoint)listener.LocalEndpoint, client, timeout.Token);
         return new(await calling, await answering);
     }
 

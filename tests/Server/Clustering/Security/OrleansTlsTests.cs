@@ -25,7 +25,7 @@ public sealed class OrleansTlsTests
         File.WriteAllText(file, next);
         time.Advance(TimeSpan.FromSeconds(1));
 
-        await goes.WaitAsync(TimeSpan.FromSeconds(10));
+        await goes.WaitAsync(TestTimes.Hang);
         Assert.False(stays.IsCompleted);
         File.Delete(file);
     }

@@ -70,7 +70,7 @@ internal sealed class History
             _acknowledged.Add(mark);
             if (!state.Recent.Contains(mark))
             {
-                Violation ??= $"change {mark} was acknowledged with a value that does not hold it";
+                Violation ??= $"change {mark} was acknowledged with a value that does not contain it";
             }
         }
         else
@@ -86,7 +86,7 @@ internal sealed class History
     {
         if (Violation is not null || _chain.Count == 0)
         {
-            Violation ??= "nothing was ever committed";
+            Violation ??= "no value was committed";
             return;
         }
 
@@ -97,7 +97,7 @@ internal sealed class History
             var kept = from.Recent.TakeLast(Math.Min(from.Recent.Length, RegisterState.RecentLimit - (int)(later - earlier)));
             if (!to.Recent.Take(to.Recent.Length - (int)(later - earlier)).SequenceEqual(kept))
             {
-                Violation = $"number {later} was not made from number {earlier}";
+                Violation = $"number {later} was not derived from number {earlier}";
                 return;
             }
         }
@@ -106,8 +106,8 @@ internal sealed class History
         var lost = last.Recent.Length < RegisterState.RecentLimit
             ? _acknowledged.Where(mark => !last.Recent.Contains(mark)).ToList() : [];
         Violation = lost.Count > 0 ? $"acknowledged changes {string.Join(", ", lost)} are not in the last value"
-            : last.Recent.Distinct().Count() != last.Recent.Length ? "a change happened twice"
-            : busy > 0 ? $"{busy} operations did not end although the faults had, at {now}"
+            : last.Recent.Distinct().Count() != last.Recent.Length ? "a change was applied twice"
+            : busy > 0 ? $"{busy} operations were still pending at {now} ms, after the faults had stopped"
             : null;
     }
 

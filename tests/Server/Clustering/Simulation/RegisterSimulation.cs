@@ -14,7 +14,7 @@ internal sealed record Variant
     public Func<RegisterPeer, RegisterProposer> Proposer { get; init; } = self => new RegisterProposer(self);
 
     /// <summary>Gets whether a reply waits until the votes it depends on are durable.</summary>
-    public bool AnswerWaitsForDisk { get; init; } = true;
+    public bool RepliesAfterSync { get; init; } = true;
 
     /// <summary>Gets whether an impossible request is rejected.</summary>
     public bool RejectsForgedRequests { get; init; } = true;
@@ -29,7 +29,7 @@ internal sealed class RegisterSimulation
     public const int NodeCount = 5;
     private const string Cluster = "sim";
     private readonly DeterministicRandom _random;
-    private readonly DeterministicRandom _lies;
+    private readonly DeterministicRandom _forgeries;
     private readonly PriorityQueue<Action, (long Time, long Order)> _events = new();
     private readonly SimNode[] _nodes;
     private readonly RegisterPeer[] _peers;
@@ -42,7 +42,7 @@ internal sealed class RegisterSimulation
     public RegisterSimulation(ulong seed, Variant variant)
     {
         _random = new DeterministicRandom(seed);
-        _lies = new DeterministicRandom(~seed);
+        _forgeries = new DeterministicRandom(~seed);
         _variant = variant;
         _peers = [.. Enumerable.Range(0, NodeCount).Select(i => new RegisterPeer(NodeId.Parse($"N{i}"), $"n{i}:1"))];
         _nodes = [.. _peers.Select(peer => new SimNode(this, peer))];
@@ -74,10 +74,10 @@ internal sealed class RegisterSimulation
 
         for (var i = 0; i < 20; i++)
         {
-            At(_lies.Between(300, 9_000), () =>
+            At(_forgeries.Between(300, 9_000), () =>
             {
-                var to = _lies.Between(0, NodeCount - 1);
-                _nodes[to].ReceiveForgedRequest(_nodes[(to + _lies.Between(1, NodeCount - 1)) % NodeCount], _lies);
+                var to = _forgeries.Between(0, NodeCount - 1);
+                _nodes[to].ReceiveForgedRequest(_nodes[(to + _forgeries.Between(1, NodeCount - 1)) % NodeCount], _forgeries);
             });
         }
 
@@ -232,7 +232,7 @@ internal sealed class RegisterSimulation
                 return;
             }
 
-            if (!world._variant.AnswerWaitsForDisk)
+            if (!world._variant.RepliesAfterSync)
             {
                 _votes = decision.Votes;
                 reply();
@@ -254,7 +254,7 @@ internal sealed class RegisterSimulation
                     world.History.Accepted(peer.Node, accept.Ballot, accept.State);
                 }
 
-                if (world._variant.AnswerWaitsForDisk)
+                if (world._variant.RepliesAfterSync)
                 {
                     reply();
                 }

@@ -5,26 +5,23 @@ namespace Orleans.Doozer.Clustering.Tests.Simulation;
 
 public sealed class RegisterSimulationTests(ITestOutputHelper output)
 {
+    private const ulong QuickSeeds = 200;
+    private const ulong CiSeeds = 600;
+
     private static readonly ulong Seeds = ulong.Parse(
         Environment.GetEnvironmentVariable("DOOZER_SIM_SEEDS") ?? "2000", System.Globalization.CultureInfo.InvariantCulture);
 
 
     [Fact]
-    public void Register_FaultsCrashesAndSetChanges_IsOneChainAndLosesNothing()
-    {
-        var (reads, changes, setChanges) = (0UL, 0UL, 0UL);
-        for (var seed = 1UL; seed <= Seeds; seed++)
-        {
-            var history = Run(seed, Variant.Shipping);
-            Assert.True(history.Violation is null, $"seed {seed}: {history.Violation}");
-            (reads, changes, setChanges) = (reads + (ulong)history.Reads, changes + (ulong)history.Changes, setChanges + (ulong)history.SetChanges);
-        }
+    public void Register_FaultsCrashesAndSetChanges_IsOneChainAndLosesNothing() => RequireNoViolation(QuickSeeds);
 
-        output.WriteLine($"{Seeds} seeds: {reads} reads, {changes} changes, of them {setChanges} of the acceptor set");
+    [Fact]
+    [Trait(Tier.Name, Tier.Ci)]
+    public void Register_HundredsOfSeeds_IsOneChainAndLosesNothing() => RequireNoViolation(CiSeeds);
 
-        // A run in which nothing succeeds proves nothing.
-        Assert.True(reads > 5 * Seeds && changes > 10 * Seeds && setChanges > 2 * Seeds, "the runs do too little");
-    }
+    [Fact]
+    [Trait(Tier.Name, Tier.Scheduled)]
+    public void Register_ThousandsOfSeeds_IsOneChainAndLosesNothing() => RequireNoViolation(Seeds);
 
     [Fact]
     public void Register_SameSeed_ReplaysTheSameHistory()
@@ -35,6 +32,7 @@ public sealed class RegisterSimulationTests(ITestOutputHelper output)
     }
 
     [Fact]
+    [Trait(Tier.Name, Tier.Ci)]
     public void InjectedBug_PromiseForgottenAtRestart_IsCaught() =>
         Caught(Variant.Shipping with { Recover = votes => votes with { Promised = votes.AcceptedBallot } });
 
@@ -43,20 +41,42 @@ public sealed class RegisterSimulationTests(ITestOutputHelper output)
         Caught(Variant.Shipping with { Recover = votes => votes.Node == NodeId.Parse("N0") ? votes : votes with { AcceptedBallot = Ballot.Zero, Accepted = null } });
 
     [Fact]
-    public void InjectedBug_ReplyBeforeSync_IsCaught() => Caught(Variant.Shipping with { AnswerWaitsForDisk = false });
+    [Trait(Tier.Name, Tier.Ci)]
+    public void InjectedBug_ReplyBeforeSync_IsCaught() => Caught(Variant.Shipping with { RepliesAfterSync = false });
 
     [Fact]
     public void InjectedBug_ForgedRequestsAccepted_IsCaught() => Caught(Variant.Shipping with { RejectsForgedRequests = false });
 
     [Fact]
-    public void InjectedBug_QuorumOneShort_IsCaught() => Caught(Variant.Shipping with { Proposer = self => new OneShort(self) });
+    public void InjectedBug_QuorumOneShort_IsCaught() => Caught(Variant.Shipping with { Proposer = self => new QuorumOneShort(self) });
 
     [Fact]
-    public void InjectedBug_HighestAcceptedValueIgnored_IsCaught() => Caught(Variant.Shipping with { Proposer = self => new AnyValue(self) });
+    public void InjectedBug_HighestAcceptedValueIgnored_IsCaught() => Caught(Variant.Shipping with { Proposer = self => new HighestAcceptedValueIgnored(self) });
 
     [Fact]
+    [Trait(Tier.Name, Tier.Ci)]
     public void InjectedBug_SecondWriteOfASetChangeSkipped_IsCaught() =>
-        Caught(Variant.Shipping with { Proposer = self => new NoSecondWrite(self) });
+        Caught(Variant.Shipping with { Proposer = self => new SecondWriteSkipped(self) });
+
+    private void RequireNoViolation(ulong count)
+    {
+        // Each value of DOOZER_TEST_SEED selects its own range of seeds.
+        var first = ((ulong)(TestSeed.Value - 1) << 32) + 1;
+        var (reads, changes, setChanges) = (0UL, 0UL, 0UL);
+        for (var seed = first; seed < first + count; seed++)
+        {
+            var history = Run(seed, Variant.Shipping);
+            Assert.True(history.Violation is null, $"seed {seed}: {history.Violation}");
+            reads += (ulong)history.Reads;
+            changes += (ulong)history.Changes;
+            setChanges += (ulong)history.SetChanges;
+        }
+
+        output.WriteLine($"{count} seeds: {reads} reads, {changes} changes, of them {setChanges} of the acceptor set");
+
+        // A run in which nothing succeeds proves nothing.
+        Assert.True(reads > 5 * count && changes > 10 * count && setChanges > 2 * count, "too few operations completed");
+    }
 
     private void Caught(Variant variant)
     {
@@ -69,7 +89,7 @@ public sealed class RegisterSimulationTests(ITestOutputHelper output)
             }
         }
 
-        Assert.Fail($"not caught within {Seeds} seeds");
+        Assert.Fail($"the injected bug was not caught within {Seeds} seeds");
     }
 
     private static History Run(ulong seed, Variant variant)
@@ -87,18 +107,18 @@ public sealed class RegisterSimulationTests(ITestOutputHelper output)
         return simulation.History;
     }
 
-    private sealed class OneShort(RegisterPeer self) : RegisterProposer(self)
+    private sealed class QuorumOneShort(RegisterPeer self) : RegisterProposer(self)
     {
         protected override bool IsReached(Quorum quorum) =>
             quorum.Configuration.Voters.Count(quorum.Has) >= Math.Max(1, quorum.Configuration.QuorumSize - 1);
     }
 
-    private sealed class AnyValue(RegisterPeer self) : RegisterProposer(self)
+    private sealed class HighestAcceptedValueIgnored(RegisterPeer self) : RegisterProposer(self)
     {
         protected override bool IsBetter(Ballot held, Ballot offered) => true;
     }
 
-    private sealed class NoSecondWrite(RegisterPeer self) : RegisterProposer(self)
+    private sealed class SecondWriteSkipped(RegisterPeer self) : RegisterProposer(self)
     {
         protected override bool MayChangeAcceptors(bool decidedUnderItsOwnSet) => true;
     }

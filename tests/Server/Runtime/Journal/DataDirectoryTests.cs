@@ -141,6 +141,7 @@ public sealed class DataDirectoryTests : IDisposable
     }
 
     [SkippableFact]
+    [Trait(Tier.Name, Tier.Ci)]
     public void Open_HeldByAnotherProcess_NamesItsPid()
     {
         const string Script = """
@@ -163,6 +164,7 @@ public sealed class DataDirectoryTests : IDisposable
     }
 
     [SkippableFact]
+    [Trait(Tier.Name, Tier.Ci)]
     public void Open_HeldByUs_KeepsAnotherProcessOut()
     {
         const string Script = """
@@ -246,7 +248,7 @@ public sealed class DataDirectoryTests : IDisposable
         }
         catch (System.ComponentModel.Win32Exception)
         {
-            throw new SkipException("python3 plays the other process and is not here");
+            throw new SkipException("python3, which acts as the other process, is not installed");
         }
     }
 }

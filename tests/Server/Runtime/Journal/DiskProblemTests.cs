@@ -9,7 +9,8 @@ namespace Orleans.Doozer.Runtime.Tests.Journal;
 /// <summary>Tests a degraded disk on which votes can still be written.</summary>
 public sealed class DiskProblemTests : IDisposable
 {
-    private static readonly JournalOptions Options = new() { CheckpointPages = 20 };
+    // The clock is stopped, because the journal also reports a slow commit as a problem.
+    private static readonly JournalOptions Options = new() { CheckpointPages = 20, Time = new FakeTimeProvider() };
     private readonly ScratchDirectory _scratch = new();
     private long _slot;
 
@@ -19,6 +20,7 @@ public sealed class DiskProblemTests : IDisposable
     /// SQLite silently keeps pages that it cannot checkpoint in its WAL, which would grow until the disk is full.
     /// </summary>
     [SkippableFact]
+    [Trait(Tier.Name, Tier.Ci)]
     public async Task Append_DatabaseFileCannotBeWritten_IsReportedAndStopsWhileTheWalIsSmall()
     {
         Skip.IfNot(OperatingSystem.IsLinux(), "only Linux has /proc");
@@ -42,6 +44,7 @@ public sealed class DiskProblemTests : IDisposable
     }
 
     [Fact]
+    [Trait(Tier.Name, Tier.Ci)]
     public async Task Append_AnotherProcessHoldsALongRead_IsReportedUntilTheReadEnds()
     {
         await using var open = new OpenJournal(_scratch.Path, Options);

@@ -295,7 +295,7 @@ public abstract class JournalContractTests : IAsyncLifetime
         release.Set();
         await saved.WaitAsync(TestTimeout);
 
-        Assert.False(tooMany, "a third chunk was made while the first was not written");
+        Assert.False(tooMany, "the journal requested a third chunk before it had written the first");
         Assert.Equal(20, Journal.Snapshot("a")!.Length);
     }
 

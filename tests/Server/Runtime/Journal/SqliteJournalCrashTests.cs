@@ -9,6 +9,7 @@ namespace Orleans.Doozer.Runtime.Tests.Journal;
 /// A crash is simulated by copying the database files. A copy made on the writer thread is exact, because there is no other
 /// writer. Other threads copy only the growing write-ahead log, so those tests disable checkpoints.
 /// </summary>
+[Trait(Tier.Name, Tier.Ci)]
 public sealed class SqliteJournalCrashTests : IDisposable
 {
     private readonly ScratchDirectory _scratch = new();

@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using System.Text;
 using Orleans.Doozer.Consensus;
 using Orleans.Doozer.Runtime.Journal;
@@ -93,7 +92,7 @@ public sealed class SqliteJournalDamageTests : IDisposable
 
         // Writes in progress still complete.
         room = SpaceLevel.Little;
-        Assert.True(SpinWait.SpinUntil(() => open.Journal.IsFull, TimeSpan.FromSeconds(20)));
+        Assert.True(SpinWait.SpinUntil(() => open.Journal.IsFull, TestTimes.Hang));
         await open.Journal.AppendAsync("a", Accept(2));
 
         room = SpaceLevel.None;
@@ -102,7 +101,7 @@ public sealed class SqliteJournalDamageTests : IDisposable
         Assert.False(waiting.IsCompleted);
 
         room = SpaceLevel.Enough;
-        await waiting.WaitAsync(TimeSpan.FromSeconds(20));
+        await waiting.WaitAsync(TestTimes.Hang);
         Assert.Equal(3, open.Journal.Load("a").Slots().Length);
         Assert.False(open.Journal.IsFull);
     }
@@ -135,11 +134,11 @@ public sealed class SqliteJournalDamageTests : IDisposable
         using var stop = new CancellationTokenSource();
         asked = new();
         var saving = open.Journal.SaveSnapshotAsync("a", new Slot(1), [[1]], stop.Token);
-        await asked.Task.WaitAsync(TimeSpan.FromSeconds(20));
+        await asked.Task.WaitAsync(TestTimes.Hang);
 
         await stop.CancelAsync();
 
-        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => saving.WaitAsync(TimeSpan.FromSeconds(20)));
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => saving.WaitAsync(TestTimes.Hang));
     }
 
     [Fact]
@@ -211,13 +210,6 @@ public sealed class SqliteJournalDamageTests : IDisposable
         await using var again = new OpenJournal(path);
         Assert.Empty(acknowledged.Except(again.Journal.Load("a").Slots()));
         Assert.True(again.Journal.Load("b").Promised.Round >= acknowledged[^1] - 1);
-    }
-
-    private static bool Run(string program, params string[] arguments)
-    {
-        using var process = Process.Start(new ProcessStartInfo(program, arguments) { RedirectStandardError = true })!;
-        process.WaitForExit();
-        return process.ExitCode == 0;
     }
 
     private async Task FillAsync()

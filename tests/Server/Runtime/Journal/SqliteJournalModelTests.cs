@@ -6,6 +6,7 @@ namespace Orleans.Doozer.Runtime.Tests.Journal;
 
 /// <summary>Compares random writes to three stores against the in-memory journal. Several rows record what is decided, and they
 /// must be read together, including after a restart.</summary>
+[Trait(Tier.Name, Tier.Ci)]
 public sealed class SqliteJournalModelTests : IDisposable
 {
     private const int Steps = 60;

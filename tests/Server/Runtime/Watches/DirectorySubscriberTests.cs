@@ -9,7 +9,7 @@ public sealed class DirectorySubscriberTests : IDisposable
     private static readonly ReadStatus Joined = new(DoozerErrorCode.None, null, new(100), 100, "first");
     private static readonly ReadStatus NotJoined = new(DoozerErrorCode.Unavailable, null, default, 0);
     private static readonly DoozerException NoStore = new(DoozerErrorCode.Other, "there is no such store");
-    private readonly CancellationTokenSource _stop = new(TimeSpan.FromSeconds(10));
+    private readonly CancellationTokenSource _stop = new(TestTimes.Hang);
     private ReadStatus _gateway = Joined;
     private Func<string, ReadStatus> _subscribe = _ => Joined;
 

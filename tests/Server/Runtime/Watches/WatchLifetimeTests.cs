@@ -14,7 +14,6 @@ namespace Orleans.Doozer.Runtime.Tests.Watches;
 /// <summary>Where streams start, and how streams and directories are released, on a node whose clock is stopped.</summary>
 public sealed class WatchLifetimeTests : IDirectoryGrains, IDirectoryObserver, IAsyncLifetime
 {
-    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(10);
     private readonly NodeIdentity _identity = NodeIdentity.Open(new DoozerOptions { InMemory = true });
     private readonly DoozerMetrics _metrics = new();
     private readonly MemoryJournal _journal = new();
@@ -69,7 +68,7 @@ public sealed class WatchLifetimeTests : IDirectoryGrains, IDirectoryObserver, I
 
         _host.WatchStreams.Remove(id);
 
-        Assert.Equal(DoozerErrorCode.Unavailable, (await pending.WaitAsync(Timeout)).Status.Error);
+        Assert.Equal(DoozerErrorCode.Unavailable, (await pending.WaitAsync(TestTimes.Hang)).Status.Error);
     }
 
     [Fact]
@@ -81,7 +80,7 @@ public sealed class WatchLifetimeTests : IDirectoryGrains, IDirectoryObserver, I
         _host.Machine!.Apply(_host.Machine.Applied.Next, BatchCodec.Encode([.. Enumerable.Repeat(command, 100)]));
         Tree.RouteAppliedChanges();
 
-        var batch = await _delivered.Task.WaitAsync(Timeout);
+        var batch = await _delivered.Task.WaitAsync(TestTimes.Hang);
         Assert.Equal(DoozerErrorCode.None, batch.Status.Error);
         Assert.Equal(new Revision(100), Assert.Single(batch.Events).Revision);
     }
@@ -125,7 +124,7 @@ public sealed class WatchLifetimeTests : IDirectoryGrains, IDirectoryObserver, I
 
         Tree.Sweep();
 
-        await _called.Task.WaitAsync(Timeout);
+        await _called.Task.WaitAsync(TestTimes.Hang);
     }
 
     private Subscription Subscribe(string glob) => Tree.Subscribe(new(new(1)), Glob.Parse(glob), new(1));

@@ -15,7 +15,7 @@ public sealed class OneNode : IAsyncLifetime
     /// <summary>A directory that no other test uses.</summary>
     public string NewDirectory() => $"/t{Interlocked.Increment(ref _used)}";
 
-    public async Task InitializeAsync() => _cluster = await DoozerTestCluster.StartAsync(1);
+    public async Task InitializeAsync() => _cluster = await StableCluster.StartAsync(1);
 
     public async Task DisposeAsync() => await Cluster.DisposeAsync();
 }

@@ -43,11 +43,11 @@ internal sealed class Site : IAsyncDisposable
 
     public static async Task<Site> StartAsync(DoozerTestNode node, Action<DoozerViewerOptions>? configure = null, TimeProvider? time = null)
     {
-        var options = new DoozerViewerOptions { Address = new(IPAddress.Loopback, 0) };
+        var options = new DoozerViewerOptions { Address = new(IPAddress.Loopback, 0), SendTimeout = TestTimes.Hang };
         configure?.Invoke(options);
         var shown = new ViewerNode();
         shown.Serve(node.Services);
-        return new(await ViewerHost.StartAsync(shown, options, time: time), shown, node);
+        return new(await ViewerHost.StartAsync(shown, options, time: time ?? new ExtendedTimeouts()), shown, node);
     }
 
     public static Task<Site> StartWithSecretsAsync(DoozerTestNode node, Action<DoozerViewerOptions>? configure = null, TimeProvider? time = null) =>
