@@ -27,7 +27,7 @@ internal sealed class Upgrade(ScriptRun run, DoozerdCluster cluster, ScriptLoad 
         applications.Start(Callers);
         load.Start();
         await load.WaitForWritesAsync(100, run.Stop);
-        await Wait.UntilAsync(() => Task.FromResult(applications.Take().Writes.Length > Callers), "the applications write", stop: run.Stop);
+        await WaitForWritesAsync(applications);
         await using var client = DoozerClient.Connect(cluster.Uri);
         var readsTimes = await client.WalkAsync($"/ctl/node/*/{StoreFormat.FileName}", cancellationToken: run.Stop)
             .AnyAsync(file => StoreFormat.Parse(file.Text) >= StoreFormat.Stamps, run.Stop);
@@ -52,6 +52,20 @@ internal sealed class Upgrade(ScriptRun run, DoozerdCluster cluster, ScriptLoad 
         await Wait.UntilAsync(async () => await GetTimeAsync(client) is not null, "the store keeps times", stop: run.Stop);
         await load.WaitForWritesAsync(100, run.Stop);
         return $"no write was refused; {await load.StopAndCheckAsync()}";
+    }
+
+    /// <summary>Waits until the applications write. The count spans the polls, so it requires no particular throughput.</summary>
+    private async Task WaitForWritesAsync(SoakLoad applications)
+    {
+        var writes = 0;
+        await Wait.UntilAsync(
+            () =>
+            {
+                writes += applications.Take().Writes.Length;
+                return Task.FromResult(writes > Callers);
+            },
+            "the applications write",
+            stop: run.Stop);
     }
 
     /// <summary>Returns the store's time, or null while some node cannot read timestamps.</summary>
