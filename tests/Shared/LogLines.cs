@@ -17,10 +17,10 @@ internal sealed class LogLines : ILoggerProvider, ILoggerFactory
     /// <summary>Waits until a matching line is logged.</summary>
     public async Task UntilAsync(Predicate<string> isIt)
     {
-        using var patience = new CancellationTokenSource(TimeSpan.FromSeconds(20));
+        using var timeout = new CancellationTokenSource(TestTimes.Hang);
         while (!_lines.Any(kept => isIt(kept.Line)))
         {
-            await _written.WaitAsync(patience.Token);
+            await _written.WaitAsync(timeout.Token);
         }
     }
 
