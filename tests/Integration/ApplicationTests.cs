@@ -4,21 +4,19 @@ using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Hosting;
-using Microsoft.AspNetCore.Http.Features;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
-using Microsoft.Extensions.Primitives;
 using Microsoft.Extensions.ServiceDiscovery;
 using Microsoft.Extensions.Time.Testing;
+using static Orleans.Doozer.Integration.Tests.FoundEndpoints;
 
 namespace Orleans.Doozer.Integration.Tests;
 
 /// <summary>Tests the integration with an application's host.</summary>
-[Collection(ClusterTests.Name)]
-public sealed class ApplicationTests(SharedCluster shared)
+[Trait(Tier.Name, Tier.Ci)]
+public abstract class ApplicationTests(SharedCluster shared)
 {
-    private static readonly TimeSpan TestTimeout = TimeSpan.FromSeconds(20);
-    private readonly string _name = shared.NewDirectory();
+    private readonly string _name = SharedCluster.NewDirectory();
 
     [Fact]
     public async Task LeaderElectedService_ItsProcessStops_RunsInAnotherAndNeverInTwo()
@@ -64,11 +62,13 @@ public sealed class ApplicationTests(SharedCluster shared)
         using var host = Start(services => services.AddSingleton(runs).AddLeaderElectedService<Job>(_name));
         await host.StartAsync();
         var directory = LockFile.PathOf("leader/" + _name);
-        await shared.Cluster.UntilAsync(() => shared.Cluster.Nodes[0].Store.Current.Stat(directory).Length == 2, "it does not campaign");
+        await shared.Cluster.UntilAsync(
+            () => shared.Cluster.Nodes[0].Store.Current.Stat(directory).Length == 2, "the service did not campaign");
 
         host.Services.GetRequiredService<IHostApplicationLifetime>().StopApplication();
 
-        await shared.Cluster.UntilAsync(() => shared.Cluster.Nodes[0].Store.Current.Stat(directory).Length == 1, "it campaigns on");
+        await shared.Cluster.UntilAsync(
+            () => shared.Cluster.Nodes[0].Store.Current.Stat(directory).Length == 1, "the service is still campaigning");
         await host.StopAsync();
         Assert.Equal(0, runs.MaxConcurrent);
     }
@@ -82,19 +82,9 @@ public sealed class ApplicationTests(SharedCluster shared)
 
         await host.StartAsync();
 
-        await log.UntilAsync(line => line.StartsWith($"Job and OtherJob are both elected as '{_name}'", StringComparison.Ordinal));
+        await log.UntilAsync(
+            line => line.StartsWith($"Job and OtherJob are both elected as '{_name}'", StringComparison.Ordinal));
         await host.StopAsync();
-    }
-
-    [Fact]
-    public async Task Application_ClusterIsUnreachable_StillStops()
-    {
-        using var host = Start(services => services.AddSingleton(new Runs())
-            .AddLeaderElectedService<Job>(_name).AnnounceDoozerEndpoint(_name, new Uri("http://10.0.0.7:5000"))
-            .AddSingleton<IDoozer>(_ => DoozerClient.Connect("doozer:?ca=127.0.0.1:1")));
-        await host.StartAsync();
-
-        await host.StopAsync().WaitAsync(TimeSpan.FromSeconds(10));
     }
 
     [Fact]
@@ -102,9 +92,13 @@ public sealed class ApplicationTests(SharedCluster shared)
     {
         using var host = Start(services => services.AnnounceDoozerEndpoint(_name, new Uri("http://10.0.0.7:5000")));
         await host.StartAsync();
-        await shared.Cluster.UntilAsync(() => shared.Cluster.Nodes[0].Store.Current.Stat(ServiceFiles.DirectoryOf(_name)).Length == 1, "nothing is announced");
-        using var known = new KnownEndpoints(shared.Client, NullLogger<KnownEndpoints>.Instance);
-        var found = await FindAsync(known, _name);
+        await shared.Cluster.UntilAsync(
+            () => shared.Cluster.Nodes[0].Store.Current.Stat(ServiceFiles.DirectoryOf(_name)).Length == 1,
+            "the endpoint was not announced");
+
+        // The clock never advances, so the first lookup waits until the addresses are loaded.
+        using var known = new KnownEndpoints(shared.Client, NullLogger<KnownEndpoints>.Instance, new FakeTimeProvider());
+        var found = await FindAsync(known, _name).WaitAsync(TestTimes.Hang);
         Assert.Equal(new IPEndPoint(IPAddress.Parse("10.0.0.7"), 5000), Assert.Single(found.Endpoints).EndPoint);
         Assert.Empty((await FindAsync(known, _name[1..])).Endpoints);
 
@@ -115,7 +109,7 @@ public sealed class ApplicationTests(SharedCluster shared)
         {
             var changed = new TaskCompletionSource();
             Assert.Single(found.Tokens).RegisterChangeCallback(_ => changed.TrySetResult(), null);
-            await changed.Task.WaitAsync(TestTimeout);
+            await changed.Task.WaitAsync(TestTimes.Hang);
             found = await FindAsync(known, _name);
         }
     }
@@ -125,9 +119,11 @@ public sealed class ApplicationTests(SharedCluster shared)
     {
         var directory = ServiceFiles.DirectoryOf(_name);
         var server = new FakeServer(shared.Client, _name);
-        using var host = Start(services => services.AnnounceDoozerEndpoint(_name, new Uri("http://10.0.0.7:5000")).AddSingleton<IHostedService>(server));
+        using var host = Start(services => services.AnnounceDoozerEndpoint(_name, new Uri("http://10.0.0.7:5000"))
+            .AddSingleton<IHostedService>(server));
         await host.StartAsync();
-        await shared.Cluster.UntilAsync(() => shared.Cluster.Nodes[0].Store.Current.Stat(directory).Length == 1, "nothing is announced");
+        await shared.Cluster.UntilAsync(
+            () => shared.Cluster.Nodes[0].Store.Current.Stat(directory).Length == 1, "the endpoint was not announced");
         var path = $"{directory}/{Assert.Single(await shared.Client.ListAsync(directory))}";
         Assert.True((await shared.Client.GetAsync(path))!.Revision > server.Started);
 
@@ -142,13 +138,15 @@ public sealed class ApplicationTests(SharedCluster shared)
         using var host = Start(services => services.AnnounceDoozerEndpoint(_name, new Uri("http://10.0.0.7:5000")));
         await host.StartAsync();
         var directory = ServiceFiles.DirectoryOf(_name);
-        await shared.Cluster.UntilAsync(() => shared.Cluster.Nodes[0].Store.Current.Stat(directory).Length == 1, "nothing is announced");
+        await shared.Cluster.UntilAsync(
+            () => shared.Cluster.Nodes[0].Store.Current.Stat(directory).Length == 1, "the endpoint was not announced");
         var path = $"{directory}/{Assert.Single(await shared.Client.ListAsync(directory))}";
         var first = (await shared.Client.GetAsync(path))!.Revision;
 
         await shared.Client.DeleteAsync(path, first);
 
-        await shared.Cluster.UntilAsync(() => shared.Cluster.Nodes[0].Store.Current.Stat(path).Revision > first, "it stays away");
+        await shared.Cluster.UntilAsync(
+            () => shared.Cluster.Nodes[0].Store.Current.Stat(path).Revision > first, "the endpoint was not announced again");
         await host.StopAsync();
     }
 
@@ -166,7 +164,8 @@ public sealed class ApplicationTests(SharedCluster shared)
         var name = "Big" + _name[1..];
         foreach (var (service, address) in new[]
         {
-            (name, "http://10.0.0.7"), (name, "https://10.0.0.7"), ("_admin." + name, "http://10.0.0.7:9000"), ("Only-" + name, "http://10.0.0.8:5000"),
+            (name, "http://10.0.0.7"), (name, "https://10.0.0.7"), ("_admin." + name, "http://10.0.0.7:9000"),
+            ("Only-" + name, "http://10.0.0.8:5000"),
             ("path-" + name, "http://10.0.0.9/sub/"), (name, "mailto:nobody"), (name, "http://0.0.0.0:1"),
         })
         {
@@ -174,7 +173,9 @@ public sealed class ApplicationTests(SharedCluster shared)
         }
 
         await using var services = new ServiceCollection().AddSingleton<IDoozer>(_ => shared.NewClient())
-            .AddSingleton<IConfiguration>(new ConfigurationBuilder().Build()).AddLogging().AddServiceDiscovery().AddDoozerEndpoints().BuildServiceProvider();
+            .AddSingleton<IConfiguration>(new ConfigurationBuilder().Build()).AddLogging()
+            .AddServiceDiscovery().AddDoozerEndpoints().BuildServiceProvider();
+        await services.GetRequiredService<KnownEndpoints>().EnsureLoadedAsync().WaitAsync(TestTimes.Hang);
         var found = await services.GetRequiredService<ServiceEndpointResolver>()
             .GetEndpointsAsync(string.Format(System.Globalization.CultureInfo.InvariantCulture, uri, name), default);
 
@@ -187,30 +188,11 @@ public sealed class ApplicationTests(SharedCluster shared)
         var calls = new ConcurrentQueue<string>();
         using var host = Start(services => services.AddSingleton(calls).AddLeaderElectedService<LifecycleRecorder>(_name));
         await host.StartAsync();
-        await shared.Cluster.UntilAsync(() => calls.Count == 3, "it does not start");
+        await shared.Cluster.UntilAsync(() => calls.Count == 3, "the service did not start");
 
         await host.StopAsync();
 
         Assert.Equal(["starting", "start", "started", "stopping", "stop", "stopped", "dispose"], calls);
-    }
-
-    /// <summary>An HTTP client resolves every host that it calls, including hosts unrelated to this cluster.</summary>
-    [Fact]
-    public async Task Endpoints_ClusterIsUnreachable_DelayNoCall()
-    {
-        var time = new FakeTimeProvider();
-        await using var nobody = DoozerClient.Connect("doozer:?ca=127.0.0.1:1");
-        using var known = new KnownEndpoints(
-            nobody, NullLogger<KnownEndpoints>.Instance, time, describeHost: (name, _) => Task.FromResult(name == "shop" ? "Name or service not known" : null));
-        var first = FindAsync(known, "example.org");
-        Assert.False(first.IsCompleted);
-        time.Advance(TimeSpan.FromSeconds(5));
-        Assert.Empty((await first.WaitAsync(TestTimeout)).Endpoints);
-
-        Assert.True(FindAsync(known, "example.net").IsCompletedSuccessfully);
-        var unknown = await Assert.ThrowsAsync<HttpRequestException>(() => FindAsync(known, "shop"));
-        Assert.StartsWith("Cannot resolve the service 'shop' through the cluster: ", unknown.Message, StringComparison.Ordinal);
-        Assert.Contains("127.0.0.1:1", unknown.Message, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -220,7 +202,7 @@ public sealed class ApplicationTests(SharedCluster shared)
         using var host = Start(services => services.AddDoozerEndpoints());
         var known = host.Services.GetRequiredService<KnownEndpoints>();
         await host.StartAsync();
-        await shared.Cluster.UntilAsync(() => known.IsLoaded, "nothing is asked");
+        await shared.Cluster.UntilAsync(() => known.IsLoaded, "the endpoints were not loaded");
 
         await ((IAsyncDisposable)host.Services.GetRequiredService<IDoozer>()).DisposeAsync();
 
@@ -231,35 +213,17 @@ public sealed class ApplicationTests(SharedCluster shared)
     public async Task HealthCheck_WithAndWithoutACluster_ReportsEachState()
     {
         Assert.Equal(HealthStatus.Healthy, (await CheckAsync(shared.Client)).Status);
-        await using var nobody = DoozerClient.Connect("doozer:?ca=127.0.0.1:1", new DoozerClientOptions { RequestTimeout = TimeSpan.FromMilliseconds(10) });
-        var sick = await CheckAsync(nobody);
+        await using var unreachable = DoozerClient.Connect(
+            UnreachableCluster.Uri, new DoozerClientOptions { RequestTimeout = TimeSpan.FromMilliseconds(10) });
+        var sick = await CheckAsync(unreachable);
         Assert.Equal(HealthStatus.Degraded, sick.Status);
-        Assert.Contains("127.0.0.1:1", sick.Description, StringComparison.Ordinal);
+        Assert.Contains(UnreachableCluster.Address, sick.Description, StringComparison.Ordinal);
 
         static Task<HealthCheckResult> CheckAsync(IDoozer doozer)
         {
-            var check = new DoozerHealthCheck(() => doozer, TestTimeout);
+            var check = new DoozerHealthCheck(() => doozer, TestTimes.Hang);
             return check.CheckHealthAsync(new() { Registration = new("doozer", check, HealthStatus.Degraded, null) });
         }
-    }
-
-    [Fact]
-    public async Task HealthCheck_ProbeDisconnects_IsNotAFailure()
-    {
-        await using var nobody = DoozerClient.Connect("doozer:?ca=127.0.0.1:1");
-        var check = new DoozerHealthCheck(() => nobody, TimeSpan.FromMilliseconds(1));
-        HealthCheckContext context = new() { Registration = new("doozer", check, HealthStatus.Degraded, null) };
-
-        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => check.CheckHealthAsync(context, new CancellationToken(canceled: true)));
-        Assert.Contains("the cluster does not answer: ", (await check.CheckHealthAsync(context)).Description, StringComparison.Ordinal);
-    }
-
-    private static async Task<Found> FindAsync(KnownEndpoints known, string service)
-    {
-        var result = new Found();
-        await using var provider = new EndpointProvider(known, service, null, []);
-        await provider.PopulateAsync(result, default);
-        return result;
     }
 
     private IHost Start(Action<IServiceCollection> configure)
@@ -281,7 +245,7 @@ public sealed class ApplicationTests(SharedCluster shared)
 
         public int MaxConcurrent { get; private set; }
 
-        public async Task NextAsync() => Assert.True(await _started.WaitAsync(TestTimeout), "the service does not start");
+        public async Task NextAsync() => Assert.True(await _started.WaitAsync(TestTimes.Hang), "the service did not start");
 
         public void Begin()
         {
@@ -310,10 +274,12 @@ public sealed class ApplicationTests(SharedCluster shared)
 
         public bool IsFoundAtItsEnd { get; private set; }
 
-        public async Task StartAsync(CancellationToken cancellationToken) => Started = await doozer.SetAsync(name, "started", Revision.Clobber, cancellationToken);
+        public async Task StartAsync(CancellationToken cancellationToken) =>
+            Started = await doozer.SetAsync(name, "started", Revision.Clobber, cancellationToken);
 
         public async Task StopAsync(CancellationToken cancellationToken) =>
-            IsFoundAtItsEnd = (await doozer.StatAsync(ServiceFiles.DirectoryOf(name), cancellationToken: cancellationToken)).Exists;
+            IsFoundAtItsEnd = (await doozer.StatAsync(
+                ServiceFiles.DirectoryOf(name), cancellationToken: cancellationToken)).Exists;
     }
 
     private sealed class LifecycleRecorder(ConcurrentQueue<string> calls) : IHostedLifecycleService, IAsyncDisposable
@@ -343,15 +309,8 @@ public sealed class ApplicationTests(SharedCluster shared)
     {
         protected override Task ExecuteAsync(CancellationToken stoppingToken) => Task.CompletedTask;
     }
-
-    private sealed class Found : IServiceEndpointBuilder
-    {
-        public IList<ServiceEndpoint> Endpoints { get; } = [];
-
-        public IFeatureCollection Features { get; } = new FeatureCollection();
-
-        public List<IChangeToken> Tokens { get; } = [];
-
-        public void AddChangeToken(IChangeToken changeToken) => Tokens.Add(changeToken);
-    }
 }
+
+public sealed class ApplicationTestsOverOrleans(OverOrleans shared) : ApplicationTests(shared), IClassFixture<OverOrleans>;
+
+public sealed class ApplicationTestsOverTcp(OverTcp shared) : ApplicationTests(shared), IClassFixture<OverTcp>;

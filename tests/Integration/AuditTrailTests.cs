@@ -2,7 +2,6 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Time.Testing;
 using Orleans.Doozer.Runtime.Access;
-using Orleans.Doozer.TestingHost;
 
 namespace Orleans.Doozer.Integration.Tests;
 
@@ -11,10 +10,11 @@ public sealed class AuditTrailTests
     private const string Category = "Orleans.Doozer.Audit";
 
     [Fact]
+    [Trait(Tier.Name, Tier.Ci)]
     public async Task Write_BelowCtl_IsAuditedWithoutItsValue()
     {
         using var log = new LogLines();
-        await using var cluster = await DoozerTestCluster.StartAsync(1, options =>
+        await using var cluster = await TestCluster.StartAsync(1, options =>
         {
             options.ConfigureSilo = silo => silo.Services.AddSingleton<ILoggerProvider>(log);
             options.ConfigureDoozerClient = client => client.Owner = "night shift";

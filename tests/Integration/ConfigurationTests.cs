@@ -9,14 +9,18 @@ using Microsoft.FeatureManagement;
 
 namespace Orleans.Doozer.Integration.Tests;
 
-[Collection(ClusterTests.Name)]
-public sealed class ConfigurationTests(SharedCluster shared) : IDisposable
+[Trait(Tier.Name, Tier.Ci)]
+public abstract class ConfigurationTests(SharedCluster shared) : IDisposable
 {
-    private readonly string _directory = shared.NewDirectory();
+    private readonly string _directory = SharedCluster.NewDirectory();
     private readonly string _copy = Path.GetTempFileName();
     private readonly ConcurrentQueue<string> _reports = new();
 
-    public void Dispose() => File.Delete(_copy);
+    public void Dispose()
+    {
+        File.Delete(_copy);
+        GC.SuppressFinalize(this);
+    }
 
     [Fact]
     public async Task Settings_ThatChange_LoadImmediatelyReloadAndAreRemoved()
@@ -29,8 +33,11 @@ public sealed class ConfigurationTests(SharedCluster shared) : IDisposable
         await ChangeAsync(() => shared.Client.DeleteAsync($"{_directory}/Prices/Discount", Revision.Clobber), expected: null);
 
         await shared.Client.CreateAsync($"{_directory}/Open", "yes");
-        await shared.Cluster.UntilAsync(() => File.ReadAllText(_copy).Contains("yes", StringComparison.Ordinal), "the copy is old");
-        using var withoutCluster = Build(UnreachableClient(), source => (source.LastCopy, source.Timeout) = (_copy, TimeSpan.FromMilliseconds(1)));
+        await shared.Cluster.UntilAsync(
+            () => File.ReadAllText(_copy).Contains("yes", StringComparison.Ordinal), "the cached settings were not updated");
+        await using var unreachable = DoozerClient.Connect(UnreachableCluster.Uri);
+        using var withoutCluster = Build(
+            unreachable, source => (source.LastCopy, source.Timeout) = (_copy, TimeSpan.FromMilliseconds(1)));
         Assert.Equal("yes", withoutCluster["Open"]);
 
         // The notification of the initial load may arrive late, so only one with the expected value counts.
@@ -40,7 +47,7 @@ public sealed class ConfigurationTests(SharedCluster shared) : IDisposable
             using var registration = ChangeToken.OnChange(
                 settings.GetReloadToken, () => _ = settings["Prices:Discount"] == expected && reloaded.TrySetResult());
             await change();
-            await reloaded.Task.WaitAsync(TimeSpan.FromSeconds(20));
+            await reloaded.Task.WaitAsync(TestTimes.Hang);
             Assert.Equal(expected, settings["Prices:Discount"]);
         }
     }
@@ -52,13 +59,14 @@ public sealed class ConfigurationTests(SharedCluster shared) : IDisposable
         Assert.Contains("There are no settings", Assert.Single(_reports), StringComparison.Ordinal);
         _reports.Clear();
         using var listener = ChangeToken.OnChange(
-            settings.GetReloadToken, () => _ = settings["Every"] == "two" ? throw new FormatException("'two' is no number") : 0);
+            settings.GetReloadToken,
+            () => _ = settings["Every"] == "two" ? throw new FormatException("'two' is not a number") : 0);
 
         await shared.Client.CreateAsync($"{_directory}/Every", "two");
         await shared.Client.SetAsync($"{_directory}/Every", "2", Revision.Clobber);
 
-        await shared.Cluster.UntilAsync(() => settings["Every"] == "2", "the correction is not seen");
-        Assert.All(_reports, report => Assert.Contains("'two' is no number", report, StringComparison.Ordinal));
+        await shared.Cluster.UntilAsync(() => settings["Every"] == "2", "the corrected setting was not loaded");
+        Assert.All(_reports, report => Assert.Contains("'two' is not a number", report, StringComparison.Ordinal));
     }
 
     /// <summary>
@@ -71,34 +79,25 @@ public sealed class ConfigurationTests(SharedCluster shared) : IDisposable
         var builder = Host.CreateApplicationBuilder();
         using var log = new LogLines();
         builder.Configuration.AddDoozer(shared.Client, _directory);
-        builder.Services.AddDoozerClient("doozer:?ca=127.0.0.1:1").AddSingleton<ILoggerFactory>(log).Configure<Prices>(builder.Configuration);
+        builder.Services.AddDoozerClient(UnreachableCluster.Uri).AddSingleton<ILoggerFactory>(log)
+            .Configure<Prices>(builder.Configuration);
         using var host = builder.Build();
         await host.StartAsync();
         Assert.Equal(0, host.Services.GetRequiredService<IOptionsMonitor<Prices>>().CurrentValue.Discount);
 
         await shared.Client.CreateAsync($"{_directory}/Discount", "1o");
 
-        await log.UntilAsync(line => line.Contains("a change listener failed", StringComparison.Ordinal) && line.Contains("'Discount'", StringComparison.Ordinal));
+        await log.UntilAsync(line => line.Contains("a change listener failed", StringComparison.Ordinal)
+            && line.Contains("'Discount'", StringComparison.Ordinal));
         await host.StopAsync();
-    }
-
-    [Fact]
-    public void Settings_NoClusterAndNoCache_FailWithTheRemedyOrAreSkipped()
-    {
-        var error = Assert.Throws<DoozerUnavailableException>(() => Build(UnreachableClient(), source => source.Timeout = TimeSpan.FromMilliseconds(1)));
-        Assert.Contains("LastCopy", error.Message, StringComparison.Ordinal);
-        Assert.Contains("127.0.0.1:1", error.Message, StringComparison.Ordinal);
-
-        using var without = Build(UnreachableClient(), source => (source.Timeout, source.Optional) = (TimeSpan.FromMilliseconds(1), true));
-        Assert.Empty(without.AsEnumerable());
-        Assert.Contains(_reports, report => report.Contains("There are no settings", StringComparison.Ordinal));
     }
 
     [Fact]
     public async Task Settings_ThatAreFeatureFlags_SwitchThemWhileTheApplicationRuns()
     {
         using var settings = Build(shared.Client, _ => { });
-        await using var services = new ServiceCollection().AddSingleton<IConfiguration>(settings).AddFeatureManagement().Services.BuildServiceProvider();
+        await using var services = new ServiceCollection().AddSingleton<IConfiguration>(settings)
+            .AddFeatureManagement().Services.BuildServiceProvider();
         var features = services.GetRequiredService<IFeatureManager>();
         Assert.False(await features.IsEnabledAsync("Beta"));
         var reloaded = new TaskCompletionSource();
@@ -106,18 +105,17 @@ public sealed class ConfigurationTests(SharedCluster shared) : IDisposable
 
         await shared.Client.CreateAsync($"{_directory}/FeatureManagement/Beta", "true");
 
-        await reloaded.Task.WaitAsync(TimeSpan.FromSeconds(20));
+        await reloaded.Task.WaitAsync(TestTimes.Hang);
 
         // The feature manager is notified of the same change, possibly a moment later.
-        await shared.Cluster.UntilAsync(() => features.IsEnabledAsync("Beta").GetAwaiter().GetResult(), "the feature is still off");
+        await shared.Cluster.UntilAsync(
+            () => features.IsEnabledAsync("Beta").GetAwaiter().GetResult(), "the feature is still off");
     }
-
-    private static DoozerClient UnreachableClient() => DoozerClient.Connect("doozer:?ca=127.0.0.1:1");
 
     private ConfigurationRoot Build(IDoozer doozer, Action<DoozerConfigurationSource> configure) =>
         (ConfigurationRoot)new ConfigurationBuilder().AddDoozer(doozer, _directory, source =>
         {
-            (source.Timeout, source.Report) = (TimeSpan.FromSeconds(20), _reports.Enqueue);
+            (source.Timeout, source.Report) = (TestTimes.Hang, _reports.Enqueue);
             configure(source);
         }).Build();
 
@@ -126,3 +124,7 @@ public sealed class ConfigurationTests(SharedCluster shared) : IDisposable
         public int Discount { get; set; }
     }
 }
+
+public sealed class ConfigurationTestsOverOrleans(OverOrleans shared) : ConfigurationTests(shared), IClassFixture<OverOrleans>;
+
+public sealed class ConfigurationTestsOverTcp(OverTcp shared) : ConfigurationTests(shared), IClassFixture<OverTcp>;

@@ -8,6 +8,7 @@ using Orleans.Metadata;
 namespace Orleans.Doozer.Integration.Tests;
 
 /// <summary>Votes, writes and watches belong to the silo and must outlive every activation.</summary>
+[Trait(Tier.Name, Tier.Ci)]
 public sealed class DeactivationTests
 {
     private const int Nodes = 3;
@@ -19,10 +20,10 @@ public sealed class DeactivationTests
     public async Task Grains_DeactivatedRepeatedlyUnderLoad_LoseNoWriteAndNoEvent()
     {
         var activations = new ActivationCounter();
-        await using var cluster = await DoozerTestCluster.StartAsync(
+        await using var cluster = await TestCluster.StartAsync(
             Nodes,
             options => options.ConfigureSilo = silo => silo.Services.AddSingleton<IIncomingGrainCallFilter>(activations));
-        using var timeout = new CancellationTokenSource(TimeSpan.FromSeconds(90));
+        using var timeout = new CancellationTokenSource(TestTimes.Hang);
         IDoozer[] clients = [cluster.Client, .. Enumerable.Range(0, Nodes).Select(cluster.ClientOf)];
         var from = (await cluster.Client.RevisionAsync()).Next;
         var watches = Array.ConvertAll(clients, WatchUntilTheEndAsync);

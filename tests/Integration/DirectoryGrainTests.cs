@@ -8,11 +8,10 @@ using Orleans.Doozer.TestingHost;
 namespace Orleans.Doozer.Integration.Tests;
 
 /// <summary>Tests the lifetime of directory grains, their reads and their access control.</summary>
-[Collection(ClusterTests.Name)]
-public sealed class DirectoryGrainTests(SharedCluster shared)
+[Trait(Tier.Name, Tier.Ci)]
+public abstract class DirectoryGrainTests(SharedCluster shared)
 {
-    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(60);
-    private readonly string _directory = shared.NewDirectory();
+    private readonly string _directory = SharedCluster.NewDirectory();
 
     private DoozerTestCluster Cluster => shared.Cluster;
 
@@ -59,7 +58,7 @@ public sealed class DirectoryGrainTests(SharedCluster shared)
 
         host.WatchStreams.Change(new(stream, 1, [new(_directory + "/*", next), new(_directory + "/a/b/x", next)], []));
         await shared.Client.CreateAsync(_directory + "/a/b/x", default);
-        Assert.Single((await host.WatchStreams.FollowAsync(new(stream, Timeout, 10), default)).Events);
+        Assert.Single((await host.WatchStreams.FollowAsync(new(stream, TestTimes.Hang, 10), default)).Events);
         SweepTwice(host);
 
         await ExpectAsync(_directory, _directory + "/a/b");
@@ -71,7 +70,7 @@ public sealed class DirectoryGrainTests(SharedCluster shared)
 
         async Task ExpectAsync(params string[] paths)
         {
-            using var timeout = new CancellationTokenSource(Timeout);
+            using var timeout = new CancellationTokenSource(TestTimes.Hang);
             var keys = paths.Select(path => DirectoryGrainKeys.Create("default", node.Id.Value, path)).ToHashSet();
             while (!keys.SetEquals((await FindGrainsAsync()).Select(grain => grain.GrainId.Key.ToString()!)))
             {
@@ -85,7 +84,7 @@ public sealed class DirectoryGrainTests(SharedCluster shared)
     public async Task Watches_WhileTheirGrainsAreDeactivatedUnderLoad_LoseNoEvent()
     {
         const int Deactivations = 30;
-        using var timeout = new CancellationTokenSource(Timeout);
+        using var timeout = new CancellationTokenSource(TestTimes.Hang);
         var start = (await shared.Client.RevisionAsync()).Next;
         string[] globs = [_directory + "/**", _directory + "/a/**", _directory + "/a/b/*"];
         var watches = Array.ConvertAll(globs, glob => CollectUntilEndAsync(glob, start, timeout.Token));
@@ -128,3 +127,7 @@ public sealed class DirectoryGrainTests(SharedCluster shared)
         grain => grain.GrainType.Contains(nameof(DirectoryGrain), StringComparison.Ordinal)
             && (grain.GrainId.Key + "/").Contains(_directory + "/", StringComparison.Ordinal));
 }
+
+public sealed class DirectoryGrainTestsOverOrleans(OverOrleans shared) : DirectoryGrainTests(shared), IClassFixture<OverOrleans>;
+
+public sealed class DirectoryGrainTestsOverTcp(OverTcp shared) : DirectoryGrainTests(shared), IClassFixture<OverTcp>;

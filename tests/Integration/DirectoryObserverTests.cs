@@ -2,18 +2,17 @@ using System.Collections.Concurrent;
 using System.Threading.Channels;
 using Orleans.Doozer.Grains;
 using Orleans.Doozer.Runtime.Node;
-using Orleans.Doozer.TestingHost;
 
 namespace Orleans.Doozer.Integration.Tests;
 
 /// <summary>Observers of directory grains, and <see cref="DirectorySubscriber"/>.</summary>
-[Collection(ClusterTests.Name)]
-public sealed class DirectoryObserverTests(SharedCluster shared) : IDisposable
+[Trait(Tier.Name, Tier.Ci)]
+public sealed class DirectoryObserverTests(OverOrleans shared) : IClassFixture<OverOrleans>, IDisposable
 {
     private static readonly TimeSpan NoHeartbeat = TimeSpan.FromMinutes(1);
     private static readonly TimeSpan FastHeartbeat = TimeSpan.FromMilliseconds(100);
-    private readonly string _directory = shared.NewDirectory();
-    private readonly CancellationTokenSource _stop = new(TimeSpan.FromSeconds(60));
+    private readonly string _directory = SharedCluster.NewDirectory();
+    private readonly CancellationTokenSource _stop = new(TestTimes.Hang);
 
     public void Dispose()
     {
@@ -114,7 +113,7 @@ public sealed class DirectoryObserverTests(SharedCluster shared) : IDisposable
     public async Task Subscriber_LostAcknowledgementsAndASiloRestart_HandlesEachChangeOnce()
     {
         var filter = new LoseAcknowledgements();
-        await using var cluster = await DoozerTestCluster.StartAsync(1, options =>
+        await using var cluster = await TestCluster.StartAsync(1, options =>
         {
             options.OnDisk = true;
             options.ConfigureNode = (_, node) => node.History = 50;

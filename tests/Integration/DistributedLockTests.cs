@@ -1,11 +1,12 @@
-
 namespace Orleans.Doozer.Integration.Tests;
 
 /// <summary>Tests the guarantees that the DistributedLock library documents for every implementation of its interfaces.</summary>
-[Collection(ClusterTests.Name)]
-public sealed class DistributedLockTests(SharedCluster shared) : IAsyncLifetime
+/// <remarks>The two transports share a collection, because some tests use fixed lock names.</remarks>
+[Collection(nameof(DistributedLockTests))]
+[Trait(Tier.Name, Tier.Ci)]
+public abstract class DistributedLockTests(SharedCluster shared) : IAsyncLifetime
 {
-    private readonly string _name = shared.NewDirectory();
+    private readonly string _name = SharedCluster.NewDirectory();
     private readonly DoozerClient _client = shared.NewClient();
 
     private DoozerLockProvider Provider => new(_client);
@@ -22,7 +23,8 @@ public sealed class DistributedLockTests(SharedCluster shared) : IAsyncLifetime
         {
             Assert.Null(await target.TryAcquireAsync());
             Assert.Null(target.TryAcquire());
-            var late = await Assert.ThrowsAsync<TimeoutException>(async () => await target.AcquireAsync(TimeSpan.FromMilliseconds(50)));
+            var late = await Assert.ThrowsAsync<TimeoutException>(
+                async () => await target.AcquireAsync(TimeSpan.FromMilliseconds(50)));
             Assert.Contains(_name, late.Message, StringComparison.Ordinal);
         }
 
@@ -102,7 +104,7 @@ public sealed class DistributedLockTests(SharedCluster shared) : IAsyncLifetime
         var token = ((DoozerLockHandle)handle).Lock.Token;
         await _client.DeleteAsync(DoozerWrite.AppendedPath(LockFile.PathOf(_name), token), token);
 
-        await lost.Task.WaitAsync(TimeSpan.FromSeconds(20));
+        await lost.Task.WaitAsync(TestTimes.Hang);
     }
 
     [Fact]
@@ -111,7 +113,7 @@ public sealed class DistributedLockTests(SharedCluster shared) : IAsyncLifetime
         var target = Provider.CreateLock(_name);
         await AbandonAsync();
 
-        var next = target.AcquireAsync(TimeSpan.FromSeconds(20)).AsTask();
+        var next = target.AcquireAsync(TestTimes.Hang).AsTask();
         while (!next.IsCompleted)
         {
             GC.Collect();
@@ -146,3 +148,8 @@ public sealed class DistributedLockTests(SharedCluster shared) : IAsyncLifetime
         Assert.Equal(2, semaphore.MaxCount);
     }
 }
+
+public sealed class DistributedLockTestsOverOrleans(OverOrleans shared)
+    : DistributedLockTests(shared), IClassFixture<OverOrleans>;
+
+public sealed class DistributedLockTestsOverTcp(OverTcp shared) : DistributedLockTests(shared), IClassFixture<OverTcp>;

@@ -1,9 +1,9 @@
 namespace Orleans.Doozer.Integration.Tests;
 
-[Collection(ClusterTests.Name)]
-public sealed class FollowTests(SharedCluster shared)
+[Trait(Tier.Name, Tier.Ci)]
+public abstract class FollowTests(SharedCluster shared)
 {
-    private readonly string _directory = shared.NewDirectory();
+    private readonly string _directory = SharedCluster.NewDirectory();
 
     [Fact]
     public async Task Follow_FilesThatChange_GivesTheStateAndThenEveryChange()
@@ -21,25 +21,11 @@ public sealed class FollowTests(SharedCluster shared)
 
         async Task<(string Files, string Changes)> NextAsync()
         {
-            Assert.True(await states.MoveNextAsync().AsTask().WaitAsync(TimeSpan.FromSeconds(20)));
+            Assert.True(await states.MoveNextAsync().AsTask().WaitAsync(TestTimes.Hang));
             return (string.Join(' ', states.Current.Files.Values.Select(file => $"{Name(file.Path)}={file.Text}")),
-                string.Join(' ', states.Current.Changes.Select(change => (change.Kind == DoozerEventKind.Set ? '+' : '-') + Name(change.Path))));
+                string.Join(' ', states.Current.Changes.Select(
+                    change => (change.Kind == DoozerEventKind.Set ? '+' : '-') + Name(change.Path))));
         }
-    }
-
-    [Fact]
-    public void State_ReloadedAfterALongDisconnect_InfersTheMissedChanges()
-    {
-        DoozerEntry[] files = [File("/gone", 1), File("/same", 2), File("/changed", 3)];
-        var before = DoozerState.Empty.ReplaceWith(new(3), files);
-
-        var after = before.ReplaceWith(new(90), [File("/changed", 80), File("/new", 85), File("/same", 2)]);
-
-        Assert.Equal(["Delete /gone", "Set /changed", "Set /new"], after.Changes.Select(change => $"{change.Kind} {change.Path}"));
-        Assert.Equal([new Revision(3), null], after.Changes.Skip(1).Select(change => change.Previous?.Revision));
-        Assert.Equal(["/changed", "/new", "/same"], after.Files.Keys);
-
-        static DoozerEntry File(string path, long revision) => new(path, default, new(revision));
     }
 
     [Fact]
@@ -58,3 +44,7 @@ public sealed class FollowTests(SharedCluster shared)
 
     private sealed record Point(int X, int Y);
 }
+
+public sealed class FollowTestsOverOrleans(OverOrleans shared) : FollowTests(shared), IClassFixture<OverOrleans>;
+
+public sealed class FollowTestsOverTcp(OverTcp shared) : FollowTests(shared), IClassFixture<OverTcp>;

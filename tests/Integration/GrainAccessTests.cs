@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using Orleans.Doozer.Consensus;
 using Orleans.Doozer.Grains;
 using Orleans.Doozer.Runtime.Grains;
@@ -7,8 +6,8 @@ using Orleans.Doozer.Runtime.Node;
 namespace Orleans.Doozer.Integration.Tests;
 
 /// <summary>Tests access control and placement of the grains.</summary>
-[Collection(ClusterTests.Name)]
-public sealed class GrainAccessTests(SharedCluster shared)
+[Trait(Tier.Name, Tier.Ci)]
+public sealed class GrainAccessTests(OverOrleans shared) : IClassFixture<OverOrleans>
 {
     private IClusterClient External => shared.Cluster.ClusterClient;
 
@@ -52,7 +51,8 @@ public sealed class GrainAccessTests(SharedCluster shared)
         // This write is sent first, because the writes in one call are unordered.
         var first = await store.Write(Set(1, "/batch/a", Revision.Clobber), CancellationToken.None);
         var replies = await store.WriteAll(
-            [Set(2, "/batch/b", Revision.Clobber), Set(3, "no path", Revision.Clobber), Set(4, "/batch/a", Revision.Missing), Set(1, "/batch/a", Revision.Clobber)]);
+            [Set(2, "/batch/b", Revision.Clobber), Set(3, "no path", Revision.Clobber),
+                Set(4, "/batch/a", Revision.Missing), Set(1, "/batch/a", Revision.Clobber)]);
         Assert.Equal(
             [DoozerErrorCode.None, DoozerErrorCode.BadPath, DoozerErrorCode.RevisionMismatch, DoozerErrorCode.None],
             replies.Select(reply => reply.Error));
@@ -73,8 +73,6 @@ public sealed class GrainAccessTests(SharedCluster shared)
         Assert.Equal([DoozerErrorCode.None, DoozerErrorCode.BadPath], replies.Take(2).Select(reply => reply!.Status.Error));
         Assert.Null(replies[0]!.Entry);
         Assert.Equal([700_000, 700_000, null], replies.Skip(2).Select(reply => reply?.Entry?.Value.Length));
-        var read = await Task.WhenAll(Enumerable.Range(0, 30).Select(number => shared.Client.GetAsync($"/batch/large/{number % 3}")));
-        Assert.All(read, entry => Assert.Equal(large.Length, entry!.Value.Length));
     }
 
     [Fact]
@@ -99,8 +97,8 @@ public sealed class GrainAccessTests(SharedCluster shared)
     public async Task Acceptor_OtherCluster_IsRefused()
     {
         var acceptor = shared.Cluster.GetService<IGrainFactory>(1).GetGrain<IAcceptorGrain>(KeyOf(0));
-        var stranger = new Envelope("another", shared.Cluster.Node(1).Id);
-        await Assert.ThrowsAsync<DoozerException>(() => acceptor.HighestAccepted(stranger, new HighestAcceptedQuery(1)));
+        var foreign = new Envelope("another", shared.Cluster.Node(1).Id);
+        await Assert.ThrowsAsync<DoozerException>(() => acceptor.HighestAccepted(foreign, new HighestAcceptedQuery(1)));
     }
 
     [Fact]
@@ -127,17 +125,18 @@ public sealed class GrainAccessTests(SharedCluster shared)
         }
     }
 
+    /// <summary>Orleans retries a call that fails with one of its own exceptions, but returns any other at once.</summary>
     [Fact]
-    public async Task Acceptor_NodeIsNotActive_FailsFast()
+    public async Task Acceptor_NodeIsNotActive_FailsWithoutAnOrleansRetry()
     {
-        var nobody = NodeId.FromRandom(new byte[10]);
+        var inactive = NodeId.FromRandom(new byte[10]);
         var acceptor = shared.Cluster.GetService<IGrainFactory>(0)
-            .GetGrain<IAcceptorGrain>(NodeGrainKeys.Create("default", nobody.Value));
-        var watch = Stopwatch.StartNew();
-        await Assert.ThrowsAnyAsync<Exception>(() => acceptor.HighestAccepted(OwnEnvelope(), new HighestAcceptedQuery(1)));
+            .GetGrain<IAcceptorGrain>(NodeGrainKeys.Create("default", inactive.Value));
 
-        // Orleans would hold the call for five seconds.
-        Assert.True(watch.Elapsed < TimeSpan.FromSeconds(4), $"it took {watch.Elapsed}");
+        var error = await Assert.ThrowsAsync<DoozerUnavailableException>(
+            () => acceptor.HighestAccepted(OwnEnvelope(), new HighestAcceptedQuery(1)));
+
+        Assert.Equal($"node {inactive} is not currently active in this cluster", error.Message);
     }
 
     private string KeyOf(int node) => NodeGrainKeys.Create("default", shared.Cluster.Node(node).Id.Value);

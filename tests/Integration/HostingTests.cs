@@ -4,16 +4,16 @@ using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Primitives;
 using Orleans.Doozer.Runtime.Node;
-using Orleans.Doozer.TestingHost;
 
 namespace Orleans.Doozer.Integration.Tests;
 
 public sealed class HostingTests
 {
     [Fact]
+    [Trait(Tier.Name, Tier.Ci)]
     public async Task AddDoozerClient_InASiloAndForTwoStores_RegistersSeparateClients()
     {
-        await using var cluster = await DoozerTestCluster.StartAsync(1, options =>
+        await using var cluster = await TestCluster.StartAsync(1, options =>
         {
             options.ConfigureNode = (_, node) => node.Stores.Add("other");
             options.ConfigureSilo = silo => silo.Services.AddDoozerClient();
@@ -29,10 +29,11 @@ public sealed class HostingTests
     }
 
     [Fact]
+    [Trait(Tier.Name, Tier.Ci)]
     public async Task AddDoozer_InvalidOption_NamesItAndDoesNotStart()
     {
         var error = await Assert.ThrowsAnyAsync<Exception>(
-            () => DoozerTestCluster.StartAsync(1, options => options.ConfigureNode = (_, node) => node.History = 0));
+            () => TestCluster.StartAsync(1, options => options.ConfigureNode = (_, node) => node.History = 0));
         Assert.Contains("History must be at least 1", error.ToString(), StringComparison.Ordinal);
     }
 
@@ -41,6 +42,7 @@ public sealed class HostingTests
     /// first one lost its disk.
     /// </summary>
     [Fact]
+    [Trait(Tier.Name, Tier.Ci)]
     public async Task AddDoozer_OnlyADirectoryIsGiven_UsesTheSiloAddressAndWarnsAboutMembership()
     {
         var port = TestPorts.Take();
@@ -48,7 +50,8 @@ public sealed class HostingTests
         var directory = Directory.CreateTempSubdirectory("doozer-test-");
         var builder = Host.CreateApplicationBuilder();
         builder.Services.AddSingleton<ILoggerFactory>(log);
-        builder.UseOrleans(silo => silo.UseLocalhostClustering(port, TestPorts.Take()).AddDoozer(node => node.DataDirectory = directory.FullName));
+        builder.UseOrleans(silo => silo.UseLocalhostClustering(port, TestPorts.Take())
+            .AddDoozer(node => node.DataDirectory = directory.FullName));
         builder.Services.AddDoozerClient();
         using var host = builder.Build();
         await host.StartAsync();
@@ -56,33 +59,39 @@ public sealed class HostingTests
         var nodes = await host.Services.GetRequiredService<IDoozer>().WalkAsync("/ctl/node/*/addr").ToListAsync();
 
         Assert.Equal($"127.0.0.1:{port}", Assert.Single(nodes).Text);
-        Assert.Single(log.Of(typeof(StoreHosts).FullName!), line => line.Contains("in the memory of one silo (UseLocalhostClustering)", StringComparison.Ordinal));
+        Assert.Single(log.Of(typeof(StoreHosts).FullName!),
+            line => line.Contains("in the memory of one silo (UseLocalhostClustering)", StringComparison.Ordinal));
         await host.StopAsync();
         directory.Delete(recursive: true);
     }
 
     /// <summary>Startup and the settings would wait for each other.</summary>
     [Fact]
+    [Trait(Tier.Name, Tier.Ci)]
     public async Task Settings_ReadThroughASiloThatIsNotStarted_ReportTheCauseOrLoadLaterIfOptional()
     {
-        var said = new List<string>();
+        var reports = new List<string>();
         var builder = Host.CreateApplicationBuilder();
         builder.Logging.ClearProviders();
-        builder.UseOrleans(silo => silo.UseLocalhostClustering(TestPorts.Take(), TestPorts.Take()).AddDoozer(node => node.InMemory = true));
+        builder.UseOrleans(
+            silo => silo.UseLocalhostClustering(TestPorts.Take(), TestPorts.Take()).AddDoozer(node => node.InMemory = true));
         builder.Services.AddDoozerClient();
         using var host = builder.Build();
         var doozer = host.Services.GetRequiredService<IDoozer>();
 
         var error = Assert.Throws<InvalidOperationException>(new ConfigurationBuilder().AddDoozer(doozer, "/config").Build);
-        using var settings = (ConfigurationRoot)new ConfigurationBuilder().AddDoozer(doozer, "/config", source => (source.Optional, source.Report) = (true, said.Add)).Build();
+        using var settings = (ConfigurationRoot)new ConfigurationBuilder()
+            .AddDoozer(doozer, "/config", source => (source.Optional, source.Report) = (true, reports.Add)).Build();
         var changed = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        using var listening = ChangeToken.OnChange(settings.GetReloadToken, () => _ = settings["a"] == "1" && changed.TrySetResult());
+        using var listening = ChangeToken.OnChange(
+            settings.GetReloadToken, () => _ = settings["a"] == "1" && changed.TrySetResult());
         await host.StartAsync();
         await doozer.SetAsync("/config/a", "1", Revision.Clobber);
 
-        await changed.Task.WaitAsync(TimeSpan.FromMinutes(1));
-        Assert.Contains("its host is not started. Add them after 'await app.StartAsync()'", error.Message, StringComparison.Ordinal);
-        Assert.Empty(said);
+        await changed.Task.WaitAsync(TestTimes.Hang);
+        Assert.Contains(
+            "its host is not started. Add them after 'await app.StartAsync()'", error.Message, StringComparison.Ordinal);
+        Assert.Empty(reports);
         await host.StopAsync();
     }
 

@@ -10,12 +10,11 @@ using Microsoft.Extensions.Time.Testing;
 namespace Orleans.Doozer.Integration.Tests;
 
 /// <summary>Tests jobs against a real store. The tests trigger runs manually, so the time of day does not matter.</summary>
-[Collection(ClusterTests.Name)]
-public sealed class JobTests(SharedCluster shared) : IAsyncLifetime
+[Trait(Tier.Name, Tier.Ci)]
+public abstract class JobTests(SharedCluster shared) : IAsyncLifetime
 {
     private const string Never = "0 0 1 1 *";
-    private static readonly TimeSpan TestTimeout = TimeSpan.FromSeconds(30);
-    private readonly string _name = shared.NewDirectory()[1..];
+    private readonly string _name = SharedCluster.NewDirectory()[1..];
     private readonly List<IHost> _hosts = [];
     private readonly LogLines _log = new();
 
@@ -50,7 +49,7 @@ public sealed class JobTests(SharedCluster shared) : IAsyncLifetime
 
         var asked = await TriggerAsync();
 
-        Assert.True(await ran.WaitAsync(TestTimeout));
+        Assert.True(await ran.WaitAsync(TestTimes.Hang));
         var state = await EndAsync(asked);
         Assert.Equal((0, 1, _name), (runs.Single().Count, runs[0].Attempt, runs[0].Job));
         Assert.Null(state.Last!.Error);
@@ -60,15 +59,16 @@ public sealed class JobTests(SharedCluster shared) : IAsyncLifetime
 
     /// <summary>After an outage the job would start, lose its claim immediately and start a second time.</summary>
     [Theory]
-    [InlineData(1, true)]
-    [InlineData(6, false)]
-    public async Task Claim_WithATenSecondLease_IsReleasedIfTheGrantWasSlow(int seconds, bool isKept)
+    [InlineData(6, true)]
+    [InlineData(36, false)]
+    public async Task Claim_WithAOneHourLease_IsReleasedIfTheGrantWasSlow(int minutes, bool isKept)
     {
         var state = new JobState { Plan = new(Never, "UTC") };
         var created = await shared.Client.CreateAsync(JobFiles.StateOf(_name), state.Format());
         var step = new JobStep.Run(_name, created.Value, state);
         await using var claim = await JobClaim.TryAcquireAsync(
-            shared.Client, step, DateTimeOffset.UtcNow, TimeSpan.FromSeconds(10), "me", new LateClock(TimeSpan.FromSeconds(seconds)), CancellationToken.None);
+            shared.Client, step, DateTimeOffset.UtcNow, TimeSpan.FromHours(1), "me",
+            new LateClock(TimeSpan.FromMinutes(minutes)), default);
 
         Assert.Equal(isKept, claim is not null);
         Assert.Equal(isKept, await shared.Client.GetAsync(JobFiles.ClaimOf(_name)) is not null);
@@ -83,11 +83,12 @@ public sealed class JobTests(SharedCluster shared) : IAsyncLifetime
         await shared.Client.DeleteAsync(JobFiles.ClaimOf(_name), first.Token);
         await using var second = await TakeAsync(first.Revision);
 
-        Assert.False(await first.TryCompleteAsync(new(state.Turn!, default, default, "first", null)).WaitAsync(TestTimeout));
+        Assert.False(await first.TryCompleteAsync(new(state.Turn!, default, default, "first", null)).WaitAsync(TestTimes.Hang));
         Assert.True(await second.TryCompleteAsync(new(state.Turn!, default, default, "second", null)));
 
         async Task<JobClaim> TakeAsync(Revision revision) => (await JobClaim.TryAcquireAsync(
-            shared.Client, new(_name, revision.Value, state), default, TimeSpan.FromHours(1), "me", TimeProvider.System, default))!;
+            shared.Client, new(_name, revision.Value, state), default, TestCluster.LongLease,
+            "me", TimeProvider.System, default))!;
     }
 
     [Fact]
@@ -99,7 +100,9 @@ public sealed class JobTests(SharedCluster shared) : IAsyncLifetime
         var state = await EndAsync(await TriggerAsync());
 
         Assert.Equal(("InvalidOperationException: no paper", null), (state.Last!.Error, state.Turn));
-        await shared.Cluster.UntilAsync(() => Check(host) == $"Degraded: {_name} failed: InvalidOperationException: no paper", "the health check does not tell");
+        await shared.Cluster.UntilAsync(
+            () => Check(host) == $"Degraded: {_name} failed: InvalidOperationException: no paper",
+            "the health check did not report the job");
         Assert.Equal("System.InvalidOperationException", Assert.Single(measured.Of("doozer.job.duration")).Error);
     }
 
@@ -114,7 +117,9 @@ public sealed class JobTests(SharedCluster shared) : IAsyncLifetime
         var due = JobState.Parse(begun.Value.Span)! with { Next = DateTimeOffset.UtcNow.AddMinutes(-2) };
         await shared.Client.SetAsync(begun.Path, due.Format(), begun.Revision);
 
-        await shared.Cluster.UntilAsync(() => Check(host).StartsWith($"Degraded: {_name} is late by 00:02:", StringComparison.Ordinal), "the health check does not tell");
+        await shared.Cluster.UntilAsync(
+            () => Check(host).StartsWith($"Degraded: {_name} is late by 00:02:", StringComparison.Ordinal),
+            "the health check did not report the job");
         Assert.InRange(measured.Of("doozer.job.delay").Single().Value, 120, 180);
     }
 
@@ -130,7 +135,7 @@ public sealed class JobTests(SharedCluster shared) : IAsyncLifetime
             return WaitForCancellationAsync(wrapsCancellation, stopping);
         });
         var asked = await TriggerAsync();
-        await begun.Task.WaitAsync(TestTimeout);
+        await begun.Task.WaitAsync(TestTimes.Hang);
         var again = new TaskCompletionSource<ScheduledRun>();
         await StartAsync((run, _) =>
         {
@@ -141,7 +146,7 @@ public sealed class JobTests(SharedCluster shared) : IAsyncLifetime
         // Its lease would last for an hour.
         await first.StopAsync();
 
-        Assert.Equal(2, (await again.Task.WaitAsync(TestTimeout)).Attempt);
+        Assert.Equal(2, (await again.Task.WaitAsync(TestTimes.Hang)).Attempt);
         await EndAsync(asked);
     }
 
@@ -213,8 +218,10 @@ public sealed class JobTests(SharedCluster shared) : IAsyncLifetime
 
         await StartAsync((_, _) => Task.CompletedTask, application: "Billing");
 
-        await _log.UntilAsync(line => line.StartsWith($"The applications Billing and Shop both have a job '{_name}'", StringComparison.Ordinal));
-        await _log.UntilAsync(line => line.StartsWith($"The applications Shop and Billing both have a job '{_name}'", StringComparison.Ordinal));
+        await _log.UntilAsync(
+            line => line.StartsWith($"The applications Billing and Shop both have a job '{_name}'", StringComparison.Ordinal));
+        await _log.UntilAsync(
+            line => line.StartsWith($"The applications Shop and Billing both have a job '{_name}'", StringComparison.Ordinal));
     }
 
     private static async Task WaitForCancellationAsync(bool wrapsCancellation, CancellationToken stopping)
@@ -231,17 +238,20 @@ public sealed class JobTests(SharedCluster shared) : IAsyncLifetime
 
     private static string Check(IHost host)
     {
-        var entry = host.Services.GetRequiredService<HealthCheckService>().CheckHealthAsync().GetAwaiter().GetResult().Entries.Single().Value;
+        var entry = host.Services.GetRequiredService<HealthCheckService>().CheckHealthAsync()
+            .GetAwaiter().GetResult().Entries.Single().Value;
         return $"{entry.Status}: {entry.Description}";
     }
 
     private async Task<IHost> StartAsync(
-        Func<ScheduledRun, CancellationToken, Task> job, Action<ScheduledJobOptions>? configure = null, string? application = null)
+        Func<ScheduledRun, CancellationToken, Task> job, Action<ScheduledJobOptions>? configure = null,
+        string? application = null)
     {
         var builder = Host.CreateApplicationBuilder(new HostApplicationBuilderSettings { ApplicationName = application });
         builder.Services.AddSingleton<ILoggerFactory>(_log);
-        builder.Services.AddSingleton(shared.Client).AddScheduledJob(_name, Never, job, configure).AddHealthChecks().AddDoozerJobs();
-        builder.Services.Configure<DoozerClientOptions>(options => options.LeaseTime = TimeSpan.FromHours(1));
+        builder.Services.AddSingleton(shared.Client).AddScheduledJob(_name, Never, job, configure)
+            .AddHealthChecks().AddDoozerJobs();
+        builder.Services.Configure<DoozerClientOptions>(options => options.LeaseTime = TestCluster.LongLease);
         var host = builder.Build();
         _hosts.Add(host);
         await host.StartAsync();
@@ -252,16 +262,18 @@ public sealed class JobTests(SharedCluster shared) : IAsyncLifetime
     {
         var file = await FollowAsync(state => state is not null);
         var now = DateTimeOffset.UtcNow;
-        await shared.Client.SetAsync(file.Path, JobRules.RequestRun(JobState.Parse(file.Value.Span)!, now)!.Format(), file.Revision);
+        await shared.Client.SetAsync(
+            file.Path, JobRules.RequestRun(JobState.Parse(file.Value.Span)!, now)!.Format(), file.Revision);
         return now;
     }
 
-    private async Task<JobState> EndAsync(DateTimeOffset asked) => JobState.Parse((await FollowAsync(state => state?.Last?.Turn.Due == asked)).Value.Span)!;
+    private async Task<JobState> EndAsync(DateTimeOffset asked) =>
+        JobState.Parse((await FollowAsync(state => state?.Last?.Turn.Due == asked)).Value.Span)!;
 
     private async Task<DoozerEntry> FollowAsync(Predicate<JobState?> isIt)
     {
-        using var patience = new CancellationTokenSource(TestTimeout);
-        await foreach (var files in shared.Client.FollowAsync(JobFiles.StateOf(_name), patience.Token))
+        using var timeout = new CancellationTokenSource(TestTimes.Hang);
+        await foreach (var files in shared.Client.FollowAsync(JobFiles.StateOf(_name), timeout.Token))
         {
             if (files.Files.Values.FirstOrDefault(file => isIt(JobState.Parse(file.Value.Span))) is { } file)
             {
@@ -269,7 +281,7 @@ public sealed class JobTests(SharedCluster shared) : IAsyncLifetime
             }
         }
 
-        throw new InvalidOperationException("a state is followed for ever");
+        throw new InvalidOperationException("the watch of the job's state completed unexpectedly");
     }
 
     private Measurements Measure() => new(_name);
@@ -316,6 +328,11 @@ public sealed class JobTests(SharedCluster shared) : IAsyncLifetime
     {
         private int _looks;
 
-        public override long GetTimestamp() => base.GetTimestamp() + (Interlocked.Increment(ref _looks) == 1 ? 0 : (long)(delay.TotalSeconds * TimestampFrequency));
+        public override long GetTimestamp() =>
+            base.GetTimestamp() + (Interlocked.Increment(ref _looks) == 1 ? 0 : (long)(delay.TotalSeconds * TimestampFrequency));
     }
 }
+
+public sealed class JobTestsOverOrleans(OverOrleans shared) : JobTests(shared), IClassFixture<OverOrleans>;
+
+public sealed class JobTestsOverTcp(OverTcp shared) : JobTests(shared), IClassFixture<OverTcp>;

@@ -9,16 +9,15 @@ using Microsoft.AspNetCore.DataProtection.KeyManagement;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
-using Microsoft.Extensions.Options;
 
 namespace Orleans.Doozer.Integration.Tests;
 
 /// <summary>Instances of a web application that share the keys of their cookies.</summary>
-[Collection(ClusterTests.Name)]
-public sealed class KeyTests(SharedCluster shared)
+[Trait(Tier.Name, Tier.Ci)]
+public abstract class KeyTests(SharedCluster shared)
 {
     private const string Scheme = "Cookies";
-    private readonly string _application = shared.NewDirectory();
+    private readonly string _application = SharedCluster.NewDirectory();
 
     [Fact]
     public async Task SignIn_AtOneInstance_IsValidAtAnotherAndAfterAllWereReplaced()
@@ -82,26 +81,6 @@ public sealed class KeyTests(SharedCluster shared)
         Assert.Contains(KeyPath("notes"), error.Message, StringComparison.Ordinal);
     }
 
-    [Theory]
-    [InlineData(null, null, "web", false)]
-    [InlineData("web", null, "web", false)]
-    [InlineData("cookies", null, "web", true)]
-    [InlineData(null, "cookies", "cookies", false)]
-    public void ApplicationName_SetBeforeOrAfter_IsTheLastOneAndWarnsIfReplaced(string? before, string? after, string name, bool warns)
-    {
-        using var log = new LogLines();
-        var builder = WebApplication.CreateBuilder();
-        builder.Logging.ClearProviders().AddProvider(log);
-        var keys = builder.Services.AddDataProtection();
-        _ = before is null ? keys : keys.SetApplicationName(before);
-        keys.PersistKeysToDoozer("web");
-        _ = after is null ? keys : keys.SetApplicationName(after);
-        using var services = builder.Services.BuildServiceProvider();
-
-        Assert.Equal(name, services.GetRequiredService<IOptions<DataProtectionOptions>>().Value.ApplicationDiscriminator);
-        Assert.Equal(warns, log.Of("Orleans.Doozer.KeyFiles").Any(line => line.Contains("'cookies'", StringComparison.Ordinal)));
-    }
-
     private string KeyPath(string name) => $"/keys/{DoozerPath.Escape(_application)}/{name}";
 
     private async Task<WebApplication> StartAsync()
@@ -113,9 +92,14 @@ public sealed class KeyTests(SharedCluster shared)
         builder.Services.AddAuthentication(Scheme).AddCookie(Scheme);
         var instance = builder.Build();
         instance.Urls.Add("http://127.0.0.1:0");
-        instance.MapGet("/in", (HttpContext context) => context.SignInAsync(new ClaimsPrincipal(new ClaimsIdentity([new Claim(ClaimTypes.Name, "ann")], Scheme))));
+        instance.MapGet("/in", (HttpContext context) =>
+            context.SignInAsync(new ClaimsPrincipal(new ClaimsIdentity([new Claim(ClaimTypes.Name, "ann")], Scheme))));
         instance.MapGet("/who", (HttpContext context) => context.User.Identity?.Name ?? "nobody");
         await instance.StartAsync();
         return instance;
     }
 }
+
+public sealed class KeyTestsOverOrleans(OverOrleans shared) : KeyTests(shared), IClassFixture<OverOrleans>;
+
+public sealed class KeyTestsOverTcp(OverTcp shared) : KeyTests(shared), IClassFixture<OverTcp>;

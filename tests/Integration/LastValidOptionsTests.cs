@@ -8,9 +8,9 @@ using Microsoft.Extensions.Options;
 
 namespace Orleans.Doozer.Integration.Tests;
 
-/// <summary>Options that keep their last valid value, and warnings about settings that will not bind.</summary>
-[Collection(ClusterTests.Name)]
-public sealed class LastValidOptionsTests(SharedCluster shared)
+/// <summary>Tests options that keep their last valid value.</summary>
+[Trait(Tier.Name, Tier.Ci)]
+public sealed class LastValidOptionsTests(OverOrleans shared) : IClassFixture<OverOrleans>
 {
     [Theory]
     [InlineData("5O", "'Shop:Limit'")]
@@ -39,26 +39,12 @@ public sealed class LastValidOptionsTests(SharedCluster shared)
         await Assert.ThrowsAsync<OptionsValidationException>(() => host.StartAsync());
     }
 
-    [Theory]
-    [InlineData("/c/Shop__Host", "db1", "move it to /c/Shop/Host")]
-    [InlineData("/c/Shop", "{ \"Host\": \"db1\" }\n", "JSON")]
-    [InlineData("/c/Template", "{Timestamp} {Message}", null)]
-    public void Read_FileThatWillNotBind_Warns(string path, string text, string? expected)
-    {
-        var warnings = new List<string>();
-
-        SettingFiles.Read("/c", [new(path, System.Text.Encoding.UTF8.GetBytes(text), new(1))], warnings.Add);
-
-        Assert.Equal(expected is null ? 0 : 1, warnings.Count);
-        Assert.All(warnings, warning => Assert.Contains(expected!, warning, StringComparison.Ordinal));
-    }
-
     private IHost Build(string limit, LogLines log)
     {
         var builder = Host.CreateEmptyApplicationBuilder(null);
         builder.Configuration.AddInMemoryCollection([new("Shop:Limit", limit)]);
         builder.Services.AddSingleton<ILoggerFactory>(log).AddSingleton(shared.Client);
-        builder.Services.AddHealthChecks().AddDoozer(timeout: TimeSpan.FromSeconds(30));
+        builder.Services.AddHealthChecks().AddDoozer(timeout: TestTimes.Hang);
         builder.Services.AddOptions<ShopOptions>().BindConfiguration("Shop").KeepLastValid().ValidateDataAnnotations();
         return builder.Build();
     }

@@ -2,6 +2,7 @@ using Orleans.Doozer.TestingHost;
 
 namespace Orleans.Doozer.Integration.Tests;
 
+[Trait(Tier.Name, Tier.Ci)]
 public sealed class LimitTests
 {
     [Fact]
@@ -10,7 +11,8 @@ public sealed class LimitTests
         await using var cluster = await StartAsync(node => node.MaxPendingBytes = 64 * 1024);
 
         Assert.Equal(
-            DoozerErrorCode.LimitExceeded, await OutcomeOfAsync(() => cluster.Client.CreateAsync("/large", new byte[100 * 1024])));
+            DoozerErrorCode.LimitExceeded,
+            await OutcomeOfAsync(() => cluster.Client.CreateAsync("/large", new byte[100 * 1024])));
         Assert.Equal(DoozerErrorCode.None, await OutcomeOfAsync(() => cluster.Client.CreateAsync("/small", new byte[4096])));
     }
 
@@ -30,11 +32,11 @@ public sealed class LimitTests
     public async Task Watch_TooManyWatchers_NamesTheLimit()
     {
         await using var cluster = await StartAsync(node => node.MaxWatchers = 1);
-        using var stop = new CancellationTokenSource(TimeSpan.FromSeconds(20));
+        using var stop = new CancellationTokenSource(TestTimes.Hang);
         var from = (await cluster.Client.RevisionAsync()).Next;
         var first = cluster.Client.WaitAsync("/a", from, stop.Token);
         var watches = cluster.GetService<Runtime.Node.StoreHosts>(0).GetHost("default").Directories;
-        await cluster.UntilAsync(() => watches.Count == 1, "nobody watches");
+        await cluster.UntilAsync(() => watches.Count == 1, "the node did not register the watch");
         var error = await Assert.ThrowsAsync<DoozerException>(() => cluster.Client.WaitAsync("/b", from, stop.Token));
         Assert.Equal(DoozerErrorCode.LimitExceeded, error.Code);
         Assert.Contains("MaxWatchers", error.Message, StringComparison.Ordinal);
@@ -45,10 +47,16 @@ public sealed class LimitTests
     [Fact]
     public async Task Stores_Several_AreIsolated()
     {
-        await using var cluster = await StartAsync(node => node.Stores.Add("other"));
         var ports = TestPorts.Take(1);
+        await using var cluster = await StartAsync(node =>
+        {
+            node.Address = $"127.0.0.1:{ports[0]}";
+            node.Stores.Add("other");
+        });
         await using var port = await NodeListeners.StartAsync(cluster, ports, gateway => gateway.OtherStores.Add("other"));
-        await using var other = DoozerClient.Connect($"doozer:?ca=127.0.0.1:{ports[0]}", new() { Store = "other", SinglePort = true });
+        var options = new DoozerClientOptions { Store = "other", SinglePort = true };
+        TestCluster.UseLongTimeouts(options);
+        await using var other = DoozerClient.Connect($"doozer:?ca=127.0.0.1:{ports[0]}", options);
         await cluster.Client.CreateAsync("/f", Bytes.Of("default"));
         await other.CreateAsync("/f", Bytes.Of("other"));
         Assert.Equal("default", (await cluster.Client.GetAsync("/f")).Text());
@@ -59,7 +67,7 @@ public sealed class LimitTests
     }
 
     private static Task<DoozerTestCluster> StartAsync(Action<DoozerOptions> configure) =>
-        DoozerTestCluster.StartAsync(1, options => options.ConfigureNode = (_, node) => configure(node));
+        TestCluster.StartAsync(1, options => options.ConfigureNode = (_, node) => configure(node));
 
     private static async Task<DoozerErrorCode> OutcomeOfAsync(Func<Task> write)
     {

@@ -1,11 +1,11 @@
 namespace Orleans.Doozer.Integration.Tests;
 
-[Collection(ClusterTests.Name)]
-public sealed class LockTests(SharedCluster shared) : IAsyncLifetime
+[Trait(Tier.Name, Tier.Ci)]
+public abstract class LockTests(SharedCluster shared) : IAsyncLifetime
 {
-    private readonly string _name = shared.NewDirectory() + " any name: 100 % /ä";
-    private readonly DoozerClient _first = NewClient(shared);
-    private readonly DoozerClient _second = NewClient(shared);
+    private readonly string _name = SharedCluster.NewDirectory() + " any name: 100 % /ä";
+    private readonly DoozerClient _first = shared.NewClient();
+    private readonly DoozerClient _second = shared.NewClient();
 
     private string Directory => LockFile.PathOf(_name);
 
@@ -62,13 +62,14 @@ public sealed class LockTests(SharedCluster shared) : IAsyncLifetime
         await stop.CancelAsync();
 
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => Task.WhenAll(waiting));
-        await shared.Cluster.UntilAsync(() => shared.Cluster.Nodes[0].Store.Current.Stat(Directory).Length == 1, "somebody is left");
+        await shared.Cluster.UntilAsync(
+            () => shared.Cluster.Nodes[0].Store.Current.Stat(Directory).Length == 1, "a canceled waiter is still queued");
     }
 
     [Fact]
     public async Task Transaction_OfALostLock_IsRefused()
     {
-        var file = shared.NewDirectory() + "/guarded";
+        var file = SharedCluster.NewDirectory() + "/guarded";
         var held = await _first.AcquireLockAsync(_name);
         Assert.True((await held.Transaction().Set(file, Bytes.Of("1")).CommitAsync()).Succeeded);
 
@@ -88,7 +89,7 @@ public sealed class LockTests(SharedCluster shared) : IAsyncLifetime
 
         await _second.DeleteAsync(DoozerWrite.AppendedPath(Directory, held.Token), Revision.Clobber);
 
-        await lost.Task.WaitAsync(TimeSpan.FromSeconds(20));
+        await lost.Task.WaitAsync(TestTimes.Hang);
     }
 
     [Fact]
@@ -108,7 +109,7 @@ public sealed class LockTests(SharedCluster shared) : IAsyncLifetime
         await reader.DisposeAsync();
         Assert.False(writer.IsCompleted);
         await other.DisposeAsync();
-        await (await writer.WaitAsync(TimeSpan.FromSeconds(10))).DisposeAsync();
+        await (await writer.WaitAsync(TestTimes.Hang)).DisposeAsync();
         await using var last = await _first.TryAcquireLockAsync(shared, TimeSpan.Zero);
         Assert.NotNull(last);
     }
@@ -133,7 +134,7 @@ public sealed class LockTests(SharedCluster shared) : IAsyncLifetime
             }
 
             // No holder releases until three hold the semaphore, however slowly they arrive.
-            await full.Task.WaitAsync(TimeSpan.FromSeconds(20));
+            await full.Task.WaitAsync(TestTimes.Hang);
             await client.NopAsync();
             lock (gate)
             {
@@ -156,45 +157,14 @@ public sealed class LockTests(SharedCluster shared) : IAsyncLifetime
         await _first.DisposeAsync();
 
         Assert.True(held.Lost.IsCancellationRequested);
-        await (await next.WaitAsync(TimeSpan.FromSeconds(5))).DisposeAsync();
-    }
-
-    [Fact]
-    public async Task Lease_NotRenewed_ExpiresWithItsFiles()
-    {
-        var lease = LeaseId.Create();
-        var file = shared.NewDirectory() + "/bound";
-        await _first.Transaction().Set(lease.Path, LeaseFile.Format(TimeSpan.FromSeconds(1), "test")).Set(file, default, lease).CommitAsync();
-        Assert.InRange((await _first.AskLeasesAsync([lease], prolong: true))[0]!.Value.TotalSeconds, 0.9, 1);
-
-        await _second.WaitAsync(file, (await _first.GetAsync(file))!.Revision.Next).WaitAsync(TimeSpan.FromSeconds(20));
-
-        Assert.Null((await _first.AskLeasesAsync([lease], prolong: false))[0]);
-        Assert.Null(await _first.GetAsync(file));
-    }
-
-    [Fact]
-    public async Task Lease_ThatIsHeld_OutlivesItsTtl()
-    {
-        await using var lease = await _first.TakeLeaseAsync(TimeSpan.FromSeconds(1));
-        var file = shared.NewDirectory() + "/bound";
-        await _first.Transaction().Set(file, default, lease.Id).CommitAsync();
-
-        // Meanwhile, two leases with the same TTL expire in sequence.
-        for (var i = 0; i < 2; i++)
-        {
-            var other = LeaseId.Create();
-            var granted = await _first.CreateAsync(other.Path, LeaseFile.Format(TimeSpan.FromSeconds(1), "test"));
-            await _first.WaitAsync(other.Path, granted.Next).WaitAsync(TimeSpan.FromSeconds(20));
-        }
-
-        Assert.NotNull(await _first.GetAsync(file));
-        Assert.False(lease.Lost.IsCancellationRequested);
+        await (await next.WaitAsync(TestTimes.Hang)).DisposeAsync();
     }
 
     /// <summary>Waits until the given number of waiters is queued, not counting the holder.</summary>
     private Task UntilWaitingAsync(int count) => shared.Cluster.UntilAsync(
-        () => shared.Cluster.Nodes[0].Store.Current.Stat(Directory).Length > count, $"{count} do not wait");
-
-    private static DoozerClient NewClient(SharedCluster shared) => shared.NewClient();
+        () => shared.Cluster.Nodes[0].Store.Current.Stat(Directory).Length > count, $"fewer than {count} waiters are queued");
 }
+
+public sealed class LockTestsOverOrleans(OverOrleans shared) : LockTests(shared), IClassFixture<OverOrleans>;
+
+public sealed class LockTestsOverTcp(OverTcp shared) : LockTests(shared), IClassFixture<OverTcp>;

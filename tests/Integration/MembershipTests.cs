@@ -18,11 +18,10 @@ public sealed class Greeter : Grain, IGreeter
 }
 
 /// <summary>Tests the Orleans membership table contract, and an application that uses this table.</summary>
-[Collection(ClusterTests.Name)]
-public sealed class MembershipTests(SharedCluster shared)
+[Trait(Tier.Name, Tier.Ci)]
+public abstract class MembershipTests(SharedCluster shared)
 {
-    private static readonly TimeSpan TestTimeout = TimeSpan.FromSeconds(30);
-    private readonly string _cluster = shared.NewDirectory();
+    private readonly string _cluster = SharedCluster.NewDirectory();
     private int _generation;
 
     [Fact]
@@ -64,7 +63,8 @@ public sealed class MembershipTests(SharedCluster shared)
 
         var before = await table.ReadAllAsync(default);
         entries[1].IAmAliveTime = DateTime.UtcNow;
-        await table.UpdateIAmAliveAsync(new() { SiloAddress = entries[1].SiloAddress, IAmAliveTime = entries[1].IAmAliveTime }, default);
+        await table.UpdateIAmAliveAsync(
+            new() { SiloAddress = entries[1].SiloAddress, IAmAliveTime = entries[1].IAmAliveTime }, default);
         var after = await table.ReadAllAsync(default);
         Assert.Equal(before.Version, after.Version);
         Assert.Equal(before.TryGet(entries[1].SiloAddress)!.Item2, after.TryGet(entries[1].SiloAddress)!.Item2);
@@ -86,7 +86,8 @@ public sealed class MembershipTests(SharedCluster shared)
         var entry = Entry();
         var next = (await table.ReadAllAsync(default)).Version.Next();
 
-        Assert.Single(await Task.WhenAll(Enumerable.Range(0, Writers).Select(_ => table.InsertRowAsync(entry, next, default))), won => won);
+        Assert.Single(
+            await Task.WhenAll(Enumerable.Range(0, Writers).Select(_ => table.InsertRowAsync(entry, next, default))), won => won);
         await Task.WhenAll(Enumerable.Range(0, Writers).Select(async _ =>
         {
             MembershipTableData read;
@@ -95,7 +96,7 @@ public sealed class MembershipTests(SharedCluster shared)
                 read = await table.ReadAllAsync(default);
             }
             while (!await table.UpdateRowAsync(entry, read.Members[0].Item2, read.Version.Next(), default));
-        })).WaitAsync(TestTimeout);
+        })).WaitAsync(TestTimes.Hang);
 
         Assert.Equal(1 + Writers, (await table.ReadAllAsync(default)).Version.Version);
     }
@@ -113,7 +114,8 @@ public sealed class MembershipTests(SharedCluster shared)
 
         var silo = entries[2].SiloAddress;
         Assert.Equal(
-            SiloAddress.New(silo.Endpoint.Address, entries[2].ProxyPort, silo.Generation).ToGatewayUri(), Assert.Single(await new StoreGateways(table).GetGateways()));
+            SiloAddress.New(silo.Endpoint.Address, entries[2].ProxyPort, silo.Generation).ToGatewayUri(),
+            Assert.Single(await new StoreGateways(table).GetGateways()));
     }
 
     [Fact]
@@ -131,7 +133,8 @@ public sealed class MembershipTests(SharedCluster shared)
 
         for (var i = 0; i < 10; i++)
         {
-            Assert.Equal($"hello {i}", await client.Services.GetRequiredService<IGrainFactory>().GetGrain<IGreeter>($"{i}").Greet());
+            Assert.Equal(
+                $"hello {i}", await client.Services.GetRequiredService<IGrainFactory>().GetGrain<IGreeter>($"{i}").Greet());
         }
 
         Assert.Equal(2, (await Table().ReadAllAsync(default)).Members.Count(row => row.Item1.Status == SiloStatus.Active));
@@ -158,7 +161,7 @@ public sealed class MembershipTests(SharedCluster shared)
     {
         // This replaces the provider's own connection, because the nodes run in this process.
         services.AddSingleton<IDoozer>(shared.NewClient());
-        services.AddDoozerMembership("doozer:?ca=127.0.0.1");
+        services.AddDoozerMembership(UnreachableCluster.Uri);
         services.Configure<ClusterOptions>(cluster => (cluster.ClusterId, cluster.ServiceId) = (_cluster, "shop"));
     }
 
@@ -177,3 +180,7 @@ public sealed class MembershipTests(SharedCluster shared)
         IAmAliveTime = DateTime.UtcNow,
     };
 }
+
+public sealed class MembershipTestsOverOrleans(OverOrleans shared) : MembershipTests(shared), IClassFixture<OverOrleans>;
+
+public sealed class MembershipTestsOverTcp(OverTcp shared) : MembershipTests(shared), IClassFixture<OverTcp>;

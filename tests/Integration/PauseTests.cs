@@ -1,32 +1,40 @@
 using Microsoft.Extensions.DependencyInjection;
 using Orleans.Doozer.Runtime.Diagnostics;
-using Orleans.Doozer.TestingHost;
 
 namespace Orleans.Doozer.Integration.Tests;
 
 /// <summary>
 /// Tests a node that resumes after a pause, during which an operator may have recovered the cluster from another node.
 /// </summary>
+[Trait(Tier.Name, Tier.Ci)]
 public sealed class PauseTests
 {
     [Fact]
     public async Task Write_AfterALongPause_IsAcknowledgedOnlyIfThePeersAllowTheNodeToResume()
     {
-        var (time, mayGoOn, asked) = (new JumpingTime(), true, 0);
-        var words = new HostHooks(() => [], () => []) { MayResume = () => Task.FromResult(Interlocked.Increment(ref asked) > 0 && Volatile.Read(ref mayGoOn)) };
-        await using var cluster = await DoozerTestCluster.StartAsync(
-            1, options => options.ConfigureSilo = silo => silo.Services.AddSingleton<TimeProvider>(time).AddSingleton(words));
+        var (time, mayResume, asked) = (new JumpingTime(), true, 0);
+        var hooks = new HostHooks(() => [], () => [])
+        {
+            MayResume = () =>
+            {
+                Interlocked.Increment(ref asked);
+                return Task.FromResult(Volatile.Read(ref mayResume));
+            },
+        };
+        await using var cluster = await TestCluster.StartAsync(
+            1, options => options.ConfigureSilo = silo => silo.Services.AddSingleton<TimeProvider>(time).AddSingleton(hooks));
         var store = cluster.Node(0).Store;
 
         time.Jump();
         Assert.Equal(DoozerErrorCode.None, await WriteAsync());
         Assert.NotEqual(0, asked);
 
-        Volatile.Write(ref mayGoOn, false);
+        Volatile.Write(ref mayResume, false);
         time.Jump();
         Assert.NotEqual(DoozerErrorCode.None, await WriteAsync());
 
-        async Task<DoozerErrorCode> WriteAsync() => (await store.WriteAsync(new(store.NewRequestId(), WriteKind.Set, "/f", default, Revision.Clobber), default)).Error;
+        async Task<DoozerErrorCode> WriteAsync() =>
+            (await store.WriteAsync(new(store.NewRequestId(), WriteKind.Set, "/f", default, Revision.Clobber), default)).Error;
     }
 
     private sealed class JumpingTime : TimeProvider

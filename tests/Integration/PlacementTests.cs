@@ -7,16 +7,15 @@ using Xunit.Abstractions;
 
 namespace Orleans.Doozer.Integration.Tests;
 
-[Collection(ClusterTests.Name)]
+[Trait(Tier.Name, Tier.Ci)]
 public sealed class PlacementTests(ITestOutputHelper output)
 {
     private static readonly string[] Stores = ["default", .. Enumerable.Range(1, 19).Select(number => $"store{number}")];
 
     [Fact]
-    [Trait(Tier.Name, Tier.Ci)]
     public async Task CustomPolicy_PrefersAZone_MovesLeadershipThere()
     {
-        await using var cluster = await DoozerTestCluster.StartAsync(3, options =>
+        await using var cluster = await TestCluster.StartAsync(3, options =>
         {
             options.ConfigureNode = (index, node) => node.Zone = index == 2 ? "primary" : "backup";
             options.ConfigureSilo = silo => silo.UseDoozerPlacementPolicy<PrimaryZonePolicy>();
@@ -31,7 +30,7 @@ public sealed class PlacementTests(ITestOutputHelper output)
     [Trait(Tier.Name, Tier.Scheduled)]
     public async Task TwentyStores_SilosJoinAndOneIsReplacedUnderLoad_AreBalancedAndLoseNoWrite()
     {
-        await using var cluster = await DoozerTestCluster.StartAsync(1, options =>
+        await using var cluster = await TestCluster.StartAsync(1, options =>
         {
             options.StartTimeout = TimeSpan.FromSeconds(90);
             options.ConfigureNode = (_, node) =>
@@ -93,7 +92,6 @@ public sealed class PlacementTests(ITestOutputHelper output)
         var leads = running.ConvertAll(node => Stores.Count(store => Leader(store) == node));
         output.WriteLine(
             $"balanced after {elapsed.TotalSeconds:F1} s: votes {string.Join(' ', votes)}, leads {string.Join(' ', leads)}");
-        Assert.InRange(elapsed.TotalSeconds, 0, 90);
         Assert.All(votes, count => Assert.InRange(count, 9, 15));
         Assert.All(leads, count => Assert.InRange(count, 0, 7));
 

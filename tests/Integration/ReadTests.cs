@@ -1,9 +1,10 @@
 namespace Orleans.Doozer.Integration.Tests;
 
-[Collection(ClusterTests.Name)]
-public sealed class ReadTests(SharedCluster shared)
+[Collection(ExclusiveCluster.Name)]
+[Trait(Tier.Name, Tier.Ci)]
+public abstract class ReadTests(SharedCluster shared)
 {
-    private readonly string _directory = shared.NewDirectory();
+    private readonly string _directory = SharedCluster.NewDirectory();
 
     private IDoozer Client => shared.Client;
 
@@ -68,6 +69,20 @@ public sealed class ReadTests(SharedCluster shared)
     }
 
     [Fact]
+    public async Task Get_ConcurrentReadsExceedOneReply_ReturnsEveryValue()
+    {
+        var large = new byte[700_000];
+        for (var i = 0; i < 3; i++)
+        {
+            await Client.CreateAsync($"{_directory}/{i}", large);
+        }
+
+        var read = await Task.WhenAll(Enumerable.Range(0, 30).Select(number => Client.GetAsync($"{_directory}/{number % 3}")));
+
+        Assert.All(read, entry => Assert.Equal(large.Length, entry!.Value.Length));
+    }
+
+    [Fact]
     public async Task Get_PastRevision_ReturnsTheValueAtThatRevision()
     {
         var first = await Client.CreateAsync(File, Bytes.Of("old"));
@@ -87,7 +102,7 @@ public sealed class ReadTests(SharedCluster shared)
         await Client.NopAsync();
         Assert.False(read.IsCompleted);
         await Client.CreateAsync(File, Bytes.Of("come"));
-        Assert.Equal("come", (await read.WaitAsync(TimeSpan.FromSeconds(10))).Text());
+        Assert.Equal("come", (await read.WaitAsync(TestTimes.Hang)).Text());
     }
 
     [Fact]
@@ -97,7 +112,7 @@ public sealed class ReadTests(SharedCluster shared)
         using var cancel = new CancellationTokenSource();
         var read = Client.GetAsync(File, DoozerRead.At(new Revision(now.Value + 1000)), cancel.Token);
         await cancel.CancelAsync();
-        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => read.WaitAsync(TimeSpan.FromSeconds(10)));
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => read.WaitAsync(TestTimes.Hang));
     }
 
     [Fact]
@@ -130,7 +145,7 @@ public sealed class ReadTests(SharedCluster shared)
         var revision = await Client.NopAsync();
         await shared.Cluster.UntilAsync(
             () => shared.Cluster.Nodes.All(node => node.Store.Current.Revision >= revision),
-            "the nodes did not hear of a revision");
+            "not all nodes applied the revision");
         Assert.True(await shared.Cluster.ClientOf(2).RevisionAsync(DoozerRead.Local) >= revision);
     }
 
@@ -141,3 +156,7 @@ public sealed class ReadTests(SharedCluster shared)
         return names;
     }
 }
+
+public sealed class ReadTestsOverOrleans(ExclusiveOverOrleans shared) : ReadTests(shared);
+
+public sealed class ReadTestsOverTcp(ExclusiveOverTcp shared) : ReadTests(shared);

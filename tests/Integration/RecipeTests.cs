@@ -1,9 +1,9 @@
 namespace Orleans.Doozer.Integration.Tests;
 
-[Collection(ClusterTests.Name)]
-public sealed class RecipeTests(SharedCluster shared) : IAsyncLifetime
+[Trait(Tier.Name, Tier.Ci)]
+public abstract class RecipeTests(SharedCluster shared) : IAsyncLifetime
 {
-    private readonly string _name = shared.NewDirectory();
+    private readonly string _name = SharedCluster.NewDirectory();
     private readonly DoozerClient _first = shared.NewClient();
     private readonly DoozerClient _second = shared.NewClient();
 
@@ -18,7 +18,7 @@ public sealed class RecipeTests(SharedCluster shared) : IAsyncLifetime
     [Fact]
     public async Task Election_ALeaderResigns_TheNextLeadsAndAllAreNotified()
     {
-        await using var told = _second.WatchLeaderAsync(_name).GetAsyncEnumerator();
+        await using var leaders = _second.WatchLeaderAsync(_name).GetAsyncEnumerator();
         Assert.Null(await NextAsync());
         var leader = await _first.CampaignAsync(_name, Bytes.Of("first"));
         Assert.Equal("first", (await NextAsync()).Text());
@@ -36,8 +36,8 @@ public sealed class RecipeTests(SharedCluster shared) : IAsyncLifetime
 
         async Task<DoozerEntry?> NextAsync()
         {
-            Assert.True(await told.MoveNextAsync().AsTask().WaitAsync(TimeSpan.FromSeconds(20)));
-            return told.Current;
+            Assert.True(await leaders.MoveNextAsync().AsTask().WaitAsync(TestTimes.Hang));
+            return leaders.Current;
         }
     }
 
@@ -46,8 +46,10 @@ public sealed class RecipeTests(SharedCluster shared) : IAsyncLifetime
     {
         var path = "/leader/" + DoozerPath.Escape(_name);
         var leader = await _first.CampaignAsync(_name, Bytes.Of("first"));
-        await _second.DeleteAsync(DoozerWrite.AppendedPath(LockFile.PathOf("leader/" + _name), leader.Lock.Token), Revision.Clobber);
-        await shared.Cluster.UntilAsync(() => leader.Lost.IsCancellationRequested, "it does not know that it lost the lead");
+        await _second.DeleteAsync(
+            DoozerWrite.AppendedPath(LockFile.PathOf("leader/" + _name), leader.Lock.Token), Revision.Clobber);
+        await shared.Cluster.UntilAsync(
+            () => leader.Lost.IsCancellationRequested, "the leader did not detect the loss of its lock");
 
         await leader.DisposeAsync();
 
@@ -61,7 +63,7 @@ public sealed class RecipeTests(SharedCluster shared) : IAsyncLifetime
     public async Task Locks_TakenTogether_AreAllHeldOrNone()
     {
         string[] names = [_name + "b", _name + "a", _name + "b"];
-        var both = await _first.TryAcquireLocksAsync(names, TimeSpan.FromSeconds(10));
+        var both = await _first.TryAcquireLocksAsync(names, TestTimes.Hang);
         Assert.Equal([_name + "a", _name + "b"], both!.Select(held => held.Name));
         Assert.Null(await _second.TryAcquireLocksAsync([_name + "0", _name + "b"], TimeSpan.Zero));
         await using var free = await _second.TryAcquireLockAsync(_name + "0", TimeSpan.Zero);
@@ -91,7 +93,7 @@ public sealed class RecipeTests(SharedCluster shared) : IAsyncLifetime
             await left.AddAsync(new[] { (byte)item });
         }
 
-        var items = await Task.WhenAll(taken).WaitAsync(TimeSpan.FromSeconds(20));
+        var items = await Task.WhenAll(taken).WaitAsync(TestTimes.Hang);
         Assert.Equal(Enumerable.Range(0, 10), items.Select(item => (int)item.Span[0]).Order());
     }
 
@@ -105,25 +107,29 @@ public sealed class RecipeTests(SharedCluster shared) : IAsyncLifetime
 
         await barrier.OpenAsync();
 
-        await waiting.WaitAsync(TimeSpan.FromSeconds(20));
+        await waiting.WaitAsync(TestTimes.Hang);
     }
 
     [Fact]
     public async Task DoubleBarrier_OfThree_EntersAndLeavesTogether()
     {
-        await using var lease = await _first.TakeLeaseAsync(TimeSpan.FromSeconds(60));
+        await using var lease = await _first.TakeLeaseAsync(TestCluster.LongLease);
         var barrier = new DoubleBarrier(_second, _name, 3);
         var entering = new[] { barrier.EnterAsync(lease), barrier.EnterAsync(lease) };
         await _first.NopAsync();
         Assert.DoesNotContain(entering, each => each.IsCompleted);
 
         var last = await barrier.EnterAsync(lease);
-        var places = await Task.WhenAll(entering).WaitAsync(TimeSpan.FromSeconds(20));
+        var places = await Task.WhenAll(entering).WaitAsync(TestTimes.Hang);
 
         var leaving = places.Select(place => barrier.LeaveAsync(place)).ToList();
         await _first.NopAsync();
         Assert.DoesNotContain(leaving, each => each.IsCompleted);
         await barrier.LeaveAsync(last);
-        await Task.WhenAll(leaving).WaitAsync(TimeSpan.FromSeconds(20));
+        await Task.WhenAll(leaving).WaitAsync(TestTimes.Hang);
     }
 }
+
+public sealed class RecipeTestsOverOrleans(OverOrleans shared) : RecipeTests(shared), IClassFixture<OverOrleans>;
+
+public sealed class RecipeTestsOverTcp(OverTcp shared) : RecipeTests(shared), IClassFixture<OverTcp>;

@@ -2,16 +2,13 @@ using System.Text;
 
 namespace Orleans.Doozer.Integration.Tests;
 
-/// <summary>
-/// Tests behavior specific to the TCP transport. With <c>DOOZER_TEST_TRANSPORT=tcp</c>, the other tests also run the shared code over
-/// TCP.
-/// </summary>
-[Collection(ClusterTests.Name)]
-public sealed class SinglePortTests(SharedCluster shared) : IAsyncLifetime
+/// <summary>Tests behavior specific to the TCP transport.</summary>
+[Trait(Tier.Name, Tier.Ci)]
+public sealed class SinglePortTests(OverTcp shared) : IClassFixture<OverTcp>, IAsyncLifetime
 {
     private const int Large = 1 << 20;
-    private readonly string _directory = shared.NewDirectory();
-    private readonly DoozerClient _client = shared.NewClient(isTcp: true);
+    private readonly string _directory = SharedCluster.NewDirectory();
+    private readonly DoozerClient _client = shared.NewClient();
 
     public Task InitializeAsync() => Task.CompletedTask;
 
@@ -33,7 +30,8 @@ public sealed class SinglePortTests(SharedCluster shared) : IAsyncLifetime
             Assert.Null(await shared.Cluster.Client.TryAcquireLockAsync(_directory, TimeSpan.Zero));
         }
 
-        var refusal = await Assert.ThrowsAsync<DoozerRevisionMismatchException>(() => _client.CreateAsync(_directory + "/a", "2"));
+        var refusal = await Assert.ThrowsAsync<DoozerRevisionMismatchException>(
+            () => _client.CreateAsync(_directory + "/a", "2"));
         Assert.Contains("exists already", refusal.Message, StringComparison.Ordinal);
         var missing = await Assert.ThrowsAsync<DoozerException>(() => _client.ListAsync(_directory + "/none"));
         Assert.Equal(DoozerErrorCode.NoEntry, missing.Code);
@@ -46,7 +44,8 @@ public sealed class SinglePortTests(SharedCluster shared) : IAsyncLifetime
         var waiting = _client.WaitAsync(_directory + "/later", new(1));
 
         var refusal = await Assert.ThrowsAsync<DoozerException>(
-            () => _client.If(_directory + "/large").Holds(new byte[Large]).Set(_directory + "/copy", new byte[Large]).CommitAsync());
+            () => _client.If(_directory + "/large").Holds(new byte[Large])
+                .Set(_directory + "/copy", new byte[Large]).CommitAsync());
 
         Assert.Equal(DoozerErrorCode.LimitExceeded, refusal.Code);
         Assert.Contains("nothing was changed", refusal.Message, StringComparison.Ordinal);
@@ -70,7 +69,7 @@ public sealed class SinglePortTests(SharedCluster shared) : IAsyncLifetime
     [Fact]
     public async Task Call_OfAStoreThatThePortDoesNotServe_NamesTheServedStore()
     {
-        await using var client = shared.NewClient(new() { Store = "other" }, isTcp: true);
+        await using var client = shared.NewClient(new() { Store = "other" });
 
         var refusal = await Assert.ThrowsAsync<DoozerException>(() => client.RevisionAsync());
 

@@ -1,57 +1,94 @@
-using Orleans.Doozer.TestingHost;
-
 namespace Orleans.Doozer.Integration.Tests;
 
-[Collection(ClusterTests.Name)]
+[Trait(Tier.Name, Tier.Ci)]
 public sealed class SlowNetworkTests
 {
     private const int Large = 1_000_000;
+    private const int Unlimited = 100_000_000;
 
-    /// <summary>The transfer takes longer than both the lock's lease and the silence timeout.</summary>
+    /// <summary>The value cannot arrive before the test releases it, so the renewal must use another connection.</summary>
     [Fact]
-    public Task Lock_BesideLargeValues_StaysHeldWhileTheyArrive() => CarryAsync(bytesPerSecond: 800_000, new() { LeaseTime = TimeSpan.FromSeconds(1) });
+    public Task Renewal_BehindALargeValue_OvertakesIt() => UseAsync(Unlimited, TestCluster.LongLease, async (client, proxy) =>
+    {
+        await using var lease = await client.TakeLeaseAsync(TestCluster.LongLease);
+        var value = NewValue();
+
+        await RenewDuringAsync(() => client.CreateAsync("/large", value));
+        await RenewDuringAsync(async () => Assert.Equal(value, (await client.GetAsync("/large"))?.Value.ToArray()));
+
+        async Task RenewDuringAsync(Func<Task> start)
+        {
+            var held = proxy.HoldBackLargeTransfers();
+            var transfer = start();
+            await held.WaitAsync(TestTimes.Hang);
+
+            Assert.Equal([TestCluster.LongLease], await client.AskLeasesAsync([lease.Id], prolong: true));
+
+            Assert.False(transfer.IsCompleted, "the renewal waited for the large value");
+            proxy.Release();
+            await transfer;
+        }
+    });
 
     [Fact]
-    [Trait(Tier.Name, Tier.Ci)]
-    public Task Lock_BesideLargeValuesThatTakeTenSeconds_StaysHeldWhileTheyArrive() => CarryAsync(bytesPerSecond: 100_000, new());
+    public Task LargeValues_TakeLongerThanTheSilenceTimeout_Arrive() =>
+        UseAsync(bytesPerSecond: 800_000, TestCluster.LongLease, WriteAndReadAsync);
+
+    /// <summary>Each transfer takes longer than the lock's lease.</summary>
+    [Fact]
+    [Trait(Tier.Name, Tier.Scheduled)]
+    public Task Lock_BesideLargeValuesThatTakeTenSeconds_StaysHeldWhileTheyArrive() =>
+        UseAsync(bytesPerSecond: 100_000, leaseTime: TimeSpan.FromSeconds(10), WriteAndReadAsync);
 
     /// <summary>The break moves one byte at a time through the handshake, a request, a reply and a watch event.</summary>
     [Fact]
     [Trait(Tier.Name, Tier.Scheduled)]
-    public Task Calls_ConnectionBreaksAtAnyOffset_AreAppliedOnceAndDeliveredOnce() => UseAsync(bytesPerSecond: 100_000_000, new(), async (client, line) =>
+    public Task Calls_ConnectionBreaksAtAnyOffset_AreAppliedOnceAndDeliveredOnce() =>
+        UseAsync(Unlimited, TestCluster.LongLease, BreakAtEachOffsetAsync);
+
+    private static async Task BreakAtEachOffsetAsync(DoozerClient client, ThrottledProxy proxy)
     {
         await using var watch = client.WatchAsync("/number").GetAsyncEnumerator();
         var written = Revision.Missing;
         for (var place = 1; place < 500; place += 11)
         {
-            line.BreaksAfter = place;
+            proxy.BreaksAfter = place;
             written = await client.SetAsync("/number", $"{place}", written);
 
             Assert.True(await watch.MoveNextAsync());
             Assert.Equal((written, $"{place}"), (watch.Current.Revision, watch.Current.Text()));
             Assert.Equal(written, (await client.StatAsync("/number")).Revision);
         }
-    });
+    }
 
-    private static Task CarryAsync(int bytesPerSecond, DoozerClientOptions options) => UseAsync(bytesPerSecond, options, async (client, _) =>
+    private static async Task WriteAndReadAsync(DoozerClient client, ThrottledProxy proxy)
     {
-        var value = new byte[Large];
-        Random.Shared.NextBytes(value);
+        var value = NewValue();
         await client.CreateAsync("/large", value);
         Assert.Equal(value, (await client.GetAsync("/large"))?.Value.ToArray());
-    });
+    }
 
-    private static async Task UseAsync(int bytesPerSecond, DoozerClientOptions options, Func<DoozerClient, ThrottledProxy, Task> use)
+    private static byte[] NewValue()
+    {
+        var value = new byte[Large];
+        new Random(1).NextBytes(value);
+        return value;
+    }
+
+    /// <summary>Runs a test while its client holds a lock, which it must not lose.</summary>
+    private static async Task UseAsync(int bytesPerSecond, TimeSpan leaseTime, Func<DoozerClient, ThrottledProxy, Task> use)
     {
         var ports = TestPorts.Take(2);
-        await using var cluster = await DoozerTestCluster.StartAsync(nodes: 1, settings => settings.ConfigureNode = (_, node) => node.Address = $"127.0.0.1:{ports[0]}");
+        await using var cluster = await TestCluster.StartAsync(
+            nodes: 1, settings => settings.ConfigureNode = (_, node) => node.Address = $"127.0.0.1:{ports[0]}");
         await using var listener = await NodeListeners.StartAsync(cluster, [ports[1]]);
-        await using var line = new ThrottledProxy(ports[0], ports[1], bytesPerSecond);
-        options.SinglePort = true;
-        await using var client = DoozerClient.Connect($"doozer:?ca=127.0.0.1:{ports[0]}", options);
+        await using var proxy = new ThrottledProxy(ports[0], ports[1], bytesPerSecond);
+        await using var client = DoozerClient.Connect(
+            $"doozer:?ca=127.0.0.1:{ports[0]}",
+            new() { SinglePort = true, LeaseTime = leaseTime, RequestTimeout = TestTimes.Hang });
         await using var held = await client.AcquireLockAsync("report");
 
-        await use(client, line);
+        await use(client, proxy);
 
         Assert.False(held.Lost.IsCancellationRequested);
     }

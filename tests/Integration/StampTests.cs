@@ -1,10 +1,11 @@
 namespace Orleans.Doozer.Integration.Tests;
 
 /// <summary>Tests the timestamps and authors of changes, as applications see them.</summary>
-[Collection(ClusterTests.Name)]
-public sealed class StampTests(SharedCluster shared)
+[Collection(ExclusiveCluster.Name)]
+[Trait(Tier.Name, Tier.Ci)]
+public abstract class StampTests(SharedCluster shared)
 {
-    private readonly string _file = shared.NewDirectory() + "/file";
+    private readonly string _file = SharedCluster.NewDirectory() + "/file";
 
     [Fact]
     public async Task Change_ByAClient_HasItsTimeAndNameEverywhere()
@@ -18,7 +19,7 @@ public sealed class StampTests(SharedCluster shared)
         Assert.Equal((set.Time, "ann"), (set.Found[0].Stat.Time, set.Found[0].Stat.Author));
         foreach (var node in shared.Cluster.Nodes)
         {
-            await shared.Cluster.UntilAsync(() => node.Store.Current.Revision > set.Revision, "a node is behind");
+            await shared.Cluster.UntilAsync(() => node.Store.Current.Revision > set.Revision, "a node did not apply the delete");
             var view = await node.Store.ReadAsync(DoozerRead.At(set.Revision), default);
             Assert.Equal((set.Time, "ann"), (view.GetEntry(_file)!.Time, view.GetEntry(_file)!.Author));
         }
@@ -28,6 +29,17 @@ public sealed class StampTests(SharedCluster shared)
         var entry = await client.GetAsync(_file, DoozerRead.At(set.Revision));
         Assert.Equal((set.Time, "ann"), (entry!.Time, entry.Author));
         Assert.Equal((set.Time, "ann"), ((await client.StatAsync(_file, DoozerRead.At(set.Revision))).Time, entry.Author));
+    }
+
+    [Theory]
+    [InlineData("")]
+    [InlineData("a\nb")]
+    [InlineData("web:10.0.0.1")]
+    public void Author_Invalid_IsRefusedWithTheReason(string author)
+    {
+        var problem = Assert.Throws<ArgumentException>(
+            () => new DoozerClient(shared.Cluster.ClusterClient, new DoozerClientOptions { Author = author }));
+        Assert.StartsWith("Author is not valid: ", problem.Message, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -48,14 +60,8 @@ public sealed class StampTests(SharedCluster shared)
 
         Assert.EndsWith($"@{Environment.MachineName}", (await shared.Client.StatAsync(_file)).Author, StringComparison.Ordinal);
     }
-
-    [Theory]
-    [InlineData("")]
-    [InlineData("a\nb")]
-    [InlineData("web:10.0.0.1")]
-    public void Author_Invalid_IsRefusedWithTheReason(string author)
-    {
-        var problem = Assert.Throws<ArgumentException>(() => new DoozerClient(shared.Cluster.ClusterClient, new DoozerClientOptions { Author = author }));
-        Assert.StartsWith("Author is not valid: ", problem.Message, StringComparison.Ordinal);
-    }
 }
+
+public sealed class StampTestsOverOrleans(ExclusiveOverOrleans shared) : StampTests(shared);
+
+public sealed class StampTestsOverTcp(ExclusiveOverTcp shared) : StampTests(shared);

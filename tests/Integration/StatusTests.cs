@@ -1,14 +1,14 @@
 namespace Orleans.Doozer.Integration.Tests;
 
 /// <summary>Tests the status that a node reports.</summary>
-[Collection(ClusterTests.Name)]
-public sealed class StatusTests(SharedCluster shared)
+[Trait(Tier.Name, Tier.Ci)]
+public sealed class StatusTests(OverOrleans shared) : IClassFixture<OverOrleans>
 {
     [Fact]
     public async Task Status_EveryNode_AgreesWithItsStateAndTheOthers()
     {
         var leader = await shared.Cluster.LeaderAsync();
-        var written = await shared.Client.CreateAsync(shared.NewDirectory() + "/file", Bytes.Of("abc"));
+        var written = await shared.Client.CreateAsync(SharedCluster.NewDirectory() + "/file", Bytes.Of("abc"));
         foreach (var node in shared.Cluster.Nodes)
         {
             await shared.Cluster.UntilAsync(

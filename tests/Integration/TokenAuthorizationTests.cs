@@ -2,11 +2,11 @@ using System.Text;
 using Orleans.Doozer.Grains;
 using Orleans.Doozer.Runtime.Access;
 using Orleans.Doozer.Security;
-using Orleans.Doozer.TestingHost;
 
 namespace Orleans.Doozer.Integration.Tests;
 
 /// <summary>The rules of <see cref="Authorizer"/> that depend on the store's state.</summary>
+[Trait(Tier.Name, Tier.Ci)]
 public sealed class TokenAuthorizationTests
 {
     private static readonly AccessEntry Entry = new("key", [], ["/shop/**"], Operates: false);
@@ -17,7 +17,7 @@ public sealed class TokenAuthorizationTests
     [Fact]
     public async Task Lease_OfAToken_IsChangedOnlyByItsOwnerOrAnOperator()
     {
-        await using var cluster = await DoozerTestCluster.StartAsync(1);
+        await using var cluster = await TestCluster.StartAsync(1);
         var store = cluster.Node(0).Store;
         var path = new LeaseId(0xaa).Path;
         var text = Encoding.UTF8.GetString(LeaseFile.Format(TimeSpan.FromHours(1), "worker"));
@@ -38,7 +38,7 @@ public sealed class TokenAuthorizationTests
     [Fact]
     public async Task Write_StoreIsNearlyFull_IsDeniedToTokensButNotToOperators()
     {
-        await using var cluster = await DoozerTestCluster.StartAsync(
+        await using var cluster = await TestCluster.StartAsync(
             1, options => options.ConfigureNode = (_, node) => node.MaxStoreBytes = 100_000);
         var store = cluster.Node(0).Store;
         Assert.Equal(DoozerErrorCode.None, await WriteAsync(store, Shop, WriteKind.Set, "/shop/large", new('x', 85_000)));
@@ -52,7 +52,7 @@ public sealed class TokenAuthorizationTests
     [Fact]
     public async Task FindToken_DuringRenewal_MatchesEachEntryByItsKey()
     {
-        await using var cluster = await DoozerTestCluster.StartAsync(1);
+        await using var cluster = await TestCluster.StartAsync(1);
         var store = cluster.Node(0).Store;
         await WriteAsync(store, Member, WriteKind.Set, AccessEntry.PathOf("shop"), $"{Entry}");
         await WriteAsync(store, Member, WriteKind.Set, AccessEntry.RenewedPathOf("shop"), $"{Entry with { Key = "new" }}");

@@ -1,9 +1,10 @@
 namespace Orleans.Doozer.Integration.Tests;
 
-[Collection(ClusterTests.Name)]
-public sealed class TransactionTests(SharedCluster shared)
+/// <summary>Tests transactions. The class is in the first tier, as a sample of end-to-end behavior on both transports.</summary>
+[Collection(ExclusiveCluster.Name)]
+public abstract class TransactionTests(SharedCluster shared)
 {
-    private readonly string _directory = shared.NewDirectory();
+    private readonly string _directory = SharedCluster.NewDirectory();
 
     private IDoozer Client => shared.Client;
 
@@ -42,7 +43,8 @@ public sealed class TransactionTests(SharedCluster shared)
         await Client.CreateAsync(_directory + "/file", default);
 
         var refused = await Assert.ThrowsAsync<DoozerException>(
-            () => Client.Transaction().Set(_directory + "/first", default).Set(_directory + "/file/below", default).CommitAsync());
+            () => Client.Transaction().Set(_directory + "/first", default)
+                .Set(_directory + "/file/below", default).CommitAsync());
 
         Assert.Equal(DoozerErrorCode.NotDirectory, refused.Code);
         Assert.Null(await Client.GetAsync(_directory + "/first"));
@@ -53,7 +55,8 @@ public sealed class TransactionTests(SharedCluster shared)
     {
         var file = _directory + "/a";
 
-        var result = await Client.Transaction().Set(file, Bytes.Of("1")).Delete(file).Set(file, Bytes.Of("2")).Read(file).CommitAsync();
+        var result = await Client.Transaction().Set(file, Bytes.Of("1")).Delete(file)
+            .Set(file, Bytes.Of("2")).Read(file).CommitAsync();
 
         Assert.Equal("2"u8.ToArray(), Assert.Single(result.Found).Value.ToArray());
         Assert.Equal("1", (await Client.WaitAsync(file, new(result.Revision.Value - 2))).Text());
@@ -83,3 +86,7 @@ public sealed class TransactionTests(SharedCluster shared)
         await Assert.ThrowsAsync<DoozerRevisionMismatchException>(() => Client.SetAsync(_directory + "/lock", default, revision));
     }
 }
+
+public sealed class TransactionTestsOverOrleans(ExclusiveOverOrleans shared) : TransactionTests(shared);
+
+public sealed class TransactionTestsOverTcp(ExclusiveOverTcp shared) : TransactionTests(shared);

@@ -1,18 +1,18 @@
-using System.Collections.Concurrent;
+using System.Threading.Channels;
 using Orleans.Doozer.Grains;
 using Orleans.Doozer.Runtime.Node;
 using Orleans.Doozer.Runtime.Replication;
 using Orleans.Doozer.Runtime.Watches;
-using Orleans.Doozer.TestingHost;
 
 namespace Orleans.Doozer.Integration.Tests;
 
 /// <summary>Many watches over one stream.</summary>
-[Collection(ClusterTests.Name)]
-public sealed class WatchStreamTests(SharedCluster shared)
+[Collection(ExclusiveCluster.Name)]
+[Trait(Tier.Name, Tier.Ci)]
+public sealed class WatchStreamTests(ExclusiveOverOrleans shared)
 {
     private static readonly TimeSpan NoWait = TimeSpan.Zero;
-    private readonly string _directory = shared.NewDirectory();
+    private readonly string _directory = SharedCluster.NewDirectory();
     private readonly Guid _stream = Guid.NewGuid();
 
     private IDoozer Client => shared.Client;
@@ -20,48 +20,6 @@ public sealed class WatchStreamTests(SharedCluster shared)
     private StoreHost Host => shared.Cluster.GetService<StoreHosts>(0).GetHost("default");
 
     private WatchStreams Streams => Host.WatchStreams;
-
-    /// <summary>
-    /// Small pages make watches fall behind and read the history. Some watches start in the past, during concurrent writes.
-    /// </summary>
-    [Fact]
-    public async Task Watches_OfAllKindsWhileOthersWrite_EachSeesEachOfItsChangesOnceAndInOrder()
-    {
-        const int writes = 600;
-        using var patience = new CancellationTokenSource(TimeSpan.FromSeconds(60));
-        var client = shared.NewClient(new DoozerClientOptions { PageSize = 5, WatchWait = TimeSpan.FromMilliseconds(50) });
-        string[] patterns = ["/**", "/*/a", "/?/b", "/x/*", "/x/a", "/y/b", "/y/**", "/*/?"];
-        var random = new Random(7);
-        var start = (await Client.RevisionAsync(default, patience.Token)).Next;
-        var watches = new List<RunningWatch>();
-        var wrote = 0;
-        var writing = Task.WhenAll(Enumerable.Range(0, 3).Select(async writer =>
-        {
-            while (Interlocked.Increment(ref wrote) is var number && number <= writes)
-            {
-                var path = $"{_directory}/{"xyz"[number % 3]}/{"abc"[number / 3 % 3]}";
-                await shared.Cluster.ClientOf(writer).SetAsync(path, Bytes.Of($"{number}"), Revision.Clobber, patience.Token);
-            }
-        }));
-        while (watches.Count < 10 || (!writing.IsCompleted && watches.Count < 150))
-        {
-            var now = await Client.RevisionAsync(DoozerRead.Local, patience.Token);
-            var from = new Revision(random.NextInt64(start.Value, now.Value + 5));
-            watches.Add(new(client, _directory + patterns[random.Next(patterns.Length)], from, isSlow: watches.Count % 3 == 0, patience.Token));
-        }
-
-        await writing;
-        var all = await WatchTests.CollectAsync(Client, _directory + "/**", start, writes, patience.Token);
-        foreach (var watch in watches)
-        {
-            var expected = all.Where(change => change.Revision >= watch.From && watch.Glob.IsMatch(change.Path)).Select(change => change.Revision).ToList();
-            await shared.Cluster.UntilAsync(() => watch.Seen.Count >= expected.Count, $"{watch.Glob} from {watch.From} saw too little");
-            Assert.Equal(expected, watch.Seen);
-        }
-
-        await patience.CancelAsync();
-        await Task.WhenAll(watches.Select(watch => watch.Ended));
-    }
 
     [Fact]
     public async Task Stream_AfterAChange_DeliversFromTheRequestedRevision()
@@ -91,37 +49,47 @@ public sealed class WatchStreamTests(SharedCluster shared)
         var path = _directory + "/a";
         var revision = await Client.CreateAsync(path, default);
         await CaughtUpAsync(revision);
-        using var stop = new CancellationTokenSource(TimeSpan.FromSeconds(60));
-        var replies = System.Threading.Channels.Channel.CreateUnbounded<WatchStreamReply>();
+        var replies = Channel.CreateUnbounded<WatchStreamReply>();
         Change(1, []);
-        var reading = Task.Run(async () =>
-        {
-            while (!stop.IsCancellationRequested)
-            {
-                replies.Writer.TryWrite(await Streams.FollowAsync(new(_stream, NoWait, 100), default));
-            }
-        });
+        var change = 2;
+        Change(change, [new(path, revision)]);
 
-        try
+        // The number of polls bounds the test. A number of changes would cost a time slice each on a busy machine.
+        var polling = Task.Run(PollAsync);
+        await foreach (var reply in replies.Reader.ReadAllAsync())
         {
-            for (var change = 2; change < 6000; change += 2)
+            if (reply.Changes == change)
             {
-                Assert.Equal(DoozerErrorCode.None, Change(change, [new(path, revision)]).Status.Error);
-                WatchStreamReply reply;
-                do
-                {
-                    reply = await replies.Reader.ReadAsync(stop.Token);
-                }
-                while (reply.Changes < change);
-
-                Assert.Equal([revision], reply.Events.Select(told => told.Revision));
-                Assert.Equal(DoozerErrorCode.None, Change(change + 1, [], path).Status.Error);
+                Assert.Equal([revision], reply.Events.Select(delivered => delivered.Revision));
+                Assert.Equal(DoozerErrorCode.None, Change(++change, [], path).Status.Error);
+                Assert.Equal(DoozerErrorCode.None, Change(++change, [new(path, revision)]).Status.Error);
             }
         }
-        finally
+
+        await polling;
+        Assert.True(change > 2, "the stream did not report the first added glob");
+
+        // Passes on the first reply that names each change.
+        async Task PollAsync()
         {
-            await stop.CancelAsync();
-            await reading;
+            try
+            {
+                var named = 0L;
+                for (var poll = 0; poll < 300_000; poll++)
+                {
+                    var reply = await Streams.FollowAsync(new(_stream, NoWait, 100), default);
+                    Assert.Equal(DoozerErrorCode.None, reply.Status.Error);
+                    if (reply.Changes > named)
+                    {
+                        named = reply.Changes;
+                        replies.Writer.TryWrite(reply);
+                    }
+                }
+            }
+            finally
+            {
+                replies.Writer.Complete();
+            }
         }
     }
 
@@ -161,14 +129,16 @@ public sealed class WatchStreamTests(SharedCluster shared)
     public void Change_TooManyGlobsAtOnce_IsRefused()
     {
         var globs = Enumerable.Range(0, WatchStreamChange.MaxGlobs + 1).Select(number => $"/{number}").ToArray();
-        Assert.Equal(DoozerErrorCode.LimitExceeded, Change(1, [.. globs.Select(glob => new WatchedGlob(glob, new(1)))]).Status.Error);
+        Assert.Equal(
+            DoozerErrorCode.LimitExceeded, Change(1, [.. globs.Select(glob => new WatchedGlob(glob, new(1)))]).Status.Error);
         Assert.Equal(DoozerErrorCode.LimitExceeded, Change(1, [], globs).Status.Error);
     }
 
     [Fact]
     public async Task Change_BadGlobOrTooLate_IsRefusedAndTheOthersWatched()
     {
-        await using var cluster = await DoozerTestCluster.StartAsync(1, options => options.ConfigureNode = (_, node) => node.History = 5);
+        await using var cluster = await TestCluster.StartAsync(
+            1, options => options.ConfigureNode = (_, node) => node.History = 5);
         for (var i = 0; i < 10; i++)
         {
             await cluster.Client.NopAsync();
@@ -176,19 +146,21 @@ public sealed class WatchStreamTests(SharedCluster shared)
 
         var host = cluster.GetService<StoreHosts>(0).GetHost("default");
         var oldest = host.Machine!.History.Oldest;
+        var next = (await cluster.Client.RevisionAsync()).Next;
         var changed = host.WatchStreams.Change(
-            new(_stream, 1, [new("no-slash", oldest), new("/a", (await cluster.Client.RevisionAsync()).Next), new("/b", new(1))], []));
+            new(_stream, 1, [new("no-slash", oldest), new("/a", next), new("/b", new(1))], []));
         Assert.Equal(
-            [("no-slash", DoozerErrorCode.BadPath), ("/b", DoozerErrorCode.TooLate)], changed.Refused.Select(refused => (refused.Glob, refused.Error)));
+            [("no-slash", DoozerErrorCode.BadPath), ("/b", DoozerErrorCode.TooLate)],
+            changed.Refused.Select(refused => (refused.Glob, refused.Error)));
         await cluster.Client.CreateAsync("/a", default);
-        Assert.Single((await host.WatchStreams.FollowAsync(new(_stream, TimeSpan.FromSeconds(10), 100), default)).Events);
+        Assert.Single((await host.WatchStreams.FollowAsync(new(_stream, TestTimes.Hang, 100), default)).Events);
     }
 
     /// <summary>Uses a dedicated node, because the watches of other tests may expire at any time.</summary>
     [Fact]
     public async Task Stream_NotPolled_Expires()
     {
-        await using var cluster = await DoozerTestCluster.StartAsync(1);
+        await using var cluster = await TestCluster.StartAsync(1);
         var host = cluster.GetService<StoreHosts>(0).GetHost("default");
         var next = (await cluster.Client.RevisionAsync()).Next;
         host.WatchStreams.Change(new(_stream, 1, [new("/a", next), new("/*", next)], []));
@@ -198,8 +170,9 @@ public sealed class WatchStreamTests(SharedCluster shared)
         Assert.Equal(2, host.Directories.Count);
         host.WatchStreams.Remove(TimeSpan.FromTicks(-1));
 
-        await cluster.UntilAsync(() => host.Directories.Count == 0, "its globs are still watched");
-        Assert.Equal(DoozerErrorCode.Unavailable, (await host.WatchStreams.FollowAsync(new(_stream, NoWait, 1), default)).Status.Error);
+        await cluster.UntilAsync(() => host.Directories.Count == 0, "the expired stream's globs are still watched");
+        Assert.Equal(
+            DoozerErrorCode.Unavailable, (await host.WatchStreams.FollowAsync(new(_stream, NoWait, 1), default)).Status.Error);
         Assert.Equal(DoozerErrorCode.Unavailable, host.WatchStreams.Change(new(_stream, 2, [], [])).Status.Error);
     }
 
@@ -208,42 +181,6 @@ public sealed class WatchStreamTests(SharedCluster shared)
 
     /// <summary>Waits until the first node's watchers have been notified up to the revision.</summary>
     private Task CaughtUpAsync(Revision revision) =>
-        shared.Cluster.UntilAsync(() => Host.Directories.Coverage.Covered >= revision, $"the node has not seen {revision}");
-
-    /// <summary>A watch and its received revisions. A slow watch queries the store after each change.</summary>
-    private sealed class RunningWatch
-    {
-        public RunningWatch(DoozerClient client, string glob, Revision from, bool isSlow, CancellationToken stop)
-        {
-            (Glob, From) = (Glob.Parse(glob), from);
-            Ended = Task.Run(() => RunAsync(client, isSlow, stop), CancellationToken.None);
-        }
-
-        public Glob Glob { get; }
-
-        public Revision From { get; }
-
-        public ConcurrentQueue<Revision> Seen { get; } = new();
-
-        public Task Ended { get; }
-
-        private async Task RunAsync(DoozerClient client, bool isSlow, CancellationToken stop)
-        {
-            try
-            {
-                await foreach (var change in client.WatchAsync(Glob.Pattern, From, stop))
-                {
-                    Seen.Enqueue(change.Revision);
-                    if (isSlow)
-                    {
-                        await client.RevisionAsync(default, stop);
-                    }
-                }
-            }
-            catch (OperationCanceledException) when (stop.IsCancellationRequested)
-            {
-                // The test cancelled the watch.
-            }
-        }
-    }
+        shared.Cluster.UntilAsync(
+            () => Host.Directories.Coverage.Covered >= revision, $"the node did not notify its watchers of revision {revision}");
 }

@@ -1,9 +1,11 @@
+using System.Collections.Concurrent;
+
 namespace Orleans.Doozer.Integration.Tests;
 
-[Collection(ClusterTests.Name)]
-public sealed class WatchTests(SharedCluster shared)
+[Trait(Tier.Name, Tier.Ci)]
+public abstract class WatchTests(SharedCluster shared)
 {
-    private readonly string _directory = shared.NewDirectory();
+    private readonly string _directory = SharedCluster.NewDirectory();
 
     private IDoozer Client => shared.Client;
 
@@ -11,14 +13,14 @@ public sealed class WatchTests(SharedCluster shared)
     public async Task Watch_OnEachNode_SeesEachChangeOnceAndInOrder()
     {
         const int changes = 120;
-        using var patience = new CancellationTokenSource(TimeSpan.FromSeconds(20));
+        using var timeout = new CancellationTokenSource(TestTimes.Hang);
         var from = (await Client.RevisionAsync()).Next;
         var watchers = Enumerable.Range(0, 3)
-            .Select(node => CollectAsync(shared.Cluster.ClientOf(node), _directory + "/*", from, changes, patience.Token))
+            .Select(node => CollectAsync(shared.Cluster.ClientOf(node), _directory + "/*", from, changes, timeout.Token))
             .ToList();
         var writes = Enumerable.Range(0, changes).Select(
             number => shared.Cluster.ClientOf(number % 3).CreateAsync(
-                $"{_directory}/{number}", Bytes.Of($"{number}"), patience.Token));
+                $"{_directory}/{number}", Bytes.Of($"{number}"), timeout.Token));
         var expected = (await Task.WhenAll(writes)).Order().ToList();
         foreach (var watcher in watchers)
         {
@@ -27,14 +29,23 @@ public sealed class WatchTests(SharedCluster shared)
     }
 
     [Fact]
+    public Task Watches_OfAllKindsWhileOthersWrite_EachSeesEachOfItsChangesOnceAndInOrder() =>
+        WatchWhileWritingAsync(writes: 150, maxWatches: 24);
+
+    [Fact]
+    [Trait(Tier.Name, Tier.Scheduled)]
+    public Task Watches_ManyWhileOthersWrite_EachSeesEachOfItsChangesOnceAndInOrder() =>
+        WatchWhileWritingAsync(writes: 600, maxWatches: 150);
+
+    [Fact]
     public async Task Watch_ChangeAndDelete_ReportsThePreviousState()
     {
-        using var patience = new CancellationTokenSource(TimeSpan.FromSeconds(20));
+        using var timeout = new CancellationTokenSource(TestTimes.Hang);
         var file = _directory + "/file";
         var created = await Client.CreateAsync(file, Bytes.Of("a"));
         var set = await Client.SetAsync(file, Bytes.Of("b"), created);
         await Client.DeleteAsync(file, set);
-        var events = await CollectAsync(Client, file, created, 3, patience.Token);
+        var events = await CollectAsync(Client, file, created, 3, timeout.Token);
         Assert.Equal([DoozerEventKind.Set, DoozerEventKind.Set, DoozerEventKind.Delete], events.Select(change => change.Kind));
         Assert.Null(events[0].Previous);
         Assert.Equal("a", events[1].Previous.Text());
@@ -44,16 +55,16 @@ public sealed class WatchTests(SharedCluster shared)
     [Fact]
     public async Task Watch_FromNow_StartsAfterTheCurrentRevision()
     {
-        using var patience = new CancellationTokenSource(TimeSpan.FromSeconds(20));
+        using var timeout = new CancellationTokenSource(TestTimes.Hang);
         await Client.CreateAsync(_directory + "/before", default);
-        await using var events = Client.WatchAsync(_directory + "/*", null, patience.Token).GetAsyncEnumerator(patience.Token);
+        await using var events = Client.WatchAsync(_directory + "/*", null, timeout.Token).GetAsyncEnumerator(timeout.Token);
         var first = events.MoveNextAsync().AsTask();
 
         // The watch first resolves the current revision. Each of these writes either follows it or is not delivered.
         var number = 0;
         while (!first.IsCompleted)
         {
-            await Client.CreateAsync($"{_directory}/{number++}", default, patience.Token);
+            await Client.CreateAsync($"{_directory}/{number++}", default, timeout.Token);
         }
 
         Assert.True(await first);
@@ -64,7 +75,7 @@ public sealed class WatchTests(SharedCluster shared)
     public async Task Watch_FromNow_DeliversWritesMadeBeforeEnumeration()
     {
         await Client.CreateAsync(_directory + "/before", default);
-        var changes = Client.WatchAsync(_directory + "/**", null, new CancellationTokenSource(TimeSpan.FromSeconds(10)).Token);
+        var changes = Client.WatchAsync(_directory + "/**", null, new CancellationTokenSource(TestTimes.Hang).Token);
         var revision = await Client.CreateAsync(_directory + "/after", default);
 
         await using var events = changes.GetAsyncEnumerator();
@@ -80,7 +91,7 @@ public sealed class WatchTests(SharedCluster shared)
         await Client.CreateAsync(_directory + "/a/y", default);
         Assert.False(wait.IsCompleted);
         var revision = await Client.CreateAsync(_directory + "/a/b/x", Bytes.Of("!"));
-        var change = await wait.WaitAsync(TimeSpan.FromSeconds(10));
+        var change = await wait.WaitAsync(TestTimes.Hang);
         Assert.Equal((revision, "!"), (change.Revision, change.Text()));
     }
 
@@ -95,7 +106,7 @@ public sealed class WatchTests(SharedCluster shared)
         }
 
         var revision = await Client.CreateAsync(_directory + "/file", default);
-        Assert.Equal(revision, (await wait.WaitAsync(TimeSpan.FromSeconds(10))).Revision);
+        Assert.Equal(revision, (await wait.WaitAsync(TestTimes.Hang)).Revision);
     }
 
     [Fact]
@@ -108,10 +119,53 @@ public sealed class WatchTests(SharedCluster shared)
         using var cancel = new CancellationTokenSource();
         var wait = Client.WaitAsync(_directory + "/*", (await Client.RevisionAsync()).Next, cancel.Token);
         await cancel.CancelAsync();
-        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => wait.WaitAsync(TimeSpan.FromSeconds(10)));
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => wait.WaitAsync(TestTimes.Hang));
     }
 
-    internal static async Task<List<DoozerEvent>> CollectAsync(
+    /// <summary>
+    /// Small pages make watches fall behind and read the history. Some watches start in the past, during concurrent writes.
+    /// </summary>
+    private async Task WatchWhileWritingAsync(int writes, int maxWatches)
+    {
+        using var timeout = new CancellationTokenSource(TestTimes.Hang);
+        var client = shared.NewClient(new DoozerClientOptions { PageSize = 5, WatchWait = TimeSpan.FromMilliseconds(50) });
+        string[] patterns = ["/**", "/*/a", "/?/b", "/x/*", "/x/a", "/y/b", "/y/**", "/*/?"];
+        var random = new Random(7);
+        var start = (await Client.RevisionAsync(default, timeout.Token)).Next;
+        var watches = new List<RunningWatch>();
+        var wrote = 0;
+        var writing = Task.WhenAll(Enumerable.Range(0, 3).Select(async writer =>
+        {
+            while (Interlocked.Increment(ref wrote) is var number && number <= writes)
+            {
+                var path = $"{_directory}/{"xyz"[number % 3]}/{"abc"[number / 3 % 3]}";
+                await shared.Cluster.ClientOf(writer).SetAsync(path, Bytes.Of($"{number}"), Revision.Clobber, timeout.Token);
+            }
+        }));
+        while (watches.Count < 10 || (!writing.IsCompleted && watches.Count < maxWatches))
+        {
+            var now = await Client.RevisionAsync(DoozerRead.AtLeast(new(start.Value - 1)), timeout.Token);
+            var from = new Revision(random.NextInt64(start.Value, now.Value + 5));
+            watches.Add(new(client, _directory + patterns[random.Next(patterns.Length)], from,
+                isSlow: watches.Count % 3 == 0, timeout.Token));
+        }
+
+        await writing;
+        var all = await CollectAsync(Client, _directory + "/**", start, writes, timeout.Token);
+        foreach (var watch in watches)
+        {
+            var expected = all.Where(change => change.Revision >= watch.From && watch.Glob.IsMatch(change.Path))
+                .Select(change => change.Revision).ToList();
+            await shared.Cluster.UntilAsync(
+                () => watch.Seen.Count >= expected.Count, $"the watch of {watch.Glob} from {watch.From} missed events");
+            Assert.Equal(expected, watch.Seen);
+        }
+
+        await timeout.CancelAsync();
+        await Task.WhenAll(watches.Select(watch => watch.Ended));
+    }
+
+    private static async Task<List<DoozerEvent>> CollectAsync(
         IDoozer client, string glob, Revision from, int count, CancellationToken cancellationToken)
     {
         var events = new List<DoozerEvent>();
@@ -126,4 +180,45 @@ public sealed class WatchTests(SharedCluster shared)
 
         return events;
     }
+
+    /// <summary>A watch and its received revisions. A slow watch queries the store after each change.</summary>
+    private sealed class RunningWatch
+    {
+        public RunningWatch(DoozerClient client, string glob, Revision from, bool isSlow, CancellationToken stop)
+        {
+            (Glob, From) = (Glob.Parse(glob), from);
+            Ended = Task.Run(() => RunAsync(client, isSlow, stop), CancellationToken.None);
+        }
+
+        public Glob Glob { get; }
+
+        public Revision From { get; }
+
+        public ConcurrentQueue<Revision> Seen { get; } = new();
+
+        public Task Ended { get; }
+
+        private async Task RunAsync(DoozerClient client, bool isSlow, CancellationToken stop)
+        {
+            try
+            {
+                await foreach (var change in client.WatchAsync(Glob.Pattern, From, stop))
+                {
+                    Seen.Enqueue(change.Revision);
+                    if (isSlow)
+                    {
+                        await client.RevisionAsync(default, stop);
+                    }
+                }
+            }
+            catch (OperationCanceledException) when (stop.IsCancellationRequested)
+            {
+                // The test cancelled the watch.
+            }
+        }
+    }
 }
+
+public sealed class WatchTestsOverOrleans(OverOrleans shared) : WatchTests(shared), IClassFixture<OverOrleans>;
+
+public sealed class WatchTestsOverTcp(OverTcp shared) : WatchTests(shared), IClassFixture<OverTcp>;

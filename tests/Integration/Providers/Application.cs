@@ -4,6 +4,7 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using Orleans.Configuration;
+using Orleans.Doozer.Integration.Tests;
 
 namespace Orleans.Doozer.Providers.Tests;
 
@@ -13,7 +14,7 @@ internal static class Application
     /// <summary>
     /// The cluster URI that an application passes. The test client is substituted for it, because the node runs in this process.
     /// </summary>
-    public const string Cluster = "doozer:?ca=127.0.0.1";
+    public static string Cluster => UnreachableCluster.Uri;
 
     /// <summary>Starts one silo of the application.</summary>
     public static async Task<IHost> StartSiloAsync(
@@ -23,7 +24,8 @@ internal static class Application
         var builder = Host.CreateApplicationBuilder();
         builder.Logging.ClearProviders();
         builder.Services.AddSingleton(doozer);
-        builder.Configuration.AddInMemoryCollection(configuration.Select(pair => KeyValuePair.Create<string, string?>(pair.Key, pair.Value)));
+        builder.Configuration.AddInMemoryCollection(
+            configuration.Select(pair => KeyValuePair.Create<string, string?>(pair.Key, pair.Value)));
         builder.UseOrleans(silo =>
         {
             silo.ConfigureEndpoints(IPAddress.Loopback, ports[0], ports[1]);

@@ -8,10 +8,9 @@ using Orleans.Storage;
 namespace Orleans.Doozer.Providers.Tests;
 
 /// <summary>Tests Orleans applications that depend only on the cluster, using the sample's grains.</summary>
-[Collection(ClusterTests.Name)]
-public sealed class ApplicationTests(SharedCluster shared)
+[Trait(Tier.Name, Tier.Ci)]
+public sealed class ApplicationTests(SingleNode shared) : IClassFixture<SingleNode>
 {
-    private static readonly TimeSpan TestTimeout = TimeSpan.FromSeconds(30);
     private readonly string _name = shared.NewName();
 
     /// <summary>The first silo gets the cluster address from code, and the next one from configuration.</summary>
@@ -50,7 +49,8 @@ public sealed class ApplicationTests(SharedCluster shared)
     public async Task Configuration_WithoutAnAddress_IsRefusedInOneLine(string section, string key, string value, string expected)
     {
         var refused = await Assert.ThrowsAnyAsync<Exception>(() => Application.StartSiloAsync(
-            shared.Client, _name, _ => { }, [($"Orleans:{section}:ProviderType", "Doozer"), ($"Orleans:{section}:{key}", value)]));
+            shared.Client, _name, _ => { },
+            [($"Orleans:{section}:ProviderType", "Doozer"), ($"Orleans:{section}:{key}", value)]));
 
         Assert.Contains(expected, refused.Message, StringComparison.Ordinal);
         Assert.DoesNotContain('\n', refused.Message);
@@ -63,7 +63,8 @@ public sealed class ApplicationTests(SharedCluster shared)
         var outage = (Outage)doozer;
         outage.Begin(shared.Client, calls: 3);
         using var silo = await Application.StartSiloAsync(
-            doozer, _name, silo => silo.AddMemoryStreams("news").UseDoozer(Application.Cluster).AddDoozerGrainStorage("readers", Application.Cluster));
+            doozer, _name, silo => silo.AddMemoryStreams("news").UseDoozer(Application.Cluster)
+                .AddDoozerGrainStorage("readers", Application.Cluster));
         var reader = silo.Services.GetRequiredService<IGrainFactory>().GetGrain<IReader>("ben");
 
         // Membership and reminders call the cluster in the background, and must not use up the failure.
@@ -80,7 +81,8 @@ public sealed class ApplicationTests(SharedCluster shared)
     {
         using var silo = await Application.StartSiloAsync(
             shared.Client, _name, silo => silo.UseDoozer(Application.Cluster)
-                .AddDoozerGrainStorage("carts", Application.Cluster, options => options.GrainStorageSerializer = new CartSerializer())
+                .AddDoozerGrainStorage(
+                    "carts", Application.Cluster, options => options.GrainStorageSerializer = new CartSerializer())
                 .AddDoozerGrainStorage("json", Application.Cluster));
         var grain = GrainId.Parse("cart/1");
         foreach (var (storage, expected) in new[] { ("carts", "3 "), ("json", "\"Items\":3") })
@@ -88,7 +90,8 @@ public sealed class ApplicationTests(SharedCluster shared)
             await silo.Services.GetRequiredKeyedService<IGrainStorage>(storage)
                 .WriteStateAsync("cart", grain, new GrainState<Cart> { State = new() { Items = 3 } });
 
-            Assert.Contains(expected, (await shared.Client.GetAsync(new StateFiles(_name, storage).Of(grain, "cart")))!.Text, StringComparison.Ordinal);
+            Assert.Contains(expected, (await shared.Client.GetAsync(new StateFiles(_name, storage).Of(grain, "cart")))!.Text,
+                StringComparison.Ordinal);
         }
 
         await silo.StopAsync();
@@ -99,15 +102,17 @@ public sealed class ApplicationTests(SharedCluster shared)
         ("ConnectionStrings:coordination", Application.Cluster),
         ("Orleans:Clustering:ProviderType", "Doozer"), ("Orleans:Clustering:ServiceKey", "coordination"),
         ("Orleans:Reminders:ProviderType", "Doozer"), ("Orleans:Reminders:ConnectionName", "coordination"),
-        ("Orleans:GrainStorage:PubSubStore:ProviderType", "Doozer"), ("Orleans:GrainStorage:PubSubStore:ServiceKey", "coordination"),
-        ("Orleans:GrainStorage:readers:ProviderType", "Doozer"), ("Orleans:GrainStorage:readers:ConnectionString", Application.Cluster),
+        ("Orleans:GrainStorage:PubSubStore:ProviderType", "Doozer"),
+        ("Orleans:GrainStorage:PubSubStore:ServiceKey", "coordination"),
+        ("Orleans:GrainStorage:readers:ProviderType", "Doozer"),
+        ("Orleans:GrainStorage:readers:ConnectionString", Application.Cluster),
     ];
 
     /// <summary>Waits until ann has read the given number of issues, and returns her count.</summary>
     private async Task<int> UntilReadAsync(int issues)
     {
-        using var patience = new CancellationTokenSource(TestTimeout);
-        await foreach (var state in shared.Client.FollowAsync(new StateFiles(_name, "readers").Root + "/**", patience.Token))
+        using var timeout = new CancellationTokenSource(TestTimes.Hang);
+        await foreach (var state in shared.Client.FollowAsync(new StateFiles(_name, "readers").Root + "/**", timeout.Token))
         {
             var shelf = state.Files.Values.Select(file => JsonSerializer.Deserialize<Shelf>(file.Value.Span)!).SingleOrDefault();
             if (shelf?.Issues >= issues)
@@ -116,6 +121,6 @@ public sealed class ApplicationTests(SharedCluster shared)
             }
         }
 
-        throw new InvalidOperationException("The states ended.");
+        throw new InvalidOperationException("the watch of the reader's state completed unexpectedly");
     }
 }

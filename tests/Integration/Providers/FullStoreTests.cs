@@ -1,19 +1,23 @@
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging.Abstractions;
-using Orleans.Doozer.TestingHost;
+using Orleans.Doozer.Integration.Tests;
 using Orleans.Serialization.Serializers;
 
 namespace Orleans.Doozer.Providers.Tests;
 
+[Trait(Tier.Name, Tier.Ci)]
 public sealed class FullStoreTests
 {
     [Fact]
     public async Task State_ClearedInAFullStore_MakesRoom()
     {
-        await using var cluster = await DoozerTestCluster.StartAsync(nodes: 1, options => options.ConfigureNode = (_, node) => node.MaxStoreBytes = 5_000);
+        await using var cluster = await TestCluster.StartAsync(
+            nodes: 1, options => options.ConfigureNode = (_, node) => node.MaxStoreBytes = 5_000);
         var storage = new DoozerGrainStorage(
-            cluster.Client, new("shop", "carts"), new CartSerializer(), cluster.Nodes[0].Services.GetRequiredService<IActivatorProvider>(), TimeProvider.System);
-        await using var reminders = new DoozerReminderTable(cluster.Client, new("shop"), NullLogger<DoozerReminderTable>.Instance);
+            cluster.Client, new("shop", "carts"), new CartSerializer(),
+            cluster.Nodes[0].Services.GetRequiredService<IActivatorProvider>(), TimeProvider.System);
+        await using var reminders = new DoozerReminderTable(
+            cluster.Client, new("shop"), NullLogger<DoozerReminderTable>.Instance);
         var grain = GrainId.Parse("cart/1");
         var reminder = await reminders.UpsertRow(new() { GrainId = grain, ReminderName = "tick" });
         var state = new GrainState<Cart> { State = new() { Note = new string('n', 10_000) } };

@@ -7,8 +7,8 @@ using Orleans.Storage;
 namespace Orleans.Doozer.Providers.Tests;
 
 /// <summary>Tests the Orleans grain storage contract.</summary>
-[Collection(ClusterTests.Name)]
-public sealed class GrainStorageTests(SharedCluster shared)
+[Trait(Tier.Name, Tier.Ci)]
+public sealed class GrainStorageTests(SingleNode shared) : IClassFixture<SingleNode>
 {
     private const string Name = "cart";
     private static readonly GrainId Grain = GrainId.Parse("cart/1");
@@ -112,7 +112,8 @@ public sealed class GrainStorageTests(SharedCluster shared)
         Assert.False((await shared.Client.StatAsync(files.Root)).Exists);
         await storage.WriteStateAsync(Name, GrainId.Parse("cart/0"), states[0]);
         await storage.ClearStateAsync(Name, GrainId.Parse("cart/1"), states[1]);
-        await Assert.ThrowsAsync<InconsistentStateException>(() => storage.WriteStateAsync(Name, GrainId.Parse("cart/0"), New(2, states[1].ETag)));
+        await Assert.ThrowsAsync<InconsistentStateException>(
+            () => storage.WriteStateAsync(Name, GrainId.Parse("cart/0"), New(2, states[1].ETag)));
     }
 
     [Fact]
@@ -172,7 +173,8 @@ public sealed class GrainStorageTests(SharedCluster shared)
     }
 
     private DoozerGrainStorage Storage() => new(
-        shared.Client, new(_service, "carts"), new CartSerializer(), shared.Cluster.Nodes[0].Services.GetRequiredService<IActivatorProvider>(), _time);
+        shared.Client, new(_service, "carts"), new CartSerializer(),
+        shared.Cluster.Nodes[0].Services.GetRequiredService<IActivatorProvider>(), _time);
 
     private static GrainState<Cart> New(int items, string? etag = null) => new() { State = new() { Items = items }, ETag = etag };
 
@@ -195,11 +197,14 @@ public sealed class Cart
 internal sealed class CartSerializer : IGrainStorageSerializer
 {
     public BinaryData Serialize<T>(T? input) =>
-        input is Cart cart ? new(cart is { Items: 0, Note: "" } ? "" : $"{cart.Items} {cart.Note}") : throw new NotSupportedException($"{typeof(T).Name} is no cart");
+        input is Cart cart
+            ? new(cart is { Items: 0, Note: "" } ? "" : $"{cart.Items} {cart.Note}")
+            : throw new NotSupportedException($"{typeof(T).Name} is not a cart");
 
     public T? Deserialize<T>(BinaryData input)
     {
         var text = Encoding.UTF8.GetString(input).Split(' ', 2);
-        return (T)(object)(text is [var items, var note] ? new Cart { Items = int.Parse(items, System.Globalization.CultureInfo.InvariantCulture), Note = note } : new());
+        return (T)(object)(text is [var items, var note]
+            ? new Cart { Items = int.Parse(items, System.Globalization.CultureInfo.InvariantCulture), Note = note } : new());
     }
 }

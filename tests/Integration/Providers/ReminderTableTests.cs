@@ -3,8 +3,8 @@ using Microsoft.Extensions.Logging;
 namespace Orleans.Doozer.Providers.Tests;
 
 /// <summary>Tests the Orleans reminder table contract.</summary>
-[Collection(ClusterTests.Name)]
-public sealed class ReminderTableTests(SharedCluster shared)
+[Trait(Tier.Name, Tier.Ci)]
+public sealed class ReminderTableTests(SingleNode shared) : IClassFixture<SingleNode>
 {
     private readonly string _service = shared.NewName();
 
@@ -22,7 +22,8 @@ public sealed class ReminderTableTests(SharedCluster shared)
         AssertSame(reminder, second, await table.ReadRow(reminder.GrainId, "tick"));
 
         // Two silos remove it at once.
-        var removed = await Task.WhenAll(table.RemoveRow(reminder.GrainId, "tick", second!), table.RemoveRow(reminder.GrainId, "tick", second!));
+        var removed = await Task.WhenAll(
+            table.RemoveRow(reminder.GrainId, "tick", second!), table.RemoveRow(reminder.GrainId, "tick", second!));
         Assert.Single(removed, success => success);
         Assert.Null(await table.ReadRow(reminder.GrainId, "tick"));
     }
@@ -60,7 +61,8 @@ public sealed class ReminderTableTests(SharedCluster shared)
         var length = new string('n', 2_000);
         ReminderEntry[] reminders =
         [
-            .. from grain in new[] { "cart/foo/bar\\#baz?", "cart/", "cart/Мир %~*", $"cart/{length}1", $"cart/{length}2", $"cart/{new string('界', 30)}" }
+            .. from grain in new[] { "cart/foo/bar\\#baz?", "cart/", "cart/Мир %~*", $"cart/{length}1",
+                $"cart/{length}2", $"cart/{new string('界', 30)}" }
                from name in new[] { "foo/bar\\#b_a_z?", "Привет, мир", "..", $"{length}1", $"{length}2", " " }
                select Reminder(grain, name),
         ];
@@ -119,7 +121,8 @@ public sealed class ReminderTableTests(SharedCluster shared)
 
         Assert.Equal("good", Assert.Single((await table.ReadRows(0, 0)).Reminders).ReminderName);
         Assert.Null(await table.ReadRow(good.GrainId, "bad-1"));
-        Assert.Contains(log.Of(typeof(DoozerReminderTable).FullName!), line => line.Contains(files.Of(good.GrainId, "bad-4"), StringComparison.Ordinal));
+        Assert.Contains(log.Of(typeof(DoozerReminderTable).FullName!),
+            line => line.Contains(files.Of(good.GrainId, "bad-4"), StringComparison.Ordinal));
     }
 
     [Fact]

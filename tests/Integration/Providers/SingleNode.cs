@@ -1,10 +1,11 @@
 using Microsoft.Extensions.Logging.Abstractions;
+using Orleans.Doozer.Integration.Tests;
 using Orleans.Doozer.TestingHost;
 
 namespace Orleans.Doozer.Providers.Tests;
 
-/// <summary>One in-memory node shared by all tests. Each application uses unique names.</summary>
-public sealed class SharedCluster : IAsyncLifetime
+/// <summary>One in-memory node shared by the tests of a class. Each application uses unique names.</summary>
+public sealed class SingleNode : IAsyncLifetime
 {
     private int _names;
 
@@ -15,15 +16,9 @@ public sealed class SharedCluster : IAsyncLifetime
     /// <summary>A name that no other test uses.</summary>
     public string NewName() => $"test-{Interlocked.Increment(ref _names)}";
 
-    public async Task InitializeAsync() => Cluster = await DoozerTestCluster.StartAsync(nodes: 1);
+    public async Task InitializeAsync() => Cluster = await TestCluster.StartAsync(nodes: 1);
 
     public async Task DisposeAsync() => await Cluster.DisposeAsync();
 
     internal DoozerReminderTable Reminders(string service) => new(Client, new(service), NullLogger<DoozerReminderTable>.Instance);
-}
-
-[CollectionDefinition(Name)]
-public sealed class ClusterTests : ICollectionFixture<SharedCluster>
-{
-    public const string Name = "cluster";
 }

@@ -7,12 +7,16 @@ namespace Orleans.Doozer.Integration.Tests;
 internal sealed class ThrottledProxy : IAsyncDisposable
 {
     private const int Piece = 16 * 1024;
+    private const int LargeTransferBytes = 4 * Piece;
+    private const int TrickleBytes = 128;
+    private static readonly TimeSpan TrickleInterval = TimeSpan.FromMilliseconds(25);
     private readonly TcpListener _listener;
     private readonly int _to;
     private readonly TimeSpan _time;
     private readonly SemaphoreSlim _line = new(1);
     private readonly CancellationTokenSource _stop = new();
     private readonly Task _serving;
+    private volatile TaskCompletionSource? _heldBack;
 
     public ThrottledProxy(int from, int to, int bytesPerSecond)
     {
@@ -25,6 +29,20 @@ internal sealed class ThrottledProxy : IAsyncDisposable
     /// The number of further bytes, in either direction, after which the connection breaks once; null for never.
     /// </summary>
     public int? BreaksAfter { get; set; }
+
+    /// <summary>
+    /// Slows each stream that carries a large transfer until <see cref="Release"/>, so that a megabyte takes over three minutes.
+    /// The stream does not stop, because a client would replace a silent connection.
+    /// </summary>
+    /// <returns>A task that completes when a stream is slowed.</returns>
+    public Task HoldBackLargeTransfers()
+    {
+        var heldBack = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        _heldBack = heldBack;
+        return heldBack.Task;
+    }
+
+    public void Release() => _heldBack = null;
 
     public async ValueTask DisposeAsync()
     {
@@ -54,8 +72,28 @@ internal sealed class ThrottledProxy : IAsyncDisposable
     private async Task CarryAsync(NetworkStream from, NetworkStream to)
     {
         var piece = new byte[Piece];
-        while (await from.ReadAsync(piece, _stop.Token) is > 0 and var count)
+        var carried = 0L;
+        while (true)
         {
+            var heldBack = carried > LargeTransferBytes ? _heldBack : null;
+            var count = await from.ReadAsync(piece.AsMemory(0, heldBack is null ? Piece : TrickleBytes), _stop.Token);
+            if (count == 0)
+            {
+                return;
+            }
+
+            carried += count;
+            if (heldBack is not null)
+            {
+                // Only a backlog fills the buffer. A short message after an earlier large transfer does not.
+                if (count == TrickleBytes)
+                {
+                    heldBack.TrySetResult();
+                }
+
+                await Task.Delay(TrickleInterval, _stop.Token);
+            }
+
             await _line.WaitAsync(_stop.Token);
             try
             {

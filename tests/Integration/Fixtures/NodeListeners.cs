@@ -13,7 +13,8 @@ internal sealed class NodeListeners : IAsyncDisposable
 {
     private readonly List<WebApplication> _listeners = [];
 
-    public static async Task<NodeListeners> StartAsync(DoozerTestCluster cluster, int[] ports, Action<DoozerGatewayOptions>? configure = null)
+    public static async Task<NodeListeners> StartAsync(
+        DoozerTestCluster cluster, int[] ports, Action<DoozerGatewayOptions>? configure = null)
     {
         var started = new NodeListeners();
         foreach (var node in cluster.Nodes)
@@ -21,7 +22,8 @@ internal sealed class NodeListeners : IAsyncDisposable
             var builder = WebApplication.CreateSlimBuilder();
             builder.Logging.ClearProviders();
             builder.Services.AddSingleton(node.Services.GetRequiredService<IStoreNodes>()).AddDoozerGateway(configure);
-            builder.WebHost.UseKestrel(kestrel => kestrel.Listen(IPAddress.Loopback, ports[node.Index], listen => listen.UseDoozerGateway()));
+            builder.WebHost.UseKestrel(
+                kestrel => kestrel.Listen(IPAddress.Loopback, ports[node.Index], listen => listen.UseDoozerGateway()));
             started._listeners.Add(builder.Build());
             await started._listeners[^1].StartAsync();
         }

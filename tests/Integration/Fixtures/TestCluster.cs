@@ -1,0 +1,51 @@
+using Orleans.Doozer.TestingHost;
+
+namespace Orleans.Doozer.Integration.Tests;
+
+/// <summary>Starts the clusters of this assembly, with timeouts that a busy machine does not reach.</summary>
+internal static class TestCluster
+{
+    /// <summary>Gets a lease TTL that outlasts every test, so that only a release frees a lock.</summary>
+    public static TimeSpan LongLease { get; } = TimeSpan.FromHours(1);
+
+    /// <summary>Starts a cluster whose leader changes only by a handover.</summary>
+    public static Task<DoozerTestCluster> StartAsync(
+        int nodes, Action<DoozerTestClusterOptions>? configure = null, CancellationToken cancellationToken = default) =>
+        StartWithElectionsAsync(
+            nodes,
+            options =>
+            {
+                configure?.Invoke(options);
+                options.ConfigureNode = UseLongElections + options.ConfigureNode;
+            },
+            cancellationToken);
+
+    /// <summary>Starts a cluster with the default election timeouts. Its leader can change at any time.</summary>
+    public static Task<DoozerTestCluster> StartWithElectionsAsync(
+        int nodes, Action<DoozerTestClusterOptions>? configure = null, CancellationToken cancellationToken = default) =>
+        DoozerTestCluster.StartAsync(
+            nodes,
+            options =>
+            {
+                options.StartTimeout = TestTimes.Hang;
+                configure?.Invoke(options);
+                options.ConfigureDoozerClient = UseLongTimeouts + options.ConfigureDoozerClient;
+            },
+            cancellationToken);
+
+    /// <summary>Gives a client a request timeout and a lease that a busy machine does not exceed.</summary>
+    public static void UseLongTimeouts(DoozerClientOptions options)
+    {
+        options.RequestTimeout = TestTimes.Hang;
+        options.LeaseTime = LongLease;
+    }
+
+    /// <summary>Waits for the writes that each node makes once, possibly after it has become a voter.</summary>
+    public static Task UntilRegisteredAsync(this DoozerTestCluster cluster) => cluster.UntilAsync(
+        () => cluster.Nodes.All(node => node.Store.Current.Get($"/ctl/ns/local/{node.Id}").Revision.IsFile
+            && node.Store.Current.Get($"/ctl/node/{node.Id}/writable").Revision.IsFile
+            && cluster.Nodes.All(other => other.Store.Current.Revision == node.Store.Current.Revision)),
+        "the nodes have not all registered");
+
+    private static void UseLongElections(int index, DoozerOptions node) => node.Times = TestTimes.LongElections;
+}
