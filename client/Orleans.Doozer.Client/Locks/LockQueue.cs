@@ -258,7 +258,7 @@ internal sealed class LockQueue(ILockStore doozer, SharedLease leases, string ow
 
     private async Task LeaveAsync(QueueEntry entry, Task joining)
     {
-        await _entries.RemoveAsync(entry).ConfigureAwait(false);
+        await _entries.AbandonAsync(entry).ConfigureAwait(false);
 
         // The caller no longer waits for it, and its failure must not surface as an unobserved exception.
         await joining.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);

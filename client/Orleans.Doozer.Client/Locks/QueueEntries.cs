@@ -39,16 +39,18 @@ internal sealed class QueueEntries(ILockStore doozer, SharedLease leases, TimePr
         }
     }
 
+    /// <summary>Removes an entry whose caller does not wait for the removal, and may acquire the lock again first.</summary>
+    public Task AbandonAsync(QueueEntry entry)
+    {
+        _remnants[entry.Target.Path] = entry;
+        return RemoveAsync(entry);
+    }
+
     /// <summary>Removes an entry. If that does not succeed promptly, it continues in the background.</summary>
     public async Task RemoveAsync(QueueEntry entry)
     {
         var (lease, remnant) = (entry.Lease, KeyValuePair.Create(entry.Target.Path, entry));
         _active.TryRemove(entry, out _);
-        if (!entry.Appended.IsCompleted)
-        {
-            _remnants[remnant.Key] = entry;
-        }
-
         var appended = await entry.Appended.ConfigureAwait(false);
         var isGone = appended == Revision.Missing;
         if (appended is { IsFile: true } revision && !lease.Lost.IsCancellationRequested)
