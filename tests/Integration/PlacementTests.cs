@@ -30,7 +30,8 @@ public sealed class PlacementTests(ITestOutputHelper output)
     [Trait(Tier.Name, Tier.Scheduled)]
     public async Task TwentyStores_SilosJoinAndOneIsReplacedUnderLoad_AreBalancedAndLoseNoWrite()
     {
-        await using var cluster = await TestCluster.StartAsync(1, options =>
+        // Rebalancing depends on election timeouts: they limit a transfer, and replace a leader that has lost its vote.
+        await using var cluster = await TestCluster.StartWithElectionsAsync(1, options =>
         {
             options.StartTimeout = TimeSpan.FromSeconds(90);
             options.ConfigureNode = (_, node) =>

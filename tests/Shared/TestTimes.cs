@@ -12,7 +12,7 @@ internal static class TestTimes
     /// <remarks>
     /// A sole voter still leads immediately, and a leader that stops gracefully still hands over. The timeouts are longer than
     /// <see cref="Hang"/>, so a test that depends on one always fails. That applies to a restart of all voters, to a leader
-    /// that steps down without a majority, and to the replacement of a voter whose address another node has taken.
+    /// that loses its vote or its majority, and to the replacement of a voter whose address another node has taken.
     /// </remarks>
     public static ConsensusTimes LongElections { get; } =
         new() { ElectionMinMs = 300_000, ElectionMaxMs = 600_000, LeaderSilenceMs = 600_000 };
