@@ -29,7 +29,7 @@ internal sealed class SiloProcesses : IDisposable
     /// <summary>
     /// Waits until one silo's register reports the acceptor count and the expected status of each silo's newest generation.
     /// </summary>
-    public async Task<TimeSpan> UntilAsync( int at, int acceptors, params SiloStatus[] expected)
+    public async Task<TimeSpan> UntilAsync(int at, int acceptors, params SiloStatus[] expected)
     {
         var seen = "nothing";
         try
