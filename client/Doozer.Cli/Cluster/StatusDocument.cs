@@ -58,12 +58,15 @@ internal sealed record StatusDocument(
             NextStep = "Check the URI, the credentials, and that the nodes are running.",
         }).ToJson();
 
+    /// <summary>Determines whether another voter may fail, also for a cluster without a quorum.</summary>
+    internal static VoterReserve ReserveOf(ClusterState state) => state.IsHealthy ? state.Reserve : new(false, state.Summary, []);
+
     private string ToJson() => JsonSerializer.Serialize(this, StatusJson.Default.StatusDocument) + "\n";
 
     private static StatusDocument Describe(ClusterState state, LockCounts? locks)
     {
         HealthSummary summary = HealthSummary.Of(state);
-        VoterReserve reserve = state.IsHealthy ? state.Reserve : new VoterReserve(false, state.Summary, []);
+        VoterReserve reserve = ReserveOf(state);
         return new StatusDocument(
             NullIfEmpty(state.Name),
             NullIfEmpty(state.ClusterId),

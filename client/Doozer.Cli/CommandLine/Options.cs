@@ -38,6 +38,8 @@ internal sealed class Options
 
     internal Option<bool> Watch { get; } = Flag("--watch");
 
+    internal Option<bool> Wait { get; } = Flag("--wait");
+
     internal Option<bool> Overwrite { get; } = Flag("--overwrite");
 
     internal Option<bool> DryRun { get; } = Flag("--dry-run");
@@ -77,6 +79,7 @@ internal sealed class Options
         LeaderValue = parsed.GetValue(LeaderValue),
         Zone = parsed.GetValue(Zone),
         Watch = parsed.GetValue(Watch),
+        Wait = parsed.GetValue(Wait),
         Overwrite = parsed.GetValue(Overwrite),
         DryRun = parsed.GetValue(DryRun),
         Prefix = parsed.GetValue(Prefix),
@@ -145,6 +148,9 @@ internal sealed record OptionValues(string Uri, string? BootUri, long Revision, 
 
     /// <summary>Keep running and print each change.</summary>
     internal bool Watch { get; init; }
+
+    /// <summary>Wait until the cluster tolerates the loss of a voter.</summary>
+    internal bool Wait { get; init; }
 
     /// <summary>Replace files that exist.</summary>
     internal bool Overwrite { get; init; }

@@ -46,11 +46,14 @@ internal sealed class StatusCommand : Verb
           --json          print a JSON document, even if no node answers. In it, an
                           unreachable non-voter is "gone", and a waiting node is "joining"
                           with a reason
-          --timeout TIME  timeout for each node's response (default 2s)
+          --wait          first wait until one more voter may stop, as a rolling restart
+                          must; the exit code is 2 if the timeout expires
+          --timeout TIME  timeout for each node's response (default 2s), or with --wait
+                          for the whole wait (default 10m)
 
         """;
 
-    internal override IEnumerable<Option> OptionsOf(Options options) => [options.Json];
+    internal override IEnumerable<Option> OptionsOf(Options options) => [options.Json, options.Wait];
 
     internal override async Task<int> RunAsync(VerbContext context, CancellationToken cancellationToken)
     {
@@ -58,6 +61,12 @@ internal sealed class StatusCommand : Verb
         ClusterSurvey? survey = null;
         try
         {
+            if (context.Options.Wait)
+            {
+                await FaultToleranceWait.RunAsync(context, cancellationToken);
+                timeout = AnswerTimeout;
+            }
+
             survey = new ClusterSurvey(await context.FindClusterAsync(cancellationToken), timeout, context.Console.Time);
             ClusterState state = await survey.SurveyAsync(cancellationToken);
             LockCounts? locks = await CountLocksAsync(context, survey, cancellationToken);

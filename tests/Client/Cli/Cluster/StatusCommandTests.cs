@@ -229,6 +229,31 @@ public sealed class StatusCommandTests
         Assert.Equal(["NODE1 key", "NODE2 key", "NODE3 key"], shown.Order(StringComparer.Ordinal));
     }
 
+    [Fact]
+    public async Task Wait_VoterReturns_ReportsTheReasonOnceAndThenPrintsTheStatus()
+    {
+        await using MemberStore store = Three(out string[] addresses);
+        var run = new CommandRun();
+        store.Before = (id, _) => id == "NODE3" && run.Pauses.Count < 3 ? new Response { ErrCode = ServerError.Other } : null;
+
+        CommandResult result = await run.RunAsync(["-a", $"doozer:?ca={addresses[0]}", "status", "--wait"], []);
+
+        Assert.Equal((0, "doozer: waiting: NODE3 is unreachable\n", 3), (result.ExitCode, result.Error, run.Pauses.Count));
+        Assert.EndsWith("\n3 of 3 voters reachable, leader NODE1, quorum ok\n", result.Output, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Wait_NoNodeAnswers_FailsAtTheTimeoutWithTheReason()
+    {
+        var run = new CommandRun();
+
+        CommandResult result = await run.RunAsync(["status", "--wait", "--json", "-t", "2s"], []);
+
+        Assert.Equal((2, 2.0), (result.ExitCode, run.Pauses.Sum(pause => pause.TotalSeconds)));
+        Assert.Contains("\nError: after 2 s, no voter may stop: cannot connect", result.Error, StringComparison.Ordinal);
+        Assert.Contains("\"voterMayFail\": false", result.Output, StringComparison.Ordinal);
+    }
+
     private static MemberStore Three(out string[] addresses)
     {
         var store = new MemberStore();

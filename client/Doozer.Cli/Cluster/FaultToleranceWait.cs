@@ -1,0 +1,55 @@
+using System.Globalization;
+using Doozer.Cli.Verbs;
+using Orleans.Doozer.Protocol.Wire;
+
+namespace Doozer.Cli.Cluster;
+
+/// <summary>Implements <c>doozer status --wait</c>: polls the cluster until one more voter may stop.</summary>
+internal static class FaultToleranceWait
+{
+    private static readonly TimeSpan DefaultTimeout = TimeSpan.FromMinutes(10);
+    private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(500);
+
+    /// <summary>Waits, and reports each new reason for waiting on standard error.</summary>
+    /// <exception cref="CommandException">The timeout expired.</exception>
+    internal static async Task RunAsync(VerbContext context, CancellationToken cancellationToken)
+    {
+        TimeSpan timeout = context.Options.Timeout > TimeSpan.Zero ? context.Options.Timeout : DefaultTimeout;
+        long start = context.Console.Time.GetTimestamp();
+        string? reported = null;
+        while (await FindObstacleAsync(context, cancellationToken) is { } obstacle)
+        {
+            if (context.Console.Time.GetElapsedTime(start) >= timeout)
+            {
+                throw new CommandException(string.Create(
+                    CultureInfo.InvariantCulture,
+                    $"after {timeout.TotalSeconds:0.###} s, no voter may stop: {obstacle}; 'doozer status' shows each node"));
+            }
+
+            if (obstacle != reported)
+            {
+                context.Console.WriteError($"doozer: waiting: {obstacle}");
+                reported = obstacle;
+            }
+
+            await context.Console.DelayAsync(Interval, cancellationToken);
+        }
+    }
+
+    /// <summary>Returns why no voter may stop, or null if one may.</summary>
+    private static async Task<string?> FindObstacleAsync(VerbContext context, CancellationToken cancellationToken)
+    {
+        try
+        {
+            DoozerUri uri = await context.FindClusterAsync(cancellationToken);
+            using var survey = new ClusterSurvey(uri, StatusCommand.AnswerTimeout, context.Console.Time);
+            VoterReserve reserve = StatusDocument.ReserveOf(await survey.SurveyAsync(cancellationToken));
+            return reserve.MayFail == true ? null : reserve.Reason;
+        }
+        catch (CommandException exception) when (exception is not UsageException)
+        {
+            // While nodes restart, they may be unreachable, have the old credentials, or still belong to a replaced cluster.
+            return exception.Message;
+        }
+    }
+}
