@@ -12,7 +12,9 @@ public sealed class BlockedThreadsTests(SharedNode shared)
         var result = await Programs.RunAsync(Path.ChangeExtension(typeof(BlockedThreadsTests).Assembly.Location, null), ["blocked", "--uri", cluster.Uri]);
 
         Assert.Equal(0, result.ExitCode);
-        Assert.All(result.Output.Split('\n', StringSplitOptions.RemoveEmptyEntries), line => Assert.Matches("^held$|thread", line));
+        Assert.All(
+            result.Output.Split('\n', StringSplitOptions.RemoveEmptyEntries),
+            line => Assert.True(line == "held" || line.Contains("thread", StringComparison.Ordinal), line));
         Assert.DoesNotContain("majority", result.Error, StringComparison.Ordinal);
     }
 }

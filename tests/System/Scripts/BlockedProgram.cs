@@ -11,6 +11,9 @@ internal static class BlockedProgram
     public static int Run(string uri)
     {
         var doozer = DoozerClient.Connect(uri);
+
+        // Connecting may take longer than the lock's timeout on a busy machine.
+        doozer.RevisionAsync().GetAwaiter().GetResult();
         Ask(doozer);
         var never = new ManualResetEvent(false);
 
@@ -31,7 +34,7 @@ internal static class BlockedProgram
         try
         {
             var held = doozer.TryAcquireLockAsync("script/blocked", TimeSpan.FromSeconds(2)).GetAwaiter().GetResult();
-            Console.WriteLine(held is null ? "somebody else's" : "held");
+            Console.WriteLine(held is null ? "held by another client" : "held");
             held?.DisposeAsync().AsTask().GetAwaiter().GetResult();
         }
         catch (DoozerException exception)
