@@ -82,8 +82,10 @@ pack() {
 }
 
 # publish PROJECT compiles a program to native code. It uses the libraries that are already built, which tests may be reading.
+# The debug symbols are not part of the published file, and are slow to write.
 publish() {
-  dotnet publish "$1" -c Release -r linux-x64 -p:BuildProjectReferences=false -o "$work/programs" -v q
+  dotnet publish "$1" -c Release -r linux-x64 -p:BuildProjectReferences=false -p:NativeDebugSymbols=false \
+    -o "$work/programs" -v q
 }
 
 # One command publishes both programs, because each restores the projects that they share.

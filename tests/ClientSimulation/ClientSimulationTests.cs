@@ -6,19 +6,20 @@ public sealed class ClientSimulationTests
 {
     private const string FaultScenarios = "PartitionedHolder LostProbe JobStaleClock JobFailover JobDaylightSaving";
 
+    [Fact]
+    public Task Scenarios_WithTheFirstSeeds_Pass() => SweepAsync($"--scenario Mixed {FaultScenarios} --seeds 2");
+
     /// <summary>The second process starts at a later seed, so a run also must not depend on the runs before it.</summary>
     [Fact]
+    [Trait(Tier.Name, Tier.Ci)]
     public async Task MixedScenario_InTwoProcesses_PassesWithTheSameTraces()
     {
-        var first = await SweepAsync("--seeds 40 --hashes");
+        var first = await SweepAsync("--from 3 --seeds 38 --hashes");
         var second = await SweepAsync("--from 36 --seeds 5 --hashes");
 
-        Assert.Equal(40, HashesOf(first).Length);
-        Assert.Equal(HashesOf(first)[35..], HashesOf(second));
+        Assert.Equal(38, HashesOf(first).Length);
+        Assert.Equal(HashesOf(first)[33..], HashesOf(second));
     }
-
-    [Fact]
-    public Task FaultScenarios_WithTheFirstSeeds_Pass() => SweepAsync($"--scenario {FaultScenarios} --seeds 2");
 
     [Fact]
     [Trait(Tier.Name, Tier.Ci)]

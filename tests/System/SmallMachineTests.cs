@@ -12,33 +12,13 @@ public sealed class SmallMachineTests
     private const string HeapLimit = "DOTNET_GCHeapHardLimit";
     private const string FullLine = "Free disk space; the node resumes automatically\n";
 
+    [Fact]
+    [Trait(Tier.Name, Tier.Scheduled)]
+    public Task Doozerd_MuchMoreIsWrittenThanItHasMemory_KeepsServingAndRestarts() => WriteAndRestartAsync(firstHeapMiB: 160);
+
     /// <summary>With 4 GiB, the first process keeps all writes in its log, which then exceeds the memory of the second.</summary>
-    [Theory]
-    [InlineData(160)]
-    [InlineData(4096)]
-    public async Task Doozerd_MuchMoreIsWrittenThanItHasMemory_KeepsServingAndRestarts(long firstHeapMiB)
-    {
-        await using var cluster = new DoozerdCluster(ClusterPlan.OnLoopback(1));
-        var node = cluster.Nodes[0];
-        node.Environment[HeapLimit] = $"0x{firstHeapMiB << 20:X}";
-        await node.StartAsync();
-        await using var doozer = DoozerClient.Connect(cluster.Uri);
-        var value = new byte[1_000_000];
-        var random = new Random(1);
-        for (var i = 0; i < 250; i++)
-        {
-            random.NextBytes(value);
-            await doozer.SetAsync($"/big/{i % 5}", value, Revision.Clobber);
-        }
-
-        await node.KillAsync();
-        node.Environment[HeapLimit] = "0xA000000";    // 160 MiB
-        var dump = await Programs.RunAsync(Programs.Doozerd, ["-d", cluster.DataOf(0), "--dump"], environment: node.Environment);
-        await node.StartAsync();
-
-        Assert.True(dump.ExitCode == 0 && dump.Output.Contains("/big/4", StringComparison.Ordinal), dump.Error);
-        Assert.Equal(value, (await doozer.GetAsync("/big/4"))!.Value.ToArray());
-    }
+    [Fact]
+    public Task Doozerd_LogIsLargerThanItsMemory_Restarts() => WriteAndRestartAsync(firstHeapMiB: 4096);
 
     [SkippableTheory]
     [InlineData("prlimit --nofile=64", "may have 64 files and connections open")]
@@ -149,6 +129,30 @@ public sealed class SmallMachineTests
 
             await Programs.RunAsync("umount", [cluster.Root]);
         }
+    }
+
+    private static async Task WriteAndRestartAsync(long firstHeapMiB)
+    {
+        await using var cluster = new DoozerdCluster(ClusterPlan.OnLoopback(1));
+        var node = cluster.Nodes[0];
+        node.Environment[HeapLimit] = $"0x{firstHeapMiB << 20:X}";
+        await node.StartAsync();
+        await using var doozer = DoozerClient.Connect(cluster.Uri);
+        var value = new byte[1_000_000];
+        var random = new Random(1);
+        for (var i = 0; i < 250; i++)
+        {
+            random.NextBytes(value);
+            await doozer.SetAsync($"/big/{i % 5}", value, Revision.Clobber);
+        }
+
+        await node.KillAsync();
+        node.Environment[HeapLimit] = "0xA000000";    // 160 MiB
+        var dump = await Programs.RunAsync(Programs.Doozerd, ["-d", cluster.DataOf(0), "--dump"], environment: node.Environment);
+        await node.StartAsync();
+
+        Assert.True(dump.ExitCode == 0 && dump.Output.Contains("/big/4", StringComparison.Ordinal), dump.Error);
+        Assert.Equal(value, (await doozer.GetAsync("/big/4"))!.Value.ToArray());
     }
 
     private static async Task<bool> TrySetAsync(DoozerClient doozer, string path)

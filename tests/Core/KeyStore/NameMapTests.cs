@@ -64,6 +64,7 @@ public sealed class NameMapTests
     }
 
     [Fact]
+    [Trait(Tier.Name, Tier.Ci)]
     public void Map_FilledAndEmptiedAgainAndAgain_KeepsItsShape() => Gen.Select(Gen.Bool, Gen.Int[0, 4000]).Array[4000].Array[24]
         .Seeded().Sample(
         waves =>

@@ -4,8 +4,7 @@ using Orleans.Doozer.Testing;
 namespace Orleans.Doozer.Simulation;
 
 /// <summary>
-/// A seed must reproduce its run, both in this process and in another one with different string hash codes. `.ci/run` compares
-/// against another build.
+/// A seed must reproduce its run, both in this process and in another one with different string hash codes.
 /// </summary>
 public class DeterminismTests
 {

@@ -8,7 +8,7 @@ namespace Orleans.Doozer.Simulation;
 /// Uses the default settings with a quarter of the in-memory log, and writes twice the default history so that the start of the
 /// log is truncated. `--behind 1000000` takes five times as long and sends the same messages.
 /// </summary>
-[Trait(Tier.Name, Tier.Ci)]
+[Trait(Tier.Name, Tier.Scheduled)]
 public class FarBehindTests(ITestOutputHelper output)
 {
     private const int Slots = 200_000;

@@ -18,16 +18,51 @@ public class LostPacketsTests
     /// </summary>
     private const long GapUs = 4_000_000;
 
-    [Theory]
-    [InlineData(false, true, true)]
-    [InlineData(false, true, false)]
-    [InlineData(false, false, true)]
-    [InlineData(true, true, true)]
-    [InlineData(true, true, false)]
-    [InlineData(true, false, true)]
-    public void Node_SevenSecondsOfLostPackets_NeitherHangsTheClusterNorStaysOut(bool leader, bool toIt, bool fromIt)
+    /// <summary>Gets whether the leader is the affected node, and whether packets to it and from it are lost.</summary>
+    public static TheoryData<bool, bool, bool> Losses { get; } = new()
     {
-        for (var seed = 1UL; seed <= 10; seed++)
+        { false, true, true }, { false, true, false }, { false, false, true },
+        { true, true, true }, { true, true, false }, { true, false, true },
+    };
+
+    [Theory]
+    [MemberData(nameof(Losses))]
+    public void Node_SevenSecondsOfLostPackets_NeitherHangsTheClusterNorStaysOut(bool leader, bool toIt, bool fromIt) =>
+        RequireRecovery(leader, toIt, fromIt, firstSeed: 1, lastSeed: 2);
+
+    [Theory]
+    [MemberData(nameof(Losses))]
+    [Trait(Tier.Name, Tier.Scheduled)]
+    public void Node_LostPacketsWithMoreSeeds_NeitherHangsTheClusterNorStaysOut(bool leader, bool toIt, bool fromIt) =>
+        RequireRecovery(leader, toIt, fromIt, firstSeed: 3, lastSeed: 10);
+
+    /// <summary>All packets are lost, so the cluster stalls and must resume afterward.</summary>
+    [Fact]
+    public void Cluster_SevenSecondsOfTotalPacketLoss_Recovers()
+    {
+        for (var seed = 1UL; seed <= 20; seed++)
+        {
+            var world = Start(seed, 3);
+            var @operator = new Operator(world, world.Fork());
+            var clients = Enumerable.Range(0, 4).Select(_ => new Client(world, world.Fork())).ToList();
+            world.Queue.RunUntil(StartUs);
+            world.Nodes.ForEach(node => Cut(world, node, true, true));
+            world.Queue.RunUntil(StartUs + 100_000);
+            var applied = world.Checker.Applied;
+            world.Queue.RunUntil(StartUs + LostUs);
+            Assert.Equal(applied, world.Checker.Applied);
+            world.Network.Heal();
+            RequireWrites(world, clients, 2 * GapUs);
+
+            world.Nodes.ForEach(node => RequireBack(world, node));
+            clients.ForEach(client => client.Stopped = true);
+            new Liveness(world, @operator).Check(20_000_000);
+        }
+    }
+
+    private static void RequireRecovery(bool leader, bool toIt, bool fromIt, ulong firstSeed, ulong lastSeed)
+    {
+        for (var seed = firstSeed; seed <= lastSeed; seed++)
         {
             foreach (var voters in (int[])[0, 3])
             {
@@ -53,30 +88,6 @@ public class LostPacketsTests
                 new Liveness(world, @operator).Check(20_000_000);
                 Assert.Equal(Linearizability.Verdict.Linearizable, world.History.Check(1_000_000).Verdict);
             }
-        }
-    }
-
-    /// <summary>All packets are lost, so the cluster stalls and must resume afterward.</summary>
-    [Fact]
-    public void Cluster_SevenSecondsOfTotalPacketLoss_Recovers()
-    {
-        for (var seed = 1UL; seed <= 20; seed++)
-        {
-            var world = Start(seed, 3);
-            var @operator = new Operator(world, world.Fork());
-            var clients = Enumerable.Range(0, 4).Select(_ => new Client(world, world.Fork())).ToList();
-            world.Queue.RunUntil(StartUs);
-            world.Nodes.ForEach(node => Cut(world, node, true, true));
-            world.Queue.RunUntil(StartUs + 100_000);
-            var applied = world.Checker.Applied;
-            world.Queue.RunUntil(StartUs + LostUs);
-            Assert.Equal(applied, world.Checker.Applied);
-            world.Network.Heal();
-            RequireWrites(world, clients, 2 * GapUs);
-
-            world.Nodes.ForEach(node => RequireBack(world, node));
-            clients.ForEach(client => client.Stopped = true);
-            new Liveness(world, @operator).Check(20_000_000);
         }
     }
 

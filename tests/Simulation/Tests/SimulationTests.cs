@@ -1,4 +1,5 @@
 using System.Globalization;
+using Orleans.Doozer.Testing;
 
 namespace Orleans.Doozer.Simulation;
 
@@ -11,7 +12,11 @@ public class SimulationTests
     }
 
     [Fact]
-    public void Replica_FixedSeeds_SafeAndLive() => RequirePasses(200);
+    public void Replica_FixedSeeds_SafeAndLive() => RequirePasses(100);
+
+    [Fact]
+    [Trait(Tier.Name, Tier.Ci)]
+    public void Replica_MoreFixedSeeds_SafeAndLive() => RequirePasses(100, firstSeed: 101);
 
     /// <summary>The workload that exposes <see cref="InjectedBug.HeartbeatIntervalNotAnnounced"/> must pass without it.</summary>
     [Fact]
@@ -31,11 +36,12 @@ public class SimulationTests
         Assert.Contains(results, result => result is { Moves: > 0, Transfers: > 0 });
     }
 
-    private static void RequirePasses(ulong seeds, SimOptions? options = null)
+    private static void RequirePasses(ulong seeds, SimOptions? options = null, ulong firstSeed = 1)
     {
         using var output = new StringWriter(CultureInfo.InvariantCulture);
         var sweep = new SeedSweep(
-            1, seeds, TimeSpan.MaxValue, Environment.ProcessorCount, output, seed => SimRun.Run(seed, options: options));
+            firstSeed, seeds, TimeSpan.MaxValue, Environment.ProcessorCount, output,
+            seed => SimRun.Run(seed, options: options));
         Assert.True(sweep.Run(), output.ToString());
     }
 }

@@ -6,7 +6,7 @@ public sealed class ContainerTests
     private static readonly string[] Containers = ["doozer_doozer1_1", "doozer_doozer2_1", "doozer_doozer3_1"];
 
     [SkippableFact]
-    [Trait(Tier.Name, Tier.Ci)]
+    [Trait(Tier.Name, Tier.Scheduled)]
     public async Task Compose_ThreeContainers_AreHealthySurviveAKillAndAreReachedFromTheHost()
     {
         Skip.If(Path.GetDirectoryName(Programs.Doozerd)!.Contains("/bin/", StringComparison.Ordinal), "only published programs run in an image; name them in DOOZER_TEST_DOOZERD and DOOZER_TEST_DOOZER");

@@ -25,8 +25,11 @@ public sealed class BootstrapModelTests
 
     [Fact]
     [Trait(Tier.Name, Tier.Ci)]
-    public void ThreeNodes_AnyOrder_FormOneCluster() =>
-        Assert.All(Enumerable.Range(1, Seeds), seed => Assert.Equal("one cluster", Run(seed, Bug.None)));
+    public void ThreeNodes_HundredsOfOrders_FormOneCluster() => RequireOneCluster(300);
+
+    [Fact]
+    [Trait(Tier.Name, Tier.Scheduled)]
+    public void ThreeNodes_ThousandsOfOrders_FormOneCluster() => RequireOneCluster(Seeds);
 
     [Theory]
     [InlineData(Bug.SilentNodesAreNotAwaited)]
@@ -35,6 +38,9 @@ public sealed class BootstrapModelTests
     [InlineData(Bug.LostDiskBootstrapsAgain)]
     public void ThreeNodes_WithAnInjectedBug_HaveTwoClusters(Bug bug) =>
         Assert.Contains("two clusters", Enumerable.Range(1, Seeds).Select(seed => Run(seed, bug)));
+
+    private static void RequireOneCluster(int seeds) =>
+        Assert.All(Enumerable.Range(1, seeds), seed => Assert.Equal("one cluster", Run(seed, Bug.None)));
 
     private static string Run(int seed, Bug bug)
     {

@@ -6,18 +6,12 @@ namespace Orleans.Doozer.Clustering.Tests.Simulation;
 public sealed class RegisterSimulationTests(ITestOutputHelper output)
 {
     private const ulong QuickSeeds = 200;
-    private const ulong CiSeeds = 600;
 
     private static readonly ulong Seeds = ulong.Parse(
         Environment.GetEnvironmentVariable("DOOZER_SIM_SEEDS") ?? "2000", System.Globalization.CultureInfo.InvariantCulture);
 
-
     [Fact]
     public void Register_FaultsCrashesAndSetChanges_IsOneChainAndLosesNothing() => RequireNoViolation(QuickSeeds);
-
-    [Fact]
-    [Trait(Tier.Name, Tier.Ci)]
-    public void Register_HundredsOfSeeds_IsOneChainAndLosesNothing() => RequireNoViolation(CiSeeds);
 
     [Fact]
     [Trait(Tier.Name, Tier.Scheduled)]
@@ -56,7 +50,7 @@ public sealed class RegisterSimulationTests(ITestOutputHelper output)
     [Fact]
     [Trait(Tier.Name, Tier.Ci)]
     public void InjectedBug_SecondWriteOfASetChangeSkipped_IsCaught() =>
-        Caught(Variant.Shipping with { Proposer = self => new SecondWriteSkipped(self) });
+        Caught(Variant.Shipping with { Proposer = self => new SecondWriteSkipped(self) }, firstSeed: 1320);
 
     private void RequireNoViolation(ulong count)
     {
@@ -78,9 +72,10 @@ public sealed class RegisterSimulationTests(ITestOutputHelper output)
         Assert.True(reads > 5 * count && changes > 10 * count && setChanges > 2 * count, "too few operations completed");
     }
 
-    private void Caught(Variant variant)
+    /// <param name="firstSeed">A seed that is known to catch a rare bug. If it is outdated, the search only takes longer.</param>
+    private void Caught(Variant variant, ulong firstSeed = 1)
     {
-        for (var seed = 1UL; seed <= Seeds; seed++)
+        foreach (var seed in Enumerable.Range(1, (int)Seeds).Select(seed => (ulong)seed).OrderBy(seed => seed < firstSeed))
         {
             if (Run(seed, variant).Violation is { } violation)
             {
