@@ -108,7 +108,7 @@ public sealed class HistoryBytesTests
 
         GC.Collect();
 
-        Assert.False(value.IsAlive, "the value of the first revision, which was read when it was old, is still there");
+        Assert.False(value.IsAlive, "the history retained the value of a compacted revision after a read");
         GC.KeepAlive(machine);
     }
 

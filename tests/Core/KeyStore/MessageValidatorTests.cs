@@ -71,7 +71,7 @@ public sealed class MessageValidatorTests
 
         for (; !honest.Values.All(replica => replica.Applied >= new Slot(500)); _nowMs += 20)
         {
-            Assert.True(_nowMs < 20_000, "nobody could be elected, or the slots before the planted one were never filled");
+            Assert.True(_nowMs < 20_000, "no leader was elected, or it did not fill the slots before the injected one");
             Tick(honest);
         }
     }

@@ -158,7 +158,7 @@ public sealed class NameMapTests
             return;
         }
 
-        Assert.True(map.Height == 0 || map.Width > 1, "the top has one child only");
+        Assert.True(map.Height == 0 || map.Width > 1, "the root has only one child");
         RequireNode(map, isTop: true);
     }
 
@@ -185,7 +185,7 @@ public sealed class NameMapTests
             else
             {
                 var bound = node.NameAt(i).ToString();
-                Assert.True(string.CompareOrdinal(last, bound) < 0 && string.CompareOrdinal(bound, names.First) <= 0, $"'{bound}' is no bound between '{last}' and '{names.First}'");
+                Assert.True(string.CompareOrdinal(last, bound) < 0 && string.CompareOrdinal(bound, names.First) <= 0, $"'{bound}' does not separate '{last}' and '{names.First}'");
             }
 
             last = names.Last;

@@ -23,7 +23,7 @@ public sealed class QuorumPlannerTests
             var seen = new HashSet<string>();
             while (true)
             {
-                Assert.True(seen.Add(string.Join(' ', voters.Order())), $"seed {seed}: a vote came back");
+                Assert.True(seen.Add(string.Join(' ', voters.Order())), $"seed {seed}: a move was reversed");
                 var spare = nodes.Except(voters).ToList();
                 if (new QuorumPlanner(store.Current).FindMove(voters, voters[1..], spare) is not var (from, to))
                 {

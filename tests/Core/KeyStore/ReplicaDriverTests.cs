@@ -70,7 +70,7 @@ public sealed class ReplicaDriverTests : IReplicaHost
 
     void IReplicaHost.CompleteRead(long reader) => _done.Add($"release {reader}");
 
-    void IReplicaHost.FetchSnapshot(NodeId source) => Assert.Fail("nobody has one");
+    void IReplicaHost.FetchSnapshot(NodeId source) => Assert.Fail("the replica requested a snapshot, but no peer has one");
 
     void IReplicaHost.SaveSnapshot(CapturedState state, IReadOnlyList<ConfigurationChange> configurations) =>
         _done.Add($"save {state.Slot}");

@@ -28,7 +28,7 @@ public sealed class SnapshotPolicyTests
 
         Assert.Equal(paces.Count, due.Count);
         Assert.All(due.Values, slots => Assert.InRange(slots, 75, 125));
-        Assert.True(due.Values.Distinct().Count() > 20, $"they come together: {string.Join(' ', due.Values.Order())}");
+        Assert.True(due.Values.Distinct().Count() > 20, $"the nodes' snapshots are not staggered: {string.Join(' ', due.Values.Order())}");
     }
 
     [Fact]

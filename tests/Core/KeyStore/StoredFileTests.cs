@@ -37,7 +37,7 @@ public sealed class StoredFileTests
 
         GC.Collect();
 
-        Assert.False(batch.IsAlive, "a file keeps the whole batch that wrote it, for as long as it is there");
+        Assert.False(batch.IsAlive, "a stored file retains the whole batch that wrote it");
         Assert.Equal("first second", $"{_machine.Current.Get("/a").Value.Text()} {_machine.Current.Get("/b").Value.Text()}");
         GC.KeepAlive(_machine);
     }

@@ -115,7 +115,7 @@ internal sealed class FalseDeathMonitor(DoozerdCluster cluster) : IDisposable
 
             if (node.Log.Contains("The other nodes declared this node dead", StringComparison.Ordinal))
             {
-                _deaths.Add($"the silo of {node.Address} was told that it is dead");
+                _deaths.Add($"the silo of {node.Address} was declared dead");
             }
         }
     }

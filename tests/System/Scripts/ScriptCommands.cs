@@ -246,7 +246,7 @@ internal static class ScriptCommands
         var memory = new Option<bool>("--memory") { Description = "They keep nothing on disk." };
         var last = new Option<string?>("--last") { Description = "The application with the last version's packages: it is replaced by --next." };
         var next = new Option<string?>("--next") { Description = "The same with this version's packages." };
-        var command = new Command("silos", "The store inside the silos of an application: lost disks, restarts and deployments, while somebody orders.") { deployments, memory, last, next, seed };
+        var command = new Command("silos", "The store inside the silos of an application: lost disks, restarts and deployments, under load.") { deployments, memory, last, next, seed };
         command.SetAction((parsed, stop) => parsed.GetValue(last) is { } old
             ? Silos.UpgradeAsync(Path.GetFullPath(old), Path.GetFullPath(parsed.GetValue(next) ?? Programs.Orders), stop)
             : Silos.RunAsync(parsed.GetValue(deployments), parsed.GetValue(memory), parsed.GetValue(seed), stop));

@@ -53,7 +53,7 @@ internal sealed class States(ScriptRun run, DoozerdCluster cluster, int rate)
     }
 
     private string Describe(long start) => ScriptRun.Text(
-        $"{_written} states written, {_written / Stopwatch.GetElapsedTime(start).TotalSeconds:0} a second; {_failed} writes without an answer, {_inconsistent} states read anew after them");
+        $"{_written} states written, {_written / Stopwatch.GetElapsedTime(start).TotalSeconds:0} a second; {_failed} writes without an answer, {_inconsistent} states read again after them");
 
     /// <summary>
     /// Increments one grain's counter. The stored value must lie between the last acknowledged and the last attempted one.

@@ -75,7 +75,7 @@ public sealed class BootstrapModelTests
         }
 
         // With different lists, each node may wait for another; each node logs that it is waiting.
-        return !isSame || nodes.TrueForAll(one => one.Cluster.Length > 0) ? "one cluster" : "somebody waits for ever";
+        return !isSame || nodes.TrueForAll(one => one.Cluster.Length > 0) ? "one cluster" : "a node never joins";
     }
 
     private sealed class Node(string address, string[] list, string id)
