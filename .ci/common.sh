@@ -6,6 +6,10 @@ export DOTNET_NOLOGO=1 DOTNET_CLI_TELEMETRY_OPTOUT=1 CI=true MSBUILDDISABLENODER
 
 # Share one compiler server: starting the compiler takes longer than compiling a project.
 export UseSharedCompilation=true
+
+# The compiler, its analyzers and MSBuild run too briefly to gain from profile-guided optimization, which nearly doubles the time
+# of the build. The threshold for optimizing a method is 256 calls, in hexadecimal.
+export DOTNET_TieredPGO=0 DOTNET_TC_CallCountThreshold=100
 work=$(mktemp -d)
 trap 'rm -rf "$work"; dotnet build-server shutdown --vbcscompiler >/dev/null' EXIT
 touch "$work/tests.log" "$work/failures"
@@ -103,6 +107,12 @@ check() { "$@" || echo "$*" >>"$work/failures"; }
 
 # tests PROJECT OPTION... runs tests that are already built.
 tests() { dotnet test "$@" -c Release --no-build 2>&1 | tee -a "$work/tests.log"; }
+
+# Chromium aborts its requests when a network interface appears, as in the partition tests, so it gets a network of its own.
+browser_tests() {
+  unshare --net sh -c 'ip link set lo up && dotnet test tests/Browser -c Release --no-build -p:Tier=Ci' 2>&1 \
+    | tee -a "$work/tests.log"
+}
 
 # Each test assembly prints one line: "Passed!  - Failed:     0, Passed:    16, Skipped:     0, Total:    16, Duration: ..."
 count() { grep -oE "$1: +[0-9]+" "$work/tests.log" | awk '{ sum += $2 } END { print sum + 0 }'; }

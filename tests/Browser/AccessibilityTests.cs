@@ -61,6 +61,7 @@ public sealed class AccessibilityTests(Browser browser, SharedNode node)
     [SkippableTheory]
     [InlineData(ColorScheme.Light)]
     [InlineData(ColorScheme.Dark)]
+    [Trait(Tier.Name, Tier.Scheduled)]
     public async Task Views_OnAPhone_FitItsWidth(ColorScheme scheme)
     {
         await using var site = await node.VisitAsync(browser);

@@ -10,6 +10,7 @@ public sealed class ScaleTests(Browser browser, SharedNode node)
     private const int Burst = 1000;
 
     [SkippableFact]
+    [Trait(Tier.Name, Tier.Scheduled)]
     public async Task Tree_TwentyThousandFiles_ScrollsSmoothlyAndFindsAny()
     {
         await using var site = await node.VisitAsync(browser);

@@ -81,6 +81,7 @@ public sealed class PackageVersionTests(SharedNode shared, PackageFolder folder)
     }
 
     [Fact]
+    [Trait(Tier.Name, Tier.Scheduled)]
     public async Task Build_MixOnlyThroughLibrariesAndAProjectReference_Fails()
     {
         AddReleasedClient();

@@ -24,6 +24,16 @@ public sealed class ScriptTests
     }
 
     [SkippableFact]
+    public async Task Features_NativeNodesAreKilledWipedAndStopped_KeepWorking()
+    {
+        RequirePublishedServer();
+        string[] programs = [Programs.Doozerd, Programs.Doozerd];
+
+        await RequireSuccessAsync(() => FeatureSoak.RunAsync(programs, TimeSpan.Zero, CancellationToken.None));
+    }
+
+    [SkippableFact]
+    [Trait(Tier.Name, Tier.Scheduled)]
     public async Task MixedCluster_NodesSwitchBetweenNativeAndJit_KeepsDataAndFeatures()
     {
         RequirePublishedServer();

@@ -77,7 +77,7 @@ public sealed class FallbackTests
     }
 
     [Fact]
-    [Trait(Tier.Name, Tier.Ci)]
+    [Trait(Tier.Name, Tier.Scheduled)]
     public async Task Dump_OldNodeListsFilesForever_FailsAtTheLimit()
     {
         await using var old = ScriptedPeer.Answering(_ => new Response { Path = "/x", Rev = 3 });

@@ -2,7 +2,7 @@ using Xunit.Abstractions;
 
 namespace Orleans.Doozer.Clustering.Tests;
 
-[Trait(Tier.Name, Tier.Ci)]
+[Trait(Tier.Name, Tier.Scheduled)]
 public sealed class SiloProcessTests(ITestOutputHelper output)
 {
     [Testing.UnixFact("sh")]

@@ -19,7 +19,7 @@ public sealed class PromiseTests(SharedCluster shared, ITestOutputHelper output)
     public void Dispose() => _instances.ForEach(instance => instance.Dispose());
 
     [Fact]
-    [Trait(Tier.Name, Tier.Ci)]
+    [Trait(Tier.Name, Tier.Scheduled)]
     public async Task Application_EachNodeKilledInTurnThenAllAtOnce_KeepsEveryGuarantee()
     {
         var cluster = await shared.StartAsync();

@@ -3,7 +3,7 @@ using Xunit.Abstractions;
 namespace Orleans.Doozer.Clustering.Tests.Identity;
 
 /// <summary>
-/// Checks the invariants of cluster identity against the shipping rules. It combines up to two faults or operator mistakes.
+/// Checks the invariants of cluster identity against the shipping rules. It adds one or two faults or operator mistakes.
 /// <list type="number">
 /// <item>A minority never stops a running majority, except by a recovery confirmed while that majority was unreachable.</item>
 /// <item>Two clusters that reach each other do not both keep serving.</item>
@@ -14,8 +14,6 @@ namespace Orleans.Doozer.Clustering.Tests.Identity;
 /// </summary>
 public sealed class IdentityExplorationTests(ITestOutputHelper output)
 {
-    private const int Faults = 2;
-
     /// <summary>What happened before the exploration begins. Earlier disks remain as spares.</summary>
     public enum Past
     {
@@ -51,22 +49,12 @@ public sealed class IdentityExplorationTests(ITestOutputHelper output)
     [Theory]
     [MemberData(nameof(Starts))]
     [Trait(Tier.Name, Tier.Ci)]
-    public void Rules_AnyFaultsAndMistakes_KeepTheInvariants(int size, int voters, Past past)
-    {
-        var explorer = new Explorer();
+    public void Rules_AnyFaultOrMistake_KeepTheInvariants(int size, int voters, Past past) => Explore(size, voters, past, 1);
 
-        // Three empty nodes have by far the most states, because any of them may create the first cluster.
-        var budget = size == 3 && past == Past.Nothing ? Faults - 1 : Faults;
-
-        var violation = explorer.Explore(Start(size, voters, past) with { Budget = budget });
-
-        output.WriteLine($"{explorer.States} states");
-        Assert.True(violation is null, violation);
-        Assert.All(explorer.Nodes.Stops, stop => Assert.Contains(
-            "keeps its data, which may include acknowledged writes",
-            IdentityMessages.Describe(new(stop.Outcome, stop.Reason), "own", "other", "peer"),
-            StringComparison.Ordinal));
-    }
+    [Theory]
+    [MemberData(nameof(Starts))]
+    [Trait(Tier.Name, Tier.Scheduled)]
+    public void Rules_AnyTwoFaultsOrMistakes_KeepTheInvariants(int size, int voters, Past past) => Explore(size, voters, past, 2);
 
     [Theory]
     [InlineData(InjectedBug.UnjoinedRestoreFences, 3, 3, Past.Restore, "invariant 1")]
@@ -96,6 +84,23 @@ public sealed class IdentityExplorationTests(ITestOutputHelper output)
 
         Assert.All(stopped.All, index => AssertEndsHealthy(stopped.ReplaceDisk(index)));
         Assert.All(stopped.All, index => AssertEndsHealthy(Recover(stopped, index)));
+    }
+
+    private void Explore(int size, int voters, Past past, int faults)
+    {
+        var explorer = new Explorer();
+
+        // Three empty nodes have by far the most states, because any of them may create the first cluster.
+        var budget = size == 3 && past == Past.Nothing ? faults - 1 : faults;
+
+        var violation = explorer.Explore(Start(size, voters, past) with { Budget = budget });
+
+        output.WriteLine($"{explorer.States} states");
+        Assert.True(violation is null, violation);
+        Assert.All(explorer.Nodes.Stops, stop => Assert.Contains(
+            "keeps its data, which may include acknowledged writes",
+            IdentityMessages.Describe(new(stop.Outcome, stop.Reason), "own", "other", "peer"),
+            StringComparison.Ordinal));
     }
 
     private static void AssertEndsHealthy(World start)
