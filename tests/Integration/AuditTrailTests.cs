@@ -17,14 +17,7 @@ public sealed class AuditTrailTests
         await using var cluster = await TestCluster.StartAsync(1, options =>
         {
             options.ConfigureSilo = silo => silo.Services.AddSingleton<ILoggerProvider>(log);
-            options.ConfigureDoozerClient = client =>
-            {
-                client.Owner = "night shift";
-
-                // A node audits each attempt, so the client must not resend a write that is merely slow.
-                client.AttemptTimeout = TestTimes.Hang;
-                client.SilenceTimeout = TestTimes.Hang;
-            };
+            options.ConfigureDoozerClient = client => client.Owner = "night shift";
         });
         await cluster.Client.CreateAsync("/f", "not the cluster's");
         var revision = await cluster.Client.CreateAsync("/ctl/motto", "hidden");

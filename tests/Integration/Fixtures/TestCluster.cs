@@ -33,11 +33,15 @@ internal static class TestCluster
             },
             cancellationToken);
 
-    /// <summary>Gives a client a request timeout and a lease that a busy machine does not exceed.</summary>
+    /// <summary>Gives a client timeouts and a lease that a busy machine does not exceed.</summary>
     public static void UseLongTimeouts(DoozerClientOptions options)
     {
         options.RequestTimeout = TestTimes.Hang;
         options.LeaseTime = LongLease;
+
+        // A slow write must not be resent: the second attempt would be audited too, or meet a limit that the first one reached.
+        options.AttemptTimeout = TestTimes.Hang;
+        options.SilenceTimeout = TestTimes.Hang;
     }
 
     /// <summary>Waits for the writes that each node makes once, possibly after it has become a voter.</summary>
