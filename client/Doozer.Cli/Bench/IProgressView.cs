@@ -8,12 +8,12 @@ internal interface IProgressView
 }
 
 /// <summary>Prints one line of plain text per interval.</summary>
-internal sealed class PlainProgress(Action<string> show, TimeSpan interval) : IProgressView
+internal sealed class PlainProgress(Action<string> show, TimeSpan interval, TimeProvider? time = null) : IProgressView
 {
     public async Task<TimeSpan> FollowAsync(string name, Recorder recorder, Task<TimeSpan> phase)
     {
         var before = 0L;
-        while (await Task.WhenAny(phase, Task.Delay(interval)) != phase)
+        while (!await CompletesWithinIntervalAsync(phase))
         {
             var count = recorder.Count;
             var errors = recorder.Errors.Values.Sum();
@@ -23,5 +23,11 @@ internal sealed class PlainProgress(Action<string> show, TimeSpan interval) : IP
         }
 
         return await phase;
+    }
+
+    private async Task<bool> CompletesWithinIntervalAsync(Task phase)
+    {
+        await phase.WaitAsync(interval, time ?? TimeProvider.System).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        return phase.IsCompleted;
     }
 }

@@ -67,7 +67,8 @@ internal sealed class BenchCommand : Verb
         DoozerUri uri = await context.FindClusterAsync(cancellationToken);
         await using SessionPool sessions = await SessionPool.OpenAsync(
             load.Connections, index => OpenAsync(uri, index, context.Console.Time, cancellationToken));
-        LoadResult result = await workload(sessions, new PlainProgress(context.Console.WriteError, ProgressInterval));
+        var progress = new PlainProgress(context.Console.WriteError, ProgressInterval, context.Console.Time);
+        LoadResult result = await workload(sessions, progress);
         context.Output.Write(context.Options.Json ? LoadReport.ToJson(result) + "\n" : LoadReport.ToText(result));
         return result.Operations > 0 ? ExitCode.Success : ExitCode.Failure;
 
