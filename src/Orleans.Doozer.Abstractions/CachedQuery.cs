@@ -1,3 +1,5 @@
+using System.Runtime.CompilerServices;
+
 namespace Orleans.Doozer;
 
 /// <summary>
@@ -7,25 +9,26 @@ namespace Orleans.Doozer;
 internal sealed class CachedQuery<T>(TimeSpan maxAge, TimeProvider time)
 {
     private readonly Lock _lock = new();
-    private object? _key;
-    private Task<T>? _result;
-    private long _startedAt;
+    private readonly ConditionalWeakTable<object, Run> _runs = [];
 
     /// <summary>Returns the shared result for the key <paramref name="key"/>, which is compared by reference.</summary>
     public Task<T> GetAsync(object key, Func<Task<T>> query)
     {
         lock (_lock)
         {
-            var isFresh = _result is not null && ReferenceEquals(_key, key)
-                && (!_result.IsCompleted || (_result.IsCompletedSuccessfully && time.GetElapsedTime(_startedAt) < maxAge));
-            if (!isFresh)
+            if (_runs.TryGetValue(key, out var last) && IsFresh(last))
             {
-                _key = key;
-                _startedAt = time.GetTimestamp();
-                _result = Task.Run(query);
+                return last.Result;
             }
 
-            return _result!;
+            var run = new Run(time.GetTimestamp(), Task.Run(query));
+            _runs.AddOrUpdate(key, run);
+            return run.Result;
         }
     }
+
+    private bool IsFresh(Run run) =>
+        !run.Result.IsCompleted || (run.Result.IsCompletedSuccessfully && time.GetElapsedTime(run.StartedAt) < maxAge);
+
+    private sealed record Run(long StartedAt, Task<T> Result);
 }

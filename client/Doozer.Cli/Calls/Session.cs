@@ -174,6 +174,15 @@ internal sealed class Session : IDisposable
         return response.HasRev ? response.Rev : throw new CommandException("the node's answer has no revision");
     }
 
+    /// <summary>Returns a recent report of the connected node, or null if the node lacks STATUS and thus transactions.</summary>
+    internal async Task<StatusReport?> TryGetReportAsync(CancellationToken cancellationToken)
+    {
+        Response status = await caller.GetStatusAsync(cancellationToken);
+        return !status.HasErrCode ? StatusReport.Parser.ParseFrom(status.Value)
+            : status.ErrCode == ServerError.UnknownVerb ? null
+            : throw ServerError.From(new Request { Verb = DoozerVerb.Status }, status);
+    }
+
     /// <summary>Returns the connected node's notices for the operator.</summary>
     internal async Task<IReadOnlyList<string>> GetNoticesAsync(CancellationToken cancellationToken) =>
         (await GetStatusAsync(cancellationToken)).Notice;
@@ -218,14 +227,5 @@ internal sealed class Session : IDisposable
     {
         Response response = await ReadAsync(new Request { Verb = DoozerVerb.Status }, cancellationToken, ServerError.UnknownVerb);
         return StatusReport.Parser.ParseFrom(response.Value);
-    }
-
-    /// <summary>Returns a recent report of the connected node, or null if the node lacks STATUS and thus transactions.</summary>
-    private async Task<StatusReport?> TryGetReportAsync(CancellationToken cancellationToken)
-    {
-        Response status = await caller.GetStatusAsync(cancellationToken);
-        return !status.HasErrCode ? StatusReport.Parser.ParseFrom(status.Value)
-            : status.ErrCode == ServerError.UnknownVerb ? null
-            : throw ServerError.From(new Request { Verb = DoozerVerb.Status }, status);
     }
 }

@@ -4,7 +4,7 @@ using Orleans.Doozer.Protocol.Wire;
 
 namespace Doozer.Cli.Cluster;
 
-/// <summary>Implements <c>doozer status --wait</c>: polls the cluster until one more voter may stop.</summary>
+/// <summary>Implements <c>doozer status --wait</c>: polls the cluster until a voter of every store may stop.</summary>
 internal static class FaultToleranceWait
 {
     private static readonly TimeSpan DefaultTimeout = TimeSpan.FromMinutes(10);
@@ -43,8 +43,17 @@ internal static class FaultToleranceWait
         {
             DoozerUri uri = await context.FindClusterAsync(cancellationToken);
             using var survey = new ClusterSurvey(uri, StatusCommand.AnswerTimeout, context.Console.Time);
-            VoterReserve reserve = StatusDocument.ReserveOf(await survey.SurveyAsync(cancellationToken));
-            return reserve.MayFail == true ? null : reserve.Reason;
+            StoreStates stores = await StoreStates.SurveyAsync(
+                await survey.SurveyAsync(cancellationToken), uri, StatusCommand.AnswerTimeout, context.Console.Time,
+                cancellationToken);
+            if (stores.All.Any(store => store.IsForbidden))
+            {
+                throw new UsageException(
+                    "status: --wait must see every store, and an access token sees only the default one; use the cluster's secret",
+                    "status");
+            }
+
+            return stores.Reserve.MayFail == true ? null : stores.Reserve.Reason;
         }
         catch (CommandException exception) when (exception is not UsageException)
         {

@@ -45,12 +45,16 @@ internal sealed record StatusDocument(
     /// <summary>The recommended action.</summary>
     public string? NextStep { get; init; }
 
-    internal static string Of(ClusterState state, LockCounts? locks = null) => Describe(state, locks).ToJson();
+    /// <summary>Every store of the cluster. The other fields describe the nodes of the first, and the health of all.</summary>
+    public IReadOnlyList<StoreDocument> Stores { get; init; } = [];
+
+    internal static string Of(StoreStates stores, LockCounts? locks = null) => Describe(stores, locks).ToJson();
 
     /// <summary>Returns the document for a cluster whose state could not be read. It has the same fields as any other.</summary>
     internal static string OfFailure(string error, IReadOnlyList<NodeAnswer> unanswered) =>
-        (Describe(ClusterState.From(MemberFiles.None, unanswered, 0), null) with
+        (Describe(StoreStates.Of(ClusterState.From(MemberFiles.None, unanswered, 0)), null) with
         {
+            Stores = [],
             Summary = $"UNKNOWN: {error}",
             VoterMayFailReason = error,
             Standing = null,
@@ -58,20 +62,18 @@ internal sealed record StatusDocument(
             NextStep = "Check the URI, the credentials, and that the nodes are running.",
         }).ToJson();
 
-    /// <summary>Determines whether another voter may fail, also for a cluster without a quorum.</summary>
-    internal static VoterReserve ReserveOf(ClusterState state) => state.IsHealthy ? state.Reserve : new(false, state.Summary, []);
-
     private string ToJson() => JsonSerializer.Serialize(this, StatusJson.Default.StatusDocument) + "\n";
 
-    private static StatusDocument Describe(ClusterState state, LockCounts? locks)
+    private static StatusDocument Describe(StoreStates stores, LockCounts? locks)
     {
-        HealthSummary summary = HealthSummary.Of(state);
-        VoterReserve reserve = ReserveOf(state);
+        ClusterState state = stores.Selected;
+        HealthSummary summary = HealthSummary.Of(stores.WorstKnown);
+        VoterReserve reserve = stores.Reserve;
         return new StatusDocument(
             NullIfEmpty(state.Name),
             NullIfEmpty(state.ClusterId),
-            state.TakesWrites,
-            state.Summary,
+            stores.TakesWrites,
+            stores.Summary,
             state.ClusterId.Length > 0 ? state.Revision : null,
             NullIfEmpty(state.Leader),
             state.LeaderAnswers,
@@ -93,8 +95,18 @@ internal sealed record StatusDocument(
             Standing = summary.StatusName,
             Sentence = summary.Description,
             NextStep = NullIfEmpty(summary.Remedy),
+            Stores = [.. stores.All.Select(Of)],
         };
     }
+
+    private static StoreDocument Of(StoreState store) => new(
+        store.Name,
+        store.State?.TakesWrites,
+        store.Summary,
+        store.State is { ClusterId.Length: > 0 } known ? known.Revision : null,
+        NullIfEmpty(store.State?.Leader ?? ""),
+        store.Reserve.MayFail,
+        NullIfEmpty(store.Reserve.Reason));
 
     private static NodeDocument Of(NodeState node, ClusterState state) => new(
         NullIfEmpty(node.Id),
@@ -124,6 +136,10 @@ internal sealed record StatusDocument(
 
     private static string? NullIfEmpty(string text) => text.Length > 0 ? text : null;
 }
+
+/// <summary>One store.</summary>
+internal sealed record StoreDocument(
+    string Name, bool? Healthy, string Summary, long? Revision, string? Leader, bool? VoterMayFail, string? VoterMayFailReason);
 
 /// <summary>A voter slot and the id of its holder.</summary>
 internal sealed record SlotDocument(string Slot, string? Node);

@@ -6,8 +6,9 @@ namespace Doozer.Cli.Cluster;
 /// <summary>Formats the cluster's state as human-readable text.</summary>
 internal static class StatusText
 {
-    internal static string Of(ClusterState state, LockCounts? locks = null)
+    internal static string Of(StoreStates stores, LockCounts? locks = null)
     {
+        ClusterState state = stores.Selected;
         string[] zone = state.Nodes.Any(node => node.Zone.Length > 0) ? ["ZONE"] : [];
         string[] headings = ["ID", "ADDRESS", .. zone, "ROLE", "STATE", "REVISION", "APPLIED", "LAG", "VERSION", "UPTIME"];
         TextTable table = new TextTable(headings).Numeric("REVISION", "APPLIED", "LAG", "UPTIME");
@@ -34,8 +35,9 @@ internal static class StatusText
             .GroupBy(node => node.IsWaiting ? node.Reason : node.Id)
             .Select(nodes => $"{string.Join(", ", nodes.Select(node => state.Short(node.Id)))}: "
                 + $"{ServerError.Printable(nodes.First().Reason)}\n");
-        string remedyLine = state.Remedy is { } remedy ? remedy + "\n" : "";
-        return $"{Heading(state)}{table}{string.Concat(problems)}{Of(locks)}{state.Summary}\n{remedyLine}{notices}";
+        string remedyLine = stores.WorstKnown.Remedy is { } remedy ? remedy + "\n" : "";
+        return $"{Heading(state)}{table}{string.Concat(problems)}{Of(locks)}{ListOf(stores)}"
+            + $"{stores.Summary}\n{remedyLine}{notices}";
     }
 
     /// <summary>Lists the voter slots with their holders, then the nodes without a slot.</summary>
@@ -82,6 +84,22 @@ internal static class StatusText
             : uptime.Hours > 0 ? $"{Number(uptime.Hours)}h{Number(uptime.Minutes)}m"
             : uptime.Minutes > 0 ? $"{Number(uptime.Minutes)}m{Number(uptime.Seconds)}s"
             : $"{Number(uptime.Seconds)}s";
+    }
+
+    private static string ListOf(StoreStates stores)
+    {
+        if (stores.All.Count == 1)
+        {
+            return "";
+        }
+
+        TextTable table = new TextTable("STORE", "REVISION", "SUMMARY").Numeric("REVISION");
+        foreach (StoreState store in stores.All)
+        {
+            table.Add(store.Name, store.State is { ClusterId.Length: > 0 } known ? Number(known.Revision) : "", store.Summary);
+        }
+
+        return $"\n{table}\n";
     }
 
     private static string Of(LockCounts? locks) => locks is null or { Leases: 0, Locks: 0 } ? "" : string.Create(

@@ -21,6 +21,8 @@ internal static class HelpText
             Options, before or after the command:
               -a URI   the cluster to use (default doozer:?ca=127.0.0.1:8046)
               -b URI   the boot cluster, which resolves a cluster name (cn=) in -a to addresses
+              --store NAME
+                       the store to use, if the nodes are embedded silos with several
               -r REV   get, stat, ls, find, dump, export, backup: read at this revision;
                        wait, watch: start at this revision
               -t TIME  or --timeout TIME, an overall timeout such as 1m30s (default: none, but a

@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.Globalization;
 using Doozer.Cli.Bench;
+using Orleans.Doozer;
 using Orleans.Doozer.Protocol.Wire;
 using Orleans.Doozer.Security;
 
@@ -14,6 +15,8 @@ internal sealed class Options
     internal Option<string?> Uri { get; } = Value("-a");
 
     internal Option<string?> BootUri { get; } = Value("-b");
+
+    internal Option<string?> Store { get; } = Value("--store");
 
     internal Option<string?> Revision { get; } = Value("-r");
 
@@ -40,6 +43,8 @@ internal sealed class Options
 
     internal Option<bool> Wait { get; } = Flag("--wait");
 
+    internal Option<bool> AllStores { get; } = Flag("--all");
+
     internal Option<bool> Overwrite { get; } = Flag("--overwrite");
 
     internal Option<bool> DryRun { get; } = Flag("--dry-run");
@@ -63,7 +68,7 @@ internal sealed class Options
     internal BenchOptions Bench { get; } = new();
 
     /// <summary>The global options.</summary>
-    internal IEnumerable<Option> All => [Uri, BootUri, Revision, Timeout, Help, Version];
+    internal IEnumerable<Option> All => [Uri, BootUri, Store, Revision, Timeout, Help, Version];
 
     /// <summary>Reads the values, falling back to the environment and defaults. An invalid value is a usage error.</summary>
     internal OptionValues Read(ParseResult parsed, CliConsole console, string verb) => new(
@@ -72,6 +77,8 @@ internal sealed class Options
         parsed.GetValue(Revision) is { } revision ? ParseRevision(revision, verb) : DoozerRevision.Current,
         parsed.GetValue(Timeout) is { } timeout ? GoDuration.Parse(timeout, verb) : TimeSpan.Zero)
     {
+        Store = parsed.GetValue(Store) is { } store ? ParseStore(store, verb) : null,
+        AllStores = parsed.GetValue(AllStores),
         Json = parsed.GetValue(Json),
         Force = parsed.GetValue(Force),
         HasTimeout = parsed.GetValue(Timeout) is not null,
@@ -98,6 +105,12 @@ internal sealed class Options
         long.TryParse(text, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out long revision)
             ? revision
             : throw new UsageException($"bad revision \"{text}\": give a whole number", verb);
+
+    // An empty name, as from an unset shell variable, must not select the default store.
+    private static string ParseStore(string text, string verb) =>
+        text.Length > 0 && !text.Contains('/', StringComparison.Ordinal) && DoozerPath.IsValid("/" + text)
+            ? text
+            : throw new UsageException($"bad store \"{ServerError.Printable(text)}\": 'doozer status' lists the stores", verb);
 
     private static int ParseSlot(string text, string verb) =>
         int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out int slot)
@@ -130,6 +143,15 @@ internal sealed class Options
 /// <summary>The parsed values of the options.</summary>
 internal sealed record OptionValues(string Uri, string? BootUri, long Revision, TimeSpan Timeout)
 {
+    /// <summary>The store to use; null for the one that the port serves by default.</summary>
+    internal string? Store { get; init; }
+
+    /// <summary>The start of a suggested command, which must use the same store as this one.</summary>
+    internal string Program => Store is null ? "doozer" : $"doozer --store {Store}";
+
+    /// <summary>Back up every store.</summary>
+    internal bool AllStores { get; init; }
+
     internal bool Json { get; init; }
 
     internal bool Force { get; init; }

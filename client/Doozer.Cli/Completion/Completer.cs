@@ -49,7 +49,7 @@ internal static class Completer
 
             string name = word.Split(FreeText.Separators)[0];
             Option? option = pending ?? known.Find(option => option.Name == name || option.Aliases.Contains(name));
-            if (option == options.Uri || option == options.BootUri)
+            if (option == options.Uri || option == options.BootUri || option == options.Store)
             {
                 cluster.Add(word);
             }

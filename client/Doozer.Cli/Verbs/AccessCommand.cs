@@ -68,6 +68,11 @@ internal sealed class AccessCommand : Verb
             throw new UsageException($"{Name}: wrong arguments, usage: doozer {Usage}", Name);
         }
 
+        if (context.Options.Store is not (null or "default"))
+        {
+            throw new UsageException($"{Name}: access tokens are valid only in the default store; leave out --store", Name);
+        }
+
         AccessEntry rights = context.Options.Access;
         bool takesRights = action is "add" or "change";
         if (takesRights != rights.Rights.Length > 0)

@@ -1,7 +1,6 @@
-using System.Globalization;
-using Doozer.Cli.Calls;
+using System.CommandLine;
+using Doozer.Cli.CommandLine;
 using Doozer.Cli.Copies;
-using Google.Protobuf;
 using Orleans.Doozer.Protocol.Wire;
 
 namespace Doozer.Cli.Verbs;
@@ -10,7 +9,6 @@ namespace Doozer.Cli.Verbs;
 internal sealed class BackupCommand : Verb
 {
     private const string StandardOutput = "-";
-    private static readonly TimeSpan ProgressInterval = TimeSpan.FromSeconds(2);
 
     internal override string Name => "backup";
 
@@ -44,40 +42,73 @@ internal sealed class BackupCommand : Verb
              two clusters may accept writes.
           2. On each node, move the contents of the data directory elsewhere (the systemd
              unit uses /var/lib/doozerd). Keep them until you have verified the restore.
-          3. Start one node with its usual options and --restore. Always list all nodes with
-             -a: the restore uses that list to check that the old cluster has stopped, and to
-             fence its nodes.
+          3. On one node, run 'doozerd restore' with the node's usual options. Always list all
+             nodes with -a: the restore uses that list to check that the old cluster has
+             stopped, and to fence its nodes.
 
-               doozerd -l 10.0.0.1:8046 -a 10.0.0.1:8046,10.0.0.2:8046,10.0.0.3:8046 \
-                 -d /var/lib/doozerd --restore /backups/doozer-2026-12-18
+               doozerd restore /backups/doozer-2026-12-18 -d /var/lib/doozerd \
+                 -l 10.0.0.1:8046 -a 10.0.0.1:8046,10.0.0.2:8046,10.0.0.3:8046
 
-          4. With systemd, stop that process once it is serving, and give the restored files
-             the owner of the data directory.
-          5. Start the nodes as usual, without --restore, and check 'doozer status'.
+             For embedded silos, see 'doozerd restore -h'.
+          4. Give the restored files the owner of the data directory.
+          5. Start the nodes as usual, and run 'doozer status --wait'.
+
+          --all  save every store of embedded silos, one after another, in a ZIP archive.
+                 Without it, the backup has one store, and the command names the others
 
         """;
 
+    internal override IEnumerable<Option> OptionsOf(Options options) => [options.AllStores];
+
     internal override async Task<int> RunAsync(VerbContext context, CancellationToken cancellationToken)
     {
-        using Session session = await context.OpenSessionAsync(cancellationToken);
-        session.ReportOutages();
-        var copy = new SnapshotReader(session, "/**", context.Options.Revision);
+        bool selectsOneStore = context.Options.Store is not null || context.Options.Revision != DoozerRevision.Current;
+        if (context.Options.AllStores && selectsOneStore)
+        {
+            throw new UsageException($"{Name}: --store and -r apply to one store; leave them out, or leave out --all", Name);
+        }
+
+        var backup = new BackupWriter(context, await context.FindClusterAsync(cancellationToken));
         if (context.Path == StandardOutput)
         {
-            await CopyAsync(context, copy, bytes =>
+            await WriteToOutputAsync(context, backup, cancellationToken);
+        }
+        else
+        {
+            await WriteToFileAsync(context, backup, cancellationToken);
+        }
+
+        if (backup.Omitted.Count > 0)
+        {
+            string names = ServerError.Printable(string.Join(", ", backup.Omitted));
+            context.Console.WriteError($"doozer: warning: this backup omits other stores ({names}); use --all to save them too");
+        }
+
+        return ExitCode.Success;
+    }
+
+    private static async Task WriteToOutputAsync(VerbContext context, BackupWriter backup, CancellationToken cancellationToken)
+    {
+        await backup.WriteAsync(
+            bytes =>
             {
                 context.Output.Write(bytes.Span);
                 return context.Output.FlushIfLargeAsync(cancellationToken);
-            }, cancellationToken);
-            await context.Output.FlushAsync(cancellationToken);
-            context.Console.WriteError(Describe(copy));
-            return ExitCode.Success;
+            },
+            cancellationToken);
+        await context.Output.FlushAsync(cancellationToken);
+        foreach (string line in backup.Summary)
+        {
+            context.Console.WriteError(line);
         }
+    }
 
+    private static async Task WriteToFileAsync(VerbContext context, BackupWriter backup, CancellationToken cancellationToken)
+    {
         try
         {
             using var file = new AtomicLocalFile(context.Path);
-            await CopyAsync(context, copy, bytes => file.WriteAsync(bytes.Memory, cancellationToken).AsTask(), cancellationToken);
+            await backup.WriteAsync(bytes => file.WriteAsync(bytes, cancellationToken).AsTask(), cancellationToken);
             file.Complete();
         }
         catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
@@ -85,29 +116,9 @@ internal sealed class BackupCommand : Verb
             throw new CommandException($"cannot write {context.Path}: {exception.Message}");
         }
 
-        context.Output.Write(Describe(copy) + "\n");
-        return ExitCode.Success;
-    }
-
-    private static async Task CopyAsync(
-        VerbContext context, SnapshotReader copy, Func<ByteString, Task> writeAsync, CancellationToken cancellationToken)
-    {
-        long shown = context.Console.Time.GetTimestamp();
-        long bytes = 0;
-        await foreach (ByteString chunk in copy.ReadChunksAsync(cancellationToken))
+        foreach (string line in backup.Summary)
         {
-            await writeAsync(chunk);
-            bytes += chunk.Length;
-            if (bytes >> 20 > 0 && context.Console.Time.GetElapsedTime(shown) >= ProgressInterval)
-            {
-                shown = context.Console.Time.GetTimestamp();
-                context.Console.WriteError(
-                    string.Create(CultureInfo.InvariantCulture, $"{bytes >> 20} of about {copy.Header.SizeBytes >> 20} MiB"));
-            }
+            context.Output.Write(line + "\n");
         }
     }
-
-    private static string Describe(SnapshotReader copy) => string.Create(
-        CultureInfo.InvariantCulture,
-        $"revision {copy.Header.Revision}: {copy.Header.Files} files, {(copy.Header.SizeBytes + 1023) >> 10} KiB");
 }

@@ -91,7 +91,8 @@ internal sealed class DelAllCommand : Verb
         if (files.Count > 0)
         {
             context.Console.WriteError(string.Create(
-                CultureInfo.InvariantCulture, $"to restore them: doozer -r {revision} dump '{context.Path}' | doozer load"));
+                CultureInfo.InvariantCulture,
+                $"to restore them: {context.Options.Program} -r {revision} dump '{context.Path}' | {context.Options.Program} load"));
         }
 
         return ExitCode.Success;

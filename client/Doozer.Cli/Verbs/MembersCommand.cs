@@ -54,7 +54,7 @@ internal sealed class MembersCommand : Verb
         ClusterState state = await survey.SurveyAsync(cancellationToken);
         if (action.Length == 0)
         {
-            context.Output.Write(context.Options.Json ? StatusDocument.Of(state) : StatusText.MembersOf(state));
+            context.Output.Write(context.Options.Json ? StatusDocument.Of(StoreStates.Of(state)) : StatusText.MembersOf(state));
             return ExitCode.Success;
         }
 

@@ -28,6 +28,9 @@ internal sealed class StatusCommand : Verb
         not stop a node while it contains "but". "Without zone a" means that writes stop if
         that entire zone fails.
 
+        With several stores, the nodes are listed for the selected one, followed by one line
+        for each store. The summary, the exit code and --wait cover all stores.
+
         Roles:  leader
                 voter
                 follower     a non-voting replica (a learner in etcd)
@@ -67,11 +70,13 @@ internal sealed class StatusCommand : Verb
                 timeout = AnswerTimeout;
             }
 
-            survey = new ClusterSurvey(await context.FindClusterAsync(cancellationToken), timeout, context.Console.Time);
+            DoozerUri uri = await context.FindClusterAsync(cancellationToken);
+            survey = new ClusterSurvey(uri, timeout, context.Console.Time);
             ClusterState state = await survey.SurveyAsync(cancellationToken);
             LockCounts? locks = await CountLocksAsync(context, survey, cancellationToken);
-            context.Output.Write(context.Options.Json ? StatusDocument.Of(state, locks) : StatusText.Of(state, locks));
-            return state.TakesWrites ? ExitCode.Success : ExitCode.Failure;
+            StoreStates stores = await StoreStates.SurveyAsync(state, uri, timeout, context.Console.Time, cancellationToken);
+            context.Output.Write(context.Options.Json ? StatusDocument.Of(stores, locks) : StatusText.Of(stores, locks));
+            return stores.TakesWrites ? ExitCode.Success : ExitCode.Failure;
         }
         catch (CommandException exception) when (context.Options.Json && exception is not UsageException)
         {

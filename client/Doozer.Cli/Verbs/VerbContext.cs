@@ -26,10 +26,11 @@ internal sealed record VerbContext(IReadOnlyList<string> Arguments, OptionValues
         new(await FindClusterAsync(cancellationToken), Console, Options.Timeout);
 
     /// <summary>Starts the timeout and resolves the cluster's addresses. The result has at least one.</summary>
-    internal Task<DoozerUri> FindClusterAsync(CancellationToken cancellationToken)
+    internal async Task<DoozerUri> FindClusterAsync(CancellationToken cancellationToken)
     {
         StartTimeout();
-        return new SessionFactory(Console).FindAsync(Options.Uri, Options.BootUri, cancellationToken);
+        DoozerUri uri = await new SessionFactory(Console).FindAsync(Options.Uri, Options.BootUri, cancellationToken);
+        return uri with { Store = Options.Store };
     }
 
     /// <summary>Returns the revision to read at: the one given with -r, or the store's current one.</summary>

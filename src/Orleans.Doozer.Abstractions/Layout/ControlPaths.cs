@@ -67,6 +67,9 @@ internal static class NodeFileNames
     /// <summary>The address of its membership register.</summary>
     public const string Register = "register";
 
+    /// <summary>Marks a silo of an application. It holds the silo's ID in the membership register, if there is one.</summary>
+    public const string Embedded = "embedded";
+
     /// <summary>The newest store format that it can read.</summary>
     public const string Format = "format";
 

@@ -21,6 +21,7 @@ internal sealed class Session(
     private readonly SemaphoreSlim _scanLock = new(1);
     private readonly WalkCursor _cursor = new();
     private IStoreNode? _node = node;
+    private string _store = node?.Store ?? options.Store;
     private ReadRequests? _reads = node is null ? null : new(node, clock ?? TimeProvider.System);
 
     /// <summary>Gets the startup state of the node. It is required for a session without a store.</summary>
@@ -35,13 +36,16 @@ internal sealed class Session(
     public ReadRequests Reads => _reads ?? throw Startup!.CreateUnavailableException();
 
     /// <summary>Gets the name of the store, even if the node does not have it yet.</summary>
-    public string Store => _node?.Store ?? Options.Store;
+    public string Store => _store;
+
+    /// <summary>Gets the names of the stores that the connection may select.</summary>
+    public IEnumerable<string> ServedStores => Options.OtherStores.Prepend(Options.Store).Distinct(StringComparer.Ordinal);
 
     /// <summary>Gets the node's id, with or without a store.</summary>
     public NodeId Self => _node?.Self ?? Startup!.Status.Node;
 
     /// <summary>Gets the node's status, with or without a store.</summary>
-    public NodeStatus Status => _node?.Status ?? Startup!.Status;
+    public NodeStatus Status => _node?.Status ?? Startup!.Status with { Store = Store };
 
     /// <summary>Gets whether the node has a store that has received the cluster's data.</summary>
     public bool HasJoined => _node is { HasJoined: true };
@@ -107,11 +111,10 @@ internal sealed class Session(
     /// <exception cref="DoozerException">This node has no such store.</exception>
     public string? SelectStore(string store)
     {
-        var served = Options.OtherStores.Prepend(Options.Store);
-        if (Stores is null || !served.Contains(store, StringComparer.Ordinal))
+        var hasOneStore = _node is not null && Stores is null;
+        if (hasOneStore || !ServedStores.Contains(store, StringComparer.Ordinal))
         {
-            return $"this port serves the store '{string.Join("' and '", served)}' only; "
-                + "to serve another one, name it in the nodes' DoozerGatewayOptions.OtherStores";
+            return $"this port serves the store '{string.Join("' and '", ServedStores)}' only; check the name of the store";
         }
 
         if (Principal.Token is not null || UnconfirmedToken is not null)
@@ -123,13 +126,18 @@ internal sealed class Session(
         // An in-flight request must finish in the store where it started.
         if (IsStorePinned)
         {
-            return $"this connection already uses the store '{Node.Store}'; "
+            return $"this connection already uses the store '{Store}'; "
                 + $"select the store '{store}' in the first request of a new connection";
         }
 
-        _node = Stores.Get(store);
-        _reads = new(Node, clock ?? TimeProvider.System);
-        Watches.Store = Node as IInternalStoreNode;
+        if (Stores is not null)
+        {
+            _node = Stores.Get(store);
+            _reads = new(Node, clock ?? TimeProvider.System);
+            Watches.Store = Node as IInternalStoreNode;
+        }
+
+        _store = store;
         return null;
     }
 

@@ -38,6 +38,7 @@ internal static class NodeVerbs
         var report = StatusReports.Of(status);
         report.MaxValueBytes = request.Session.Options.MaxValueBytes;
         report.Register.AddRange(request.Session.Options.MembershipKeepers?.Invoke() ?? []);
+        report.Stores.AddRange(request.Session.ServedStores);
         report.Members.AddRange(AddressesOf(request.Session, status.Address));
         if (request.Session.Options.WaitReason?.Invoke() is { } waits)
         {

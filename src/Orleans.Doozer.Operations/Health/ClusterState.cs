@@ -26,6 +26,16 @@ internal sealed class ClusterState
 
     internal string ClusterId { get; }
 
+    /// <summary>Gets the name of the observed store, or an empty string if no node answered.</summary>
+    internal string Store => Reports.FirstOrDefault()?.Store ?? "";
+
+    /// <summary>Gets the names of the other stores that the nodes serve.</summary>
+    internal IEnumerable<string> OtherStores =>
+        Reports.SelectMany(report => report.Stores).Except([Store]).Order(StringComparer.Ordinal);
+
+    /// <summary>Gets whether the nodes are silos of an application.</summary>
+    internal bool IsEmbedded => Nodes.Any(node => node.Entry?.EmbeddedAs is not null);
+
     /// <summary>Gets the revision of the node with the highest applied slot.</summary>
     internal long Revision { get; }
 
@@ -97,6 +107,8 @@ internal sealed class ClusterState
     internal string? Remedy => QuorumRemedy.Of(this);
 
     internal IEnumerable<string> Notices => ClusterNotices.Of(this);
+
+    private IEnumerable<StatusReport> Reports => Nodes.Select(node => node.Report).OfType<StatusReport>();
 
     /// <summary>
     /// Combines the nodes' answers, and asks <paramref name="witness"/> before reporting an outage. An observer outside the

@@ -57,15 +57,10 @@ internal static class LostDisks
             : $"{string.Join(", ", sorted.Take(NamedMax))} and {sorted.Count - NamedMax} more";
     }
 
-    // Without a terminal, a node that was recovered before treats --recover as left over from then, and ignores it.
-    private static string Recover(IReadOnlyCollection<string> intact)
+    private static string Recover(IReadOnlyCollection<string> intact) => intact.Count switch
     {
-        string step = intact.Count switch
-        {
-            0 => "stop a node that has its data, and start it",
-            1 => $"stop {Join(intact)}, which has the data, and start it",
-            _ => $"stop {Join(intact)}, which have the data, and start the one with the highest revision",
-        };
-        return $"{step} once more at a terminal with --recover";
-    }
+        0 => "stop a node that has its data, and run 'doozerd recover' on it",
+        1 => $"stop {Join(intact)}, which has the data, and run 'doozerd recover' on it",
+        _ => $"stop {Join(intact)}, which have the data, and run 'doozerd recover' on the one with the highest revision",
+    };
 }

@@ -24,6 +24,12 @@ internal sealed record NodeEntry(string Id)
 
     internal string Zone { get; init; } = "";
 
+    /// <summary>
+    /// Gets the ID of an embedded silo in the membership register, which is empty with another membership provider. It is null
+    /// for doozerd.
+    /// </summary>
+    internal string? EmbeddedAs { get; init; }
+
     /// <summary>Gets whether an operator demoted the node, so that it is never assigned a slot automatically.</summary>
     internal bool IsStandby { get; init; }
 
@@ -68,6 +74,7 @@ internal sealed record MemberFiles(long Revision, IReadOnlyList<VoteSlot> Slots,
                 NodeFileNames.HostName => node with { HostName = file.Text },
                 NodeFileNames.Version => node with { Version = file.Text },
                 NodeFileNames.Zone => node with { Zone = file.Text },
+                NodeFileNames.Embedded => node with { EmbeddedAs = file.Text },
                 NodeFileNames.Standby => node with { IsStandby = file.Text == "true", StandbyRevision = file.Revision },
                 _ => node,
             };

@@ -62,8 +62,14 @@ internal static class QuorumRemedy
 
     private static string Recover(ClusterState state)
     {
-        // A recovering node first verifies that no other node with data is running.
         NodeState? newest = Newest(state);
+        if (state.IsEmbedded)
+        {
+            return "Only if too many of their disks are permanently lost: stop all silos, and run 'doozerd recover' on the data "
+                + $"directory of the silo at {AddressOf(newest)}, which has the newest data.";
+        }
+
+        // A recovering node first verifies that no other node with data is running.
         List<string> others = AddressesOf(
             state.Nodes.Where(node => node.IsReachable && node != newest && (node.Votes || node.Entry is not null)));
         string stopOthers = others.Count == 0

@@ -27,14 +27,9 @@ internal sealed record VoterReserve(bool? MayFail, string Reason, IReadOnlyList<
             return new(null, "from here it cannot be seen whether another voter may fail", []);
         }
 
-        if (state.RegisterAcceptors.Count > 0 && !state.RegisterAcceptors.ToHashSet().SetEquals(state.Voters))
+        if (FindRegisterProblem(state) is { } problem)
         {
-            // Until all voters store the membership register, the failure of one could make it unavailable.
-            string hosts = string.Join(' ', state.RegisterAcceptors.Select(state.Short));
-            return new(false, $"the membership register is still stored on {hosts}", [])
-            {
-                Rule = "do not stop a node yet",
-            };
+            return new(false, problem, []) { Rule = "do not stop a node yet" };
         }
 
         // A node that stops now may be needed for the quorum of both the old and the new voter set.
@@ -61,6 +56,27 @@ internal sealed record VoterReserve(bool? MayFail, string Reason, IReadOnlyList<
         IEnumerable<string> zones = reliable.CountBy(voter => voter.Zone)
             .Where(zone => zone.Key.Length > 0 && reliable.Count - zone.Value < state.Quorum).Select(zone => zone.Key);
         return new(true, "", [.. zones.Order(StringComparer.Ordinal)]);
+    }
+
+    /// <summary>Returns why the failure of a node could make the membership register unavailable, or null.</summary>
+    private static string? FindRegisterProblem(ClusterState state)
+    {
+        IReadOnlyList<string> acceptors = state.RegisterAcceptors;
+        if (acceptors.Count == 0)
+        {
+            return null;
+        }
+
+        if (!state.IsEmbedded)
+        {
+            // doozerd moves the register to its voters.
+            string hosts = string.Join(' ', acceptors.Select(state.Short));
+            return acceptors.ToHashSet().SetEquals(state.Voters) ? null : $"the membership register is still stored on {hosts}";
+        }
+
+        int reachable = state.Nodes.Count(node => node.IsReachable && acceptors.Contains(node.Entry?.EmbeddedAs));
+        int majority = (acceptors.Count / 2) + 1;
+        return reachable > majority ? null : $"only {reachable} of the reachable silos store the membership register";
     }
 
     /// <summary>Returns why the quorum could not rely on a voter if another one failed now, or null if it could.</summary>

@@ -12,6 +12,9 @@ internal sealed record DoozerUri(IReadOnlyList<ServerAddress> Addresses, string?
     /// </summary>
     internal ClusterIdentity? Identity { get; init; }
 
+    /// <summary>Gets the store that each connection selects, or null for the store that the port serves by default.</summary>
+    internal string? Store { get; init; }
+
     internal const string Prefix = "doozer:?";
 
     /// <summary>Parses a URI and ignores unknown parameters. Throws with a one-line message if it is invalid.</summary>

@@ -1,5 +1,4 @@
 using System.Net.Sockets;
-using Google.Protobuf;
 using Orleans.Doozer.Security;
 
 namespace Orleans.Doozer.Protocol.Wire;
@@ -124,28 +123,17 @@ internal sealed class WireConnection : IDisposable
     }
 
     /// <summary>
-    /// Connects to a node and authenticates with the URI's secret key. A null <paramref name="time"/> disables the keepalive.
+    /// Connects to a node, authenticates with the URI's secret key and selects its store. A null <paramref name="time"/> disables
+    /// the keepalive.
     /// </summary>
     internal static async Task<WireConnection> OpenAsync(
         DoozerUri uri, ServerAddress address, CancellationToken cancellationToken, TimeProvider? time = null)
     {
         WireConnection connection = await OpenAsync(address, cancellationToken, uri.Identity, time).ConfigureAwait(false);
-        if (uri.SecretKey is null)
-        {
-            return connection;
-        }
-
         try
         {
-            var request = new Request { Verb = DoozerVerb.Access, Value = ByteString.CopyFromUtf8(uri.SecretKey) };
-            Response response = await connection.CallAsync(request, cancellationToken).ConfigureAwait(false);
-            return !response.HasErrCode
-                ? connection
-                : throw new CommandException(
-                    $"{address} rejects the secret in the URI ({ServerError.Name(response.ErrCode)}); check sk=")
-                {
-                    IsFinal = true,
-                };
+            await SessionSetup.RunAsync(connection, uri, cancellationToken).ConfigureAwait(false);
+            return connection;
         }
         catch
         {

@@ -31,6 +31,7 @@ public static class DoozerSiloBuilderExtensions
         services.Configure(configure);
         services.TryAddSingleton(TimeProvider.System);
         services.AddSingleton<IConfigurationValidator, DoozerOptionsValidator>();
+        services.AddSingleton<DoozerBackup>();
         services.AddSingleton<NodeLocator>();
         services.AddSingleton<SiloConnections>();
         services.AddOptions<SiloConnectionOptions>()

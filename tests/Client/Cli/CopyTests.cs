@@ -281,7 +281,9 @@ public sealed class CopyTests : IAsyncLifetime
     private static ScriptedPeer Answering(byte[][] chunks, Action before) => new(connection => connection.AnswerAllAsync(request =>
     {
         before();
-        return new Response { Rev = 9, Value = ByteString.CopyFrom(chunks[request.Offset]) };
+        return request.Verb == DoozerVerb.Status
+            ? new Response()
+            : new Response { Rev = 9, Value = ByteString.CopyFrom(chunks[request.Offset]) };
     }))
     {
         IsOld = false,

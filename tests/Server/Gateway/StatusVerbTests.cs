@@ -40,6 +40,7 @@ public sealed class StatusVerbTests
                 Files = 12,
                 Bytes = 3456,
                 Members = { "127.0.0.1:8046" },
+                Stores = { "default" },
                 MaxValueBytes = 1 << 20,
             },
             Read(await client.CallAsync(Ask(DoozerVerb.Status))));

@@ -29,6 +29,7 @@ internal sealed class Upgrade(ScriptRun run, DoozerdCluster cluster, ScriptLoad 
         await load.WaitForWritesAsync(100, run.Stop);
         await WaitForWritesAsync(applications);
         await using var client = DoozerClient.Connect(cluster.Uri);
+        await RequireOtherStoreRejectedAsync(client);
         var readsTimes = await client.WalkAsync($"/ctl/node/*/{StoreFormat.FileName}", cancellationToken: run.Stop)
             .AnyAsync(file => StoreFormat.Parse(file.Text) >= StoreFormat.Stamps, run.Stop);
         foreach (var (node, program) in new[] { (0, next), (1, next), (0, last), (0, next), (2, next) })
@@ -52,6 +53,18 @@ internal sealed class Upgrade(ScriptRun run, DoozerdCluster cluster, ScriptLoad 
         await Wait.UntilAsync(async () => await GetTimeAsync(client) is not null, "the store keeps times", stop: run.Stop);
         await load.WaitForWritesAsync(100, run.Stop);
         return $"no write was refused; {await load.StopAndCheckAsync()}";
+    }
+
+    /// <summary>Checks that a released node does not apply a write for another store to its default one.</summary>
+    private async Task RequireOtherStoreRejectedAsync(DoozerClient client)
+    {
+        var result = await Programs.RunAsync(Programs.Doozer, ["--store", "other", "put", "/misplaced", "1"], uri: cluster.Uri);
+        if (result.ExitCode == 0 || await client.GetAsync("/misplaced", cancellationToken: run.Stop) is not null)
+        {
+            throw new ScriptFailure("a released node accepted a write for another store");
+        }
+
+        run.Print($"a write for another store is rejected: {result.Error.Trim()}");
     }
 
     /// <summary>Waits until the applications write. The count spans the polls, so it requires no particular throughput.</summary>

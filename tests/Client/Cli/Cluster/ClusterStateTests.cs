@@ -87,7 +87,7 @@ public sealed class ClusterStateTests
         ClusterState state = ClusterState.From(control, [.. all.Select(node => States.Answers(States.Report(node, 1, all)))], States.Now);
 
         Assert.EndsWith($"quorum ok{end}", state.Summary, StringComparison.Ordinal);
-        Assert.Equal(of.Contains("a"), StatusText.Of(state).Contains("  ZONE  ", StringComparison.Ordinal));
+        Assert.Equal(of.Contains("a"), StatusText.Of(StoreStates.Of(state)).Contains("  ZONE  ", StringComparison.Ordinal));
     }
 
     [Fact]
@@ -97,7 +97,7 @@ public sealed class ClusterStateTests
 
         Assert.Equal("NO QUORUM: 3 of 3 voters reachable, 2 of them broken", state.Summary);
         Assert.Equal("Start the broken nodes again; their logs say why they stopped.", state.Remedy);
-        Assert.Contains("\nNODE2: two leaders\nNODE3: two leaders\nNO QUORUM", StatusText.Of(state), StringComparison.Ordinal);
+        Assert.Contains("\nNODE2: two leaders\nNODE3: two leaders\nNO QUORUM", StatusText.Of(StoreStates.Of(state)), StringComparison.Ordinal);
     }
 
     /// <summary>
@@ -163,11 +163,11 @@ public sealed class ClusterStateTests
 
         ClusterState state = ClusterState.From(MemberFiles.None, [.. waiting, States.Silent(3)], 0);
 
-        string text = StatusText.Of(state);
+        string text = StatusText.Of(StoreStates.Of(state));
         Assert.Contains("\nNODE1: start 2\nNODE2: start 3\nNO QUORUM: no node serves; those that run wait for others\n", text, StringComparison.Ordinal);
         Assert.Contains("  waiting  ", text, StringComparison.Ordinal);
         Assert.Equal("10.0.0.1:8046: start 2", HealthSummary.Of(state).Remedy);
-        Assert.Contains("\"reason\": \"start 2\"", StatusDocument.Of(state), StringComparison.Ordinal);
+        Assert.Contains("\"reason\": \"start 2\"", StatusDocument.Of(StoreStates.Of(state)), StringComparison.Ordinal);
     }
 
     [Fact]

@@ -47,7 +47,7 @@ public sealed class HealthSummaryTests
         // Machine-readable and human-readable output must agree.
         Assert.Equal(standing != "stopped", state.TakesWrites);
         Assert.Equal(standing != "stopped", state.Summary.Contains("quorum ok", StringComparison.Ordinal));
-        using JsonDocument document = JsonDocument.Parse(StatusDocument.Of(state));
+        using JsonDocument document = JsonDocument.Parse(StatusDocument.Of(StoreStates.Of(state)));
         Assert.Equal(standing != "stopped", document.RootElement.GetProperty("healthy").GetBoolean());
         Assert.Equal(sentence, document.RootElement.GetProperty("sentence").GetString());
     }
@@ -143,9 +143,9 @@ public sealed class HealthSummaryTests
     /// </summary>
     [Theory]
     [InlineData(true, "stopped", "Writes are unavailable: the disks of 10.0.0.1:8046 and 10.0.0.2:8046 were replaced by empty ones.",
-        "Start 10.0.0.1:8046 and 10.0.0.2:8046 with the old disks if they still exist; only if they are permanently lost, stop 10.0.0.3:8046, which has the data, and start it once more at a terminal with --recover.", 1, 2)]
+        "Start 10.0.0.1:8046 and 10.0.0.2:8046 with the old disks if they still exist; only if they are permanently lost, stop 10.0.0.3:8046, which has the data, and run 'doozerd recover' on it.", 1, 2)]
     [InlineData(false, "stopped", "Writes are unavailable: the disks of 10.0.0.1:8046 and 10.0.0.2:8046 were replaced by empty ones.",
-        "Start 10.0.0.1:8046 and 10.0.0.2:8046 with the old disks if they still exist; only if they are permanently lost, stop 10.0.0.3:8046, which has the data, and start it once more at a terminal with --recover.", 1, 2)]
+        "Start 10.0.0.1:8046 and 10.0.0.2:8046 with the old disks if they still exist; only if they are permanently lost, stop 10.0.0.3:8046, which has the data, and run 'doozerd recover' on it.", 1, 2)]
     [InlineData(true, "warning", "The cluster can write, but no other node may fail now: the disk of 10.0.0.2:8046 was replaced by an empty one.",
         "Wait: 10.0.0.2:8046 copies the data, and gets a vote after a minute (--timeout).", 2)]
     public void Summary_DisksWereReplaced_ReportsItAndTheRemedy(bool isAsked, string standing, string sentence, string next, params int[] replaced)
@@ -171,13 +171,13 @@ public sealed class HealthSummaryTests
     [InlineData("", "", "", null)]
     [InlineData("a b", "", "c", null)]
     [InlineData("c", "", "a b", "2 of the 3 nodes that keep the list of members must run, and there is no answer from a and b; start 1 of them. "
-        + "Only if too many of their disks are permanently lost, stop c, which has the data, and start it once more at a terminal with --recover")]
+        + "Only if too many of their disks are permanently lost, stop c, which has the data, and run 'doozerd recover' on it")]
     [InlineData("c", "a b", "", "the disks of a and b were replaced by empty ones, and the data of most of the 3 nodes is needed. "
-        + "Start a and b with the old disks if they still exist; only if they are permanently lost, stop c, which has the data, and start it once more at a terminal with --recover")]
+        + "Start a and b with the old disks if they still exist; only if they are permanently lost, stop c, which has the data, and run 'doozerd recover' on it")]
     [InlineData("c", "a", "b", "2 of the 3 nodes that keep the list of members must run, the disk of a was replaced by an empty one, and there is no answer from b; start it. "
-        + "Only if too many of their disks are permanently lost, stop c, which has the data, and start it once more at a terminal with --recover")]
+        + "Only if too many of their disks are permanently lost, stop c, which has the data, and run 'doozerd recover' on it")]
     [InlineData("", "a b", "c", "the disks of a and b were replaced by empty ones, there is no answer from c, and the data of most of the 3 nodes is needed. "
-        + "Start a and b with the old disks if they still exist; only if they are permanently lost, stop a node that has its data, and start it once more at a terminal with --recover")]
+        + "Start a and b with the old disks if they still exist; only if they are permanently lost, stop a node that has its data, and run 'doozerd recover' on it")]
     public void Wait_ForAMajority_NamesMissingNodesAndRemedies(string here, string replaced, string silent, string? expected) =>
         Assert.Equal(expected, LostDisks.Explain(Names(here), Names(replaced), Names(silent)));
 

@@ -20,6 +20,7 @@ internal static class States
     internal static StatusReport Report(int node, int leader, params int[] voters) => new()
     {
         Node = Id(node),
+        Store = "default",
         Address = Address(node).ToString(),
         Hostname = $"host{node}",
         Version = "0.1.0",

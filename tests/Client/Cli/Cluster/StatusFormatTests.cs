@@ -22,7 +22,7 @@ public sealed class StatusFormatTests
             2 of 3 voters reachable, leader NODE1, quorum ok, but no other voter may fail now: NODE3 is unreachable
 
             """,
-            StatusText.Of(state, new LockCounts(1, 2, 3)));
+            StatusText.Of(StoreStates.Of(state), new LockCounts(1, 2, 3)));
     }
 
     [Fact]
@@ -56,7 +56,7 @@ public sealed class StatusFormatTests
             report.ClusterName = "lo\ncal";
         });
 
-        string text = StatusText.Of(state);
+        string text = StatusText.Of(StoreStates.Of(state));
 
         Assert.Contains("1 [31m 2", text, StringComparison.Ordinal);
         Assert.StartsWith("cluster lo cal (c1)", text, StringComparison.Ordinal);
@@ -167,10 +167,21 @@ public sealed class StatusFormatTests
               "zonesNeeded": [],
               "standing": "good",
               "sentence": "The cluster can write. It has one voter: writes wait while it restarts.",
-              "nextStep": null
+              "nextStep": null,
+              "stores": [
+                {
+                  "name": "default",
+                  "healthy": true,
+                  "summary": "1 of 1 voters reachable, leader NODE1, quorum ok, but no other voter may fail now: there is only 1 voter",
+                  "revision": 500,
+                  "leader": "NODE1XXXX",
+                  "voterMayFail": false,
+                  "voterMayFailReason": "there is only 1 voter"
+                }
+              ]
             }
 
             """,
-            StatusDocument.Of(state, new LockCounts(1, 2, 3)));
+            StatusDocument.Of(StoreStates.Of(state), new LockCounts(1, 2, 3)));
     }
 }

@@ -1,0 +1,95 @@
+using Orleans.Doozer.Protocol.Wire;
+
+namespace Doozer.Cli.Cluster;
+
+/// <summary>The state of one store.</summary>
+/// <param name="Name">The store's name.</param>
+/// <param name="State">The state, or null if it could not be read.</param>
+/// <param name="Problem">Why the state could not be read.</param>
+internal sealed record StoreState(string Name, ClusterState? State, string Problem = "")
+{
+    /// <summary>Gets whether the store is unreadable only because an access token is limited to the default store.</summary>
+    internal bool IsForbidden { get; init; }
+
+    internal string Summary => State?.Summary ?? $"UNKNOWN: {Problem}";
+
+    /// <summary>Gets whether another voter may fail, also for a store without a quorum.</summary>
+    internal VoterReserve Reserve => State switch
+    {
+        null => new(null, $"its state is unknown: {Problem}", []),
+        { IsHealthy: true } => State.Reserve,
+        _ => new(false, State.Summary, []),
+    };
+
+    internal bool IsFailing => State is null ? !IsForbidden : !State.TakesWrites;
+}
+
+/// <summary>The states of all stores of a cluster. Each store has its own voters, so the worst one decides.</summary>
+/// <param name="All">The stores, beginning with the one that the command selected.</param>
+internal sealed record StoreStates(IReadOnlyList<StoreState> All)
+{
+    internal ClusterState Selected => All[0].State!;
+
+    internal bool TakesWrites => !All.Any(store => store.IsFailing);
+
+    /// <summary>Gets the state that most needs the operator's attention, among those that are known.</summary>
+    internal ClusterState WorstKnown => Worst.State ?? Selected;
+
+    /// <summary>Gets whether a voter of every store may fail.</summary>
+    internal VoterReserve Reserve
+    {
+        get
+        {
+            StoreState? weakest = All.FirstOrDefault(store => store.Reserve.MayFail == false)
+                ?? All.FirstOrDefault(store => store.Reserve.MayFail is null);
+            if (weakest is null)
+            {
+                return new(true, "", [.. All.SelectMany(store => store.Reserve.Zones).Distinct().Order(StringComparer.Ordinal)]);
+            }
+
+            return weakest.Reserve with { Reason = weakest.Reserve.Reason + Suffix(weakest) };
+        }
+    }
+
+    /// <summary>Gets the summary line of the worst store.</summary>
+    internal string Summary => Worst is { IsForbidden: true } hidden
+        ? $"{Selected.Summary}, but the state of store {hidden.Name} is unknown: {hidden.Problem}"
+        : Worst.Summary + Suffix(Worst);
+
+    private StoreState Worst => All.FirstOrDefault(store => store.IsFailing)
+        ?? All.FirstOrDefault(store => store.Reserve.MayFail == false)
+        ?? All.FirstOrDefault(store => store.Reserve.MayFail is null)
+        ?? All[0];
+
+    /// <summary>Wraps the state of a cluster's only store.</summary>
+    internal static StoreStates Of(ClusterState state) => new([new(ServerError.Printable(state.Store), state)]);
+
+    /// <summary>Surveys the other stores that the nodes of <paramref name="selected"/> serve.</summary>
+    internal static async Task<StoreStates> SurveyAsync(
+        ClusterState selected, DoozerUri uri, TimeSpan timeout, TimeProvider time, CancellationToken cancellationToken)
+    {
+        StoreState[] others = await Task.WhenAll(selected.OtherStores.Select(SurveyStoreAsync));
+        return new([.. Of(selected).All, .. others]);
+
+        async Task<StoreState> SurveyStoreAsync(string store)
+        {
+            string name = ServerError.Printable(store);
+            if (uri.Identity is { IsToken: true })
+            {
+                return new(name, null, "an access token is valid only in the default store") { IsForbidden = true };
+            }
+
+            try
+            {
+                using var survey = new ClusterSurvey(uri with { Store = store }, timeout, time);
+                return new(name, await survey.SurveyAsync(cancellationToken));
+            }
+            catch (CommandException exception)
+            {
+                return new(name, null, exception.Message);
+            }
+        }
+    }
+
+    private string Suffix(StoreState store) => ReferenceEquals(store, All[0]) ? "" : $" (store {store.Name})";
+}

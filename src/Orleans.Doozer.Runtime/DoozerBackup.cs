@@ -1,0 +1,57 @@
+using System.Runtime.CompilerServices;
+using Microsoft.Extensions.Options;
+using Orleans.Doozer.KeyStore;
+using Orleans.Doozer.Operations.Backups;
+using Orleans.Doozer.Runtime;
+using Orleans.Doozer.Runtime.Requests;
+
+namespace Orleans.Doozer;
+
+/// <summary>Backs up the stores of this silo while they serve. <c>AddDoozer()</c> registers it as a service.</summary>
+public sealed class DoozerBackup(IStoreNodes stores, IOptions<DoozerOptions> options)
+{
+    /// <summary>Writes every store to a stream, in the format of <c>doozer backup --all</c>.</summary>
+    /// <remarks>
+    /// The snapshot of each store contains every write that was acknowledged before this call. The snapshots share no point in
+    /// time. After an exception the output is incomplete, and <c>doozerd restore</c> rejects it.
+    /// </remarks>
+    /// <param name="destination">The stream, which need not be seekable. It is flushed and left open.</param>
+    /// <param name="cancellationToken">Cancels the backup.</param>
+    /// <returns>The revision at which each store was saved.</returns>
+    /// <exception cref="DoozerUnavailableException">A store has no quorum. Nothing has been written.</exception>
+    public async Task<IReadOnlyDictionary<string, Revision>> WriteAsync(
+        Stream destination, CancellationToken cancellationToken = default)
+    {
+        ArgumentNullException.ThrowIfNull(destination);
+        var views = new OrderedDictionary<string, StoreView>(StringComparer.Ordinal);
+        foreach (var store in options.Value.Stores)
+        {
+            views[store] = await stores.Get(store).ReadAsync(DoozerRead.Linearizable, cancellationToken);
+        }
+
+        await BackupArchive.WriteAsync(
+            views.Keys,
+            store => EncodeAsync(views[store], cancellationToken),
+            bytes => destination.WriteAsync(bytes, cancellationToken).AsTask());
+        await destination.FlushAsync(cancellationToken);
+        return views.ToDictionary(view => view.Key, view => view.Value.Revision, StringComparer.Ordinal);
+    }
+
+    private static async IAsyncEnumerable<ReadOnlyMemory<byte>> EncodeAsync(
+        StoreView view, [EnumeratorCancellation] CancellationToken cancellationToken)
+    {
+        using var chunks = Backup.Encode(view, Glob.Everything).GetEnumerator();
+        while (await MoveNextAsync(chunks, cancellationToken))
+        {
+            yield return chunks.Current;
+        }
+    }
+
+    // The limiter is held for one chunk at a time, so that a slow destination does not delay the node's other scans.
+    private static async Task<bool> MoveNextAsync(IEnumerator<byte[]> chunks, CancellationToken cancellationToken)
+    {
+        using var work = new SlowWorkLimiter();
+        await work.YieldAsync(cancellationToken);
+        return chunks.MoveNext();
+    }
+}
