@@ -47,4 +47,7 @@ public sealed class DoozerViewerOptions
 
     /// <summary>Gets or sets the timeout of a health check. The default is 2 s.</summary>
     public TimeSpan CheckTimeout { get; set; } = TimeSpan.FromSeconds(2);
+
+    /// <summary>Gets or sets whether the <c>OTEL_*</c> variables apply. An application exports its own telemetry.</summary>
+    internal bool PushesMetrics { get; set; } = true;
 }

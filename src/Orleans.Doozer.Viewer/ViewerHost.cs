@@ -136,6 +136,7 @@ public sealed class ViewerHost : IAsyncDisposable
     private static void AddServices(IServiceCollection services, DoozerViewerOptions options)
     {
         services.Configure<HostOptions>(host => host.ShutdownTimeout = TimeSpan.FromSeconds(5));
+        services.AddSingleton<IHostLifetime, PassiveLifetime>();
         services.AddRoutingCore();
         services.Configure<RouteHandlerOptions>(routes => routes.ThrowOnBadRequest = true);
 
@@ -154,7 +155,8 @@ public sealed class ViewerHost : IAsyncDisposable
             .WithMetrics(metrics => metrics
                 .AddMeter(DoozerMetrics.MeterName, DoozerMetrics.MeterName + ".*", "System.Runtime")
                 .AddPrometheusExporter());
-        if (Environment.GetEnvironmentVariable("OTEL_METRICS_EXPORTER") != "none"
+        if (options.PushesMetrics
+            && Environment.GetEnvironmentVariable("OTEL_METRICS_EXPORTER") != "none"
             && CollectorVariables.Any(static name => !string.IsNullOrEmpty(Environment.GetEnvironmentVariable(name))))
         {
             // Only UseOtlpExporter reads the OTEL_EXPORTER_OTLP_METRICS_* variables, but it also exports logs, which contain
@@ -179,6 +181,7 @@ public sealed class ViewerHost : IAsyncDisposable
     {
         app.UseMiddleware<SecurityHeaders>();
         app.UseMiddleware<ErrorWriter>();
+        app.UseMiddleware<StorePrefix>();
         app.UseRouting();
         app.UseAuthentication();
         app.UseWebSockets(new WebSocketOptions

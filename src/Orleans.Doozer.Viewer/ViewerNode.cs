@@ -1,8 +1,10 @@
 using System.Diagnostics.CodeAnalysis;
+using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Options;
 using Orleans.Doozer.Runtime;
 using Orleans.Doozer.Runtime.Diagnostics;
+using Orleans.Doozer.Viewer.Api;
 
 namespace Orleans.Doozer.Viewer;
 
@@ -25,7 +27,7 @@ public sealed class ViewerNode : IDisposable
     public const string Stopped = "stopped";
 
     private readonly Lock _lock = new();
-    private volatile ViewerState _state = new(Starting, "the node is starting", null);
+    private volatile ViewerState _state = new(Starting, "the node is starting", []);
 
     internal ViewerState State => _state;
 
@@ -36,16 +38,12 @@ public sealed class ViewerNode : IDisposable
     public void Serve(IServiceProvider silo, string store = "default")
     {
         ArgumentNullException.ThrowIfNull(silo);
-        Change(new(ServingState, null, new ServingNode(
-            silo.GetRequiredService<IStoreNodes>().Get(store),
-            silo.GetRequiredService<IStoreInspectors>().Inspect(store),
-            silo.GetRequiredService<DoozerMetrics>(),
-            silo.GetRequiredService<IOptions<DoozerOptions>>().Value)));
+        ServeStores(silo, [store]);
     }
 
     /// <summary>Marks the node as <see cref="Starting"/>, <see cref="Restarting"/> or <see cref="Stopped"/>, with a
     /// one-sentence reason. Open pages are notified and wait.</summary>
-    public void Pause(string state, string reason) => Change(new(state, reason, null));
+    public void Pause(string state, string reason) => Change(new(state, reason, []));
 
     /// <summary>Updates the reason why the node is not serving.</summary>
     public void Explain(string reason)
@@ -59,37 +57,78 @@ public sealed class ViewerNode : IDisposable
     /// <inheritdoc/>
     public void Dispose() => Pause(Stopped, "the node has stopped");
 
-    /// <summary>Returns the serving node.</summary>
-    /// <exception cref="ViewerException">The node is not serving or has no data yet.</exception>
-    internal ServingNode Require()
+    /// <summary>Marks the node as serving several stores. The first one serves the requests that name none.</summary>
+    internal void ServeStores(IServiceProvider silo, IEnumerable<string> stores)
     {
-        var state = _state;
-        if (state.Serving is not { } serving)
-        {
-            throw ViewerException.Unavailable($"the node is not ready: {state.Reason}");
-        }
+        var serving = stores.Select(store => new ServingNode(
+            silo.GetRequiredService<IStoreNodes>().Get(store),
+            silo.GetRequiredService<IStoreInspectors>().Inspect(store),
+            silo.GetRequiredService<DoozerMetrics>(),
+            silo.GetRequiredService<IOptions<DoozerOptions>>().Value));
+        Change(new(ServingState, null, [.. serving]));
+    }
 
+    /// <summary>Starts to refresh the health of each store, and does not wait for the other nodes to answer.</summary>
+    internal void PollHealth()
+    {
+        foreach (var store in _state.Stores)
+        {
+            _ = store.Health.PollAsync();
+        }
+    }
+
+    /// <summary>Returns the store of a request.</summary>
+    /// <exception cref="ViewerException">The node is not serving, lacks the store or has no data yet.</exception>
+    internal ServingNode Require(HttpContext context)
+    {
+        var serving = RequireServing(context);
         return serving.Store.HasJoined ? serving : throw ViewerException.Unavailable(
             $"node {serving.Store.Self} has no data yet: it is looking for a node to copy it from");
     }
 
+    /// <summary>Returns the store of a request, even if it has no data yet.</summary>
+    /// <exception cref="ViewerException">The node is not serving or lacks the store.</exception>
+    internal ServingNode RequireServing(HttpContext context)
+    {
+        var state = _state;
+        if (state.Serving is null)
+        {
+            throw ViewerException.Unavailable($"the node is not ready: {state.Reason}");
+        }
+
+        return state.Find(StorePrefix.Of(context))
+            ?? throw ViewerException.NotFound($"this node has no such store; it has: {string.Join(", ", state.StoreNames)}");
+    }
+
     private void Change(ViewerState state)
     {
-        ServingNode? previous;
+        ViewerState previous;
         lock (_lock)
         {
-            previous = _state.Serving;
+            previous = _state;
             _state = state;
         }
 
-        previous?.Stop();
+        foreach (var store in previous.Stores)
+        {
+            store.Stop();
+        }
     }
 }
 
-/// <summary>The node's lifecycle state.</summary>
-internal sealed record ViewerState(string Name, string? Reason, ServingNode? Serving);
+/// <summary>The node's lifecycle state. It has no stores unless the node is serving.</summary>
+internal sealed record ViewerState(string Name, string? Reason, IReadOnlyList<ServingNode> Stores)
+{
+    /// <summary>Gets the store for requests that name none, which also holds the access tokens.</summary>
+    public ServingNode? Serving => Stores.Count > 0 ? Stores[0] : null;
 
-/// <summary>The services of a node that is serving.</summary>
+    public IEnumerable<string> StoreNames => Stores.Select(serving => serving.Store.Store);
+
+    public ServingNode? Find(string? store) =>
+        store is null ? Serving : Stores.FirstOrDefault(serving => serving.Store.Store == store);
+}
+
+/// <summary>The services of one store on a node that is serving.</summary>
 [SuppressMessage("Design", "CA1001", Justification = "Pages may still hold the token; without a timer it holds only memory.")]
 internal sealed class ServingNode(IStoreNode store, IStoreInspector inspector, DoozerMetrics metrics, DoozerOptions options)
 {

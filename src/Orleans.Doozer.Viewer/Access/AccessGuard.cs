@@ -26,7 +26,9 @@ internal sealed class AccessGuard(
         if (!policy.CanSignIn && !policy.IsAddressAllowed(context) && !HasBearer(context.Request))
         {
             throw ViewerException.Forbidden(
-                "remote", "remote access is disabled; start doozerd with DOOZER_RWSECRET, DOOZER_ROSECRET or --web-remote");
+                "remote",
+                "remote access is disabled; start the node with DOOZER_RWSECRET or DOOZER_ROSECRET, or allow it "
+                + "(doozerd: --web-remote, embedded: WebRemote)");
         }
 
         var bearer = await FindBearerAsync(context);

@@ -39,7 +39,7 @@ internal sealed class AccessPolicy(
     /// <summary>Returns the instructions for obtaining an access level.</summary>
     public string RemedyFor(AccessLevel level) => SecretsFor(level) is { Length: > 0 } names
         ? $"send the header 'Authorization: Bearer SECRET' with this node's {names}, or sign in with it in a browser"
-        : "start doozerd with DOOZER_SECRET or DOOZER_RWSECRET, then send the header 'Authorization: Bearer SECRET' with that "
+        : "start the node with DOOZER_SECRET or DOOZER_RWSECRET, then send the header 'Authorization: Bearer SECRET' with that "
             + "secret, or sign in with it in a browser";
 
     /// <summary>Returns the level that a secret grants. Clients that send wrong secrets are throttled.</summary>

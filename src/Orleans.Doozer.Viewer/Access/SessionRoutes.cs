@@ -22,7 +22,7 @@ internal sealed class SessionRoutes(
     }
 
     /// <summary>Returns the session and as much of the node's state as the caller may see.</summary>
-    public SessionInfo Describe(Caller caller, string? csrf)
+    public SessionInfo Describe(HttpContext context, Caller caller, string? csrf)
     {
         var state = node.State;
         var info = new SessionInfo
@@ -38,8 +38,8 @@ internal sealed class SessionRoutes(
             return info;
         }
 
-        info = info with { Reason = state.Reason };
-        if (state.Serving is not { } serving)
+        info = info with { Reason = state.Reason, Stores = [.. state.StoreNames] };
+        if (state.Find(StorePrefix.Of(context)) is not { } serving)
         {
             return info;
         }
@@ -77,7 +77,7 @@ internal sealed class SessionRoutes(
         {
             var message = policy.SecretsFor(AccessLevel.Read) is { Length: > 0 } names
                 ? $"wrong secret; enter this node's {names}"
-                : "this node has no secret; start doozerd with DOOZER_RWSECRET or DOOZER_ROSECRET";
+                : "this node has no secret; start it with DOOZER_RWSECRET or DOOZER_ROSECRET";
             throw new ViewerException(StatusCodes.Status401Unauthorized, "signIn", message);
         }
 
@@ -100,6 +100,6 @@ internal sealed class SessionRoutes(
         return Answer(context, policy.Anonymous(context));
     }
 
-    private JsonHttpResult<SessionInfo> Answer(HttpContext context, Caller caller) =>
-        TypedResults.Json(Describe(caller, antiforgery.GetAndStoreTokens(context).RequestToken), ViewerJson.Shapes.SessionInfo);
+    private JsonHttpResult<SessionInfo> Answer(HttpContext context, Caller caller) => TypedResults.Json(
+        Describe(context, caller, antiforgery.GetAndStoreTokens(context).RequestToken), ViewerJson.Shapes.SessionInfo);
 }

@@ -24,7 +24,13 @@ internal sealed class TokenAuthenticator(ViewerNode node, ReadBarrier barrier)
             return null;
         }
 
-        var serving = node.Require();
+        if (node.State is { Serving: { } first } state && state.Find(StorePrefix.Of(context)) != first)
+        {
+            throw ViewerException.Forbidden(
+                "token", $"access tokens are valid only in the store '{first.Store.Store}'; this store requires a secret");
+        }
+
+        var serving = node.Require(context);
         if (context.Request.IsRead())
         {
             // Local state that lacks the token's revocation also lacks every later write, so a stale read reveals only what the

@@ -17,7 +17,7 @@ internal sealed class CompareRoutes(ViewerNode node, ReadBarrier barrier)
 
     private async Task<IResult> CompareAsync(HttpContext context, string? path, long? revision, long? since)
     {
-        var serving = node.Require();
+        var serving = node.Require(context);
         var directory = StoreReader.RequirePath(serving, path ?? DoozerPath.Root);
         var files = Glob.Parse(DoozerPath.Combine(directory, "**"));
         context.RequireRead(files);

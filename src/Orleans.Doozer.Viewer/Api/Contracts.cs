@@ -28,6 +28,8 @@ internal sealed record SessionInfo
 
     public string? Store { get; init; }
 
+    public IReadOnlyList<string>? Stores { get; init; }
+
     public string? ClusterName { get; init; }
 
     public string? ClusterId { get; init; }

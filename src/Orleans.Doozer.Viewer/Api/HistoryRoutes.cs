@@ -30,7 +30,7 @@ internal sealed class HistoryRoutes(
 
     private async Task<IResult> HistoryAsync(HttpContext context, string? path, int? limit, long? before)
     {
-        var serving = node.Require();
+        var serving = node.Require(context);
         var file = StoreReader.RequirePath(serving, path);
         context.RequireRead(file);
         var count = StoreReader.RequireLimit(limit, VersionsPage, VersionsMax);
@@ -89,7 +89,7 @@ internal sealed class HistoryRoutes(
 
     private async Task<IResult> ChangesAsync(HttpContext context, string? glob, int? limit)
     {
-        var serving = node.Require();
+        var serving = node.Require(context);
         var count = StoreReader.RequireLimit(limit, RecentChanges.DefaultLimit, RecentChanges.MaxLimit);
         var files = glob is null ? null : StoreReader.RequireGlob(glob);
         context.RequireRead(files ?? Glob.Everything);
@@ -101,7 +101,7 @@ internal sealed class HistoryRoutes(
 
     private async Task<IResult> EventsAsync(HttpContext context, string? glob, long? from, int? limit, double? wait)
     {
-        var serving = node.Require();
+        var serving = node.Require(context);
         var pattern = StoreReader.RequireGlob(glob ?? Glob.Everything.Pattern);
         context.RequireRead(pattern);
         var count = StoreReader.RequireLimit(limit, EventsPage, EventsMax);

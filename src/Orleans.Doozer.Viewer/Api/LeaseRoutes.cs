@@ -25,7 +25,7 @@ internal sealed class LeaseRoutes(ViewerNode node)
 
     private async Task GrantAsync(HttpContext context, double? seconds, string? owner)
     {
-        var serving = node.Require();
+        var serving = node.Require(context);
         var time = TimeSpan.FromSeconds(double.IsFinite(seconds ?? 30) ? Math.Clamp(seconds ?? 30, 0, LeaseFile.LongestMs) : 0);
         if (time.TotalMilliseconds is < LeaseFile.ShortestMs or > LeaseFile.LongestMs || owner is { Length: > OwnerMax })
         {
@@ -44,7 +44,7 @@ internal sealed class LeaseRoutes(ViewerNode node)
     private async Task RenewAsync(HttpContext context, string? lease)
     {
         var id = Parse(lease);
-        var reply = await node.Require().Store.RequestLeasesAsync(new LeaseRequest([id], Prolong: true));
+        var reply = await node.Require(context).Store.RequestLeasesAsync(new LeaseRequest([id], Prolong: true));
         if (reply.Status.Error != DoozerErrorCode.None)
         {
             throw ViewerException.From(reply.Status.Error, reply.Status.Detail);
@@ -55,7 +55,7 @@ internal sealed class LeaseRoutes(ViewerNode node)
 
     private async Task RevokeAsync(HttpContext context, string? lease)
     {
-        var (serving, id) = (node.Require(), Parse(lease));
+        var (serving, id) = (node.Require(context), Parse(lease));
         var view = await serving.Store.ReadAsync(DoozerRead.Linearizable, context.RequestAborted);
         var file = view.GetEntry(id.Path) ?? throw LeaseNotFound(id);
         _ = await StoreWriter.WriteAsync(context, serving, [new(id.Path, file.Revision.Value, null)], [])

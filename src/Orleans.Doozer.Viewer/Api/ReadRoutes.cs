@@ -25,7 +25,7 @@ internal sealed class ReadRoutes(ViewerNode node, ReadBarrier barrier)
     private async Task<IResult> ListAsync(
         HttpContext context, string? path, string? after, int? offset, int? limit, long? revision)
     {
-        var serving = node.Require();
+        var serving = node.Require(context);
         var directory = StoreReader.RequirePath(serving, path ?? DoozerPath.Root);
         context.RequireList(directory);
         var view = await ReadAsync(context, serving, revision);
@@ -60,7 +60,7 @@ internal sealed class ReadRoutes(ViewerNode node, ReadBarrier barrier)
 
     private async Task<IResult> FindAsync(HttpContext context, string? glob, string? after, int? limit, long? revision)
     {
-        var serving = node.Require();
+        var serving = node.Require(context);
         var pattern = StoreReader.RequireGlob(glob);
         context.RequireRead(pattern);
         var view = await ReadAsync(context, serving, revision);
@@ -128,7 +128,7 @@ internal sealed class ReadRoutes(ViewerNode node, ReadBarrier barrier)
 
     private async Task<(DoozerEntry File, long At)> ReadFileAsync(HttpContext context, string? path, long? revision)
     {
-        var serving = node.Require();
+        var serving = node.Require(context);
         var name = StoreReader.RequirePath(serving, path);
         context.RequireRead(name);
         if (revision is { } wanted)

@@ -23,7 +23,7 @@ internal sealed class WriteRoutes(ViewerNode node)
 
     private async Task PutAsync(HttpContext context, string? path)
     {
-        var serving = node.Require();
+        var serving = node.Require(context);
         var file = StoreReader.RequirePath(serving, path);
         RequireWholeValue(context.Request);
         var body = await ViewerJson.ReadAsync(context.Request, ViewerJson.Shapes.WriteBody);
@@ -38,7 +38,7 @@ internal sealed class WriteRoutes(ViewerNode node)
 
     private async Task PutRawAsync(HttpContext context, string? path, long? revision, string? lease)
     {
-        var serving = node.Require();
+        var serving = node.Require(context);
         var file = StoreReader.RequirePath(serving, path);
         RequireWholeValue(context.Request);
         var expected = revision ?? throw ViewerException.BadRequest(
@@ -51,7 +51,7 @@ internal sealed class WriteRoutes(ViewerNode node)
 
     private async Task DeleteAsync(HttpContext context, string? path, long? revision)
     {
-        var serving = node.Require();
+        var serving = node.Require(context);
         var file = StoreReader.RequirePath(serving, path);
         if (revision is not > 0)
         {
@@ -81,7 +81,7 @@ internal sealed class WriteRoutes(ViewerNode node)
 
     private async Task CommitAsync(HttpContext context)
     {
-        var serving = node.Require();
+        var serving = node.Require(context);
         var body = await ViewerJson.ReadAsync(context.Request, ViewerJson.Shapes.TransactionBody);
         var changes = (body.Changes ?? throw ViewerException.BadRequest("changes must be a list"))
             .Select(change => Parse(serving, change))
@@ -118,7 +118,7 @@ internal sealed class WriteRoutes(ViewerNode node)
     /// <summary>Restores files to their values at a revision, and deletes those that did not exist then.</summary>
     private async Task RestoreAsync(HttpContext context)
     {
-        var serving = node.Require();
+        var serving = node.Require(context);
         var body = await ViewerJson.ReadAsync(context.Request, ViewerJson.Shapes.RestoreBody);
         if (body.Files is not { Length: > 0 and <= ChangesMax } files)
         {

@@ -11,7 +11,7 @@ internal sealed class FeedRoutes(ViewerNode node, ReadBarrier barrier, ClusterFe
 {
     public void Map(IEndpointRouteBuilder routes)
     {
-        routes.MapMethods("/api/cluster", ApiRouting.ReadMethods, ClusterAsync).WithMetadata(AccessRequirement.Read);
+        routes.MapMethods("/api/cluster", ApiRouting.ReadMethods, (Delegate)ClusterAsync).WithMetadata(AccessRequirement.Read);
         routes.MapMethods("/api/locks", ApiRouting.ReadMethods, (Delegate)LocksAsync).WithMetadata(AccessRequirement.Read);
         routes
             .MapMethods(
@@ -21,12 +21,12 @@ internal sealed class FeedRoutes(ViewerNode node, ReadBarrier barrier, ClusterFe
 
     private async Task<IResult> LocksAsync(HttpContext context)
     {
-        var serving = node.Require();
+        var serving = node.Require(context);
         await barrier.ReadLatestAsync(context, serving);
         var frame = await locks.ReadCurrentAsync(serving, askLeader: !ReadBarrier.IsStale(context));
         return TypedResults.Json(frame, ViewerJson.Shapes.LocksFrame);
     }
 
-    private async Task<IResult> ClusterAsync() => TypedResults.Json(
-        await cluster.ReadAsync(node.State.Serving ?? node.Require()), ViewerJson.Shapes.ClusterFrame);
+    private async Task<IResult> ClusterAsync(HttpContext context) => TypedResults.Json(
+        await cluster.ReadAsync(node.RequireServing(context)), ViewerJson.Shapes.ClusterFrame);
 }

@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using Orleans.Doozer.Consensus;
 using Orleans.Doozer.Runtime.Diagnostics;
 
@@ -15,23 +16,23 @@ internal sealed class PaxosFeed(TimeProvider time)
     // The nodes also discard their events when they are not polled.
     private static readonly TimeSpan Retention = TimeSpan.FromSeconds(5);
     private readonly CachedQuery<IReadOnlyList<PaxosTrace>> _cache = new(TimeSpan.FromMilliseconds(200), time);
-    private IReadOnlyList<PaxosTrace> _traces = [];
-    private long _polledAt;
+    private readonly ConditionalWeakTable<ServingNode, LastPoll> _polls = [];
 
     /// <summary>Returns each node's recent protocol activity.</summary>
     public Task<IReadOnlyList<PaxosTrace>> ReadAsync(ServingNode serving) => _cache.GetAsync(serving, () => PollAsync(serving));
 
     private async Task<IReadOnlyList<PaxosTrace>> PollAsync(ServingNode serving)
     {
-        // Only one query runs at a time, so the state is not modified concurrently.
-        var known = time.GetElapsedTime(_polledAt) < Retention ? _traces.ToDictionary(trace => trace.Node) : [];
-        _polledAt = time.GetTimestamp();
+        // Only one query of a store runs at a time, so its state is not modified concurrently.
+        var last = _polls.GetOrAdd(serving, static _ => new LastPoll());
+        var known = time.GetElapsedTime(last.At) < Retention ? last.Traces.ToDictionary(trace => trace.Node) : [];
+        last.At = time.GetTimestamp();
         var answers = await NodeQuery.QueryAllAsync(
             serving.Inspector.Nodes,
             (node, cancellationToken) => serving.Inspector.GetProtocolAsync(
                 node, known.GetValueOrDefault(node)?.Last ?? 0, EventsPerRead, cancellationToken),
             time);
-        return _traces =
+        return last.Traces =
             [.. answers.Select(answer => Merge(known.GetValueOrDefault(answer.Node), answer, serving.Inspector.Self))];
     }
 
@@ -54,6 +55,13 @@ internal sealed class PaxosFeed(TimeProvider time)
             Events = events.Length <= EventsKept ? events : events[^EventsKept..],
             Last = page.Last,
         };
+    }
+
+    private sealed class LastPoll
+    {
+        public IReadOnlyList<PaxosTrace> Traces { get; set; } = [];
+
+        public long At { get; set; }
     }
 }
 

@@ -33,17 +33,17 @@ internal sealed class Series : IDisposable
         }
     }
 
-    /// <summary>Adds the point for the second that has just elapsed.</summary>
-    public void Advance(ServingNode? serving, DateTimeOffset now)
+    /// <summary>Adds the point for the second that has just elapsed. It covers all stores.</summary>
+    public void Advance(IReadOnlyList<ServingNode> stores, DateTimeOffset now)
     {
-        if (serving is null)
+        if (stores.Count == 0)
         {
             _revision = 0;
             return;
         }
 
-        Listen(serving.Metrics);
-        var revision = serving.Store.Status.Revision.Value;
+        Listen(stores[0].Metrics);
+        var revision = stores.Sum(serving => serving.Store.Status.Revision.Value);
         var (writes, writeP50, writeP99) = _writes.Take();
         var (reads, readP50, readP99) = _reads.Take();
         var (syncs, syncP50, syncP99) = _syncs.Take();

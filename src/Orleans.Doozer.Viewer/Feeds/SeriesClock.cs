@@ -10,10 +10,8 @@ internal sealed class SeriesClock(Series series, ViewerNode node, TimeProvider t
         using var timer = new PeriodicTimer(TimeSpan.FromSeconds(1), time);
         while (await timer.WaitForNextTickAsync(stoppingToken))
         {
-            series.Advance(node.State.Serving, time.GetUtcNow());
-
-            // Not awaited: a poll can take longer than a tick.
-            _ = node.State.Serving?.Health.PollAsync();
+            series.Advance(node.State.Stores, time.GetUtcNow());
+            node.PollHealth();
         }
     }
 }

@@ -69,7 +69,7 @@ internal static class HealthRoutes
     {
         public async Task<HealthCheckResult> CheckHealthAsync(
             HealthCheckContext context, CancellationToken cancellationToken = default) =>
-            await NodeProblems.CheckAsync(check, node.Observe()) switch
+            await node.CheckAsync(check) switch
             {
                 null => HealthCheckResult.Healthy(),
                 { IsWarning: true } warning => HealthCheckResult.Degraded(warning.Message),

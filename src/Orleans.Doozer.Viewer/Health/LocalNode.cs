@@ -14,8 +14,22 @@ internal sealed class LocalNode(ViewerNode node, DoozerViewerOptions options, Ti
     private readonly CachedQuery<bool> _ping = new(CacheDuration, time);
     private readonly CachedQuery<QuorumRead> _quorum = new(CacheDuration, time);
 
-    /// <summary>Returns the facts for one check. They all describe the same silo, even during a restart.</summary>
-    public ILocalNode Observe() => new Facts(this, node.State, options, time);
+    /// <summary>Runs a check on every store. Returns a failure if there is one, otherwise a warning, otherwise null.</summary>
+    public async Task<HealthFinding?> CheckAsync(HealthCheck check)
+    {
+        // The state is read once, so that all facts describe the same silo, even during a restart.
+        var state = node.State;
+        var findings = await Task.WhenAll(state.Stores.DefaultIfEmpty().Select(CheckStoreAsync));
+        return findings.OfType<HealthFinding>().OrderBy(finding => finding.IsWarning).FirstOrDefault();
+
+        async Task<HealthFinding?> CheckStoreAsync(ServingNode? store)
+        {
+            var finding = await NodeProblems.CheckAsync(check, new Facts(this, store, state.Reason, options, time));
+            return finding is null || state.Stores.Count < 2
+                ? finding
+                : finding with { Message = $"store {store!.Store.Store}: {finding.Message}" };
+        }
+    }
 
     private Task<bool> IsReplicaStalledAsync(ServingNode serving) => _ping.GetAsync(serving, async () =>
     {
@@ -50,19 +64,20 @@ internal sealed class LocalNode(ViewerNode node, DoozerViewerOptions options, Ti
         }
     });
 
-    private sealed class Facts(LocalNode owner, ViewerState state, DoozerViewerOptions options, TimeProvider time) : ILocalNode
+    private sealed class Facts(LocalNode owner, ServingNode? store, string? reason, DoozerViewerOptions options, TimeProvider time)
+        : ILocalNode
     {
-        public bool IsServing => state.Serving is not null;
+        public bool IsServing => store is not null;
 
-        public string? Reason => state.Reason;
+        public string? Reason => reason;
 
-        public StatusReport? Report => state.Serving is { } serving ? StatusReports.Of(serving.Store.Status) : null;
+        public StatusReport? Report => store is { } serving ? StatusReports.Of(serving.Store.Status) : null;
 
-        public HealthSummary? Cluster => state.Serving?.Health.Summary;
+        public HealthSummary? Cluster => store?.Health.Summary;
 
-        public bool KnowsLeader => state.Serving is { Store.Leader.IsNone: false };
+        public bool KnowsLeader => store is { Store.Leader.IsNone: false };
 
-        public long UnappliedSlots => state.Serving?.Store.Status is { } status ? status.Decided - status.Applied : 0;
+        public long UnappliedSlots => store?.Store.Status is { } status ? status.Decided - status.Applied : 0;
 
         public DateTimeOffset? CertificateExpiry => options.Cluster?.Expires;
 
@@ -71,9 +86,9 @@ internal sealed class LocalNode(ViewerNode node, DoozerViewerOptions options, Ti
         public TimeSpan Timeout => options.CheckTimeout;
 
         public async Task<bool> IsReplicaStalledAsync() =>
-            state.Serving is { } serving && await owner.IsReplicaStalledAsync(serving);
+            store is { } serving && await owner.IsReplicaStalledAsync(serving);
 
         public async Task<QuorumRead> ReadQuorumAsync() =>
-            state.Serving is { } serving ? await owner.ReadQuorumAsync(serving) : default;
+            store is { } serving ? await owner.ReadQuorumAsync(serving) : default;
     }
 }

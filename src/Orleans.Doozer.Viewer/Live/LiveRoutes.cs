@@ -27,7 +27,7 @@ internal sealed partial class LiveRoutes(
 
     private async Task ServeAsync(HttpContext context)
     {
-        var serving = node.Require();
+        var serving = node.Require(context);
         if (!context.WebSockets.IsWebSocketRequest)
         {
             throw ViewerException.BadRequest("this route requires a WebSocket connection");
@@ -65,7 +65,7 @@ internal sealed partial class LiveRoutes(
         using var abort = CancellationTokenSource.CreateLinkedTokenSource(context.RequestAborted);
         var feeds = new FeedPump(serving, cluster, locks, paxos, series, time);
         var connection = new LiveConnection(
-            socket, serving, feeds, session.Describe(caller, csrf: null), options.SendTimeout, time, abort.Token);
+            socket, serving, feeds, session.Describe(context, caller, csrf: null), options.SendTimeout, time, abort.Token);
         var sending = connection.SendAsync(end.Token);
         var receiving = connection.ReceiveAsync();
         await Task.WhenAny(sending, receiving);

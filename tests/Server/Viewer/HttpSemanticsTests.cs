@@ -98,7 +98,7 @@ public sealed class HttpSemanticsTests(OneNode one)
         using var response = await site.SendTextAsync(
             HttpMethod.Put, "/api/raw?path=/a&revision=0", "x", ("Authorization", authorization));
         var body = await RequireRefusalAsync(response, HttpStatusCode.Forbidden, "csrf");
-        Assert.Matches("start doozerd with DOOZER_SECRET.*Authorization: Bearer", Message(body));
+        Assert.Matches("start the node with DOOZER_SECRET.*Authorization: Bearer", Message(body));
     }
 
     private static string Message(System.Text.Json.JsonElement body) =>

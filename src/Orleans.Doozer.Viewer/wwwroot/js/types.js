@@ -13,6 +13,7 @@
  * @property {string} [reason]
  * @property {string} [node]
  * @property {string} [store]
+ * @property {string[]} [stores]
  * @property {string} [clusterName]
  * @property {string} [clusterId]
  * @property {string} [address]

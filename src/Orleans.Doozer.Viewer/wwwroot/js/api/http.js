@@ -1,6 +1,8 @@
 // @ts-check
 // Requests to this node's /api. Every refusal becomes an ApiError whose message is one sentence for people.
 
+import { inStore, withoutStore } from '../lib/store.js';
+
 /** @typedef {import('../types.js').Session} Session */
 
 export class ApiError extends Error {
@@ -91,7 +93,7 @@ export class Http {
         }
         let response;
         try {
-            response = await fetch(url, {
+            response = await fetch(inStore(url), {
                 method, headers, body: body ? JSON.stringify(body) : undefined, signal, credentials: 'same-origin', cache: 'no-store',
             });
         } catch (error) {
@@ -112,7 +114,7 @@ export class Http {
         const body = isJson ? await response.json() : {};
         const code = body.error?.code ?? 'unexpected';
         // A wrong secret is answered alike, and says nothing of the session.
-        if (response.status === 401 && new URL(response.url).pathname !== '/api/session') {
+        if (response.status === 401 && withoutStore(new URL(response.url).pathname) !== '/api/session') {
             this.onSignIn();
         }
         const retryAfter = Number(response.headers.get('Retry-After') ?? NaN);

@@ -1,6 +1,7 @@
 // @ts-check
 // One websocket that comes back by itself. It knows nothing of what is said on it.
 
+import { storePrefix } from '../lib/store.js';
 import { Signal } from '../lib/signal.js';
 
 /** No frame for this long means that the connection is dead (http-api.md): the server says its state every second. */
@@ -62,7 +63,7 @@ export class Socket {
     #connect(phase) {
         clearTimeout(this.#timer);
         this.phase.value = phase;
-        const socket = new WebSocket(`${location.protocol === 'https:' ? 'wss' : 'ws'}://${location.host}/api/live`);
+        const socket = new WebSocket(`${location.protocol === 'https:' ? 'wss' : 'ws'}://${location.host}${storePrefix}/api/live`);
         this.#socket = socket;
         this.#lastFrame = performance.now();
         socket.onopen = () => {

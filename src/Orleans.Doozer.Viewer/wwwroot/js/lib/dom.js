@@ -1,6 +1,8 @@
 // @ts-check
 // Making elements. Every text becomes a text node, so nothing that comes from the store can turn into markup.
 
+import { inStore } from './store.js';
+
 const SVG = 'http://www.w3.org/2000/svg';
 
 /**
@@ -68,7 +70,8 @@ export function set(element, name, value) {
         element.removeAttribute(name);
         return;
     }
-    const text = value === true ? '' : String(value);
+    const given = value === true ? '' : String(value);
+    const text = name === 'href' ? inStore(given) : given;
     if (element.getAttribute(name) !== text) {
         element.setAttribute(name, text);
     }

@@ -1,6 +1,8 @@
 // @ts-check
 // Paths of the store, and their addresses in the browser. A path is "/" or "/name/name..."; names are ASCII and compared by bytes.
 
+import { withoutStore } from './store.js';
+
 export const ROOT = '/';
 
 /** @param {string} path */
@@ -90,7 +92,7 @@ export function link(view, path = ROOT, parameters = {}) {
  * @param {URL} url
  */
 export function parseLink(url) {
-    const [view = '', ...names] = url.pathname.slice(1).split('/');
+    const [view = '', ...names] = withoutStore(url.pathname).slice(1).split('/');
     const path = url.searchParams.get('path') ?? `/${names.filter((name) => name !== '').map(decode).join('/')}`;
     // The address without a path was once that of the tree, and may still be kept somewhere with what belongs to it.
     return { view: view !== '' ? view : url.search === '' ? 'overview' : 'tree', path, query: url.searchParams };

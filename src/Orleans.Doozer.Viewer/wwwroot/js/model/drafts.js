@@ -1,7 +1,10 @@
 // @ts-check
 // What somebody typed and has not saved: kept for as long as this browser tab is open, also over a reload. It never leaves the browser.
 
-const KEY = 'doozer-drafts';
+import { storePrefix } from '../lib/store.js';
+
+const ALL_STORES = 'doozer-drafts';
+const KEY = ALL_STORES + storePrefix;
 
 /** @typedef {{ revision: number, text: string }} Draft `revision`: what it replaces */
 
@@ -53,6 +56,9 @@ export class Drafts {
     clear() {
         this.#drafts.clear();
         this.#keep();
+        if (this.#isKept) {
+            Object.keys(sessionStorage).filter((key) => key.startsWith(ALL_STORES)).forEach((key) => sessionStorage.removeItem(key));
+        }
     }
 
     #keep() {

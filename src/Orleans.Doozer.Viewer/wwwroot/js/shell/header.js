@@ -5,6 +5,7 @@ import { openDialog } from '../lib/dialog.js';
 import { fill, h, set, setText } from '../lib/dom.js';
 import { visible } from '../lib/visible.js';
 import { createStatus } from './status.js';
+import { createStoreSelector } from './store-selector.js';
 import { createThemeButton } from './theme-button.js';
 import { mark } from './mark.js';
 
@@ -20,6 +21,7 @@ export function createHeader(app, header) {
     fill(header,
         h('a', { href: '/', class: 'brand', 'aria-label': 'Doozer, open the overview' }, mark(), h('span', { class: 'brand-name' }, 'Doozer')),
         cluster,
+        createStoreSelector(app),
         h('nav', { class: 'nav', 'aria-label': 'Pages' }, ...links),
         createStatus(app), createThemeButton(), account);
 

@@ -3,6 +3,7 @@
 
 import { Signal } from '../lib/signal.js';
 import { parseLink } from '../lib/paths.js';
+import { inStore, withoutStore } from '../lib/store.js';
 
 /** @typedef {ReturnType<typeof parseLink>} Route */
 
@@ -20,13 +21,13 @@ export class Router {
      * @param {{ replace?: boolean }} [how]
      */
     go(href, { replace = false } = {}) {
-        if (href === location.pathname + location.search) {
+        if (inStore(href) === location.pathname + location.search) {
             return;
         }
         if (replace) {
-            history.replaceState(null, '', href);
+            history.replaceState(null, '', inStore(href));
         } else {
-            history.pushState(null, '', href);
+            history.pushState(null, '', inStore(href));
         }
         this.#read();
     }
@@ -39,7 +40,7 @@ export class Router {
     #click(event) {
         const anchor = event.target instanceof Element ? event.target.closest('a') : null;
         const own = anchor && anchor.origin === location.origin && !anchor.target && !anchor.hasAttribute('download')
-            && !anchor.pathname.startsWith('/api/') && anchor.getAttribute('href')?.startsWith('/');
+            && !withoutStore(anchor.pathname).startsWith('/api/') && anchor.getAttribute('href')?.startsWith('/');
         if (own && event.button === 0 && !event.metaKey && !event.ctrlKey && !event.shiftKey && !event.altKey) {
             event.preventDefault();
             this.go(anchor.pathname + anchor.search);

@@ -53,7 +53,7 @@ export function create(app) {
         }
         drawn = isForm;
         if (session && !session.canSignIn) {
-            fill(form, h('h1', {}, 'No secret is set'), h('p', {}, 'Signing in is disabled on this node. To enable it, start doozerd with the environment variable ',
+            fill(form, h('h1', {}, 'No secret is set'), h('p', {}, 'Signing in is disabled on this node. To enable it, start the node with the environment variable ',
                 h('code', {}, 'DOOZER_RWSECRET'), ' (read and write) or ', h('code', {}, 'DOOZER_ROSECRET'), ' (read only).'));
             return;
         }
