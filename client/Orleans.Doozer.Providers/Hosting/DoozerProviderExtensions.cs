@@ -13,7 +13,7 @@ using Orleans.Storage;
 
 namespace Orleans.Hosting;
 
-/// <summary>Adds Orleans providers for membership, reminders and grain storage that use a cluster of doozerd nodes.</summary>
+/// <summary>Adds Orleans providers for membership, reminders and grain storage that use a Doozer cluster.</summary>
 public static class DoozerProviderExtensions
 {
     /// <summary>Uses a Doozer cluster for membership, reminders and stream subscriptions (<c>PubSubStore</c>). The application's
@@ -42,14 +42,33 @@ public static class DoozerProviderExtensions
     public static ISiloBuilder UseDoozerReminderService(this ISiloBuilder builder, string cluster)
     {
         ArgumentNullException.ThrowIfNull(builder);
-        var doozer = ClientRegistration.RegisterShared(builder.Services, cluster);
-        builder.AddReminders().Services
-            .RemoveAll<IReminderTable>()
-            .AddSingleton<IReminderTable>(provider => new DoozerReminderTable(
-                doozer(provider),
-                new(provider.GetRequiredService<IOptions<ClusterOptions>>().Value.ServiceId),
-                provider.GetRequiredService<ILogger<DoozerReminderTable>>()));
-        return builder;
+        return AddReminderTable(builder, ClientRegistration.RegisterShared(builder.Services, cluster), loadsAtStart: true);
+    }
+
+    /// <summary>Stores reminders through the application's own <see cref="IDoozer"/>, such as that of an embedded store.
+    /// Requires <c>AddDoozerClient</c>.</summary>
+    public static ISiloBuilder UseDoozerReminderService(this ISiloBuilder builder)
+    {
+        ArgumentNullException.ThrowIfNull(builder);
+
+        // An embedded store serves only after the silos have started, so their start must not wait for it.
+        return AddReminderTable(builder, provider => OwnClient(provider, nameof(UseDoozerReminderService)), loadsAtStart: false);
+    }
+
+    /// <summary>Adds a default grain storage for small state that uses the application's own <see cref="IDoozer"/>, such as
+    /// that of an embedded store. Requires <c>AddDoozerClient</c>.</summary>
+    public static ISiloBuilder AddDoozerGrainStorageAsDefault(
+        this ISiloBuilder builder, Action<DoozerGrainStorageOptions>? configure = null) =>
+        builder.AddDoozerGrainStorage(ProviderConstants.DEFAULT_STORAGE_PROVIDER_NAME, configure);
+
+    /// <summary>Adds a named grain storage for small state that uses the application's own <see cref="IDoozer"/>, such as that
+    /// of an embedded store. Requires <c>AddDoozerClient</c>.</summary>
+    public static ISiloBuilder AddDoozerGrainStorage(
+        this ISiloBuilder builder, string name, Action<DoozerGrainStorageOptions>? configure = null)
+    {
+        ArgumentNullException.ThrowIfNull(builder);
+        ArgumentException.ThrowIfNullOrEmpty(name);
+        return AddStorage(builder, name, provider => OwnClient(provider, nameof(AddDoozerGrainStorage)), configure);
     }
 
     /// <summary>Adds Doozer as the default grain storage, for small state only.</summary>
@@ -73,7 +92,32 @@ public static class DoozerProviderExtensions
     {
         ArgumentNullException.ThrowIfNull(builder);
         ArgumentException.ThrowIfNullOrEmpty(name);
-        var doozer = ClientRegistration.RegisterShared(builder.Services, cluster);
+        return AddStorage(builder, name, ClientRegistration.RegisterShared(builder.Services, cluster), configure);
+    }
+
+    private static IDoozer OwnClient(IServiceProvider provider, string method)
+    {
+        Prerequisites.RequireClient(provider, method);
+        return provider.GetRequiredService<IDoozer>();
+    }
+
+    private static ISiloBuilder AddReminderTable(ISiloBuilder builder, Func<IServiceProvider, IDoozer> doozer, bool loadsAtStart)
+    {
+        builder.AddReminders().Services
+            .RemoveAll<IReminderTable>()
+            .AddSingleton<IReminderTable>(provider => new DoozerReminderTable(
+                doozer(provider),
+                new(provider.GetRequiredService<IOptions<ClusterOptions>>().Value.ServiceId),
+                provider.GetRequiredService<ILogger<DoozerReminderTable>>())
+            {
+                LoadsAtStart = loadsAtStart,
+            });
+        return builder;
+    }
+
+    private static ISiloBuilder AddStorage(
+        ISiloBuilder builder, string name, Func<IServiceProvider, IDoozer> doozer, Action<DoozerGrainStorageOptions>? configure)
+    {
         builder.Services.Configure(name, configure ?? (_ => { }));
         builder.Services.TryAddEnumerable(ServiceDescriptor.Singleton<
             IPostConfigureOptions<DoozerGrainStorageOptions>,

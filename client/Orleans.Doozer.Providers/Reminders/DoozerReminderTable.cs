@@ -12,7 +12,11 @@ internal sealed partial class DoozerReminderTable(IDoozer doozer, ReminderFiles 
     private readonly ReminderCache _cache = new(doozer, files);
 
     // Orleans' cancellation token limits how long a silo waits here for an unreachable cluster.
-    public Task StartAsync(CancellationToken cancellationToken) => _cache.ReadAsync(Revision.Missing, cancellationToken);
+    /// <summary>Gets whether the silo's start waits until the reminders are loaded. Otherwise, the first read loads them.</summary>
+    public bool LoadsAtStart { get; init; } = true;
+
+    public Task StartAsync(CancellationToken cancellationToken) =>
+        LoadsAtStart ? _cache.ReadAsync(Revision.Missing, cancellationToken) : Task.CompletedTask;
 
     public async Task<ReminderTableData> ReadRows(uint begin, uint end)
     {
