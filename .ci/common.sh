@@ -73,13 +73,10 @@ build() {
   finish tools || fail "a required tool is missing; see above"
 }
 
-# Packing compares each package with every release. The last two ship inside doozerd and are packed only for this comparison.
+# Packing compares each package with every release.
 export DOOZER_TEST_PACKAGES="$work/packages"
 pack() {
-  dotnet pack Orleans.Doozer.sln -c Release --no-build -o "$DOOZER_TEST_PACKAGES" -v q \
-    && dotnet pack src/Orleans.Doozer.Gateway -c Release --no-build -p:IsPackable=true -o "$work/parts" -v q \
-    && dotnet pack src/Orleans.Doozer.Viewer -c Release --no-build -p:IsPackable=true -p:NoWarn=NU5104 -o "$work/parts" -v q \
-    && return
+  dotnet pack Orleans.Doozer.sln -c Release --no-build -o "$DOOZER_TEST_PACKAGES" -v q && return
   echo "If an error above begins with CP, released programs would no longer compile or run. Keep the old member and add the new"
   echo "one beside it: an overload, an init property or a member with a default body. See tests/System/Released/README.md."
   return 1

@@ -25,18 +25,20 @@ internal static class SiloCommand
         if (result.Errors.Count > 0)
         {
             // The parser's error may name the wrong argument: it reads -attach as -a with the value "ttach".
-            var known = command.Options.SelectMany(option => option.Aliases.Append(option.Name)).ToList();
+            var known = command.Options.Union(result.CommandResult.Command.Options)
+                .SelectMany(option => option.Aliases.Append(option.Name)).ToList();
             var unknown = args.Select(argument => argument.Split('=')[0])
                 .Where(name => name.Length > 2 && name[0] == '-' && !known.Contains(name))
                 .OrderByDescending(name => result.Errors[0].Message.Contains($"'{name}'", StringComparison.Ordinal))
                 .FirstOrDefault();
             var meant = unknown is null ? null : Spelling.FindNearest(unknown, known);
             var error = DescribeSwitch(command, result, args) ?? result.Errors[0].Message;
+            var help = RecoveryCommandLine.IsOffline(result) ? $"doozerd {result.CommandResult.Command.Name}" : "doozerd";
             var hint = meant is null ? "" : $" Did you mean {meant}?";
-            return Fail($"{error}{hint} Run 'doozerd -h' for the options.", UsageError);
+            return Fail($"{error}{hint} Run '{help} -h' for the options.", UsageError);
         }
 
-        if (result.Action is { } builtIn and not null && result.CommandResult.Command == command && builtIn.Terminating)
+        if (result.Action is { Terminating: true } builtIn && builtIn != command.Action)
         {
             return result.Invoke();
         }
@@ -53,13 +55,24 @@ internal static class SiloCommand
             var external = ExternalSettings.Read(Environment.CurrentDirectory, Environment.GetEnvironmentVariables());
             if (RecoveryCommandLine.WantsDump(result))
             {
-                await StoppedNodeData.PrintAsync(SiloCommandLine.ReadData(result, external), Console.OpenStandardOutput(), stop);
+                var directory = SiloCommandLine.ReadData(result, external);
+                await StoppedNodeData.PrintAsync(directory, RecoveryCommandLine.StoreOf(result), Console.OpenStandardOutput(), stop);
                 return 0;
             }
 
             var settings = await SettingsReader.ReadAsync(
                 () => SiloCommandLine.Read(result, external), Console.Error.WriteLine, TimeProvider.System, stop);
+            if (settings.IsOffline)
+            {
+                await DirectoryPreparation.RunOfflineAsync(settings, stop);
+                return 0;
+            }
+
             return await SiloProcess.RunAsync(settings, stop) ? 0 : FatalError;
+        }
+        catch (OperationCanceledException) when (RecoveryCommandLine.IsOffline(result))
+        {
+            return Fail("interrupted; nothing has changed", UsageError);
         }
         catch (Exception exception) when (exception is OperationCanceledException or OutputClosedException)
         {

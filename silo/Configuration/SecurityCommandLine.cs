@@ -100,7 +100,7 @@ internal static class SecurityCommandLine
     /// <exception cref="SettingsException">They can, and --insecure is not set.</exception>
     public static bool IsInsecure(GivenSettings given, ClusterIdentity? identity, ServerAddress name, IPEndPoint listen)
     {
-        if (identity is { AsksOthers: true } || IPAddress.IsLoopback(listen.Address))
+        if (!NodeSettings.IsExposed(identity, listen))
         {
             return false;
         }

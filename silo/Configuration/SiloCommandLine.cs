@@ -109,6 +109,14 @@ internal static class SiloCommandLine
         foreach (var option in all)
         {
             command.Options.Add(option);
+            option.Recursive = option != Version && !RecoveryCommandLine.All.Contains(option);
+        }
+
+        // Without an action of its own, the root command would require a subcommand.
+        command.SetAction(_ => 0);
+        foreach (var subcommand in RecoveryCommandLine.CreateCommands())
+        {
+            command.Subcommands.Add(subcommand);
         }
 
         return command;

@@ -1,5 +1,4 @@
 using System.Net;
-using Doozer.Silo.Web;
 using Orleans.Doozer.Consensus.Identity;
 using Orleans.Doozer.Protocol.Wire;
 using Orleans.Doozer.Runtime.Journal;
@@ -70,6 +69,29 @@ internal sealed record SiloSettings(
 
     /// <summary>Gets the node id that confirms the recovery (--yes), or null to prompt.</summary>
     public string? Yes { get; init; }
+
+    /// <summary>Gets whether the program exits after the restore or recovery, instead of serving.</summary>
+    public bool IsOffline { get; init; }
+
+    /// <summary>Gets whether the operator has confirmed that all nodes are stopped (--all-stopped).</summary>
+    public bool AreAllStopped { get; init; }
+
+    /// <summary>Gets the membership of the embedded silo whose directory is restored or recovered, or null for doozerd.</summary>
+    public NodeMembership? Embedded { get; init; }
+
+    /// <summary>Gets the membership of the node whose directory is restored or recovered.</summary>
+    public NodeMembership Membership => Embedded ?? new(RegisterAddress, [.. Attach.Select(address => address.ToString())]);
+
+    /// <summary>Gets the settings of the client port and the web UI.</summary>
+    public NodeSettings Node => new(Name, Listen)
+    {
+        Identity = Identity,
+        Web = Web,
+        ReadWriteSecret = ReadWriteSecret,
+        ReadOnlySecret = ReadOnlySecret,
+        ClusterName = ClusterName,
+        DataDirectory = DataDirectory,
+    };
 
     /// <summary>Gets the warnings about settings that are unknown or probably do not have the intended effect.</summary>
     public IReadOnlyList<string> Warnings { get; init; } = [];

@@ -26,12 +26,12 @@ internal sealed class NodeLifecycle(SiloSettings settings, DoozerMetrics metrics
     /// <exception cref="SettingsException">The node is fenced, or must not start beside another cluster.</exception>
     public async Task<bool> RunAsync(CancellationToken stop)
     {
-        await using var web = await WebUi.StartAsync(settings, viewer, AddLogging);
+        await using var web = await OptionalWebUi.StartAsync(settings, viewer, SiloProcess.AddLogging);
         _webNotice = web.Notice;
         var isRestored = settings.Restore is not null && !JournalFile.Exists(settings.DataDirectory!);
-        if (await RestoreOrRecoverAsync(stop) is { } done)
+        if (settings.Recover || settings.Restore is not null)
         {
-            Console.Error.WriteLine($"doozerd: {done}");
+            await DirectoryPreparation.RunAsync(settings, stop);
         }
 
         while (true)
@@ -77,31 +77,11 @@ internal sealed class NodeLifecycle(SiloSettings settings, DoozerMetrics metrics
     public void StopServing(bool restarts, string reason) =>
         viewer.Pause(restarts ? ViewerNode.Restarting : ViewerNode.Stopped, reason);
 
-    private static void AddLogging(ILoggingBuilder logging) =>
-        SiloProcess.AddLogging(logging, SiloConfiguration.AddLogging(new ConfigurationManager(), Environment.CurrentDirectory));
-
-    /// <returns>The message for the operator, or null if neither was requested.</returns>
-    private async Task<string?> RestoreOrRecoverAsync(CancellationToken stop)
-    {
-        if (!settings.Recover && settings.Restore is null)
-        {
-            return null;
-        }
-
-        using var loggers = LoggerFactory.Create(logging =>
-        {
-            AddLogging(logging);
-            logging.AddFilter("Orleans.Doozer", LogLevel.Warning);
-        });
-        return settings.Recover ? await Recovery.RunAsync(settings, Console.IsInputRedirected ? null : Console.In, loggers, stop)
-            : await Restoration.RunAsync(settings.Restore!, settings, loggers, stop);
-    }
-
     private async Task<(bool Restarts, Exception? Fault)> RunSiloAsync(bool isRestored, CancellationToken stop)
     {
         try
         {
-            await using var clients = new ClientListener(settings);
+            await using var clients = new ClientListener(settings.Node, SiloProcess.AddLogging);
             return await new SiloRun(this, settings, metrics, viewer, clients).RunAsync(isRestored, stop);
         }
         catch (RegisterConfigurationException exception) when (exception.IsReplaced)

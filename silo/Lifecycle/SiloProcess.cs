@@ -40,7 +40,7 @@ internal static class SiloProcess
         var notices = settings.Notices
             .Concat(settings.Warnings)
             .Concat(ProcessLimits.Warning is { } warning ? [warning] : [])
-            .Concat(SecurityWarnings.Of(settings, TimeProvider.System));
+            .Concat(SecurityWarnings.Of(settings.Node, TimeProvider.System));
         foreach (var notice in notices)
         {
             Console.Error.WriteLine($"doozerd: {notice}");
@@ -50,6 +50,10 @@ internal static class SiloProcess
         using var viewer = new ViewerNode();
         return await new NodeLifecycle(settings, metrics, viewer, threads).RunAsync(stop);
     }
+
+    /// <summary>Configures the logging of a component that has no configuration of its own.</summary>
+    internal static void AddLogging(ILoggingBuilder logging) =>
+        AddLogging(logging, SiloConfiguration.AddLogging(new ConfigurationManager(), Environment.CurrentDirectory));
 
     /// <summary>Configures the default logging, which the "Logging" section can override.</summary>
     internal static void AddLogging(ILoggingBuilder logging, ConfigurationManager configuration, CancellationToken stop = default)

@@ -60,9 +60,9 @@ internal sealed class SiloRun(
         var isNew = isRestored || identity.ClusterId is null;
         var options = CreateRegisterOptions(identity, journal, names, isNew);
         await using var register = new RegisterNode(options, loggers.CreateLogger<RegisterNode>());
-        var startup = StartupReporter.CreateStartupState(settings, identity, () => journal.Journal.IsFull, DescribeSearch());
+        var startup = StartupReporter.CreateStartupState(settings.Node, identity, () => journal.Journal.IsFull, DescribeSearch());
         await using var reporter = new StartupReporter(
-            settings, startup, clients, viewer, TimeProvider.System,
+            settings.Node, startup, clients, viewer, TimeProvider.System,
             text => Console.Error.WriteLine($"doozerd: {text}"), register);
 
         var join = await MustJoinAsync(identity, names, stop);
@@ -172,7 +172,7 @@ internal sealed class SiloRun(
         }
 
         builder.Services.AddHostedService<RegisterReconciler>()
-            .AddHostedService(services => ActivatorUtilities.CreateInstance<SecurityMonitor>(services, settings));
+            .AddHostedService(services => ActivatorUtilities.CreateInstance<SecurityMonitor>(services, settings.Node));
         if (names is not null)
         {
             builder.Services.AddSingleton(names).AddHostedService<NamePublisher>();
@@ -213,10 +213,8 @@ internal sealed class SiloRun(
             // The stores depend on the hooks, so they are resolved lazily. The hooks may also be called while the silo stops.
             var stores = new Lazy<IStoreNodes>(services.GetRequiredService<IStoreNodes>);
             return new HostHooks(
-                () => SecurityWarnings.Of(settings, TimeProvider.System)
-                    .Concat(TokenWarnings.Of(settings.Identity, stores.Value.Get("default")))
-                    .Concat(NewCluster.WarningsOf(settings, stores.Value.Get("default")))
-                    .Concat(DiskWarnings.Of($"{settings.Name}", settings.DataDirectory)),
+                () => NodeNotices.Of(settings.Node, stores.Value.Get("default"))
+                    .Concat(NewCluster.WarningsOf(settings, stores.Value.Get("default"))),
                 () => register.Acceptors.Select(acceptor => acceptor.Node.Value))
             {
                 FindReplaced = async cancellationToken => (await register.SurveyAcceptorsAsync(cancellationToken)).Replaced,

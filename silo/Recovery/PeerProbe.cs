@@ -16,8 +16,8 @@ internal sealed class PeerProbe(SiloSettings settings) : IDisposable
     /// </exception>
     public async Task<List<PeerFacts>> ProbeAllAsync(IEnumerable<string> further, CancellationToken cancellationToken)
     {
-        var addresses = settings.Attach.Select(address => address.ToString()).Concat(further)
-            .Where(address => address != settings.RegisterAddress).Distinct(StringComparer.Ordinal);
+        var addresses = settings.Membership.Peers.Concat(further)
+            .Where(address => address != settings.Membership.Address).Distinct(StringComparer.Ordinal);
         var peers = await Task.WhenAll(addresses.Select(async address =>
             await ProbeAsync(address, cancellationToken) is { ClusterId.Length: > 0 } welcome
                 ? await IdentityMonitor.InspectAsync(_client, address, welcome, cancellationToken) : null));
@@ -45,5 +45,5 @@ internal sealed class PeerProbe(SiloSettings settings) : IDisposable
 
     private static SettingsException Refused(string register, string reason) => new(
         $"nothing has changed: a node is running at {register}, but the connection to it failed: {reason}. "
-        + "Give all nodes the same secret or certificates, and start this one as usual");
+        + "Give all nodes and this command the same secret or certificates");
 }

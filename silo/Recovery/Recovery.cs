@@ -1,26 +1,22 @@
 using System.Globalization;
-using System.Text;
 using Orleans.Doozer;
+using Orleans.Doozer.Clustering;
 using Orleans.Doozer.Consensus;
 using Orleans.Doozer.Consensus.Identity;
 using Orleans.Doozer.KeyStore;
-using Orleans.Doozer.Runtime.Diagnostics;
 using Orleans.Doozer.Runtime.Journal;
 using Orleans.Doozer.Runtime.Node;
-using Orleans.Doozer.Security;
 
 namespace Doozer.Silo;
 
 /// <summary>Disaster recovery: creates a new cluster from one surviving node after the permanent loss of a majority.</summary>
 internal static class Recovery
 {
-    private const string NoDataMessage = "--recover: this node had joined a cluster, but has none of its data; "
+    private const string NoDataMessage = "cannot recover: this node had joined a cluster, but has none of its data; "
         + "recover another node. If none has any, the disk of the first node was lost before the others had a copy: "
-        + "delete the data directories of all nodes, and start them again without --recover";
+        + "delete the data directories of all nodes, and start them normally";
 
-    private const string Store = "default";
-
-    /// <summary>Prints the consequences, asks for confirmation, and recovers the cluster.</summary>
+    /// <summary>Prints the consequences, asks for confirmation, and recovers all stores.</summary>
     /// <param name="input">The operator's input, or null without a terminal.</param>
     /// <returns>The message for the operator.</returns>
     /// <exception cref="SettingsException">Recovery does not apply or was not confirmed. Nothing has changed.</exception>
@@ -30,39 +26,47 @@ internal static class Recovery
         var directory = Path.GetFullPath(settings.DataDirectory!);
         if (!JournalFile.Exists(directory))
         {
-            throw new SettingsException($"--recover: no node has stored anything in '{directory}'; "
-                + "give the data directory of the node with -d. "
-                + "To start it as a new node, which joins the cluster, leave out --recover");
+            throw new SettingsException($"cannot recover: no node has stored anything in '{directory}'; "
+                + "give the data directory of the node with -d. To add it as a new node, start it normally");
         }
 
         using var identity = NodeIdentity.Open(new DoozerOptions { DataDirectory = directory });
 
         // A service passes the same options at every start. A second recovery therefore needs a terminal or this node's id.
         var cluster = ClusterIncarnation.Parse(identity.ClusterId ?? "");
-        if (IdentityRules.IsLeftoverRecover(cluster, identity.Self, settings.Yes, canAsk: input is not null))
+        if (!settings.IsOffline && IdentityRules.IsLeftoverRecover(cluster, identity.Self, settings.Yes, canAsk: input is not null))
         {
             return DescribeDone(identity.Self);
         }
 
-        var (store, decided) = (identity.ClusterId is null ? null : await ReadAsync(identity, loggers))
-            ?? throw new SettingsException(NoDataMessage);
-        var (decision, others) = await DecideAsync(store, cluster, identity.Self, settings, cancellationToken);
+        var data = await StoppedNodeData.ReadAsync(identity, loggers);
+        if (identity.ClusterId is null || data.Stores.Count == 0)
+        {
+            throw new SettingsException(NoDataMessage);
+        }
+
+        var register = FindRegister(settings, data);
+        var (decision, others) = await DecideAsync(data.Stores, cluster, identity.Self, settings, cancellationToken);
+        if (decision.Reason == IdentityReason.AlreadyRecovered && !settings.IsOffline)
+        {
+            return DescribeDone(identity.Self);
+        }
+
         if (decision.Outcome != IdentityOutcome.Continue)
         {
-            return decision.Reason == IdentityReason.AlreadyRecovered
-                ? DescribeDone(identity.Self) : throw new SettingsException(DescribeRefusal(decision));
+            throw new SettingsException($"cannot recover: {DescribeRefusal(decision, settings)}");
         }
 
         var file = string.Create(CultureInfo.InvariantCulture, $"before-recovery-{DateTime.UtcNow:yyyyMMdd-HHmmss}.db");
-        await Console.Error.WriteAsync(Describe(store, decided, others, Path.Combine(directory, file)));
+        await Console.Error.WriteAsync(RecoveryPlan.Describe(settings, data.Stores, others, Path.Combine(directory, file)));
         await RequireYesAsync(identity.Self, settings.Yes, input, cancellationToken);
-        var (files, revision) = await SuccessorCluster.RunAsync(
-            store, (identity.ClusterId!, file), AccessEntry.Directory, settings, loggers, cancellationToken);
-        var names = string.Join(", ", others.Select(other => other.Address));
-        return string.Create(
-                CultureInfo.InvariantCulture, $"a new cluster has the {files} files and continues at revision {revision}. ")
-            + $"Now start every other node with an empty data directory and its usual options: {names}, and any non-voters. "
-            + "A node with its old data is fenced and exits at startup. Remove --recover from this node's command";
+        var successor = new SuccessorCluster(settings, new(cluster.Text, register, file), loggers);
+        var stores = await successor.CreateAsync(data.Stores.ToDictionary(store => store.Name, store => store.View), cancellationToken);
+        var result = SuccessorCluster.Describe(
+            stores, store => $"a new cluster has the {store.Files} files and continues at revision {store.Revision}");
+        var names = $": {string.Join(", ", others.Select(other => other.Address))}, and any non-voters";
+        return $"{result}. {successor.DescribeNextStep(stores, names)}. Never start a node with its old data"
+            + (settings.IsOffline ? "" : ". Remove --recover from this node's command");
     }
 
     private static string DescribeDone(NodeId self) =>
@@ -70,83 +74,78 @@ internal static class Recovery
         + "take --recover and --yes out of its start command. "
         + $"If a majority of the disks is lost again, use --recover at a terminal, or --recover --yes {self} in a script";
 
-    /// <summary>Reads a stopped node's store and the last revision known to be decided; null if the node has no data.</summary>
-    public static async Task<(StoreView Store, Revision Decided)?> ReadAsync(NodeIdentity identity, ILoggerFactory loggers)
+    /// <summary>Finds the node's votes in the membership register, and checks that the options fit the directory.</summary>
+    private static RegisterVotes? FindRegister(SiloSettings settings, StoppedNodeData data)
     {
-        using var metrics = DoozerMetrics.CreateUnpublished();
-        await using var journal = new NodeJournal(identity, new NodeFault(() => { }), metrics, loggers);
-        return journal.Journal.LoadSnapshot(Store) is { } saved
-            ? SurvivingReplica.Replay(SnapshotCodec.Decode(saved.Chunks), journal.Journal.Load(Store))
-            : null;
+        if (settings.Embedded is { Address: not null } embedded)
+        {
+            var votes = embedded.Directory is { } directory ? SuccessorRegister.ReadSeparate(directory) : data.Register;
+            return votes is { ClusterId.Length: > 0 } ? votes : throw new SettingsException(
+                "cannot recover: this silo's membership data was not found. If it passes a directory to UseDoozerClustering, "
+                + "name that with --membership-data. With another membership provider, use --external-membership");
+        }
+
+        // Every doozerd node publishes the address of its register.
+        var view = data.Stores[0].View;
+        var nodes = ControlFiles.Nodes(view);
+        var isEmbedded = nodes.Count > 1 && nodes.All(node => RegisterOf(view, node) is null);
+        if (isEmbedded && settings is { IsOffline: true, Embedded: null })
+        {
+            throw new SettingsException("cannot recover: this directory belongs to an embedded silo. "
+                + "Add --silo and --silos if it calls UseDoozerClustering, and --external-membership otherwise");
+        }
+
+        return null;
     }
 
     /// <summary>Asks the nodes on the list and those that the data names, and applies the recovery rule.</summary>
     private static async Task<(IdentityDecision Decision, List<OtherNode> Others)> DecideAsync(
-        StoreView store, ClusterIncarnation cluster, NodeId self, SiloSettings settings, CancellationToken cancellationToken)
+        IReadOnlyList<SurvivingStore> stores, ClusterIncarnation cluster, NodeId self, SiloSettings settings,
+        CancellationToken cancellationToken)
     {
+        var members = stores
+            .SelectMany(store => ControlFiles.Nodes(store.View).Select(node =>
+                (Node: node, Address: ControlFiles.Address(store.View, node) ?? "", Register: RegisterOf(store.View, node))))
+            .Where(member => member.Node != self).DistinctBy(member => member.Node).ToList();
         using var probe = new PeerProbe(settings);
-        var members = ControlFiles.Nodes(store).Where(node => node != self)
-            .ToDictionary(node => node, node =>
-                ControlFiles.Text(store, ControlFiles.NodeFile(node, RegisterReconciler.AddressFile)));
-        var peers = await probe.ProbeAllAsync(members.Values.OfType<string>(), cancellationToken);
-        var decision = IdentityRules.Recover(new(cluster, self, members.Keys, [.. ControlFiles.Voters(store)]), peers);
-        if (decision.Reason != IdentityReason.OtherCluster && ControlFiles.Voters(store).Count == 0)
+        var peers = await probe.ProbeAllAsync(members.Select(member => member.Register).OfType<string>(), cancellationToken);
+        var facts = stores.Select(store =>
+            new SurvivorFacts(cluster, self, [.. members.Select(member => member.Node)], [.. ControlFiles.Voters(store.View)]));
+        var decision = IdentityRules.RecoverStores([.. facts], peers, mustAllBeStopped: settings.Embedded is not null);
+        if (decision.Reason != IdentityReason.OtherCluster && stores.All(store => ControlFiles.Voters(store.View).Count == 0))
         {
             throw new SettingsException(NoDataMessage);
         }
 
-        return (decision, [.. members.Select(member => new OtherNode(
-            member.Key, ControlFiles.Address(store, member.Key) ?? "", peers.Exists(peer => peer.Address == member.Value)))]);
+        return (decision, members.ConvertAll(member =>
+            new OtherNode(member.Node, member.Address, peers.Exists(peer => peer.Address == member.Register))));
     }
 
-    private static string DescribeRefusal(IdentityDecision decision)
+    private static string? RegisterOf(StoreView view, NodeId node) =>
+        ControlFiles.Text(view, ControlFiles.NodeFile(node, RegisterReconciler.AddressFile));
+
+    private static string DescribeRefusal(IdentityDecision decision, SiloSettings settings)
     {
+        if (settings.Embedded is not null && decision.Peer is { } silo)
+        {
+            return $"the silo at {silo.Address} is still running; stop all silos first";
+        }
+
         var peer = decision.Peer is null ? null
             : HostAddress.Parse("-a", decision.Peer.Address, 0).Minus(SiloSettings.RegisterOffset).ToString();
         return decision.Reason switch
         {
             IdentityReason.OtherCluster =>
-                $"--recover: the node at {peer} belongs to another cluster. If that cluster is new and "
-                + "empty, stop its nodes, move their data away, and repeat --recover. If it replaced this node's cluster, "
-                + "start this node with a new, empty data directory and without --recover. Keep this directory: its files may "
+                $"the node at {peer} belongs to another cluster. If that cluster is new and "
+                + "empty, stop its nodes, move their data away, and repeat the recovery. If it replaced this node's cluster, "
+                + "start this node normally with a new, empty data directory. Keep this directory: its files may "
                 + "exist nowhere else, and 'doozerd --dump' exports them",
             IdentityReason.OtherSurvivors =>
-                $"--recover: the node at {peer} also has data of this cluster. 'doozer status' shows "
+                $"the node at {peer} also has data of this cluster. 'doozer status' shows "
                 + "which node has the highest revision: stop the others, and recover that one",
-            _ => "--recover: nothing is lost, a majority is here" + (peer is null ? "" : $" (the node at {peer} has a quorum)")
-                + "; start this node without --recover. "
-                + "If its disk was replaced since this data was written, use an empty directory",
+            _ => "nothing is lost, a majority is here" + (peer is null ? "" : $" (the node at {peer} has a quorum)")
+                + "; start this node normally. If its disk was replaced since this data was written, use an empty directory",
         };
-    }
-
-    private static string Describe(StoreView store, Revision decided, List<OtherNode> others, string file)
-    {
-        var text = new StringBuilder();
-        text.AppendLine(CultureInfo.InvariantCulture, $"Recovery creates a new cluster from this node's data.");
-        var files = store.Walk(Glob.Everything)
-            .Count(file => !ControlFiles.Contains(file.Path) && store.LeaseOf(file.Path).IsNone);
-        text.AppendLine(CultureInfo.InvariantCulture,
-            $"Kept:     {files} files as of revision {store.Revision}, and the access tokens ('doozer access').");
-        if (store.Revision > decided)
-        {
-            text.AppendLine(CultureInfo.InvariantCulture,
-                $"          The changes after revision {decided} may not have been acknowledged. They are kept.");
-        }
-
-        text.AppendLine("Missing:  writes that only the lost nodes acknowledged. All locks and leases; "
-            + "their holders must acquire them again.");
-        text.AppendLine("Fenced permanently:");
-        foreach (var other in others)
-        {
-            text.AppendLine(CultureInfo.InvariantCulture,
-                $"          {other.Node}  {other.Address}  {(other.IsReplaced ? "its disk was replaced" : "does not answer")}");
-        }
-
-        text.AppendLine(
-            "          If they are only down or unreachable, answer no, and nothing is lost. After a yes, never start them on");
-        text.AppendLine("          their old data: they learn that they are fenced only from a running node of the new cluster.");
-        text.AppendLine(CultureInfo.InvariantCulture, $"Old data: stays in {file}, until you delete it.");
-        return text.ToString();
     }
 
     private static async Task RequireYesAsync(NodeId self, string? yes, TextReader? input, CancellationToken cancellationToken)
@@ -159,23 +158,18 @@ internal static class Recovery
         if (yes is not null)
         {
             // A recovered node has a new id, so options left in a script cannot fence the other nodes when all start together.
-            throw new SettingsException($"--recover: nothing has changed; --yes names node {yes}, but this is node {self}. "
-                + "If it was recovered before, leave out both options");
+            throw new SettingsException($"nothing has changed; --yes names node {yes}, but this is node {self}. "
+                + "If it was recovered before, start it normally");
         }
 
         if (input is null)
         {
-            throw new SettingsException($"--recover: nothing has changed; if this is what you want, add --yes {self}");
+            throw new SettingsException($"nothing has changed; if this is what you want, add --yes {self}");
         }
 
-        await Console.Error.WriteAsync("Are the disks of these nodes permanently lost? Type yes or no: ");
-        var answer = await Task.Run(input.ReadLine, cancellationToken).WaitAsync(cancellationToken);
-        if (answer?.Trim() != "yes")
+        if (!await DirectoryPreparation.ConfirmAsync("Are the disks of these nodes permanently lost?", input, cancellationToken))
         {
-            throw new SettingsException("--recover: nothing has changed");
+            throw new SettingsException("the recovery was not confirmed; nothing has changed");
         }
     }
-
-    /// <summary>Another node of the cluster, and whether a node with a new disk answers at its address.</summary>
-    private sealed record OtherNode(NodeId Node, string Address, bool IsReplaced);
 }

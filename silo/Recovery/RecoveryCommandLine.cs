@@ -1,27 +1,30 @@
 using System.CommandLine;
+using Orleans.Doozer.Clustering;
 
 namespace Doozer.Silo;
 
-/// <summary>The options for a cluster that lost its data.</summary>
+/// <summary>The commands and options for a cluster that lost its data.</summary>
 internal static class RecoveryCommandLine
 {
+    private const string RestoreCommand = "restore";
+    private const string RecoverCommand = "recover";
+    private const string Usage = "For doozerd, give the node's usual options. For an embedded silo, give -d, and either --silo "
+        + "and --silos, or --external-membership. Afterward, start the node normally.";
+
     private static readonly Option<bool> Recover = new("--recover")
     {
-        Description = "Disaster recovery after the permanent loss of a majority: create a new cluster from this node's data. "
-            + "Add it once to the node's usual options. It first shows what is kept, what may be missing and which nodes are "
-            + "fenced, and asks for confirmation. 'doozer status' reports when it is needed.",
+        Description = "Run 'doozerd recover', and then serve.",
     };
 
     private static readonly Option<string> Yes = new("--yes")
     {
-        Description = "Confirm --recover without a prompt. The value is this node's id, which --recover prints.",
+        Description = "Confirm a recovery without a prompt. The value is this node's id, which the recovery prints.",
         HelpName = "node",
     };
 
     private static readonly Option<string> Restore = new("--restore")
     {
-        Description = "Create a new cluster from a backup ('doozer backup'). "
-            + "Use it on one node, with -a and an empty data directory. Remove it before the next start.",
+        Description = "Run 'doozerd restore', and then serve. Remove it before the next start.",
         HelpName = "file",
     };
 
@@ -30,15 +33,77 @@ internal static class RecoveryCommandLine
         Description = "Print the files of a stopped or fenced node in the format of 'doozer dump', and exit.",
     };
 
-    public static IEnumerable<Option> All => [Recover, Yes, Restore, Dump];
+    private static readonly Option<string> Store = new("--store")
+    {
+        Description = "The store that --dump prints, if the directory has several. [default: default]",
+        HelpName = "name",
+    };
 
-    public static bool WantsDump(ParseResult result) => result.GetValue(Dump);
+    private static readonly Argument<string> Backup = new("file") { Description = "The backup." };
+
+    private static readonly Option<string> Silo = new("--silo")
+    {
+        Description = "For an embedded silo: its own address in the list of UseDoozerClustering.",
+        HelpName = "host:port",
+    };
+
+    private static readonly Option<string> Silos = new("--silos")
+    {
+        Description = "For an embedded silo: the whole list of UseDoozerClustering, separated by commas.",
+        HelpName = "addresses",
+    };
+
+    private static readonly Option<string> MembershipData = new("--membership-data")
+    {
+        Description = "For an embedded silo: the directory of UseDoozerClustering, unless that is null.",
+        HelpName = "directory",
+    };
+
+    private static readonly Option<bool> ExternalMembership = new("--external-membership")
+    {
+        Description = "For an embedded silo that does not use UseDoozerClustering. Stop all silos and empty the membership "
+            + "table first.",
+    };
+
+    private static readonly Option<bool> AllStopped = new("--all-stopped")
+    {
+        Description = "Confirm without a prompt that all nodes are stopped, where there is no list of nodes to check.",
+    };
+
+    public static IEnumerable<Option> All => [Recover, Yes, Restore, Dump, Store];
+
+    public static IEnumerable<Command> CreateCommands() =>
+    [
+        new(RestoreCommand, $"Fill an empty data directory with all stores of a backup ('doozer backup'), and exit. {Usage}")
+        {
+            Backup, Silo, Silos, MembershipData, ExternalMembership, AllStopped,
+        },
+        new(RecoverCommand, "After the permanent loss of a majority, create a new cluster from all stores of a stopped node, "
+            + $"and exit. It first shows what is kept and what may be missing, and asks for confirmation. {Usage}")
+        {
+            Yes, Silo, Silos, MembershipData, ExternalMembership,
+        },
+    ];
+
+    public static bool IsOffline(ParseResult result) => result.CommandResult.Command is not RootCommand;
+
+    public static bool WantsDump(ParseResult result) => result.GetValue(Dump) && !IsOffline(result);
+
+    public static string? StoreOf(ParseResult result) => result.GetValue(Store);
 
     /// <summary>Adds the recovery options to the settings.</summary>
     /// <exception cref="SettingsException">The options conflict.</exception>
     public static SiloSettings Read(ParseResult result, SiloSettings settings)
     {
-        var (restore, recover, yes) = (result.GetValue(Restore), result.GetValue(Recover), result.GetValue(Yes));
+        var command = IsOffline(result) ? result.CommandResult.Command.Name : null;
+        var restore = command == RestoreCommand ? result.GetValue(Backup) : result.GetValue(Restore);
+        var recover = command == RecoverCommand || result.GetValue(Recover);
+        var yes = result.GetValue(Yes);
+        if (result.GetValue(Store) is not null)
+        {
+            throw new SettingsException("--store works only with --dump");
+        }
+
         if (yes is not null && !recover)
         {
             throw new SettingsException("--yes works only with --recover");
@@ -61,6 +126,44 @@ internal static class RecoveryCommandLine
                 $"{(recover ? "--recover" : "--restore")} and --memory cannot be used together; leave out --memory");
         }
 
-        return settings with { Restore = restore, Recover = recover, Yes = yes };
+        settings = settings with { Restore = restore, Recover = recover, Yes = yes };
+        return command is null ? settings : settings with
+        {
+            IsOffline = true,
+            AreAllStopped = result.GetValue(AllStopped),
+            Embedded = ReadEmbedded(result),
+        };
+    }
+
+    private static NodeMembership? ReadEmbedded(ParseResult result)
+    {
+        var (silo, silos, directory) = (result.GetValue(Silo), result.GetValue(Silos), result.GetValue(MembershipData));
+        var usesRegister = (silo ?? silos ?? directory) is not null;
+        if (result.GetValue(ExternalMembership))
+        {
+            return usesRegister
+                ? throw new SettingsException("--external-membership excludes --silo, --silos and --membership-data; choose one")
+                : new(null, []);
+        }
+
+        if (!usesRegister)
+        {
+            return null;
+        }
+
+        var peers = silos?.Split(',', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries) ?? [];
+        if (silo is null || peers.Length == 0)
+        {
+            throw new SettingsException("an embedded silo needs both --silo and --silos, as it passes them to UseDoozerClustering");
+        }
+
+        if (peers.Prepend(silo).FirstOrDefault(address => !RegisterAddress.TryParse(address, out _, out _)) is { } invalid)
+        {
+            throw new SettingsException($"--silo, --silos: '{invalid}' is not an address; write host:port");
+        }
+
+        return directory is not null && string.IsNullOrWhiteSpace(directory)
+            ? throw new SettingsException("--membership-data: the name of the directory is empty")
+            : new(silo, peers) { Directory = directory };
     }
 }

@@ -1,8 +1,8 @@
-using System.Globalization;
 using System.Text;
 using Orleans.Doozer.Consensus;
 using Orleans.Doozer.Consensus.Identity;
 using Orleans.Doozer.KeyStore;
+using Orleans.Doozer.Operations.Backups;
 using Orleans.Doozer.Runtime.Diagnostics;
 using Orleans.Doozer.Runtime.Journal;
 using Orleans.Doozer.Runtime.Node;
@@ -14,37 +14,70 @@ internal static class Restoration
 {
     private const string LostAndFound = "lost+found";
 
-    /// <summary>Restores a backup into an empty data directory.</summary>
+    /// <summary>Restores all stores of a backup into an empty data directory.</summary>
+    /// <param name="input">The operator's input, or null without a terminal.</param>
     /// <returns>The message for the operator.</returns>
     /// <exception cref="SettingsException">
     /// The directory is not empty or the backup is incomplete. Nothing was written.
     /// </exception>
     public static async Task<string> RunAsync(
-        string file, SiloSettings settings, ILoggerFactory loggers, CancellationToken cancellationToken)
+        string file, SiloSettings settings, TextReader? input, ILoggerFactory loggers, CancellationToken cancellationToken)
     {
         var directory = Path.GetFullPath(settings.DataDirectory!);
-        if (Directory.Exists(directory)
-            && Directory.EnumerateFileSystemEntries(directory, "*", new EnumerationOptions { AttributesToSkip = 0 })
-                .Any(entry => Path.GetFileName(entry) is not (LostAndFound or SuccessorCluster.StagingDirectory)))
-        {
-            // A service passes the same options at every start.
-            if (JournalFile.Exists(directory)
-                && IdentityRules.IsLeftoverRestore(await FindBackupAsync(directory, loggers), Path.GetFullPath(file)))
-            {
-                return "--restore has no effect, because this node has restored that backup already and continues with its "
-                    + "data; remove the option from its start command";
-            }
 
-            throw new SettingsException($"--restore needs an empty data directory, and there is something in '{directory}'; "
-                + "to use the existing data, leave out --restore; to restore the backup, give another directory with -d");
+        // A service passes the same options at every start.
+        if (!settings.IsOffline && JournalFile.Exists(directory)
+            && IdentityRules.IsLeftoverRestore(await FindBackupAsync(directory, loggers), Path.GetFullPath(file)))
+        {
+            return "--restore has no effect, because this node has restored that backup already and continues with its "
+                + "data; remove the option from its start command";
+        }
+
+        RequireEmpty(directory);
+        if (settings.Membership.Directory is { } membership)
+        {
+            RequireEmpty(Path.GetFullPath(membership));
         }
 
         var backup = Read(file);
         await RequireOldClusterStoppedAsync(settings, cancellationToken);
-        var (files, revision) = await SuccessorCluster.RunAsync(backup.View, null, null, settings, loggers, cancellationToken);
-        return string.Create(CultureInfo.InvariantCulture,
-            $"restored {files} files as they were at revision {backup.Revision} "
-            + $"(/ctl is not restored: create the access tokens again); the new cluster continues at revision {revision}");
+        await RequireConfirmationAsync(settings, input, cancellationToken);
+        var successor = new SuccessorCluster(settings, replaced: null, loggers);
+        var stores = await successor.CreateAsync(backup, cancellationToken);
+        var result = SuccessorCluster.Describe(stores, store =>
+            $"restored {store.Files} files as they were at revision {backup[store.Name].Revision}, now at {store.Revision}");
+        return $"{result}. /ctl is not restored: create the access tokens again. {successor.DescribeNextStep(stores, "")}";
+    }
+
+    private static void RequireEmpty(string directory)
+    {
+        var entries = Directory.Exists(directory)
+            ? Directory.EnumerateFileSystemEntries(directory, "*", new EnumerationOptions { AttributesToSkip = 0 })
+            : [];
+        if (entries.Any(entry => Path.GetFileName(entry) is not (LostAndFound or SuccessorCluster.StagingDirectory)))
+        {
+            throw new SettingsException($"a restore needs an empty data directory, and there is something in '{directory}'; "
+                + "to use the existing data, start the node normally; to restore the backup, move that data away first");
+        }
+    }
+
+    /// <summary>Asks the operator if no node could be probed. The released option --restore never asks.</summary>
+    private static async Task RequireConfirmationAsync(
+        SiloSettings settings, TextReader? input, CancellationToken cancellationToken)
+    {
+        if (!settings.IsOffline || settings.Membership.Peers.Count > 0 || settings.AreAllStopped)
+        {
+            return;
+        }
+
+        var condition = settings.Embedded is null ? "all nodes stopped" : "all silos stopped, and is the membership table empty";
+        if (input is not null && await DirectoryPreparation.ConfirmAsync($"Are {condition}?", input, cancellationToken))
+        {
+            return;
+        }
+
+        throw new SettingsException("nothing has changed: a running cluster would serve beside the restored one, and there is no "
+            + "list of nodes (-a or --silos) to check. Give that list, or stop all nodes and confirm with --all-stopped");
     }
 
     /// <summary>Finds the path of the backup from which a data directory was restored, or null.</summary>
@@ -62,8 +95,8 @@ internal static class Restoration
         using var probe = new PeerProbe(settings);
         if (IdentityRules.Restore(await probe.ProbeAllAsync([], cancellationToken)) is { Peer: { } peer } decision)
         {
-            var reason = $"--restore creates a new cluster, but a cluster is still running: a node answers at {peer.Address}. "
-                + "Leave out --restore: then this node joins it, and nothing is lost. "
+            var reason = $"a restore creates a new cluster, but a cluster is still running: a node answers at {peer.Address}. "
+                + "Start this node without a restore: then it joins that cluster, and nothing is lost. "
                 + "To return to the backup, first stop all nodes and move their data directories away";
             throw new SettingsException(
                 decision.Outcome == IdentityOutcome.Fence
@@ -71,27 +104,27 @@ internal static class Restoration
         }
     }
 
-    private static StoreSnapshot Read(string file)
+    private static Dictionary<string, StoreView> Read(string file)
     {
         try
         {
             using var stream = File.OpenRead(file);
-            return SnapshotCodec.Decode(ReadChunks(stream));
+            return BackupArchive.Read(stream, store => SnapshotCodec.Decode(ReadChunks(store)).View);
         }
-        catch (InvariantViolationException exception)
+        catch (Exception exception) when (exception is InvariantViolationException or InvalidDataException)
         {
             throw new SettingsException(
-                $"--restore: '{file}' is not a complete backup, and nothing was restored; use another one: {exception.Message}. "
-                + "A backup is what 'doozer backup' writes; "
+                $"'{file}' is not a complete backup, and nothing was restored; use another one: "
+                + $"{exception.Message.TrimEnd('.')}. A backup is what 'doozer backup' writes; "
                 + "to load the output of 'doozer dump' into a running cluster, use 'doozer load'");
         }
         catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
         {
-            throw new SettingsException($"--restore: the backup cannot be read: {exception.Message}");
+            throw new SettingsException($"the backup cannot be read: {exception.Message}");
         }
     }
 
-    private static IEnumerable<byte[]> ReadChunks(FileStream stream)
+    private static IEnumerable<byte[]> ReadChunks(Stream stream)
     {
         while (true)
         {

@@ -1,18 +1,36 @@
+using System.Globalization;
 using System.Text;
 using Orleans.Doozer;
 using Orleans.Doozer.Clustering;
+using Orleans.Doozer.Consensus;
 using Orleans.Doozer.KeyStore;
 using Orleans.Doozer.Runtime.Diagnostics;
 using Orleans.Doozer.Runtime.Journal;
 using Orleans.Doozer.Runtime.Node;
+using Orleans.Doozer.Security;
 
 namespace Doozer.Silo;
 
+/// <summary>The cluster that a recovery replaces.</summary>
+/// <param name="ClusterId">The cluster of its stores.</param>
+/// <param name="Register">The survivor's votes in the membership register, if it has any.</param>
+/// <param name="File">The file name under which the survivor's journal is kept.</param>
+internal sealed record ReplacedCluster(string ClusterId, RegisterVotes? Register, string File);
+
+/// <summary>One store of a new cluster.</summary>
+/// <param name="Name">The store's name.</param>
+/// <param name="Files">The number of files that were copied.</param>
+/// <param name="Revision">The revision at which the store continues.</param>
+internal sealed record SuccessorStore(string Name, long Files, Revision Revision);
+
 /// <summary>
 /// Creates the cluster of a restore or a recovery. Its journal is written beside the node's data and replaces that in one step,
-/// so an interrupted attempt changes nothing. The result is the data directory of a stopped bootstrap node.
+/// so an interrupted attempt changes no store. The result is the data directory of a stopped bootstrap node.
 /// </summary>
-internal static class SuccessorCluster
+/// <param name="settings">The node's settings.</param>
+/// <param name="replaced">The cluster that is recovered, or null for a restore.</param>
+/// <param name="loggers">Creates the journal's logger.</param>
+internal sealed class SuccessorCluster(SiloSettings settings, ReplacedCluster? replaced, ILoggerFactory loggers)
 {
     /// <summary>The subdirectory for the new journal. Leftovers of an interrupted attempt are discarded.</summary>
     public const string StagingDirectory = "new-cluster";
@@ -20,14 +38,13 @@ internal static class SuccessorCluster
     /// <summary>The record that names the backup from which a cluster was restored.</summary>
     public const string BackupRecord = "backup";
 
+    private const string DefaultStore = "default";
+
     /// <summary>Creates the cluster.</summary>
-    /// <param name="files">The initial files.</param>
-    /// <param name="replaced">The replaced cluster and the file name under which its journal is kept, or null.</param>
-    /// <param name="kept">The directory under <c>/ctl</c> to keep, or null.</param>
-    /// <returns>The number of files copied, and the revision at which the cluster continues.</returns>
-    public static async Task<(long Files, Revision Revision)> RunAsync(
-        StoreView files, (string ClusterId, string File)? replaced, string? kept, SiloSettings settings,
-        ILoggerFactory loggers, CancellationToken cancellationToken)
+    /// <param name="stores">The initial files of each store.</param>
+    /// <param name="cancellationToken">Cancels the work before the journal is replaced.</param>
+    public async Task<IReadOnlyList<SuccessorStore>> CreateAsync(
+        IReadOnlyDictionary<string, StoreView> stores, CancellationToken cancellationToken)
     {
         var staging = Path.Combine(settings.DataDirectory!, StagingDirectory);
         if (Directory.Exists(staging))
@@ -36,47 +53,85 @@ internal static class SuccessorCluster
         }
 
         DataDirectory.EnsureCreated(settings.DataDirectory!);
-        var written = await WriteAsync(staging, files, replaced?.ClusterId, kept, settings, loggers, cancellationToken);
+        var written = await WriteAsync(staging, stores, cancellationToken);
         JournalFile.Move(staging, settings.DataDirectory!, replaced?.File);
         return written;
     }
 
-    private static async Task<(long Files, Revision Revision)> WriteAsync(
-        string staging, StoreView files, string? replaced, string? kept, SiloSettings settings,
-        ILoggerFactory loggers, CancellationToken cancellationToken)
+    /// <summary>Describes each store with a sentence, which names the store unless it is doozerd's only one.</summary>
+    public static string Describe(IReadOnlyList<SuccessorStore> stores, Func<SuccessorStore, FormattableString> describe) =>
+        string.Join("; ", stores.Select(store =>
+            (stores is [{ Name: DefaultStore }] ? "" : $"store {store.Name}: ")
+            + describe(store).ToString(CultureInfo.InvariantCulture)));
+
+    /// <summary>Tells the operator how to start the new cluster, and which stores doozerd would not serve.</summary>
+    public string DescribeNextStep(IReadOnlyList<SuccessorStore> stores, string others)
+    {
+        if (settings.Embedded is { Address: null })
+        {
+            return "Now start this silo alone, with an empty membership table. When it serves, start the others with empty data "
+                + "directories";
+        }
+
+        if (settings.Embedded is not null)
+        {
+            return "Now start this silo, and the others with empty data directories";
+        }
+
+        var start = settings.IsOffline ? "this node, and every other node" : "every other node";
+        var step = $"Now start {start} with an empty data directory and its usual options{others}";
+        var unserved = stores.Select(store => store.Name).Except([DefaultStore]).ToList();
+        return unserved.Count == 0 ? step
+            : $"{step}. WARNING: doozerd serves and replicates only the store '{DefaultStore}'. The other stores "
+                + $"({string.Join(", ", unserved)}) are kept in this directory alone; for embedded silos, see 'doozerd restore -h'";
+    }
+
+    private async Task<IReadOnlyList<SuccessorStore>> WriteAsync(
+        string staging, IReadOnlyDictionary<string, StoreView> stores, CancellationToken cancellationToken)
     {
         using var metrics = DoozerMetrics.CreateUnpublished();
         using var identity = NodeIdentity.Open(new DoozerOptions { DataDirectory = staging });
         await using var journal = new NodeJournal(identity, new NodeFault(() => { }), metrics, loggers);
-        IReadOnlyList<Command> genesis =
-        [
-            .. ControlFiles.Genesis(settings.ClusterName, identity.Self, settings.Name.ToString(), Environment.MachineName, ""),
-            ControlFiles.RecordFormat(identity.Self),
-        ];
-        var microseconds = (DateTimeOffset.UtcNow - DateTimeOffset.UnixEpoch).Ticks / TimeSpan.TicksPerMicrosecond;
-        var state = Backup.CreateSuccessor(files, microseconds, genesis, kept);
-        var epoch = state.Revision.Value;
-        var clusterId = (replaced is null
-            ? ClusterIncarnation.Restore(DataDirectory.NewClusterId(), epoch, settings.Attach.Select(address =>
-                address.ToString()))
-            : ClusterIncarnation.Parse(replaced).Recover(epoch)).Text;
+        var written = new List<SuccessorStore>();
+        foreach (var (name, files) in stores)
+        {
+            var genesis = CreateGenesis(identity.Self, files);
+            var microseconds = (DateTimeOffset.UtcNow - DateTimeOffset.UnixEpoch).Ticks / TimeSpan.TicksPerMicrosecond;
+            var state = Backup.CreateSuccessor(files, microseconds, genesis, replaced is null ? null : AccessEntry.Directory);
+            await journal.SaveFirstStateAsync(name, state, cancellationToken);
+            written.Add(new(name, state.View.FileCount - genesis.Count, state.Revision));
+        }
 
-        // A node with stored votes does not ask its peers whether a cluster exists.
-        var votes = RegisterVotes.Bootstrap(new(identity.Self, settings.RegisterAddress), clusterId, settings.ClusterName);
-        await new RecordedVotes(journal).SaveAsync(votes, cancellationToken);
         if (settings.Restore is { } backup)
         {
             var path = Encoding.UTF8.GetBytes(Path.GetFullPath(backup));
             await journal.Journal.PutRecordAsync(BackupRecord, path, cancellationToken);
         }
 
-        await journal.BootstrapFromStateAsync(clusterId, "default", state, cancellationToken);
+        var epoch = written.Max(store => store.Revision.Value);
+        var cluster = replaced is null
+            ? ClusterIncarnation.Restore(DataDirectory.NewClusterId(), epoch, settings.Membership.Peers)
+            : ClusterIncarnation.Parse(replaced.ClusterId).Recover(epoch);
+        await journal.MarkBootstrapNodeAsync(cluster.Text, cancellationToken);
         if (replaced is not null)
         {
             // A restored cluster must still claim its name in the boot cluster (-b). A recovered cluster already has it.
             await journal.BootstrapAsync(join: true, cancellationToken);
         }
 
-        return (state.View.FileCount - genesis.Count, state.Revision);
+        await new SuccessorRegister(settings, replaced).WriteAsync(journal, identity.Self, cluster, stores.Keys, cancellationToken);
+        return written;
+    }
+
+    // An embedded silo publishes its real address when it starts, but nothing corrects the cluster's name.
+    private IReadOnlyList<Command> CreateGenesis(NodeId self, StoreView files)
+    {
+        var oldName = settings.Embedded is null ? null : ControlFiles.Text(files, ControlFiles.Name);
+        var address = settings.Embedded?.Address ?? settings.Name.ToString();
+        return
+        [
+            .. ControlFiles.Genesis(oldName ?? settings.ClusterName, self, address, Environment.MachineName, ""),
+            ControlFiles.RecordFormat(self),
+        ];
     }
 }

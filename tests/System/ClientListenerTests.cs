@@ -5,6 +5,7 @@ using System.Net;
 using System.Net.Sockets;
 using Microsoft.Extensions.Time.Testing;
 using Orleans.Doozer.Runtime.Node;
+using Orleans.Doozer.Server;
 using Orleans.Doozer.Viewer;
 using doozerd::Doozer.Silo;
 
@@ -18,7 +19,7 @@ public sealed class ClientListenerTests
     public async Task Status_NodeWaitsForOthers_ReportsWhatItWaitsForUntilClosed()
     {
         var port = TestPorts.TakeForDoozerd(1)[0];
-        var settings = SiloCommandLine.Read(SiloCommandLine.Create().Parse(["-l", $"127.0.0.1:{port}", "--memory"]), TestSettings.Of());
+        var settings = SiloCommandLine.Read(SiloCommandLine.Create().Parse(["-l", $"127.0.0.1:{port}", "--memory"]), TestSettings.Of()).Node;
         using var identity = NodeIdentity.Open(new DoozerOptions { InMemory = true });
         using var shown = new ViewerNode();
         var time = new FakeTimeProvider();
@@ -27,7 +28,7 @@ public sealed class ClientListenerTests
         // The node must start even if this listener fails.
         var thief = new TcpListener(IPAddress.Loopback, port);
         thief.Start();
-        await using var clients = new ClientListener(settings);
+        await using var clients = new ClientListener(settings, _ => { });
         var startup = StartupReporter.CreateStartupState(settings, identity, () => false, "looking for its cluster at db2:8046");
         await using var reporter = new StartupReporter(settings, startup, clients, shown, time, log.Enqueue);
         await Wait.UntilAsync(

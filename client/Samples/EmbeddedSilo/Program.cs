@@ -8,8 +8,14 @@ string[] silos = ["127.0.0.1:7101", "127.0.0.1:7102", "127.0.0.1:7103"];
 builder.Host.UseOrleans(silo => silo
     .ConfigureEndpoints(IPAddress.Loopback, siloPort: 7000 + number, gatewayPort: 7050 + number)
     .UseDoozerClustering(listen: silos[number - 1], silos, directory: null)     // membership without a database
-    .AddDoozer(store => store.DataDirectory = $"data/{number}"));               // the store
+    .AddDoozer(store => store.DataDirectory = $"data/{number}")                 // the store
+    .AddDoozerEndpoints(endpoints =>
+    {
+        endpoints.Listen = $"127.0.0.1:{7300 + number}";                        // for the doozer CLI
+        endpoints.Web = $"127.0.0.1:{7400 + number}";                           // the web UI
+    }));
 builder.Services.AddDoozerClient();                                             // registers IDoozer
+builder.Services.AddHealthChecks().AddDoozerNode();
 
 if (builder.Configuration.GetValue<bool>("memory"))
 {
@@ -18,6 +24,7 @@ if (builder.Configuration.GetValue<bool>("memory"))
 }
 
 var app = builder.Build();
+app.MapHealthChecks("/health");
 app.MapPost("/orders/{shop}", (string shop, IGrainFactory grains) => grains.GetGrain<IShopGrain>(shop).OrderAsync());
 
 // The directory as a grain: list it, then follow its changes from the revision of the list.

@@ -184,6 +184,21 @@ internal static class IdentityRules
             : IdentityDecision.Continue;
     }
 
+    /// <summary>Decides whether a node's stores may be recovered. They are recovered together if one of them needs it.</summary>
+    /// <param name="stores">The facts of each store.</param>
+    /// <param name="peers">The other nodes that answer.</param>
+    /// <param name="mustAllBeStopped">Whether the peers are embedded silos, which notice a recovery only when they start.</param>
+    public static IdentityDecision RecoverStores(
+        IReadOnlyList<SurvivorFacts> stores, IReadOnlyList<PeerFacts> peers, bool mustAllBeStopped)
+    {
+        if (mustAllBeStopped && peers.Count > 0)
+        {
+            return new(Refuse, ClusterIsRunning, peers[0]);
+        }
+
+        return stores.Select(store => Recover(store, peers)).MinBy(decision => decision.Outcome)!;
+    }
+
     // ----- Two clusters meet -----
 
     /// <summary>Decides what a node that has a cluster does: at startup, periodically, and after a pause.</summary>

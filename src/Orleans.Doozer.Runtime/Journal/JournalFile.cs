@@ -58,5 +58,12 @@ public static class JournalFile
         return true;
     }
 
+    /// <summary>Lists the stores of which a journal has a snapshot. The caller must have the journal open.</summary>
+    internal static List<string> ListStores(string directory)
+    {
+        using var connection = JournalDatabase.OpenReader(directory);
+        return [.. new SqliteReader(connection, directory).Heads().Select(head => head.Store).Order(StringComparer.Ordinal)];
+    }
+
     private static string PathIn(string directory) => Path.Combine(directory, JournalDatabase.FileName);
 }

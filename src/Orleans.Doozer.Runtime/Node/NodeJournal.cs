@@ -67,7 +67,7 @@ public sealed class NodeJournal : INodeRecords, IAsyncDisposable
     {
         if (_identity.ClusterId is null)
         {
-            await Journal.PutRecordAsync(BootstrapRecord, Encoding.UTF8.GetBytes(clusterId), cancellationToken);
+            await MarkBootstrapNodeAsync(clusterId, cancellationToken);
         }
 
         await _identity.AdoptClusterAsync(clusterId, cancellationToken);
@@ -82,8 +82,12 @@ public sealed class NodeJournal : INodeRecords, IAsyncDisposable
         string clusterId, string store, CapturedState state, CancellationToken cancellationToken)
     {
         await SaveFirstStateAsync(store, state, cancellationToken);
-        await Journal.PutRecordAsync(BootstrapRecord, Encoding.UTF8.GetBytes(clusterId), cancellationToken);
+        await MarkBootstrapNodeAsync(clusterId, cancellationToken);
     }
+
+    /// <summary>Makes this node the bootstrap node of a cluster, which it adopts at its next start.</summary>
+    internal Task MarkBootstrapNodeAsync(string clusterId, CancellationToken cancellationToken) =>
+        Journal.PutRecordAsync(BootstrapRecord, Encoding.UTF8.GetBytes(clusterId), cancellationToken);
 
     /// <summary>Saves a store's initial snapshot, with this node as its only voter.</summary>
     internal Task SaveFirstStateAsync(string store, CapturedState state, CancellationToken cancellationToken)

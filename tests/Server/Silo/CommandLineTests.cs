@@ -109,7 +109,7 @@ public sealed class CommandLineTests
 
         authority.Write("late", days: -1);
         var late = Read(Options(authority.FilesOf("late")));
-        Assert.Contains("the certificate of 127.0.0.1:8046 expired on ", Assert.Single(SecurityWarnings.Of(late, TimeProvider.System)), StringComparison.Ordinal);
+        Assert.Contains("the certificate of 127.0.0.1:8046 expired on ", Assert.Single(Orleans.Doozer.Server.SecurityWarnings.Of(late.Node, TimeProvider.System)), StringComparison.Ordinal);
 
         static string Refuse(IdentitySettings files) => Assert.Throws<SettingsException>(() => Read(Options(files))).Message;
 
@@ -221,10 +221,10 @@ public sealed class CommandLineTests
         return SiloCommandLine.Read(parsed, outside);
     }
 
-    private static async Task<WebUi> StartAsync(SiloSettings settings)
+    private static async Task<OptionalWebUi> StartAsync(SiloSettings settings)
     {
         using var node = new ViewerNode();
-        return await WebUi.StartAsync(settings, node, _ => { });
+        return await OptionalWebUi.StartAsync(settings, node, _ => { });
     }
 
     /// <summary>Completes every delay immediately.</summary>

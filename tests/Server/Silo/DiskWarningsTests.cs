@@ -1,3 +1,5 @@
+using Orleans.Doozer.Server;
+
 namespace Doozer.Silo.Tests;
 
 public sealed class DiskWarningsTests

@@ -115,7 +115,7 @@ public sealed class RestorationTests : IDisposable
         {
             await first.StartAsync();
 
-            Assert.Contains("Leave out --restore: then this node joins it", await RefusalAsync(file, arguments), StringComparison.Ordinal);
+            Assert.Contains("without a restore: then it joins", await RefusalAsync(file, arguments), StringComparison.Ordinal);
         }
 
         Assert.Equal(expected, Record.Exception(() => FenceMarkers.RequireNone(data, restores: true)) is JournalException);
@@ -136,12 +136,12 @@ public sealed class RestorationTests : IDisposable
             StringComparison.Ordinal);
         using var output = new MemoryStream();
 
-        await StoppedNodeData.PrintAsync(data, output, default);
+        await StoppedNodeData.PrintAsync(data, null, output, default);
 
         Assert.Equal("/kept a\\nb\n", System.Text.Encoding.UTF8.GetString(output.ToArray()));
-        await Assert.ThrowsAsync<SettingsException>(() => StoppedNodeData.PrintAsync(_root, output, default));
+        await Assert.ThrowsAsync<SettingsException>(() => StoppedNodeData.PrintAsync(_root, null, output, default));
         using var running = NodeIdentity.Open(new DoozerOptions { DataDirectory = data });
-        Assert.Contains("'doozer dump'", (await Assert.ThrowsAsync<SettingsException>(() => StoppedNodeData.PrintAsync(data, output, default))).Message, StringComparison.Ordinal);
+        Assert.Contains("'doozer dump'", (await Assert.ThrowsAsync<SettingsException>(() => StoppedNodeData.PrintAsync(data, null, output, default))).Message, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -155,6 +155,6 @@ public sealed class RestorationTests : IDisposable
     {
         var parsed = SiloCommandLine.Create().Parse(["-l", "127.0.0.1:8046", "--restore", file, .. arguments]);
         var settings = SiloCommandLine.Read(parsed, TestSettings.Of()) with { ProbeTimeout = TestTimes.Hang };
-        return await Restoration.RunAsync(settings.Restore!, settings, NullLoggerFactory.Instance, default);
+        return await Restoration.RunAsync(settings.Restore!, settings, input: null, NullLoggerFactory.Instance, default);
     }
 }

@@ -45,7 +45,8 @@ public sealed partial class ReferenceTests
     [Fact]
     public void ServerMetrics_InTheReference_MatchTheInstruments()
     {
-        Assembly[] server = [typeof(DoozerOptions).Assembly, typeof(DoozerGatewayOptions).Assembly, typeof(Setting).Assembly];
+        Assembly[] server =
+            [typeof(DoozerOptions).Assembly, typeof(DoozerGatewayOptions).Assembly, typeof(DoozerEndpointOptions).Assembly];
         var instruments = server.SelectMany(InstrumentsIn).Select(name => name.Replace('.', '_')).ToHashSet();
 
         // The Prometheus exporter appends the unit, or "total" for a counter.

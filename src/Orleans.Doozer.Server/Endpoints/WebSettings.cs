@@ -1,7 +1,7 @@
 using System.Net;
 using Orleans.Doozer.Protocol.Wire;
 
-namespace Doozer.Silo.Web;
+namespace Orleans.Doozer.Server;
 
 /// <summary>The settings of the web UI.</summary>
 /// <param name="Name">The address as it was written.</param>
@@ -10,4 +10,8 @@ namespace Doozer.Silo.Web;
 /// <param name="AllowRemote">Whether other machines may read without signing in.</param>
 /// <param name="HostNames">Additional host names that the web UI accepts.</param>
 internal sealed record WebSettings(
-    ServerAddress Name, IPEndPoint Address, bool IsDefault, bool AllowRemote, IReadOnlyList<string> HostNames);
+    ServerAddress Name, IPEndPoint Address, bool IsDefault, bool AllowRemote, IReadOnlyList<string> HostNames)
+{
+    /// <summary>Gets whether the web UI's host sends the metrics to the collector that the environment names.</summary>
+    public bool PushesMetrics { get; init; } = true;
+}

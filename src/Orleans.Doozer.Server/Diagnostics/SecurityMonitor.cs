@@ -1,13 +1,15 @@
 using System.Diagnostics.Metrics;
+using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
 using Orleans.Doozer.Runtime.Diagnostics;
 
-namespace Doozer.Silo;
+namespace Orleans.Doozer.Server;
 
 /// <summary>
 /// Logs each of the <see cref="SecurityWarnings"/> when it appears and daily after that, because a certificate can expire while
 /// a node runs.
 /// </summary>
-internal sealed partial class SecurityMonitor(SiloSettings settings, TimeProvider time, ILogger<SecurityMonitor> logger)
+internal sealed partial class SecurityMonitor(NodeSettings settings, TimeProvider time, ILogger<SecurityMonitor> logger)
     : BackgroundService
 {
     private static readonly TimeSpan Interval = TimeSpan.FromMinutes(1);

@@ -2,7 +2,7 @@ using System.Globalization;
 using System.Text.RegularExpressions;
 using Orleans.Doozer.Runtime.Diagnostics;
 
-namespace Doozer.Silo;
+namespace Orleans.Doozer.Server;
 
 /// <summary>Warns that a disk is nearly full or not mounted. The node's status reports a disk that is already full.</summary>
 internal static partial class DiskWarnings

@@ -1,8 +1,7 @@
-using Orleans.Doozer;
 using Orleans.Doozer.Runtime;
 using Orleans.Doozer.Security;
 
-namespace Doozer.Silo;
+namespace Orleans.Doozer.Server;
 
 /// <summary>Warns about access tokens that a change of the secret invalidates, before their holders notice.</summary>
 internal static class TokenWarnings

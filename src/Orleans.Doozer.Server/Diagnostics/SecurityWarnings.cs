@@ -1,4 +1,4 @@
-namespace Doozer.Silo;
+namespace Orleans.Doozer.Server;
 
 /// <summary>
 /// Security warnings for the startup log and the cluster status. They name the node, because the status lists the warnings of
@@ -8,7 +8,7 @@ internal static class SecurityWarnings
 {
     private const int ExpiryWarningDays = 14;
 
-    public static IEnumerable<string> Of(SiloSettings settings, TimeProvider time)
+    public static IEnumerable<string> Of(NodeSettings settings, TimeProvider time)
     {
         if (settings.IsInsecure)
         {

@@ -6,7 +6,7 @@ using Orleans.Doozer.Runtime.Node;
 using Orleans.Doozer.Runtime.Requests;
 using Orleans.Doozer.Viewer;
 
-namespace Doozer.Silo;
+namespace Orleans.Doozer.Server;
 
 /// <summary>Reports what a waiting node waits for: on the client port, in the web UI and in the log.</summary>
 internal sealed class StartupReporter : IAsyncDisposable
@@ -15,7 +15,7 @@ internal sealed class StartupReporter : IAsyncDisposable
     // faster, so clients see a refused connection and try another node.
     private static readonly TimeSpan OpenDelay = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan UpdateInterval = TimeSpan.FromSeconds(2);
-    private readonly SiloSettings _settings;
+    private readonly NodeSettings _settings;
     private readonly ClientListener _clients;
     private readonly ViewerNode _viewer;
     private readonly TimeProvider _time;
@@ -27,7 +27,7 @@ internal sealed class StartupReporter : IAsyncDisposable
 
     /// <summary>Starts reporting, which continues until the reporter is disposed.</summary>
     public StartupReporter(
-        SiloSettings settings, NodeStartup startup, ClientListener clients, ViewerNode viewer, TimeProvider time,
+        NodeSettings settings, NodeStartup startup, ClientListener clients, ViewerNode viewer, TimeProvider time,
         Action<string> log, RegisterNode? register = null)
     {
         (_settings, Startup, _clients, _viewer, _time, _log) = (settings, startup, clients, viewer, time, log);
@@ -40,7 +40,7 @@ internal sealed class StartupReporter : IAsyncDisposable
     public NodeStartup Startup { get; }
 
     /// <summary>Creates the startup state of a node that has opened its data but has no silo yet.</summary>
-    public static NodeStartup CreateStartupState(SiloSettings settings, NodeIdentity identity, Func<bool> isDiskFull, string waitsFor)
+    public static NodeStartup CreateStartupState(NodeSettings settings, NodeIdentity identity, Func<bool> isDiskFull, string waitsFor)
     {
         var started = TimeProvider.System.GetTimestamp();
         return new(Status, waitsFor);
@@ -48,7 +48,7 @@ internal sealed class StartupReporter : IAsyncDisposable
         NodeStatus Status() => new()
         {
             Node = identity.Self,
-            Store = "default",
+            Store = settings.Stores[0],
             Address = settings.Name.ToString(),
             HostName = Environment.MachineName,
             Version = typeof(StartupReporter).Assembly.GetName().Version?.ToString(3) ?? "",

@@ -1,0 +1,39 @@
+using Orleans.Doozer.Runtime.Node;
+
+namespace Doozer.Silo;
+
+/// <summary>Runs a restore or a recovery, which prepares a data directory for the next start of its node.</summary>
+internal static class DirectoryPreparation
+{
+    /// <summary>Runs <c>doozerd restore</c> or <c>doozerd recover</c>.</summary>
+    public static Task RunOfflineAsync(SiloSettings settings, CancellationToken cancellationToken)
+    {
+        FenceMarkers.RequireNone(settings.DataDirectory, settings.Restore is not null);
+        settings.CheckWarnings();
+        return RunAsync(settings, cancellationToken);
+    }
+
+    /// <summary>Prepares the directory, and reports the result.</summary>
+    /// <exception cref="SettingsException">The operation does not apply or was not confirmed. Nothing has changed.</exception>
+    public static async Task RunAsync(SiloSettings settings, CancellationToken cancellationToken)
+    {
+        using var loggers = LoggerFactory.Create(logging =>
+        {
+            SiloProcess.AddLogging(logging);
+            logging.AddFilter("Orleans.Doozer", LogLevel.Warning);
+        });
+        var input = Console.IsInputRedirected ? null : Console.In;
+        var result = settings.Restore is { } backup
+            ? await Restoration.RunAsync(backup, settings, input, loggers, cancellationToken)
+            : await Recovery.RunAsync(settings, input, loggers, cancellationToken);
+        await Console.Error.WriteLineAsync($"doozerd: {result}");
+    }
+
+    /// <summary>Asks the operator a question, and determines whether the answer is yes.</summary>
+    public static async Task<bool> ConfirmAsync(string question, TextReader input, CancellationToken cancellationToken)
+    {
+        await Console.Error.WriteAsync($"{question} Type yes or no: ");
+        var answer = await Task.Run(input.ReadLine, cancellationToken).WaitAsync(cancellationToken);
+        return answer?.Trim() == "yes";
+    }
+}

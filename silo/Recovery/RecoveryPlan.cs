@@ -1,0 +1,62 @@
+using System.Globalization;
+using System.Text;
+using Orleans.Doozer.Consensus;
+
+namespace Doozer.Silo;
+
+/// <summary>Another node of the cluster, and whether a node with a new disk answers at its address.</summary>
+internal sealed record OtherNode(NodeId Node, string Address, bool IsReplaced);
+
+/// <summary>The consequences of a recovery, which the operator confirms.</summary>
+internal static class RecoveryPlan
+{
+    public static string Describe(SiloSettings settings, IReadOnlyList<SurvivingStore> stores, List<OtherNode> others, string file)
+    {
+        var text = new StringBuilder("Recovery creates a new cluster from this node's data.\n");
+        foreach (var store in stores)
+        {
+            var name = stores is [{ Name: "default" }] ? "" : $"store {store.Name}: ";
+            text.Append(
+                CultureInfo.InvariantCulture, $"Kept:     {name}{store.Files.Count()} files as of revision {store.View.Revision}.\n");
+            if (store.View.Revision > store.Decided)
+            {
+                text.Append(CultureInfo.InvariantCulture,
+                    $"          The changes after revision {store.Decided} may not have been acknowledged. They are kept.\n");
+            }
+        }
+
+        text.Append("Kept:     the access tokens ('doozer access').\n");
+        text.Append("Missing:  writes that only the lost nodes acknowledged. All locks and leases; "
+            + "their holders must acquire them again.\n");
+        if (settings.Embedded is not null)
+        {
+            text.Append("          A store that is not listed above has no copy on this node, and starts empty.\n");
+        }
+
+        text.Append("Fenced permanently:\n");
+        foreach (var other in others)
+        {
+            text.Append(CultureInfo.InvariantCulture, $"          {other.Node}  {other.Address}  {Describe(settings, other)}\n");
+        }
+
+        text.Append("          If they are only down or unreachable, answer no, and nothing is lost. After a yes, never start them on\n");
+        text.Append("          their old data: they learn that they are fenced only from a running node of the new cluster.\n");
+        if (settings.Embedded is { Address: null })
+        {
+            text.Append("Required: all silos are stopped, and the membership table is empty. This command cannot check either.\n");
+        }
+
+        text.Append(CultureInfo.InvariantCulture, $"Old data: stays in {file}, until you delete it.\n");
+        return text.ToString();
+    }
+
+    private static string Describe(SiloSettings settings, OtherNode other)
+    {
+        if (settings.Embedded is { Address: null })
+        {
+            return "was not checked";
+        }
+
+        return other.IsReplaced ? "its disk was replaced" : "does not answer";
+    }
+}

@@ -1,0 +1,99 @@
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.DependencyInjection.Extensions;
+using Microsoft.Extensions.Diagnostics.HealthChecks;
+using Microsoft.Extensions.Options;
+using Orleans.Configuration;
+using Orleans.Doozer;
+using Orleans.Doozer.Clustering;
+using Orleans.Doozer.Operations.Health;
+using Orleans.Doozer.Runtime;
+using Orleans.Doozer.Runtime.Diagnostics;
+using Orleans.Doozer.Runtime.Node;
+using Orleans.Doozer.Server;
+using Orleans.Doozer.Viewer;
+using Orleans.Doozer.Viewer.Health;
+
+namespace Orleans.Hosting;
+
+/// <summary>Gives a silo that calls <c>AddDoozer()</c> the ports and health checks of <c>doozerd</c>.</summary>
+public static class DoozerServerExtensions
+{
+    /// <summary>Adds the client port and the web UI, for all stores of the silo. Each opens only if it gets an address.</summary>
+    /// <exception cref="OrleansConfigurationException">Thrown at silo startup if an option is invalid.</exception>
+    public static ISiloBuilder AddDoozerEndpoints(this ISiloBuilder builder, Action<DoozerEndpointOptions> configure)
+    {
+        ArgumentNullException.ThrowIfNull(builder);
+        ArgumentNullException.ThrowIfNull(configure);
+        var services = AddNodeState(builder.Services).Configure(configure);
+        services.TryAddEnumerable(ServiceDescriptor.Singleton<ILifecycleParticipant<ISiloLifecycle>, EmbeddedEndpoints>());
+        services.AddHostedService<SecurityMonitor>();
+        services.TryAddSingleton(CreateHooks);
+        services.AddOptions<DoozerOptions>().PostConfigure<IOptions<DoozerEndpointOptions>, IOptions<EndpointOptions>>(
+            (store, endpoints, silo) =>
+            {
+                if (EmbeddedSettings.FindPublishedAddress(endpoints.Value, silo.Value.AdvertisedIPAddress) is { } address)
+                {
+                    store.Address = address;
+                }
+            });
+        return builder;
+    }
+
+    /// <summary>
+    /// Adds this node's own checks, for all its stores: <c>doozer-live</c> with the tag <c>live</c> runs those of
+    /// <c>/livez</c>, and <c>doozer-ready</c> with the tag <c>ready</c> those of <c>/readyz</c>. They need no open port.
+    /// </summary>
+    public static IHealthChecksBuilder AddDoozerNode(this IHealthChecksBuilder builder)
+    {
+        ArgumentNullException.ThrowIfNull(builder);
+        AddNodeState(builder.Services).TryAddSingleton(provider => new LocalNode(
+            provider.GetRequiredService<ViewerNode>(),
+            new DoozerViewerOptions { Cluster = provider.GetRequiredService<NodeSettings>().Identity },
+            TimeProvider.System));
+        return builder.Add(Check("live", HealthCheck.LiveRoute)).Add(Check("ready", HealthCheck.ReadyRoute));
+
+        static HealthCheckRegistration Check(string tag, string route) => new(
+            $"doozer-{tag}",
+            provider => new NodeHealthCheck(
+                route, provider.GetRequiredService<ViewerNode>(), provider.GetRequiredService<LocalNode>()),
+            failureStatus: null,
+            [tag]);
+    }
+
+    private static IServiceCollection AddNodeState(IServiceCollection services)
+    {
+        services.TryAddSingleton<ViewerNode>();
+        services.TryAddSingleton(ReadSettings);
+        services.TryAddEnumerable(ServiceDescriptor.Singleton<ILifecycleParticipant<ISiloLifecycle>, EmbeddedState>());
+        return services;
+    }
+
+    private static NodeSettings ReadSettings(IServiceProvider provider)
+    {
+        if (provider.GetService<NodeIdentity>() is null)
+        {
+            throw new OrleansConfigurationException(
+                "AddDoozerEndpoints and AddDoozerNode need a store in this process. Call AddDoozer() on the silo builder.");
+        }
+
+        var store = provider.GetRequiredService<IOptions<DoozerOptions>>().Value;
+        store.SiloEndpoint ??= provider.GetRequiredService<ILocalSiloDetails>().SiloAddress.Endpoint.ToString();
+        var endpoints = provider.GetRequiredService<IOptions<DoozerEndpointOptions>>().Value;
+        return EmbeddedSettings.Read(endpoints, store, provider.GetService<RegisterNode>()?.Identity);
+    }
+
+    private static HostHooks CreateHooks(IServiceProvider provider)
+    {
+        var settings = provider.GetRequiredService<NodeSettings>();
+        var register = provider.GetService<RegisterNode>();
+
+        // The register depends on the node's options, so its ID cannot be added while those are configured.
+        provider.GetRequiredService<IOptions<DoozerOptions>>().Value.NodeFiles[NodeFileNames.Embedded] = register?.Self.Value ?? "";
+
+        // The stores depend on the hooks, so they are resolved lazily.
+        var stores = new Lazy<IStoreNodes>(provider.GetRequiredService<IStoreNodes>);
+        return new(
+            () => NodeNotices.Of(settings, stores.Value.Get(settings.Stores[0])),
+            () => register?.Acceptors.Select(acceptor => acceptor.Node.Value) ?? []);
+    }
+}

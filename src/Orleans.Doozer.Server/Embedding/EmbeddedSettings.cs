@@ -1,0 +1,131 @@
+using System.Net;
+using Orleans.Doozer.Protocol.Wire;
+using Orleans.Doozer.Security;
+
+namespace Orleans.Doozer.Server;
+
+/// <summary>Validates <see cref="DoozerEndpointOptions"/>, and derives the settings that doozerd reads from its options.</summary>
+internal static class EmbeddedSettings
+{
+    private const string DefaultStore = "default";
+    private const int DefaultWebPort = 8000;
+
+    /// <param name="options">The endpoints' options.</param>
+    /// <param name="store">The node's options, with the address that the node publishes.</param>
+    /// <param name="clustering">The credentials of the membership register, or null.</param>
+    /// <exception cref="OrleansConfigurationException">An option is invalid.</exception>
+    public static NodeSettings Read(DoozerEndpointOptions options, DoozerOptions store, ClusterIdentity? clustering)
+    {
+        var listen = ReadListen(options);
+        var published = ServerAddress.TryParse(store.Address, out var address) ? address : new(Environment.MachineName, 0);
+        var hasPort = listen is not null || options.Web is not null;
+        var settings = new NodeSettings(published, listen)
+        {
+            Identity = hasPort ? ReadIdentity(options, clustering) : null,
+            Web = ReadWeb(options, published.Host),
+            ReadWriteSecret = options.ReadWriteSecret,
+            ReadOnlySecret = options.ReadOnlySecret,
+            ClusterName = store.ClusterName,
+            DataDirectory = store.DataDirectory,
+            Stores = [.. store.Stores.Distinct(StringComparer.Ordinal).OrderBy(name => name != DefaultStore)],
+        };
+        if (settings.IsInsecure && !options.Insecure)
+        {
+            throw Invalid($"Listen {listen} lets other machines connect without authentication. Set DOOZER_SECRET on all silos "
+                + "and clients ('doozer secret' generates one), or set Insecure on a trusted network.");
+        }
+
+        return settings;
+    }
+
+    /// <summary>Returns the address at which other machines reach the client port, or null if they cannot.</summary>
+    /// <remarks>
+    /// Silos on different machines may all listen on the same loopback address. They must not publish it, because a node takes
+    /// over the vote of an unresponsive node that has its address.
+    /// </remarks>
+    public static string? FindPublishedAddress(DoozerEndpointOptions options, IPAddress silo)
+    {
+        if (ReadListen(options) is not { } listen)
+        {
+            return null;
+        }
+
+        if (options.Advertise is { } advertise)
+        {
+            return Parse(nameof(options.Advertise), advertise, listen.Port).ToString();
+        }
+
+        if (IPAddress.IsLoopback(listen.Address) && !IPAddress.IsLoopback(silo))
+        {
+            return null;
+        }
+
+        var isWildcard = listen.Address.Equals(IPAddress.Any) || listen.Address.Equals(IPAddress.IPv6Any);
+        return new ServerAddress($"{(isWildcard ? silo : listen.Address)}", listen.Port).ToString();
+    }
+
+    /// <summary>Creates the error for an invalid option.</summary>
+    public static OrleansConfigurationException Invalid(string problem) => new($"AddDoozerEndpoints: {problem}");
+
+    private static IPEndPoint? ReadListen(DoozerEndpointOptions options) =>
+        options.Listen is { } text ? ParseEndpoint(nameof(options.Listen), text, ServerAddress.DefaultPort) : null;
+
+    private static WebSettings? ReadWeb(DoozerEndpointOptions options, string nodeName)
+    {
+        if (options.Web is not { } text)
+        {
+            return null;
+        }
+
+        if (options.WebHosts.FirstOrDefault(host => Uri.CheckHostName(host) == UriHostNameType.Unknown) is { } invalid)
+        {
+            throw Invalid($"WebHosts '{invalid}' is not a host name. Write it without http:// and without a port.");
+        }
+
+        var address = ParseEndpoint(nameof(options.Web), text, DefaultWebPort);
+        var name = new ServerAddress($"{address.Address}", address.Port);
+        return new(name, address, IsDefault: false, options.WebRemote, [nodeName, .. options.WebHosts]) { PushesMetrics = false };
+    }
+
+    private static ClusterIdentity? ReadIdentity(DoozerEndpointOptions options, ClusterIdentity? clustering)
+    {
+        if (options.Identity is null && clustering is not null)
+        {
+            return clustering;
+        }
+
+        // A token in the environment belongs to the application's client.
+        var settings = options.Identity ?? IdentitySettings.FromEnvironment() with { Token = null, TokenFile = null };
+        if (settings is { Authority: not null, Certificate: null })
+        {
+            throw Invalid("a CA (DOOZER_TLSCA) is set without this silo's certificate. Set DOOZER_TLSCERT and DOOZER_TLSKEY too.");
+        }
+
+        try
+        {
+            return settings.Open();
+        }
+        catch (FormatException exception)
+        {
+            throw Invalid($"{exception.Message}.");
+        }
+    }
+
+    private static IPEndPoint ParseEndpoint(string option, string text, int defaultPort)
+    {
+        var (host, port) = Parse(option, text, defaultPort);
+        if (host.Equals("localhost", StringComparison.OrdinalIgnoreCase))
+        {
+            return new(IPAddress.Loopback, port);
+        }
+
+        return IPAddress.TryParse(host, out var address)
+            ? new(address, port)
+            : throw Invalid($"{option} '{text}' is not an IP address. Write one, such as 10.0.0.2:{port} or 0.0.0.0:{port}.");
+    }
+
+    private static ServerAddress Parse(string option, string text, int defaultPort) =>
+        ServerAddress.ParseNodeSetting(text, defaultPort, out var address) == AddressError.None
+            ? address
+            : throw Invalid($"{option} '{text}' is not an address. Write host:port, such as 127.0.0.1:{defaultPort}.");
+}

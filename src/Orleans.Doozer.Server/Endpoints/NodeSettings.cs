@@ -1,0 +1,36 @@
+using System.Net;
+using Orleans.Doozer.Protocol.Wire;
+using Orleans.Doozer.Security;
+
+namespace Orleans.Doozer.Server;
+
+/// <summary>The validated settings of a node's endpoints, which doozerd and an embedded silo read from different sources.</summary>
+/// <param name="Name">The address by which operators and other nodes know this node.</param>
+/// <param name="Listen">The address of the client port, or null if there is none.</param>
+internal sealed record NodeSettings(ServerAddress Name, IPEndPoint? Listen)
+{
+    /// <summary>Gets the node's certificate and its rules for accepting clients, or null without TLS.</summary>
+    public ClusterIdentity? Identity { get; init; }
+
+    /// <summary>Gets the web UI's settings, or null if it is disabled.</summary>
+    public WebSettings? Web { get; init; }
+
+    public string? ReadWriteSecret { get; init; }
+
+    public string? ReadOnlySecret { get; init; }
+
+    public string ClusterName { get; init; } = "local";
+
+    /// <summary>Gets the data directory, or null for an in-memory node.</summary>
+    public string? DataDirectory { get; init; }
+
+    /// <summary>Gets the names of the stores. The first serves clients that select none, and holds the access tokens.</summary>
+    public IReadOnlyList<string> Stores { get; init; } = ["default"];
+
+    /// <summary>Gets whether other machines can use the client port without authentication.</summary>
+    public bool IsInsecure => Listen is not null && IsExposed(Identity, Listen);
+
+    /// <summary>Determines whether other machines could connect without authentication, which the operator must allow.</summary>
+    public static bool IsExposed(ClusterIdentity? identity, IPEndPoint listen) =>
+        identity is not { AsksOthers: true } && !IPAddress.IsLoopback(listen.Address);
+}

@@ -1,0 +1,74 @@
+using System.Net;
+using Microsoft.AspNetCore.Connections;
+using Microsoft.Extensions.Logging;
+using Orleans.Doozer.Viewer;
+
+namespace Orleans.Doozer.Server;
+
+/// <summary>A node's web UI, with the access rules that follow from the node's settings.</summary>
+/// <param name="Host">The running server.</param>
+/// <param name="Notice">The startup message for the operator.</param>
+internal sealed record WebUi(ViewerHost Host, string Notice) : IAsyncDisposable
+{
+    /// <summary>Starts the web UI.</summary>
+    /// <exception cref="IOException">The address cannot be bound. The message has no remedy, which depends on the host.</exception>
+    public static async Task<WebUi> StartAsync(
+        NodeSettings settings, WebSettings web, ViewerNode node, Action<ILoggingBuilder> logging)
+    {
+        var options = CreateOptions(settings, web);
+
+        // The caller reports a failure to start in one line, so the host's longer report of it is suppressed.
+        var starting = true;
+        try
+        {
+            var host = await ViewerHost.StartAsync(node, options, builder =>
+            {
+                logging(builder);
+                builder.AddFilter("Microsoft.Extensions.Hosting.Internal.Host", level => !starting && level >= LogLevel.Warning);
+            });
+            starting = false;
+            var scheme = options.Identity is null ? "http" : "https";
+            return new(host, $"the web UI is at {scheme}://{web.Name}/{DescribeAccess(settings)}");
+        }
+        catch (IOException exception) when (exception.InnerException is AddressInUseException)
+        {
+            throw new IOException($"the address {web.Name} is in use", exception);
+        }
+    }
+
+    public ValueTask DisposeAsync() => Host.DisposeAsync();
+
+    private static DoozerViewerOptions CreateOptions(NodeSettings settings, WebSettings web)
+    {
+        // Browsers do not trust a certificate derived from a secret, and loopback traffic needs no encryption.
+        var usesHttps = settings.Identity?.Expires is not null || !IPAddress.IsLoopback(web.Address.Address);
+        var options = new DoozerViewerOptions
+        {
+            Address = web.Address,
+            ReadWriteSecret = settings.ReadWriteSecret,
+            ReadOnlySecret = settings.ReadOnlySecret,
+
+            // An account on this machine does not imply knowledge of the cluster's secret.
+            Cluster = settings.Identity,
+            AllowRemote = web.AllowRemote,
+            Identity = usesHttps ? settings.Identity : null,
+            PushesMetrics = web.PushesMetrics,
+        };
+        foreach (var name in web.HostNames)
+        {
+            options.HostNames.Add(name);
+        }
+
+        return options;
+    }
+
+    private static string DescribeAccess(NodeSettings settings)
+    {
+        if (settings.Identity?.Secret is not null)
+        {
+            return " (sign in with the cluster's secret)";
+        }
+
+        return string.IsNullOrEmpty(settings.ReadWriteSecret) ? " (read only; set DOOZER_RWSECRET to allow editing)" : "";
+    }
+}

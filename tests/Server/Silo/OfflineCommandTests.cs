@@ -1,0 +1,199 @@
+using System.Text;
+using Microsoft.Extensions.Logging.Abstractions;
+using Orleans.Doozer.Clustering;
+using Orleans.Doozer.Consensus;
+using Orleans.Doozer.KeyStore;
+using Orleans.Doozer.Operations.Backups;
+using Orleans.Doozer.Runtime.Diagnostics;
+using Orleans.Doozer.Runtime.Node;
+
+namespace Doozer.Silo.Tests;
+
+/// <summary>Tests <c>doozerd restore</c> and <c>doozerd recover</c> on the directory of an embedded silo with two stores.</summary>
+public sealed class OfflineCommandTests : IDisposable
+{
+    private static readonly string[] Stores = ["default", "prices"];
+    private readonly string _root = Directory.CreateTempSubdirectory("doozer-offline-").FullName;
+    private readonly int[] _ports = TestPorts.Take(2);
+
+    private string Data => Path.Combine(_root, "data");
+
+    private string BackupFile => Path.Combine(_root, "backup");
+
+    private string[] SiloOptions =>
+        ["--silo", $"127.0.0.1:{_ports[0]}", "--silos", $"127.0.0.1:{_ports[0]},127.0.0.1:{_ports[1]}"];
+
+    public void Dispose() => Directory.Delete(_root, recursive: true);
+
+    [Fact]
+    public async Task Restore_BackupOfTwoStores_RestoresBothAndListsThemInTheRegister()
+    {
+        await WriteBackupAsync();
+
+        var message = await RunAsync(["restore", BackupFile, .. SiloOptions]);
+
+        Assert.Contains("store prices: restored 1 files", message, StringComparison.Ordinal);
+        var data = await AssertHasBothStoresAsync();
+        Assert.Equal(["doozer:default", "doozer:prices"], data.Register!.Accepted!.Rows.Values.Select(row => row.SiloName));
+        Assert.Null(PeerRules.Validate(new ReadReply(data.Register.Accepted)));
+        Assert.Contains("needs an empty", await RefusalAsync(["restore", BackupFile, .. SiloOptions]), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Restore_ArchiveIsTruncatedOrDamaged_RestoresNothing()
+    {
+        var bytes = await WriteBackupAsync();
+        var damaged = bytes.ToArray();
+        damaged[bytes.AsSpan().IndexOf("in prices"u8)] ^= 1;
+        var truncations = Enumerable.Range(0, bytes.Length / 16).Select(length => bytes[..(length * 16)]);
+
+        foreach (var content in truncations.Append(damaged))
+        {
+            await File.WriteAllBytesAsync(BackupFile, content);
+            var refusal = await RefusalAsync(["restore", BackupFile, .. SiloOptions]);
+
+            Assert.Contains("is not a complete backup", refusal, StringComparison.Ordinal);
+            Assert.False(Directory.Exists(Data));
+        }
+    }
+
+    [Fact]
+    public async Task Restore_NoNodeCanBeProbed_RequiresAConfirmation()
+    {
+        await WriteBackupAsync();
+        string[] external = ["restore", BackupFile, "--external-membership"];
+
+        Assert.Contains("--all-stopped", await RefusalAsync(external), StringComparison.Ordinal);
+        Assert.Contains("--all-stopped", await RefusalAsync(["restore", BackupFile], "no"), StringComparison.Ordinal);
+        Assert.False(Directory.Exists(Data));
+        Assert.Contains("start this silo alone", await RunAsync(external, "yes"), StringComparison.Ordinal);
+        Assert.Null((await AssertHasBothStoresAsync()).Register);
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task ReleasedOptions_DataHasAnotherStore_KeepItAndWarn(bool restores)
+    {
+        await WriteBackupAsync();
+        string[] options = restores ? ["--restore", BackupFile] : ["--recover", "--yes", $"{await MakeSurvivorAsync()}"];
+
+        Assert.Contains("The other stores (prices) are kept", await RunAsync(options), StringComparison.Ordinal);
+        await AssertHasBothStoresAsync();
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Recover_EmbeddedSilo_KeepsBothStoresAndSucceedsTheOldRegister(bool hasOwnDirectory)
+    {
+        var directory = hasOwnDirectory ? Path.Combine(_root, "register") : null;
+        await MakeSurvivorAsync(directory);
+        string[] command = ["recover", .. SiloOptions, .. directory is null ? [] : new[] { "--membership-data", directory }];
+
+        await RunAsync(command, "yes");
+
+        var data = await AssertHasBothStoresAsync();
+        var register = directory is null ? data.Register! : SuccessorRegister.ReadSeparate(directory)!;
+        Assert.True(ClusterIncarnation.Succeeds(register.ClusterId, "register"));
+        Assert.Equal("shop", register.ClusterName);
+        Assert.Contains("nothing is lost", await RefusalAsync(command, "yes"), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Recover_OptionsDoNotFitTheDirectory_NamesTheMissingOption()
+    {
+        await MakeSurvivorAsync(Path.Combine(_root, "register"));
+
+        Assert.Contains("Add --silo and --silos", await RefusalAsync(["recover"], "yes"), StringComparison.Ordinal);
+        Assert.Contains("--membership-data", await RefusalAsync(["recover", .. SiloOptions], "yes"), StringComparison.Ordinal);
+        Assert.Contains("both --silo and --silos", await RefusalAsync(["recover", .. SiloOptions[..2]]), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Recover_AnotherSiloIsRunning_IsRefused()
+    {
+        await MakeSurvivorAsync();
+        await using var other = new RegisterNode(
+            new() { Self = NodeId.Parse("NEW"), ClusterId = "register", ListenEndpoint = new(System.Net.IPAddress.Loopback, _ports[1]) });
+        await other.StartAsync();
+
+        Assert.Contains("stop all silos first", await RefusalAsync(["recover", .. SiloOptions], "yes"), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Dump_DirectoryHasTwoStores_PrintsTheChosenOne()
+    {
+        await MakeSurvivorAsync();
+        using var output = new MemoryStream();
+
+        await StoppedNodeData.PrintAsync(Data, "prices", output, default);
+
+        Assert.Equal("/kept in prices\n", Encoding.UTF8.GetString(output.ToArray()));
+        var unknown = await Assert.ThrowsAsync<SettingsException>(() => StoppedNodeData.PrintAsync(Data, "other", output, default));
+        Assert.Contains("has the stores default, prices", unknown.Message, StringComparison.Ordinal);
+    }
+
+    private static StateMachine CreateStore(string store, NodeId self) => StateMachine.CreateGenesis(
+        [
+            .. ControlFiles.Genesis("local", self, "first", "host", ""), Set("/kept", $"in {store}"),
+            Set("/ctl/node/OTHER/addr", "other"), Set("/ctl/cal/1", "OTHER"),
+            Set("/ctl/node/THIRD/addr", "third"), Set("/ctl/cal/2", "THIRD"),
+        ],
+        new());
+
+    private static Command Set(string path, string text) =>
+        new(null, WriteKind.Set, path, Encoding.UTF8.GetBytes(text), Revision.Clobber);
+
+    private async Task<byte[]> WriteBackupAsync()
+    {
+        using var output = new MemoryStream();
+        await BackupArchive.WriteAsync(
+            Stores,
+            store => Backup.Encode(CreateStore(store, NodeId.Parse("FIRST")).Current, Glob.Everything)
+                .Select(chunk => new ReadOnlyMemory<byte>(chunk)).ToAsyncEnumerable(),
+            bytes => output.WriteAsync(bytes).AsTask());
+        await File.WriteAllBytesAsync(BackupFile, output.ToArray());
+        return output.ToArray();
+    }
+
+    private async Task<NodeId> MakeSurvivorAsync(string? registerDirectory = null)
+    {
+        using var metrics = new DoozerMetrics();
+        using var identity = NodeIdentity.Open(new DoozerOptions { DataDirectory = Data });
+        await using var journal = new NodeJournal(identity, new NodeFault(() => { }), metrics, NullLoggerFactory.Instance);
+        foreach (var store in Stores)
+        {
+            await journal.BootstrapFromStateAsync("old", store, CreateStore(store, identity.Self).CaptureAt(Slot.Zero), default);
+        }
+
+        await journal.BootstrapAsync(join: true, default);
+        using var separate = registerDirectory is null ? null : SqliteRegisterStorage.Open(registerDirectory);
+        var votes = RegisterVotes.Bootstrap(new(separate?.Node ?? identity.Self, $"127.0.0.1:{_ports[0]}"), "register", "shop");
+        await ((IRegisterStorage?)separate ?? new RecordedVotes(journal)).SaveAsync(votes, default);
+        return identity.Self;
+    }
+
+    private async Task<StoppedNodeData> AssertHasBothStoresAsync()
+    {
+        using var identity = NodeIdentity.Open(new DoozerOptions { DataDirectory = Data });
+        var data = await StoppedNodeData.ReadAsync(identity, NullLoggerFactory.Instance);
+        Assert.Equal(["in default", "in prices"], data.Stores.Select(store => Assert.Single(store.Files).Text));
+        Assert.All(data.Stores, store => Assert.Equal([identity.Self], ControlFiles.Voters(store.View)));
+        return data;
+    }
+
+    private async Task<string> RefusalAsync(string[] arguments, string? answer = null) =>
+        (await Assert.ThrowsAsync<SettingsException>(() => RunAsync(arguments, answer))).Message;
+
+    private async Task<string> RunAsync(string[] arguments, string? answer = null)
+    {
+        var parsed = SiloCommandLine.Create().Parse([.. arguments, "-d", Data]);
+        Assert.Empty(parsed.Errors);
+        var settings = SiloCommandLine.Read(parsed, TestSettings.Of()) with { ProbeTimeout = TestTimes.Hang };
+        using var input = answer is null ? null : new StringReader(answer);
+        return settings.Restore is { } file
+            ? await Restoration.RunAsync(file, settings, input, NullLoggerFactory.Instance, default)
+            : await Recovery.RunAsync(settings, input, NullLoggerFactory.Instance, default);
+    }
+}
