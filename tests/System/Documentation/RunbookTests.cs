@@ -2,7 +2,7 @@ namespace Orleans.Doozer.SystemTests.Documentation;
 
 /// <summary>
 /// Runs the shell blocks of the runbooks on three real nodes. The first line of a block names its hosts. Only the host's paths
-/// and the date are substituted, and the test stands in for systemd and for the operator's Ctrl-C.
+/// and the date are substituted, and the test stands in for systemd.
 /// </summary>
 public sealed class RunbookTests
 {
@@ -73,16 +73,6 @@ public sealed class RunbookTests
         else if (line == "systemctl start doozerd")
         {
             node.Start();
-        }
-        else if (line.Contains("exec doozerd", StringComparison.Ordinal))
-        {
-            await using var foreground = new DoozerdProcess(node.Address.Host, node.Port, ["-c", $"exec {command}"])
-            {
-                Program = "/bin/sh",
-                Environment = { ["PATH"] = path },
-            };
-            await foreground.StartAsync();
-            Assert.Equal(0, await foreground.StopAsync());
         }
         else
         {

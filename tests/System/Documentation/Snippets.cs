@@ -1,6 +1,7 @@
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.DataProtection;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
 using Orleans.Configuration;
 
 namespace Orleans.Doozer.SystemTests.Documentation;
@@ -24,5 +25,11 @@ internal static class Snippets
     {
         string[] silos = ["10.0.0.1:23046", "10.0.0.2:23046", "10.0.0.3:23046"];
         silo.UseDoozerClustering(listen: "10.0.0.2:23046", silos);
+    }
+
+    public static async Task BackUpAsync(IHost app, string path)
+    {
+        await using var file = File.Create(path);
+        await app.Services.GetRequiredService<DoozerBackup>().WriteAsync(file);
     }
 }
