@@ -31,7 +31,7 @@ internal static class HostAddress
     /// <summary>Reverses <see cref="Plus"/>.</summary>
     public static ServerAddress Minus(this ServerAddress address, int offset) => address with { Port = address.Port - offset };
 
-    /// <summary>Resolves the host, preferring IPv4.</summary>
+    /// <summary>Resolves the host, as <see cref="AddressChoice.Choose"/> prefers.</summary>
     /// <exception cref="SocketException">The host has no IP address.</exception>
     public static IPEndPoint Resolve(this ServerAddress address)
     {
@@ -42,7 +42,7 @@ internal static class HostAddress
 
         var found = Dns.GetHostAddresses(address.Host);
         return found.Length > 0
-            ? new IPEndPoint(Array.Find(found, one => one.AddressFamily == AddressFamily.InterNetwork) ?? found[0], address.Port)
+            ? new IPEndPoint(AddressChoice.Choose(found, AddressChoice.IsLocal), address.Port)
             : throw new SocketException((int)SocketError.HostNotFound);
     }
 }

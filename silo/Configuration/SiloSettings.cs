@@ -102,6 +102,21 @@ internal sealed record SiloSettings(
     /// <summary>Gets the advertised address of this node's membership register.</summary>
     public string RegisterAddress => new ServerAddress(Name.Host, RegisterPort).ToString();
 
+    /// <summary>Returns the settings of this node at another IP address, after any restore or recovery has run.</summary>
+    public SiloSettings MoveTo(IPAddress next)
+    {
+        return this with
+        {
+            Address = next,
+            Listen = Move(Listen),
+            Web = Web is null ? null : Web with { Address = Move(Web.Address) },
+            Restore = null,
+            Recover = false,
+        };
+
+        IPEndPoint Move(IPEndPoint endpoint) => endpoint.Address.Equals(Address) ? new(next, endpoint.Port) : endpoint;
+    }
+
     /// <summary>Copies the settings to the node's options.</summary>
     public void Apply(DoozerOptions options)
     {

@@ -12,13 +12,17 @@ using Orleans.Doozer.Viewer;
 namespace Doozer.Silo;
 
 /// <summary>
-/// Runs the node's silo, and starts a new one when it must restart. Owns the listeners for users. The web UI stays open for the
-/// life of the process. The <see cref="ClientListener"/> is open only while a <see cref="SiloRun"/> waits for its cluster or
+/// Runs the node's silo, and starts a new one when it must restart. Owns the listeners for users. The web UI stays open across
+/// those restarts. The <see cref="ClientListener"/> is open only while a <see cref="SiloRun"/> waits for its cluster or
 /// serves, because every client treats a refused connection as a reason to try another node.
 /// </summary>
-internal sealed class NodeLifecycle(SiloSettings settings, DoozerMetrics metrics, ViewerNode viewer, ThreadPoolSizer threads)
+internal sealed class NodeLifecycle(
+    SiloSettings settings, DoozerMetrics metrics, ViewerNode viewer, ThreadPoolSizer threads, AddressMonitor address)
 {
     private string? _webNotice;
+
+    /// <summary>Gets the warnings about the node's address.</summary>
+    public IEnumerable<string> AddressWarnings => address.Warnings;
 
     /// <summary>Restores or recovers if requested, then runs silos, one after another, until the node stops.</summary>
     /// <param name="stop">Requests a shutdown.</param>

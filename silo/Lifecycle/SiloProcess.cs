@@ -1,3 +1,4 @@
+using System.Net;
 using Doozer.Silo.Threading;
 using Orleans.Doozer;
 using Orleans.Doozer.Runtime.Diagnostics;
@@ -31,10 +32,7 @@ internal static class SiloProcess
         FenceMarkers.RequireNone(settings.DataDirectory, settings.Restore is not null);
         settings.CheckWarnings();
         var threads = new ThreadPoolSizer(new SystemWorkerPool(), Environment.ProcessorCount);
-        foreach (var port in new[] { settings.Listen.Port, settings.SiloPort, settings.GatewayPort, settings.RegisterPort })
-        {
-            await FreePorts.RequireAsync(new(settings.Listen.Address, port), TimeProvider.System, stop);
-        }
+        await RequirePortsAsync(settings, stop);
 
         // The warnings are printed first, because one of them may explain why the node never finds its peers.
         var notices = settings.Notices
@@ -47,8 +45,63 @@ internal static class SiloProcess
         }
 
         using var metrics = new DoozerMetrics { ExpectedStores = new DoozerOptions().Stores };
+        while (true)
+        {
+            var (isClean, next) = await RunAtAddressAsync(settings, metrics, threads, stop);
+            if (next is null || !isClean || stop.IsCancellationRequested)
+            {
+                return isClean;
+            }
+
+            settings = settings.MoveTo(next);
+            await RequirePortsAsync(settings, stop);
+        }
+    }
+
+    private static async Task RequirePortsAsync(SiloSettings settings, CancellationToken stop)
+    {
+        foreach (var port in new[] { settings.Listen.Port, settings.SiloPort, settings.GatewayPort, settings.RegisterPort })
+        {
+            await FreePorts.RequireAsync(new(settings.Listen.Address, port), TimeProvider.System, stop);
+        }
+    }
+
+    /// <summary>Runs the node until it stops, or until its name resolves to another address.</summary>
+    /// <returns>Whether the node stopped without a fault, and its new address if it must move.</returns>
+    private static async Task<(bool IsClean, IPAddress? Next)> RunAtAddressAsync(
+        SiloSettings settings, DoozerMetrics metrics, ThreadPoolSizer threads, CancellationToken stop)
+    {
         using var viewer = new ViewerNode();
-        return await new NodeLifecycle(settings, metrics, viewer, threads).RunAsync(stop);
+        using var leave = CancellationTokenSource.CreateLinkedTokenSource(stop);
+        var monitor = new AddressMonitor(settings.Name, settings.Address, TimeProvider.System);
+        var move = LeaveOnMoveAsync();
+        var isClean = true;
+        try
+        {
+            isClean = await new NodeLifecycle(settings, metrics, viewer, threads, monitor).RunAsync(leave.Token);
+        }
+        catch (OperationCanceledException) when (leave.IsCancellationRequested && !stop.IsCancellationRequested)
+        {
+            // The node moves before it has served.
+        }
+        finally
+        {
+            await leave.CancelAsync();
+        }
+
+        return (isClean, await move);
+
+        async Task<IPAddress?> LeaveOnMoveAsync()
+        {
+            if (await monitor.WaitForMoveAsync(leave.Token) is not { } next)
+            {
+                return null;
+            }
+
+            Console.Error.WriteLine($"doozerd: {settings.Name.Host} now resolves to {next}, not {settings.Address}; restarting there");
+            await leave.CancelAsync();
+            return next;
+        }
     }
 
     /// <summary>Configures the logging of a component that has no configuration of its own.</summary>

@@ -11,6 +11,7 @@ using Orleans.Doozer.Runtime;
 using Orleans.Doozer.Runtime.Diagnostics;
 using Orleans.Doozer.Runtime.Node;
 using Orleans.Doozer.Viewer;
+using Orleans.Runtime.MembershipService;
 using Orleans.Serialization;
 
 namespace Doozer.Silo;
@@ -105,6 +106,14 @@ internal sealed class SiloRun(
         {
             // Each part of a silo that is stopped during its start fails with an exception of its own.
             return (false, fault.Reason);
+        }
+        catch (OrleansClusterConnectivityCheckFailedException)
+        {
+            // Orleans has tried for minutes, so this is no busy loop. The new silo reads the membership table again.
+            Console.Error.WriteLine("doozerd: cannot join, because an active node does not answer on its silo port; retrying. "
+                + $"Check each node's advertised address, and that its silo port (here {settings.SiloPort}) is open");
+            await app.StopAsync(CancellationToken.None);
+            return (true, fault.Reason);
         }
 
         _store = app.Services.GetRequiredService<IStoreNodes>().Get("default");
@@ -214,7 +223,8 @@ internal sealed class SiloRun(
             var stores = new Lazy<IStoreNodes>(services.GetRequiredService<IStoreNodes>);
             return new HostHooks(
                 () => NodeNotices.Of(settings.Node, stores.Value.Get("default"))
-                    .Concat(NewCluster.WarningsOf(settings, stores.Value.Get("default"))),
+                    .Concat(NewCluster.WarningsOf(settings, stores.Value.Get("default")))
+                    .Concat(lifecycle.AddressWarnings),
                 () => register.Acceptors.Select(acceptor => acceptor.Node.Value))
             {
                 FindReplaced = async cancellationToken => (await register.SurveyAcceptorsAsync(cancellationToken)).Replaced,

@@ -1,0 +1,60 @@
+using System.Net;
+using System.Net.Sockets;
+using Orleans.Doozer.Protocol.Wire;
+
+namespace Doozer.Silo;
+
+/// <summary>
+/// Resolves the node's advertised name again and again. Orleans identifies a silo by the IP address that it had at its start, and
+/// a name server may then still have returned the address of a previous container.
+/// </summary>
+internal sealed class AddressMonitor(ServerAddress name, IPAddress current, TimeProvider time)
+{
+    private static readonly TimeSpan Interval = TimeSpan.FromSeconds(2);
+    private volatile string? _warning;
+
+    /// <summary>Gets a warning for the node's status while its name leads elsewhere.</summary>
+    public IEnumerable<string> Warnings => _warning is { } warning ? [warning] : [];
+
+    /// <summary>Waits until the node must move.</summary>
+    /// <returns>The new address, or null after a cancellation or if the node's address is fixed.</returns>
+    public async Task<IPAddress?> WaitForMoveAsync(CancellationToken cancellationToken)
+    {
+        // A node on loopback needs no secret, so it must not move to an address that other machines reach.
+        if (IPAddress.TryParse(name.Host, out _) || !AddressChoice.IsRoutable(current))
+        {
+            return null;
+        }
+
+        while (true)
+        {
+            await Task.Delay(Interval, time, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            if (cancellationToken.IsCancellationRequested)
+            {
+                return null;
+            }
+
+            if (await CheckAsync(cancellationToken) is { } next)
+            {
+                return next;
+            }
+        }
+    }
+
+    private async Task<IPAddress?> CheckAsync(CancellationToken cancellationToken)
+    {
+        try
+        {
+            var resolved = await Dns.GetHostAddressesAsync(name.Host, cancellationToken).WaitAsync(cancellationToken);
+            _warning = resolved.Length == 0 || resolved.Contains(current) ? null
+                : $"{name} is at {current}, but its name resolves to {resolved[0]}, so others may not reach it; "
+                    + "correct the name, or restart the node to use that address";
+            return AddressChoice.FindMove(current, resolved, AddressChoice.IsLocal);
+        }
+        catch (Exception exception) when (exception is SocketException or OperationCanceledException)
+        {
+            // An outage of the name server is no evidence of a move, and the next check repeats the lookup.
+            return null;
+        }
+    }
+}
