@@ -24,11 +24,26 @@ internal sealed class SessionFactory(CliConsole console)
                 $"cluster \"{uri.ClusterName}\" has no address: add ca=host:port to the URI, or give a boot cluster with -b");
     }
 
+    /// <summary>Fails with a message if OpenSSL is missing. Commands without credentials do not need it.</summary>
+    internal static void RequireOpenSsl()
+    {
+        if (SystemLibraries.FindOpenSslProblem() is { } problem)
+        {
+            throw new CommandException(problem);
+        }
+    }
+
     private ClusterIdentity? ReadIdentity()
     {
+        var settings = IdentitySettings.FromEnvironment(console.Variable);
+        if (settings != new IdentitySettings())
+        {
+            RequireOpenSsl();
+        }
+
         try
         {
-            return SystemCaStore.Without(() => IdentitySettings.FromEnvironment(console.Variable).Open(acceptsToken: true));
+            return SystemCaStore.Without(() => settings.Open(acceptsToken: true));
         }
         catch (FormatException exception)
         {

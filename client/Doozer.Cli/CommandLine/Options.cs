@@ -45,6 +45,8 @@ internal sealed class Options
 
     internal Option<bool> AllStores { get; } = Flag("--all");
 
+    internal Option<string?> Keep { get; } = Value("--keep");
+
     internal Option<bool> Overwrite { get; } = Flag("--overwrite");
 
     internal Option<bool> DryRun { get; } = Flag("--dry-run");
@@ -79,6 +81,7 @@ internal sealed class Options
     {
         Store = parsed.GetValue(Store) is { } store ? ParseStore(store, verb) : null,
         AllStores = parsed.GetValue(AllStores),
+        Keep = parsed.GetValue(Keep) is { } keep ? ParseKeep(keep, verb) : null,
         Json = parsed.GetValue(Json),
         Force = parsed.GetValue(Force),
         HasTimeout = parsed.GetValue(Timeout) is not null,
@@ -111,6 +114,11 @@ internal sealed class Options
         text.Length > 0 && !text.Contains('/', StringComparison.Ordinal) && DoozerPath.IsValid("/" + text)
             ? text
             : throw new UsageException($"bad store \"{ServerError.Printable(text)}\": 'doozer status' lists the stores", verb);
+
+    private static int ParseKeep(string text, string verb) =>
+        int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out int count) && count > 0
+            ? count
+            : throw new UsageException($"bad --keep \"{text}\": give the number of backups to keep, at least 1", verb);
 
     private static int ParseSlot(string text, string verb) =>
         int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out int slot)
@@ -151,6 +159,9 @@ internal sealed record OptionValues(string Uri, string? BootUri, long Revision, 
 
     /// <summary>Back up every store.</summary>
     internal bool AllStores { get; init; }
+
+    /// <summary>The number of backups to keep in a directory; null to write one named file.</summary>
+    internal int? Keep { get; init; }
 
     internal bool Json { get; init; }
 

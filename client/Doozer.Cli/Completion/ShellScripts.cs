@@ -7,15 +7,21 @@ namespace Doozer.Cli.Completion;
 internal static class ShellScripts
 {
     // Bash replaces only the text after the last ':' or '=', so the rest of the word is cut from each candidate.
+    // It passes the command word unexpanded, which may be an alias, a function or a variable.
     private const string Bash = $$"""
         _doozer() {
-            local line=${COMP_LINE:0:COMP_POINT} candidate
+            local line=${COMP_LINE:0:COMP_POINT} program=${1/#\~/$HOME} candidate
+            if (( BASH_VERSINFO[0] > 3 )) && [[ ${BASH_ALIASES[$1]-} ]]; then
+                line=${BASH_ALIASES[$1]}${line#*"$1"}
+                program=${BASH_ALIASES[$1]%% *}
+            fi
+            type -P "$program" >/dev/null || program=doozer
             local word=${line##*[[:space:]\"\']}
             local typed=${word%"$2"}
             COMPREPLY=()
             while IFS= read -r candidate; do
                 COMPREPLY+=("${candidate#"$typed"}")
-            done < <({{Completer.LineVariable}}=$line "$1" {{Completer.CommandName}} 2>/dev/null)
+            done < <({{Completer.LineVariable}}=$line "$program" {{Completer.CommandName}} 2>/dev/null)
             if [[ ${COMPREPLY[0]-} == */ ]]; then
                 compopt -o nospace 2>/dev/null
             fi
@@ -24,6 +30,7 @@ internal static class ShellScripts
 
         """;
 
+    // Installed in fpath, the whole script is the function that the first Tab calls.
     private const string Zsh = $$"""
         #compdef doozer
         _doozer() {
@@ -39,7 +46,11 @@ internal static class ShellScripts
             compadd -- ${candidates:#*/} && result=0
             return result
         }
-        compdef _doozer doozer
+        if [[ ${funcstack[1]-} == _doozer ]]; then
+            _doozer "$@"
+        else
+            compdef _doozer doozer
+        fi
 
         """;
 

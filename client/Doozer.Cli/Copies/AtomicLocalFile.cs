@@ -16,7 +16,7 @@ internal sealed class AtomicLocalFile : IDisposable
         partial = path + ".partial";
         if (Directory.Exists(path))
         {
-            throw new IOException("it is a directory; name a file");
+            throw new IOException("it is a directory; name a file, or add --keep");
         }
 
         var options = new FileStreamOptions

@@ -28,7 +28,8 @@ internal sealed class BackupCommand : Verb
         In a crontab, write \% for %.
 
         The file is renamed into place once it is complete and flushed to disk; an existing
-        file is kept until then. If <file> is -, the backup goes to standard output.
+        file is kept until then. A symbolic link is followed. A pipe or a device is written
+        directly, as is standard output if <file> is -; the summary then goes to standard error.
 
         A backup needs a quorum. Without one, you can still save the data of a surviving
         node by passing its revision, which 'doozer status' prints, to -r:
@@ -53,12 +54,14 @@ internal sealed class BackupCommand : Verb
           4. Give the restored files the owner of the data directory.
           5. Start the nodes as usual, and run 'doozer status --wait'.
 
-          --all  save every store of embedded silos, one after another, in a ZIP archive.
-                 Without it, the backup has one store, and the command names the others
+          --all     save every store of embedded silos, one after another, in a ZIP archive.
+                    Without it, the backup has one store, and the command names the others
+          --keep N  <file> is a directory: save doozer-DATE-TIME.backup there, and then delete
+                    all but the newest N files with such a name
 
         """;
 
-    internal override IEnumerable<Option> OptionsOf(Options options) => [options.AllStores];
+    internal override IEnumerable<Option> OptionsOf(Options options) => [options.AllStores, options.Keep];
 
     internal override async Task<int> RunAsync(VerbContext context, CancellationToken cancellationToken)
     {
@@ -68,6 +71,11 @@ internal sealed class BackupCommand : Verb
             throw new UsageException($"{Name}: --store and -r apply to one store; leave them out, or leave out --all", Name);
         }
 
+        if (context.Path.Length == 0 || (context.Options.Keep is not null && !Directory.Exists(context.Path)))
+        {
+            throw new UsageException($"{Name}: give a file, or with --keep an existing directory", Name);
+        }
+
         var backup = new BackupWriter(context, await context.FindClusterAsync(cancellationToken));
         if (context.Path == StandardOutput)
         {
@@ -75,7 +83,7 @@ internal sealed class BackupCommand : Verb
         }
         else
         {
-            await WriteToFileAsync(context, backup, cancellationToken);
+            await WriteToPathAsync(context, backup, cancellationToken);
         }
 
         if (backup.Omitted.Count > 0)
@@ -85,6 +93,14 @@ internal sealed class BackupCommand : Verb
         }
 
         return ExitCode.Success;
+    }
+
+    private static void ReportOnStandardError(VerbContext context, BackupWriter backup)
+    {
+        foreach (string line in backup.Summary)
+        {
+            context.Console.WriteError(line);
+        }
     }
 
     private static async Task WriteToOutputAsync(VerbContext context, BackupWriter backup, CancellationToken cancellationToken)
@@ -97,28 +113,38 @@ internal sealed class BackupCommand : Verb
             },
             cancellationToken);
         await context.Output.FlushAsync(cancellationToken);
-        foreach (string line in backup.Summary)
-        {
-            context.Console.WriteError(line);
-        }
+        ReportOnStandardError(context, backup);
     }
 
-    private static async Task WriteToFileAsync(VerbContext context, BackupWriter backup, CancellationToken cancellationToken)
+    private static async Task WriteToPathAsync(VerbContext context, BackupWriter backup, CancellationToken cancellationToken)
     {
+        string path = context.Options.Keep is null ? context.Path : BackupTarget.NameIn(context.Path, context.Console.Time.GetUtcNow());
         try
         {
-            using var file = new AtomicLocalFile(context.Path);
+            // Opening a pipe blocks until it has a reader, and Ctrl-C must still stop the command.
+            await using FileStream? stream = await Task.Run(() => BackupTarget.TryOpenStream(path)).WaitAsync(cancellationToken);
+            if (stream is not null)
+            {
+                await backup.WriteAsync(bytes => stream.WriteAsync(bytes, cancellationToken).AsTask(), cancellationToken);
+
+                // The stream may be this program's standard output.
+                ReportOnStandardError(context, backup);
+                return;
+            }
+
+            using var file = new AtomicLocalFile(BackupTarget.Resolve(path));
             await backup.WriteAsync(bytes => file.WriteAsync(bytes, cancellationToken).AsTask(), cancellationToken);
             file.Complete();
+            context.Output.Write(string.Join('\n', backup.Summary) + "\n");
+            if (context.Options.Keep is { } keep)
+            {
+                context.Output.Write($"saved {path}\n");
+                BackupTarget.DeleteOlder(path, keep);
+            }
         }
         catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
         {
-            throw new CommandException($"cannot write {context.Path}: {exception.Message}");
-        }
-
-        foreach (string line in backup.Summary)
-        {
-            context.Output.Write(line + "\n");
+            throw new CommandException($"cannot write {path}: {exception.Message}");
         }
     }
 }

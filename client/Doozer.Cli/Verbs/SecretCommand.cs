@@ -1,3 +1,4 @@
+using Doozer.Cli.Calls;
 using Orleans.Doozer.Security;
 
 namespace Doozer.Cli.Verbs;
@@ -30,6 +31,7 @@ internal sealed class SecretCommand : Verb
 
     internal override Task<int> RunAsync(VerbContext context, CancellationToken cancellationToken)
     {
+        SessionFactory.RequireOpenSsl();
         context.Output.Write(ClusterSecret.Create() + "\n");
         return Task.FromResult(ExitCode.Success);
     }

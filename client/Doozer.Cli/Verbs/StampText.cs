@@ -15,11 +15,24 @@ internal static class StampText
     private const string Unknown = "-";
 
     /// <summary>The author name that this program reports.</summary>
-    internal static string CurrentAuthor { get; } = $"{Environment.UserName}@{Environment.MachineName}";
+    internal static string CurrentAuthor { get; } = $"{ReadUserName()}@{Environment.MachineName}";
 
     internal static string Time(long timeMs) => timeMs == 0
         ? Unknown
         : DateTimeOffset.FromUnixTimeMilliseconds(timeMs).ToString("yyyy-MM-dd'T'HH:mm:ss.fff'Z'", CultureInfo.InvariantCulture);
 
     internal static string Author(string author) => author.Length == 0 ? Unknown : author;
+
+    private static string ReadUserName()
+    {
+        try
+        {
+            return Environment.UserName;
+        }
+        catch (IOException)
+        {
+            // A minimal container image has no /etc/passwd.
+            return "unknown";
+        }
+    }
 }

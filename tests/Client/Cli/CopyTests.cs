@@ -44,6 +44,47 @@ public sealed class CopyTests : IAsyncLifetime
         Assert.Equal((8, 300_000), (copy.Revision.Value, copy.Get("/large").Value.Length));
     }
 
+    [UnixFact("mkfifo")]
+    public async Task Backup_IntoAPipe_StreamsAndKeepsThePipe()
+    {
+        string pipe = Path.Combine(_directory, "upload");
+        await Programs.RunAsync("mkfifo", [pipe]);
+        Task<ProgramResult> reader = Programs.RunAsync("wc", ["-c", pipe]);
+
+        CommandResult result = await RunAsync("", "backup", pipe);
+
+        Assert.Equal((0, ""), (result.ExitCode, result.Output));
+        Assert.Equal($"{(await RunAsync("", "backup", "-")).OutputBytes.Length} {pipe}", (await reader).Output.Trim());
+        Assert.Equal(0, (await Programs.RunAsync("test", ["-p", pipe])).ExitCode);
+    }
+
+    [UnixFact("ln")]
+    public async Task Backup_ThroughALink_ReplacesItsTargetAndKeepsTheLink()
+    {
+        var link = (FileInfo)File.CreateSymbolicLink(Path.Combine(_directory, "latest"), "target");
+
+        Assert.Equal(0, (await RunAsync("", "backup", link.FullName)).ExitCode);
+
+        Assert.Equal("target", new FileInfo(link.FullName).LinkTarget);
+        Assert.Equal((await RunAsync("", "backup", "-")).OutputBytes, await File.ReadAllBytesAsync(Path.Combine(_directory, "target")));
+    }
+
+    [Fact]
+    public async Task Backup_WithKeep_DeletesOnlyTheOldestOfItsOwnFiles()
+    {
+        string[] kept = ["doozer-99990102-000000.backup", "doozer-notes.backup"];
+        foreach (string name in kept.Append("doozer-99990101-000000.backup"))
+        {
+            await File.WriteAllTextAsync(Path.Combine(_directory, name), "");
+        }
+
+        CommandResult result = await RunAsync("", "backup", "--keep", "2", _directory);
+
+        string[] files = [.. Directory.GetFiles(_directory).Order(StringComparer.Ordinal)];
+        Assert.EndsWith($"saved {files[0]}\n", result.Output, StringComparison.Ordinal);
+        Assert.Equal(kept, files[1..].Select(Path.GetFileName));
+    }
+
     [Fact]
     public async Task Backup_PartCorruptedInTransit_KeepsThePreviousFile()
     {
