@@ -49,6 +49,11 @@ internal static class SiloCommand
             return 0;
         }
 
+        if ((SystemLibraries.FindGlibcProblem() ?? SystemLibraries.FindOpenSslProblem()) is { } missing)
+        {
+            return Fail(missing, UsageError);
+        }
+
         try
         {
             var stop = StopSignals.Listen();

@@ -113,7 +113,7 @@ internal static class ProcessLimits
 
     private static string DescribeMemory() => $"this process may use {Memory >> 20} MiB of memory";
 
-    // .NET has raised the soft limit to the hard one.
+    // The JIT's runtime, or else doozerd itself, has raised the soft limit of open files to the hard one.
     private static long ReadLimit(string name, long unlimited)
     {
         const string Limits = "/proc/self/limits";

@@ -37,6 +37,21 @@ public sealed class SmallMachineTests
         Assert.Contains(problem, Assert.Single(node.Log.Split('\n'), line => line.StartsWith("doozerd: ", StringComparison.Ordinal)), StringComparison.Ordinal);
     }
 
+    [SkippableTheory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task Program_OpenSslIsMissing_NamesThePackage(bool isServer)
+    {
+        Skip.IfNot(OperatingSystem.IsLinux() && Environment.IsPrivilegedProcess, "hiding a library needs root on Linux");
+        const string Hide = "for file in /usr/lib/*/libssl.so*; do mount --bind /dev/null $file; done; exec \"$@\"";
+        string[] command = isServer ? [Programs.Doozerd, "--dump"] : [Programs.Doozer, "secret"];
+
+        var result = await Programs.RunAsync("unshare", ["--mount", "sh", "-c", Hide, "sh", .. command]);
+
+        Assert.Equal(isServer ? 1 : 2, result.ExitCode);
+        Assert.Contains("install the package libssl3", result.Error, StringComparison.Ordinal);
+    }
+
     /// <summary>Idle unauthenticated clients gradually take all available connections.</summary>
     [SkippableFact]
     public async Task Doozerd_ConnectionsExceedTheFileDescriptorLimit_KeepsServing()
@@ -67,7 +82,7 @@ public sealed class SmallMachineTests
         }
     }
 
-    /// <summary>All clients share one address, and the process's connection limit equals their number.</summary>
+    /// <summary>All clients share one address, and the hard limit of open files allows exactly their number.</summary>
     [SkippableFact]
     [Trait(Tier.Name, Tier.Scheduled)]
     public async Task Doozerd_FiveThousandClientsHaveTheSecret_ServesThemAndRejectsTheNextWithAReason()
@@ -76,7 +91,7 @@ public sealed class SmallMachineTests
         const int Clients = 5000;
         var (secret, port) = (ClusterSecret.Create(), TestPorts.TakeForDoozerd(1)[0]);
         var identity = ClusterIdentity.FromSecret(secret);
-        await using var node = new DoozerdProcess("127.0.0.1", port, ["-l", $"127.0.0.1:{port}", "-w", "false", "--memory"]) { Wrapper = ["prlimit", $"--nofile={360 + (3 * Clients)}"] };
+        await using var node = new DoozerdProcess("127.0.0.1", port, ["-l", $"127.0.0.1:{port}", "-w", "false", "--memory"]) { Wrapper = ["prlimit", $"--nofile=1024:{360 + (3 * Clients)}"] };
         node.Environment["DOOZER_SECRET"] = secret;
         await node.StartAsync();
         var clients = new WireConnection[Clients];
