@@ -1,0 +1,168 @@
+# Run with: promtool test rules alerts.test.yml
+# In each test, db1 has the problem and db2 does not.
+rule_files: [alerts.yml]
+tests:
+  - interval: 1m
+    input_series:
+      - { series: 'up{job="doozer",instance="db1"}', values: 0+0x30 }
+      - { series: 'up{job="doozer",instance="db2"}', values: 1+0x30 }
+    alert_rule_test:
+      - eval_time: 25m
+        alertname: DoozerNodeDown
+        exp_alerts:
+          - exp_labels: { severity: warning, instance: db1, job: doozer }
+            exp_annotations:
+              summary: "db1 cannot be scraped."
+              description: "Start the node, or check its web port and the token."
+  - interval: 1m
+    input_series:
+      - { series: 'doozer_leader_known{instance="db1"}', values: 0+0x30 }
+      - { series: 'doozer_leader_known{instance="db2"}', values: 1+0x30 }
+    alert_rule_test:
+      - eval_time: 25m
+        alertname: DoozerNoLeader
+        exp_alerts:
+          - exp_labels: { severity: critical, instance: db1 }
+            exp_annotations:
+              summary: "db1 knows no leader."
+              description: "Run 'doozer status'; a majority of the voters may be down."
+  - interval: 1m
+    input_series:
+      - { series: 'doozer_writable{instance="db1"}', values: 0+0x30 }
+      - { series: 'doozer_writable{instance="db2"}', values: 1+0x30 }
+    alert_rule_test:
+      - eval_time: 25m
+        alertname: DoozerNotWritable
+        exp_alerts:
+          - exp_labels: { severity: critical, instance: db1 }
+            exp_annotations:
+              summary: "db1 cannot accept writes."
+              description: "Run 'doozer status', which names the cause."
+  - interval: 1m
+    input_series:
+      - { series: 'doozer_voters_missing{instance="db1"}', values: 1+0x30 }
+      - { series: 'doozer_voters_missing{instance="db2"}', values: 0+0x30 }
+    alert_rule_test:
+      - eval_time: 25m
+        alertname: DoozerVoterMissing
+        exp_alerts:
+          - exp_labels: { severity: warning, instance: db1 }
+            exp_annotations:
+              summary: "db1 cannot reach every voter."
+              description: "Start or replace the missing voter before another one fails."
+  - interval: 1m
+    input_series:
+      - { series: 'doozer_joined{instance="db1"}', values: 0+0x30 }
+      - { series: 'doozer_joined{instance="db2"}', values: 1+0x30 }
+    alert_rule_test:
+      - eval_time: 25m
+        alertname: DoozerNotJoined
+        exp_alerts:
+          - exp_labels: { severity: warning, instance: db1 }
+            exp_annotations:
+              summary: "db1 has not copied the store."
+              description: "Run 'doozer status', which shows what the node waits for."
+  - interval: 1m
+    input_series:
+      - { series: 'doozer_behind{instance="db1"}', values: 1+0x30 }
+      - { series: 'doozer_behind{instance="db2"}', values: 0+0x30 }
+    alert_rule_test:
+      - eval_time: 25m
+        alertname: DoozerBehind
+        exp_alerts:
+          - exp_labels: { severity: warning, instance: db1 }
+            exp_annotations:
+              summary: "db1 is not catching up."
+              description: "Check its disk and its network link."
+  - interval: 1m
+    input_series:
+      - { series: 'doozer_disk_healthy{instance="db1"}', values: 0+0x30 }
+      - { series: 'doozer_disk_healthy{instance="db2"}', values: 1+0x30 }
+    alert_rule_test:
+      - eval_time: 25m
+        alertname: DoozerDiskUnhealthy
+        exp_alerts:
+          - exp_labels: { severity: warning, instance: db1 }
+            exp_annotations:
+              summary: "The disk of db1 is slow, full or failing."
+              description: "Free space, or replace the disk."
+  - interval: 1m
+    input_series:
+      - { series: 'doozer_disk_free_bytes{instance="db1"}', values: 100000000+0x30 }
+      - { series: 'doozer_disk_free_bytes{instance="db2"}', values: 900000000+0x30 }
+    alert_rule_test:
+      - eval_time: 25m
+        alertname: DoozerDiskAlmostFull
+        exp_alerts:
+          - exp_labels: { severity: warning, instance: db1 }
+            exp_annotations:
+              summary: "The disk of db1 has less than 256 MiB left."
+              description: "Free space. The node stops voting at 32 MiB."
+  - interval: 1m
+    input_series:
+      - { series: 'doozer_store_bytes{instance="db1"}', values: 90+0x30 }
+      - { series: 'doozer_store_bytes{instance="db2"}', values: 10+0x30 }
+      - { series: 'doozer_store_bytes_max{instance="db1"}', values: 100+0x30 }
+      - { series: 'doozer_store_bytes_max{instance="db2"}', values: 100+0x30 }
+    alert_rule_test:
+      - eval_time: 25m
+        alertname: DoozerStoreAlmostFull
+        exp_alerts:
+          - exp_labels: { severity: warning, instance: db1 }
+            exp_annotations:
+              summary: "The store is over 80% of its limit on db1."
+              description: "Delete files, or give the nodes more memory."
+  - interval: 1m
+    input_series:
+      - { series: 'doozer_write_duration_seconds_count{outcome="ok",instance="db1"}', values: 0+10x30 }
+      - { series: 'doozer_write_duration_seconds_count{outcome="ok",instance="db2"}', values: 0+10x30 }
+      - { series: 'doozer_write_duration_seconds_count{outcome="Unavailable",instance="db1"}', values: 0+10x30 }
+      - { series: 'doozer_write_duration_seconds_count{outcome="Unavailable",instance="db2"}', values: 0+0x30 }
+    alert_rule_test:
+      - eval_time: 25m
+        alertname: DoozerWritesFailing
+        exp_alerts:
+          - exp_labels: { severity: warning, instance: db1 }
+            exp_annotations:
+              summary: "Over 5% of the writes at db1 fail."
+              description: "Run 'doozer status', and read the node's log."
+  - interval: 1m
+    input_series:
+      - { series: 'doozer_leader_changes_total{instance="db1"}', values: 0+2x30 }
+      - { series: 'doozer_leader_changes_total{instance="db2"}', values: 3+0x30 }
+    alert_rule_test:
+      - eval_time: 25m
+        alertname: DoozerLeaderChangesOften
+        exp_alerts:
+          - exp_labels: { severity: warning, instance: db1 }
+            exp_annotations:
+              summary: "db1 sees frequent leader changes."
+              description: "Look for stalls of the hosts, the disks or the network."
+  - interval: 1m
+    input_series:
+      - { series: 'doozer_journal_sync_duration_seconds_bucket{le="0.05",instance="db1"}', values: 0+1x30 }
+      - { series: 'doozer_journal_sync_duration_seconds_bucket{le="0.05",instance="db2"}', values: 0+10x30 }
+      - { series: 'doozer_journal_sync_duration_seconds_bucket{le="1",instance="db1"}', values: 0+10x30 }
+      - { series: 'doozer_journal_sync_duration_seconds_bucket{le="1",instance="db2"}', values: 0+10x30 }
+      - { series: 'doozer_journal_sync_duration_seconds_bucket{le="+Inf",instance="db1"}', values: 0+10x30 }
+      - { series: 'doozer_journal_sync_duration_seconds_bucket{le="+Inf",instance="db2"}', values: 0+10x30 }
+    alert_rule_test:
+      - eval_time: 25m
+        alertname: DoozerSlowDisk
+        exp_alerts:
+          - exp_labels: { severity: warning, instance: db1 }
+            exp_annotations:
+              summary: "The p99 of fsync on db1 exceeds 100 ms."
+              description: "Give the node a faster disk, or one of its own."
+  - interval: 1m
+    input_series:
+      - { series: 'doozer_certificate_remaining_seconds{instance="db1"}', values: 86400+0x30 }
+      - { series: 'doozer_certificate_remaining_seconds{instance="db2"}', values: 8640000+0x30 }
+    alert_rule_test:
+      - eval_time: 25m
+        alertname: DoozerCertificateExpiring
+        exp_alerts:
+          - exp_labels: { severity: warning, instance: db1 }
+            exp_annotations:
+              summary: "The certificate of db1 expires within 14 days."
+              description: "Replace the file, which reloads automatically."

@@ -1,0 +1,98 @@
+# Prometheus alert rules for nodes that are scraped as the job "doozer". alerts.test.yml tests them.
+groups:
+  - name: doozer
+    rules:
+      - alert: DoozerNodeDown
+        expr: up{job="doozer"} == 0
+        for: 2m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} cannot be scraped."
+          description: "Start the node, or check its web port and the token."
+      - alert: DoozerNoLeader
+        expr: doozer_leader_known == 0
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: "{{ $labels.instance }} knows no leader."
+          description: "Run 'doozer status'; a majority of the voters may be down."
+      - alert: DoozerNotWritable
+        expr: doozer_writable == 0
+        for: 2m
+        labels: { severity: critical }
+        annotations:
+          summary: "{{ $labels.instance }} cannot accept writes."
+          description: "Run 'doozer status', which names the cause."
+      - alert: DoozerVoterMissing
+        expr: doozer_voters_missing > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} cannot reach every voter."
+          description: "Start or replace the missing voter before another one fails."
+      - alert: DoozerNotJoined
+        expr: doozer_joined == 0
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} has not copied the store."
+          description: "Run 'doozer status', which shows what the node waits for."
+      - alert: DoozerBehind
+        expr: doozer_behind == 1
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} is not catching up."
+          description: "Check its disk and its network link."
+      - alert: DoozerDiskUnhealthy
+        expr: doozer_disk_healthy == 0
+        for: 2m
+        labels: { severity: warning }
+        annotations:
+          summary: "The disk of {{ $labels.instance }} is slow, full or failing."
+          description: "Free space, or replace the disk."
+      - alert: DoozerDiskAlmostFull
+        expr: doozer_disk_free_bytes < 256 * 1024 * 1024
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "The disk of {{ $labels.instance }} has less than 256 MiB left."
+          description: "Free space. The node stops voting at 32 MiB."
+      - alert: DoozerStoreAlmostFull
+        expr: doozer_store_bytes / doozer_store_bytes_max > 0.8
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: "The store is over 80% of its limit on {{ $labels.instance }}."
+          description: "Delete files, or give the nodes more memory."
+      - alert: DoozerWritesFailing
+        expr: |-
+          sum by (instance) (rate(doozer_write_duration_seconds_count{outcome=~"Unavailable|OutcomeUnknown|ReadOnly|LimitExceeded"}[5m]))
+            / sum by (instance) (rate(doozer_write_duration_seconds_count[5m])) > 0.05
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "Over 5% of the writes at {{ $labels.instance }} fail."
+          description: "Run 'doozer status', and read the node's log."
+      - alert: DoozerLeaderChangesOften
+        expr: increase(doozer_leader_changes_total[15m]) > 6
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} sees frequent leader changes."
+          description: "Look for stalls of the hosts, the disks or the network."
+      - alert: DoozerSlowDisk
+        expr: |-
+          histogram_quantile(0.99, sum by (instance, le) (rate(doozer_journal_sync_duration_seconds_bucket[5m]))) > 0.1
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: "The p99 of fsync on {{ $labels.instance }} exceeds 100 ms."
+          description: "Give the node a faster disk, or one of its own."
+      - alert: DoozerCertificateExpiring
+        expr: doozer_certificate_remaining_seconds < 14 * 86400
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: "The certificate of {{ $labels.instance }} expires within 14 days."
+          description: "Replace the file, which reloads automatically."
