@@ -20,9 +20,6 @@
 
 x-doozerd: &doozerd
   image: orleans-doozer:local
-  build:
-    context: .
-    dockerfile: silo/Dockerfile
   user: "1654:1654"
   restart: unless-stopped
   read_only: true
@@ -38,6 +35,10 @@ x-doozerd: &doozerd
 services:
   doozer1:
     <<: *doozerd
+    # Only one service builds the image, because concurrent builds of one tag can fail.
+    build:
+      context: .
+      dockerfile: silo/Dockerfile
     hostname: doozer1
     command: ["-l", "doozer1:8046", "-w", "doozer1:8000", "-d", "/data", "-a", "doozer1:8046", "-a", "doozer2:8046", "-a", "doozer3:8046"]
     environment:

@@ -20,17 +20,25 @@ jobs:
     strategy:
       matrix:
         include:
-          # A native program needs the glibc that it was linked against, so Linux builds use the oldest runner.
-          - { name: linux-x64, os: ubuntu-22.04, steps: packages programs image }
-          - { name: linux-arm64, os: ubuntu-22.04-arm, steps: programs image }
+          # A native program needs the glibc that it was linked against, so Linux builds run in a container with an old one.
+          - { name: linux-x64, os: ubuntu-24.04, container: "ubuntu:22.04", steps: packages programs }
+          - { name: linux-arm64, os: ubuntu-24.04-arm, container: "ubuntu:22.04", steps: programs }
+          - { name: image-x64, os: ubuntu-24.04, steps: image }
+          - { name: image-arm64, os: ubuntu-24.04-arm, steps: image }
           - { name: osx-arm64, os: macos-15, steps: programs }
           - { name: osx-x64, os: macos-15-intel, steps: programs }
           - { name: win-x64, os: windows-2025, steps: programs }
           - { name: win-arm64, os: windows-11-arm, steps: programs }
     name: build ${{ matrix.name }}
     runs-on: ${{ matrix.os }}
+    container: ${{ matrix.container }}
     timeout-minutes: 45
     steps:
+      - if: matrix.container
+        run: |
+          apt-get update
+          apt-get install -y --no-install-recommends ca-certificates clang curl git libicu70 zlib1g-dev
+          git config --system --add safe.directory "$GITHUB_WORKSPACE"
       - uses: actions/checkout@v5
       - uses: actions/setup-dotnet@v5
         with:

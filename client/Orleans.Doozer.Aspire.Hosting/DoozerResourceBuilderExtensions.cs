@@ -43,8 +43,9 @@ public static class DoozerResourceBuilderExtensions
         }
 
         var generated = new GenerateParameterDefault { MinLength = SecretLength, Special = false };
-        var shared = secret?.Resource
-            ?? ParameterResourceBuilderExtensions.CreateGeneratedParameter(builder, $"{name}-secret", secret: true, generated);
+
+        // The dashboard shows only the parameters that are in the model, and the CLI's user needs this one.
+        var shared = (secret ?? builder.AddParameter($"{name}-secret", generated, secret: true)).Resource;
         var reserved = new PortReservations();
         var cluster = new DoozerResource(name, builder.AppHostDirectory, shared)
         {

@@ -29,6 +29,18 @@ public sealed class GrainAccessTests(OverOrleans shared) : IClassFixture<OverOrl
         Assert.Equal(DoozerErrorCode.AccessDenied, error.Code);
     }
 
+    /// <summary>Orleans forwards a client's cancellation through an internal grain extension.</summary>
+    [Fact]
+    public async Task Cancellation_ExternalClient_ReachesTheDirectoryGrain()
+    {
+        var extension = Type.GetType("Orleans.Runtime.IGrainCallCancellationExtension, Orleans.Core", throwOnError: true)!;
+        var cancel = Assert.Single(extension.GetMethods());
+        var grain = (await External.GetDirectoryAsync("/canceled")).AsReference(extension);
+        object?[] unknownCall = [.. cancel.GetParameters().Select(parameter => Activator.CreateInstance(parameter.ParameterType))];
+
+        Assert.Null(await Record.ExceptionAsync(() => ((ValueTask)cancel.Invoke(grain, unknownCall)!).AsTask()));
+    }
+
     [Fact]
     public async Task Store_ExternalClient_IsServed()
     {

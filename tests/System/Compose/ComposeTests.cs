@@ -17,13 +17,13 @@ public sealed class ComposeTests
     {
         var compose = ComposeFile.Read();
         Assert.Equal(["doozer1", "doozer2", "doozer3"], compose.Services.Keys.Order());
+        var build = Assert.Single(compose.Services.Values, service => service.Build.Dockerfile.Length > 0).Build;
+        Assert.True(File.Exists(Path.Combine(Programs.Root, build.Context, build.Dockerfile)));
 
         foreach (var (name, service) in compose.Services)
         {
             Assert.Equal(name, service.Hostname);
             Assert.NotEmpty(service.Image);
-            Assert.True(Directory.Exists(Path.Combine(Programs.Root, service.Build.Context)));
-            Assert.True(File.Exists(Path.Combine(Programs.Root, service.Build.Context, service.Build.Dockerfile)));
             Assert.Equal("unless-stopped", service.Restart);
             Assert.Matches("^[1-9][0-9]*s$", service.StopGracePeriod);
             Assert.All(

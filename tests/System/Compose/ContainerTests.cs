@@ -3,7 +3,7 @@ namespace Orleans.Doozer.SystemTests.Compose;
 /// <summary>Runs the unmodified docker-compose.yml on a real Docker engine.</summary>
 public sealed class ContainerTests
 {
-    private static readonly string[] Containers = ["doozer_doozer1_1", "doozer_doozer2_1", "doozer_doozer3_1"];
+    private const int Nodes = 3;
 
     [SkippableFact]
     [Trait(Tier.Name, Tier.Scheduled)]
@@ -20,21 +20,22 @@ public sealed class ContainerTests
         await WaitUntilHealthyAsync(engine);
         string[] fromHost = ["-a", "doozer:?ca=127.0.0.1:8046&ca=127.0.0.1:8047&ca=127.0.0.1:8048"];
         await engine.DoozerAsync([.. fromHost, "add", "/app/colour", "blue"]);
-        await engine.RunAsync("docker", "kill", Containers[0]);
-        Assert.Equal("blue", await engine.RunAsync("docker", "exec", Containers[1], "doozer", "get", "/app/colour"));
+        await engine.ComposeAsync("kill", "doozer1");
+        Assert.Equal("blue", await engine.ComposeAsync("exec", "-T", "doozer2", "doozer", "get", "/app/colour"));
         await engine.ComposeAsync("up", "-d", "--no-build");
         await WaitUntilHealthyAsync(engine);
         Assert.Contains("3 of 3 voters reachable", await engine.DoozerAsync([.. fromHost, "status"]), StringComparison.Ordinal);
 
+        var containers = Lines(await engine.ComposeAsync("ps", "-q"));
         await engine.ComposeAsync("stop");
-        Assert.Equal("0 0 0", string.Join(' ', Lines(await engine.RunAsync("docker", ["inspect", "-f", "{{.State.ExitCode}}", .. Containers]))));
+        Assert.Equal("0 0 0", string.Join(' ', Lines(await engine.RunAsync("docker", ["inspect", "-f", "{{.State.ExitCode}}", .. containers]))));
     }
 
     private static async Task WaitUntilHealthyAsync(DockerEngine engine)
     {
         try
         {
-            await Wait.UntilAsync(async () => Lines(await engine.RunAsync("docker", "ps", "-q", "--filter", "health=healthy")).Length == Containers.Length, "all containers are healthy", TimeSpan.FromMinutes(3));
+            await Wait.UntilAsync(async () => Lines(await engine.RunAsync("docker", "ps", "-q", "--filter", "health=healthy")).Length == Nodes, "all containers are healthy", TimeSpan.FromMinutes(3));
         }
         catch (TimeoutException)
         {

@@ -29,7 +29,12 @@ internal sealed partial class DockerEngine : IAsyncDisposable
     /// <returns>Null if Docker is not installed or cannot be started.</returns>
     public static async Task<DockerEngine?> TryStartAsync()
     {
-        if (!Environment.IsPrivilegedProcess || (await Programs.RunAsync("sh", ["-c", "command -v dockerd docker docker-compose ip unshare nsenter"])).ExitCode != 0)
+        // Given several names, dash's "command -v" checks only the first.
+        const string HasTools = """
+            for tool in dockerd docker ip unshare nsenter; do command -v $tool || exit; done
+            docker compose version || command -v docker-compose
+            """;
+        if (!Environment.IsPrivilegedProcess || (await Programs.RunAsync("sh", ["-c", HasTools])).ExitCode != 0)
         {
             return null;
         }
@@ -84,9 +89,13 @@ internal sealed partial class DockerEngine : IAsyncDisposable
         await RunAsync("sh", ["-c", $"tar -C {root} -c . | docker import \"$@\" - {image}", "sh", .. changes.SelectMany(change => new[] { "-c", change })]);
     }
 
-    /// <summary>Runs docker-compose on the repository's file.</summary>
-    public Task<string> ComposeAsync(params string[] arguments) =>
-        RunAsync("docker-compose", ["-f", Path.Combine(Programs.Root, "docker-compose.yml"), "-p", "doozer", .. arguments]);
+    /// <summary>Runs Compose on the repository's file, as Docker's plugin or else as a separate program.</summary>
+    public async Task<string> ComposeAsync(params string[] arguments)
+    {
+        string[] options = ["-f", Path.Combine(Programs.Root, "docker-compose.yml"), "-p", "doozer", .. arguments];
+        var hasPlugin = (await TryAsync("docker", "compose", "version")).ExitCode == 0;
+        return await (hasPlugin ? RunAsync("docker", ["compose", .. options]) : RunAsync("docker-compose", options));
+    }
 
     /// <summary>Runs doozer in the network namespace where the containers' ports are published.</summary>
     /// <returns>The program's output.</returns>
