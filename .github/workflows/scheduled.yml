@@ -19,4 +19,8 @@ jobs:
       - uses: actions/setup-dotnet@v5
         with:
           global-json-file: global.json
+      # The Kubernetes drill takes its programs from conda-forge.
+      - uses: mamba-org/setup-micromamba@v2
+        with:
+          init-shell: none
       - run: sudo --preserve-env=PATH,DOTNET_ROOT .ci/scheduled

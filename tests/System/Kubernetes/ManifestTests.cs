@@ -3,10 +3,10 @@ extern alias doozerd;
 using doozerd::Doozer.Silo;
 using YamlDotNet.RepresentationModel;
 
-namespace Orleans.Doozer.SystemTests.Compose;
+namespace Orleans.Doozer.SystemTests.Kubernetes;
 
 /// <summary>Checks the Kubernetes manifest without a cluster: doozerd's settings and how the nodes discover each other.</summary>
-public sealed class KubernetesTests
+public sealed class ManifestTests
 {
     private static readonly YamlStream Manifest = Read();
 
@@ -20,7 +20,9 @@ public sealed class KubernetesTests
         Assert.Equal(Text(service, "metadata", "name"), Text(set, "spec", "serviceName"));
 
         var container = ((YamlSequenceNode)Node(set, "spec", "template", "spec", "containers")).Children[0];
-        var args = ((YamlSequenceNode)Node(container, "args")).Select(arg => $"{arg}".Replace("$(NAME)", $"{name}-1", StringComparison.Ordinal)).ToArray();
+        var args = ((YamlSequenceNode)Node(container, "args"))
+            .Select(arg => $"{arg}".Replace("$(NAME)", $"{name}-1", StringComparison.Ordinal))
+            .Select(arg => arg.Replace("$(DOMAIN)", Text(service, "metadata", "name"), StringComparison.Ordinal)).ToArray();
         var result = SiloCommandLine.Create().Parse(args);
         Assert.Empty(result.Errors);
         var given = new GivenSettings(result, TestSettings.Of());
@@ -38,7 +40,7 @@ public sealed class KubernetesTests
     [Fact]
     public void Manual_AboutKubernetes_NamesWhatTheManifestNeeds()
     {
-        var sentences = File.ReadAllText(Path.Combine(Programs.Root, "docs/operations/deployment.md"));
+        var sentences = File.ReadAllText(Path.Combine(Programs.Root, "docs/operations/kubernetes.md"));
 
         Assert.Contains($"`podManagementPolicy: {Text(Find("StatefulSet"), "spec", "podManagementPolicy")}`", sentences, StringComparison.Ordinal);
         Assert.Contains($"`publishNotReadyAddresses: {Text(Find("Service"), "spec", "publishNotReadyAddresses")}`", sentences, StringComparison.Ordinal);
@@ -47,7 +49,7 @@ public sealed class KubernetesTests
     private static YamlStream Read()
     {
         var stream = new YamlStream();
-        using var text = File.OpenText(Path.Combine(Programs.Root, "silo/kubernetes.yaml"));
+        using var text = File.OpenText(Path.Combine(Programs.Root, "silo/kubernetes/base/nodes.yaml"));
         stream.Load(text);
         return stream;
     }

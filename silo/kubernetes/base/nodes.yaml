@@ -1,14 +1,4 @@
-# Three nodes in Kubernetes, each with its own volume:
-#
-#   docker build -f silo/Dockerfile -t REGISTRY/orleans-doozer:0.1.0 .
-#   docker push REGISTRY/orleans-doozer:0.1.0       # then set `image` below
-#   kubectl create secret generic doozer --from-literal=secret=$(doozer secret)
-#   kubectl apply -f silo/kubernetes.yaml
-#   kubectl exec doozer-0 -- doozer status
-#   kubectl port-forward doozer-0 8000      # the web UI at https://localhost:8000; sign in with the secret
-#
-# Applications in the same namespace use doozer:?ca=doozer-0.doozer&ca=doozer-1.doozer&ca=doozer-2.doozer and the same secret.
-
+# The nodes, each with its own volume. Change the settings in ../cluster/kustomization.yaml, not here.
 apiVersion: v1
 kind: Service
 metadata:
@@ -34,8 +24,10 @@ spec:
   replicas: 3
   # A new cluster bootstraps only when all its nodes are running. With OrderedReady, the first pod would wait forever.
   podManagementPolicy: Parallel
-  # An upgraded node votes again after about 10 s. The next pod must not stop before that.
-  minReadySeconds: 15
+  # With Parallel, a rolling update would stop the next pod although another one is down. docs/operations/kubernetes.md has the
+  # safe procedure.
+  updateStrategy:
+    type: OnDelete
   selector:
     matchLabels:
       app: doozer
@@ -46,12 +38,15 @@ spec:
     spec:
       # doozerd does not use the service variables.
       enableServiceLinks: false
+      automountServiceAccountToken: false
       terminationGracePeriodSeconds: 30
       securityContext:
         runAsNonRoot: true
         runAsUser: 1654
         runAsGroup: 1654
         fsGroup: 1654
+        seccompProfile:
+          type: RuntimeDefault
       affinity:
         podAntiAffinity:
           preferredDuringSchedulingIgnoredDuringExecution:
@@ -63,27 +58,47 @@ spec:
                     app: doozer
       containers:
         - name: doozerd
-          image: orleans-doozer:local
+          image: orleans-doozer
+          securityContext:
+            allowPrivilegeEscalation: false
+            readOnlyRootFilesystem: true
+            capabilities:
+              drop: [ALL]
           args:
             # Listen on all interfaces, because 'kubectl port-forward' connects to the pod's loopback address.
             - -l
             - 0.0.0.0:8046
+            # Only the full name is in the pod's /etc/hosts. For any other, a name server may return the previous pod's address.
             - --advertise
-            - $(NAME).doozer
+            - $(NAME).$(DOMAIN)
             - -w
             - 0.0.0.0:8000
+            - --web-host
+            - doozer
+            - --web-host
+            - $(DOMAIN)
             - -d
             - /data/node
+            # Further replicas are not on this list, and only join.
             - -a
-            - doozer-0.doozer,doozer-1.doozer,doozer-2.doozer
+            - doozer-0.$(DOMAIN),doozer-1.$(DOMAIN),doozer-2.$(DOMAIN)
+          envFrom:
+            - configMapRef:
+                name: doozer
           env:
             - name: NAME
               valueFrom:
                 fieldRef:
                   fieldPath: metadata.name
+            - name: NAMESPACE
+              valueFrom:
+                fieldRef:
+                  fieldPath: metadata.namespace
+            - name: DOMAIN
+              value: doozer.$(NAMESPACE).svc.$(CLUSTER_DOMAIN)
             # For 'kubectl exec'.
             - name: DOOZER_URI
-              value: doozer:?ca=$(NAME).doozer
+              value: doozer:?ca=doozer-0.doozer&ca=doozer-1.doozer&ca=doozer-2.doozer
             - name: DOOZER_SECRET
               valueFrom:
                 secretKeyRef:

@@ -1,0 +1,31 @@
+# The settings of your cluster. See docs/operations/kubernetes.md.
+apiVersion: kustomize.config.k8s.io/v1beta1
+kind: Kustomization
+resources:
+  - ../base
+namespace: doozer
+images:
+  - name: orleans-doozer
+    newName: orleans-doozer
+    newTag: local
+# At least 3. For five voters, set 5 both here and in DOOZER_VOTERS.
+replicas:
+  - name: doozer
+    count: 3
+configMapGenerator:
+  - name: doozer
+    behavior: merge
+    # Any other variable of doozerd can be added here.
+    literals:
+      - CLUSTER_DOMAIN=cluster.local
+      - DOOZER_VOTERS=3
+# Kubernetes cannot change the volumes of an existing StatefulSet. Without a storage class, it uses the default one.
+patches:
+  - target: { kind: StatefulSet }
+    patch: |-
+      - { op: add, path: /spec/volumeClaimTemplates/0/spec/resources/requests/storage, value: 10Gi }
+      # - { op: add, path: /spec/volumeClaimTemplates/0/spec/storageClassName, value: standard }
+  - target: { kind: PersistentVolumeClaim }
+    patch: |-
+      - { op: add, path: /spec/resources/requests/storage, value: 10Gi }
+      # - { op: add, path: /spec/storageClassName, value: standard }

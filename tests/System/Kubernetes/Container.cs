@@ -1,0 +1,82 @@
+using System.Text;
+using System.Text.Json.Nodes;
+using System.Text.RegularExpressions;
+
+namespace Orleans.Doozer.SystemTests.Kubernetes;
+
+/// <summary>The command and the environment of a pod's only container, with folders in place of its volumes.</summary>
+internal sealed partial record Container(string[] Command, Dictionary<string, string> Environment)
+{
+    private const string EntryPoint = "doozerd";
+
+    /// <summary>Resolves the pod's references, or returns null while one of its claims is missing.</summary>
+    public static async Task<Container?> ReadAsync(ControlPlane api, JsonNode pod)
+    {
+        var objects = $"/api/v1/namespaces/{pod["metadata"]!["namespace"]}";
+        var container = pod["spec"]!["containers"]!.AsArray().Single()!;
+        var environment = await ReadEnvironmentAsync(api, objects, pod, container);
+        var words = ItemsOf(container["command"] ?? new JsonArray(EntryPoint)).Concat(ItemsOf(container["args"]))
+            .Select(word => Expand($"{word}", environment)).ToList();
+        foreach (var mount in ItemsOf(container["volumeMounts"]))
+        {
+            var volume = ItemsOf(pod["spec"]!["volumes"]).Single(volume => $"{volume["name"]}" == $"{mount["name"]}");
+            var claim = await api.GetAsync($"{objects}/persistentvolumeclaims/{volume["persistentVolumeClaim"]!["claimName"]}");
+            if (claim?["metadata"] is not { } metadata || metadata["deletionTimestamp"] is not null)
+            {
+                return null;
+            }
+
+            // A claim that is deleted and created again has a new ID, and therefore an empty folder.
+            var folder = Directory.CreateDirectory(Path.Combine(api.Root, "volumes", $"{metadata["name"]}-{metadata["uid"]}")).FullName;
+            words = words.ConvertAll(word => Regex.Replace(word, $"(?<=^|=){mount["mountPath"]}(?=/|$)", folder));
+        }
+
+        words[0] = words[0] == EntryPoint ? Programs.Doozerd : Programs.Doozer;
+        return new([.. words], environment);
+    }
+
+    private static async Task<Dictionary<string, string>> ReadEnvironmentAsync(
+        ControlPlane api, string objects, JsonNode pod, JsonNode container)
+    {
+        var environment = new Dictionary<string, string>();
+        foreach (var source in ItemsOf(container["envFrom"]))
+        {
+            var map = await api.GetAsync($"{objects}/configmaps/{source["configMapRef"]!["name"]}");
+            foreach (var (name, value) in map!["data"]!.AsObject())
+            {
+                environment[name] = $"{value}";
+            }
+        }
+
+        foreach (var variable in ItemsOf(container["env"]))
+        {
+            environment[$"{variable["name"]}"] = await ValueOfAsync(variable);
+        }
+
+        return environment;
+
+        async Task<string> ValueOfAsync(JsonNode variable)
+        {
+            if (variable["valueFrom"]?["fieldRef"] is { } field)
+            {
+                return $"{$"{field["fieldPath"]}".Split('.').Aggregate(pod, (parent, key) => parent[key]!)}";
+            }
+
+            if (variable["valueFrom"]?["secretKeyRef"] is { } reference)
+            {
+                var secret = await api.GetAsync($"{objects}/secrets/{reference["name"]}");
+                return Encoding.UTF8.GetString(Convert.FromBase64String($"{secret!["data"]![$"{reference["key"]}"]}"));
+            }
+
+            return Expand($"{variable["value"]}", environment);
+        }
+    }
+
+    private static IEnumerable<JsonNode> ItemsOf(JsonNode? array) => array?.AsArray().OfType<JsonNode>() ?? [];
+
+    private static string Expand(string text, Dictionary<string, string> environment) =>
+        Reference().Replace(text, match => environment.GetValueOrDefault(match.Groups[1].Value, match.Value));
+
+    [GeneratedRegex(@"\$\((\w+)\)")]
+    private static partial Regex Reference();
+}

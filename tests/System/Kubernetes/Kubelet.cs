@@ -1,0 +1,156 @@
+using System.Collections.Concurrent;
+using System.Diagnostics;
+using System.Text.Json.Nodes;
+
+namespace Orleans.Doozer.SystemTests.Kubernetes;
+
+/// <summary>A pod that the stand-in kubelet runs.</summary>
+internal sealed record RunningPod(string Name, Sandbox Sandbox, Container Container, Process Process)
+{
+    /// <summary>Gets or sets the status that was last reported.</summary>
+    public string? Status { get; set; }
+
+    public bool IsStopping { get; set; }
+}
+
+/// <summary>
+/// Stands in for the scheduler and the kubelet of one namespace. It runs each pod as a process in a network namespace with a new
+/// address, and reports its readiness. It enforces no security context, runs no liveness probe and restarts nothing.
+/// </summary>
+internal sealed class Kubelet(ControlPlane api, PodNetwork network, string space) : IDisposable
+{
+    private const string Node = "drill";
+    private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(500);
+    private readonly ConcurrentDictionary<string, RunningPod> _pods = new();
+
+#pragma warning disable CA5359 // A kubelet does not verify the certificate of a probed pod.
+    private readonly HttpClient _probes = new(
+        new SocketsHttpHandler { SslOptions = { RemoteCertificateValidationCallback = (_, _, _, _) => true }, UseProxy = false })
+    {
+        Timeout = TimeSpan.FromSeconds(3),
+    };
+#pragma warning restore CA5359
+
+    public IEnumerable<RunningPod> Pods => _pods.Values.Where(pod => !pod.Process.HasExited && !pod.IsStopping);
+
+    /// <summary>Runs pods until canceled. It fails if a node exits by itself.</summary>
+    public async Task RunAsync(CancellationToken stop)
+    {
+        await api.SendAsync(HttpMethod.Post, "/api/v1/nodes", $$"""{"metadata": {"name": "{{Node}}"} }""");
+        while (!stop.IsCancellationRequested)
+        {
+            foreach (var pod in (await api.GetAsync($"/api/v1/namespaces/{space}/pods"))!["items"]!.AsArray())
+            {
+                await SyncAsync(pod!);
+            }
+
+            await Task.Delay(Interval, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
+        }
+    }
+
+    public void Dispose() => _probes.Dispose();
+
+    private async Task SyncAsync(JsonNode pod)
+    {
+        var (name, id) = ($"{pod["metadata"]!["name"]}", $"{pod["metadata"]!["uid"]}");
+        var path = $"/api/v1/namespaces/{space}/pods/{name}";
+        if (pod["metadata"]!["deletionTimestamp"] is not null)
+        {
+            await DeleteAsync(id, path);
+        }
+        else if (_pods.TryGetValue(id, out var running))
+        {
+            await ReportAsync(pod, running, path);
+        }
+        else if (await Container.ReadAsync(api, pod) is { } container)
+        {
+            var binding = $$"""{"metadata": {"name": "{{name}}"}, "target": {"name": "{{Node}}"} }""";
+            await api.SendAsync(HttpMethod.Post, $"{path}/binding", binding);
+            _pods[id] = Start(pod, name, container);
+        }
+    }
+
+    private RunningPod Start(JsonNode pod, string name, Container container)
+    {
+        var sandbox = network.Add(space);
+        var fullName = pod["spec"]!["subdomain"] is { } subdomain ? $"{name}.{subdomain}.{space}.svc.cluster.local " : "";
+        sandbox.WriteHosts($"{sandbox.Address} {fullName}{name}");
+        WriteExecScript(name, sandbox, container);
+        var process = Programs.Start(
+            "/bin/sh",
+            ["-c", $"exec \"$@\" >>{api.Root}/{name}.log 2>&1", "sh", .. sandbox.Wrapper, .. container.Command],
+            sandbox.Folder,
+            environment: container.Environment);
+        return new(name, sandbox, container, process);
+    }
+
+    /// <summary>Writes the script that runs its arguments like <c>kubectl exec</c>.</summary>
+    private void WriteExecScript(string name, Sandbox sandbox, Container container)
+    {
+        var words = sandbox.Wrapper.Append("env").Concat(container.Environment.Select(variable => $"{variable.Key}={variable.Value}"));
+        File.WriteAllText(Path.Combine(api.Root, $"{name}.exec"), $"exec {string.Join(' ', words.Select(word => $"'{word}'"))} \"$@\"\n");
+    }
+
+    private async Task DeleteAsync(string id, string path)
+    {
+        if (_pods.TryGetValue(id, out var running) && !running.Process.HasExited)
+        {
+            if (!running.IsStopping)
+            {
+                running.IsStopping = true;
+                await Programs.RunAsync("kill", [$"{running.Process.Id}"]);
+            }
+
+            return;
+        }
+
+        if (_pods.TryRemove(id, out var stopped))
+        {
+            network.Remove(stopped.Sandbox);
+        }
+
+        await api.SendAsync(HttpMethod.Delete, path, $$"""{"gracePeriodSeconds": 0, "preconditions": {"uid": "{{id}}"} }""");
+    }
+
+    private async Task ReportAsync(JsonNode pod, RunningPod running, string path)
+    {
+        var phase = "Running";
+        if (running.Process.HasExited)
+        {
+            var isFinishedJob = $"{pod["spec"]!["restartPolicy"]}" == "Never" && running.Process.ExitCode == 0;
+            Assert.True(isFinishedJob, $"{running.Name} exited with {running.Process.ExitCode}; logs in {api.Root}");
+            phase = "Succeeded";
+        }
+
+        var address = running.Sandbox.Address;
+        var isReady = phase == "Running" && await ProbeAsync(pod["spec"]!["containers"]![0]!, address);
+        var status = $$"""
+            {"status": {"phase": "{{phase}}", "podIP": "{{address}}", "podIPs": [{"ip": "{{address}}"}],
+                        "conditions": [{"type": "Ready", "status": "{{isReady}}"}] } }
+            """;
+        if (status != running.Status && await api.SendAsync(HttpMethod.Patch, $"{path}/status", status) is not null)
+        {
+            running.Status = status;
+        }
+    }
+
+    private async Task<bool> ProbeAsync(JsonNode container, string address)
+    {
+        if (container["readinessProbe"]?["httpGet"] is not { } probe)
+        {
+            return true;
+        }
+
+        var port = container["ports"]!.AsArray().Single(port => $"{port!["name"]}" == $"{probe["port"]}")!["containerPort"];
+        try
+        {
+            using var response = await _probes.GetAsync(new Uri($"{probe["scheme"]}://{address}:{port}{probe["path"]}"));
+            return response.IsSuccessStatusCode;
+        }
+        catch (Exception exception) when (exception is HttpRequestException or OperationCanceledException)
+        {
+            // The node does not listen yet, or does not answer in time.
+            return false;
+        }
+    }
+}
