@@ -8,8 +8,8 @@ internal static class IdentityMessages
     private const string DataIsKept =
         "This node keeps its data, which may include acknowledged writes that the other cluster lacks.";
 
-    private const string HowToJoin = "To join the other cluster, start this node with a new, empty data directory, "
-        + "with -a and the list of all nodes, and without --restore or --recover.";
+    private const string HowToJoin = "To join the other cluster, start this node with a new, empty data directory "
+        + "and the list of all nodes (doozerd: -a), and without a restore or a recovery.";
 
     /// <summary>Describes a conflict between two clusters.</summary>
     /// <param name="decision">The decision.</param>
@@ -33,7 +33,8 @@ internal static class IdentityMessages
             + $"To keep this node's cluster, start its other nodes or stop the node at {peer}. "
             + "To keep the backup, restart this node with a new, empty data directory",
         _ when decision.Outcome == IdentityOutcome.Wait =>
-            $"the node at {peer} belongs to cluster {other} and is expected to stop",
+            $"the node at {peer} belongs to cluster {other} and is expected to stop. Otherwise this node exits shortly, "
+                + "and reports how to keep either cluster",
         _ => $"This node belongs to cluster {own}, but the node at {peer} belongs to cluster {other}. {DataIsKept} "
             + $"To keep this node's cluster, stop the nodes of the other one and start this node again. {HowToJoin}",
     };

@@ -19,6 +19,8 @@ namespace Orleans.Hosting;
 public static class DoozerServerExtensions
 {
     /// <summary>Adds the client port and the web UI, for all stores of the silo. Each opens only if it gets an address.</summary>
+    /// <remarks>With <c>UseDoozerClustering</c>, the silo also stops the application when it finds that a restore or a recovery
+    /// has replaced its cluster.</remarks>
     /// <exception cref="OrleansConfigurationException">Thrown at silo startup if an option is invalid.</exception>
     public static ISiloBuilder AddDoozerEndpoints(this ISiloBuilder builder, Action<DoozerEndpointOptions> configure)
     {
@@ -26,6 +28,7 @@ public static class DoozerServerExtensions
         ArgumentNullException.ThrowIfNull(configure);
         var services = AddNodeState(builder.Services).Configure(configure);
         services.TryAddEnumerable(ServiceDescriptor.Singleton<ILifecycleParticipant<ISiloLifecycle>, EmbeddedEndpoints>());
+        services.TryAddEnumerable(ServiceDescriptor.Singleton<ILifecycleParticipant<ISiloLifecycle>, EmbeddedIdentityMonitor>());
         services.AddHostedService<SecurityMonitor>();
         services.TryAddSingleton(CreateHooks);
         services.AddOptions<DoozerOptions>().PostConfigure<IOptions<DoozerEndpointOptions>, IOptions<EndpointOptions>>(
@@ -94,6 +97,9 @@ public static class DoozerServerExtensions
         var stores = new Lazy<IStoreNodes>(provider.GetRequiredService<IStoreNodes>);
         return new(
             () => NodeNotices.Of(settings, stores.Value.Get(settings.Stores[0])),
-            () => register?.Acceptors.Select(acceptor => acceptor.Node.Value) ?? []);
+            () => register?.Acceptors.Select(acceptor => acceptor.Node.Value) ?? [])
+        {
+            MayResume = register is null ? null : register.CheckAfterPauseAsync,
+        };
     }
 }

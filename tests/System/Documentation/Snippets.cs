@@ -27,9 +27,24 @@ internal static class Snippets
         silo.UseDoozerClustering(listen: "10.0.0.2:23046", silos);
     }
 
-    public static async Task BackUpAsync(IHost app, string path)
+    public static async Task BackUpAsync(IHost app, Stream destination)
     {
-        await using var file = File.Create(path);
-        await app.Services.GetRequiredService<DoozerBackup>().WriteAsync(file);
+        await app.Services.GetRequiredService<DoozerBackup>().WriteAsync(destination);
     }
+
+    public static void UseEmbeddedStores(ISiloBuilder silo)
+    {
+        silo.Configure<ClusterOptions>(ids => ids.ServiceId = "orders")
+            .Configure<DoozerOptions>(store => store.Stores.Add("prices"))
+            .AddDoozerGrainStorageAsDefault()
+            .UseDoozerReminderService();
+        silo.Services.AddKeyedSingleton("prices", (services, _) => services.GetRequiredService<IGrainFactory>().GetDoozer("prices"));
+    }
+}
+
+[GenerateSerializer]
+internal sealed class ShopState
+{
+    [Id(0)]
+    public long Orders { get; set; }
 }

@@ -1,7 +1,7 @@
 using Orleans.Doozer.Clustering;
 using Orleans.Doozer.Runtime.Node;
 
-namespace Doozer.Silo;
+namespace Orleans.Doozer.Server;
 
 /// <summary>Runs the identity monitor while the node waits or serves, and stops the node at the monitor's request.</summary>
 internal sealed class IdentityMonitorRunner : IAsyncDisposable
