@@ -51,10 +51,19 @@ internal readonly record struct RequestWindow(RequestPage First, int Offset, int
 /// Remembers the latest requests and their results, including errors, so that a retry gets the result of the first attempt. The
 /// table is replicated state: the same log must produce it on every node, so all nodes must use the same limit.
 /// </summary>
-/// <remarks>Entries are structs in arrays, because 100,000 objects would slow every garbage collection.</remarks>
+/// <remarks>Entries are structs in arrays, because 100,000 objects would slow every garbage collection. The index is a chained
+/// hash table of their positions, which takes a fifth of a dictionary's memory. Each chain runs from new to old, so evicting the
+/// oldest entry needs no change to it.</remarks>
 internal sealed class RequestTable
 {
-    private readonly Dictionary<RequestKey, CommandOutcome> _byKey = [];     // only ever looked up by key
+    private const int InitialBuckets = 16;
+
+    // The pages from the one that holds the oldest entry. A position counts all entries that were ever remembered, from 1.
+    private readonly List<RequestPage> _pages;
+    private long _firstPagePosition = 1;
+    private long _oldest = 1;
+    private long[] _newestInBucket = new long[InitialBuckets];
+    private long[] _previousInBucket = new long[InitialBuckets];     // by position, modulo its length
     private RequestPage _last = new();
     private int _lastCount;
 
@@ -63,6 +72,7 @@ internal sealed class RequestTable
         Invariant.Require(limit > 0, "the request table must hold at least one request");
         Limit = limit;
         Window = new(_last, 0, 0, Slot.Zero);
+        _pages = [_last];
     }
 
     public RequestTable(int limit, IReadOnlyList<RequestEntry> entries, Slot forgotten)
@@ -85,7 +95,22 @@ internal sealed class RequestTable
     public RequestWindow Window { get; private set; }
 
     /// <summary>Finds the answer to the first attempt.</summary>
-    public bool TryFind(RequestKey key, out CommandOutcome answer) => _byKey.TryGetValue(key, out answer);
+    public bool TryFind(RequestKey key, out CommandOutcome answer)
+    {
+        var mask = _newestInBucket.Length - 1;
+        for (var position = _newestInBucket[Hash(key) & mask]; position >= _oldest; position = _previousInBucket[position & mask])
+        {
+            ref var entry = ref EntryAt(position);
+            if (entry.Key == key)
+            {
+                answer = entry.Outcome;
+                return true;
+            }
+        }
+
+        answer = default;
+        return false;
+    }
 
     /// <summary>
     /// Determines whether an unknown request may have been applied and evicted. Its first attempt came after slot Since, and
@@ -96,14 +121,20 @@ internal sealed class RequestTable
     /// <summary>Remembers an answer, and forgets the oldest one when there are too many.</summary>
     public void Remember(RequestEntry entry)
     {
-        _byKey.Add(entry.Key, entry.Outcome);
+        if (Window.Count == _newestInBucket.Length)
+        {
+            GrowIndex();
+        }
+
         if (_lastCount == RequestPage.Length)
         {
             _last.Next = new();
             (_last, _lastCount) = (_last.Next, 0);
+            _pages.Add(_last);
         }
 
         _last.Entries[_lastCount++] = entry;
+        AddToIndex(_oldest + Window.Count);
         Window = Window with { Count = Window.Count + 1 };
         if (Window.Count > Limit)
         {
@@ -117,10 +148,43 @@ internal sealed class RequestTable
         if (offset == RequestPage.Length)
         {
             (page, offset) = (page.Next!, 0);
+            _pages.RemoveAt(0);
+            _firstPagePosition += RequestPage.Length;
         }
 
-        var oldest = page.Entries[offset];
-        _byKey.Remove(oldest.Key);
-        Window = new(page, offset + 1, count - 1, oldest.Slot);
+        _oldest++;
+        Window = new(page, offset + 1, count - 1, page.Entries[offset].Slot);
+    }
+
+    private static int Hash(RequestKey key)
+    {
+        const ulong GoldenRatio = 0x9E3779B97F4A7C15;
+        var (low, high) = CommandCodec.ToHalves(key.Client);
+        var client = ((low * GoldenRatio) + high) * GoldenRatio;
+        return (int)((client + (ulong)key.Sequence) * GoldenRatio >> 33);
+    }
+
+    private ref RequestEntry EntryAt(long position)
+    {
+        var (page, offset) = Math.DivRem((int)(position - _firstPagePosition), RequestPage.Length);
+        return ref _pages[page].Entries[offset];
+    }
+
+    private void AddToIndex(long position)
+    {
+        var mask = _newestInBucket.Length - 1;
+        ref var newest = ref _newestInBucket[Hash(EntryAt(position).Key) & mask];
+        _previousInBucket[position & mask] = newest;
+        newest = position;
+    }
+
+    private void GrowIndex()
+    {
+        var length = 2 * _newestInBucket.Length;
+        (_newestInBucket, _previousInBucket) = (new long[length], new long[length]);
+        for (var i = 0; i < Window.Count; i++)
+        {
+            AddToIndex(_oldest + i);
+        }
     }
 }
