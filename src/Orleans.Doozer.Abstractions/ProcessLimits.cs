@@ -21,9 +21,8 @@ internal static class ProcessLimits
     private const long MinMemory = 48 << 20;
     private const long BaseMemory = 16 << 20;
 
-    // Other nodes decide what a voter must accept. Values of 1 MB crashed a voter with 80 MiB; with 96 MiB, it ran until the
-    // store was full.
-    private const long SafeMemory = 96 << 20;
+    // Other nodes decide what a voter must accept. This is the smallest heap that holds all shares of the memory budget.
+    private const long SafeMemory = 128 << 20;
 
     // With 3,900 MiB, a node exits without a message right after it bootstraps its cluster; with 4,800 MiB, it works.
     private const long MinAddressSpace = 4500L << 20;
@@ -35,6 +34,9 @@ internal static class ProcessLimits
 
     private static readonly int OpenFileLimit = (int)ReadLimit("Max open files", int.MaxValue);
     private static readonly long AddressSpace = ReadLimit("Max address space", long.MaxValue);
+
+    /// <summary>Gets the size that the heap may reach. It respects a container's limit as .NET detects it.</summary>
+    public static long Memory => GC.GetGCMemoryInfo().TotalAvailableMemoryBytes;
 
     /// <summary>Gets the reason why a node cannot run in this process and the remedy, or null if it can run.</summary>
     public static string? Problem
@@ -95,18 +97,10 @@ internal static class ProcessLimits
     private static string AddressSpaceRemedy =>
         "lift that limit, with 'ulimit -v unlimited' before the start or LimitAS=infinity in a unit file";
 
-    private static long Memory => GC.GetGCMemoryInfo().TotalAvailableMemoryBytes;
-
     // .NET does not report the total memory, so it is derived from the threshold at which the GC starts to conserve memory.
     private static bool IsContainerTooSmall =>
         GC.GetConfigurationVariables().TryGetValue("GCHighMemPercent", out var percent)
         && GC.GetGCMemoryInfo().HighMemoryLoadThresholdBytes * 100 < MinContainerMemory * (percent as long? ?? 0);
-
-    /// <summary>
-    /// Returns the available memory divided by <paramref name="divisor"/>, but at most <paramref name="max"/>. It respects a
-    /// container's limit as .NET detects it.
-    /// </summary>
-    public static long ShareOfMemory(int divisor, long max) => Math.Min(max, Memory / divisor);
 
     /// <summary>Returns a listener's connection limit, such that all listeners together leave enough file descriptors.</summary>
     public static int MaxConnections(int max) => Math.Clamp((OpenFileLimit - ReservedFiles) / 3, 1, max);

@@ -195,5 +195,16 @@ public sealed record Fetched(
 /// <param name="Reason">Why the message is invalid.</param>
 public sealed record InvalidMessage(string Reason) : Message;
 
+/// <summary>
+/// The result of a request that the node has no capacity for. No state has changed. This result is never sent: the host fails the
+/// call, and the sender treats it as a lost message.
+/// </summary>
+/// <param name="Reason">Why the node refuses the request.</param>
+public sealed record Refused(string Reason) : Message;
+
 /// <summary>A message to send, and its destination.</summary>
-public readonly record struct Outgoing(NodeId To, Message Message);
+public readonly record struct Outgoing(NodeId To, Message Message)
+{
+    /// <summary>Gets the position in the sender's order of requests, which flow control assigns. It is not sent.</summary>
+    public long Sequence { get; init; }
+}

@@ -53,6 +53,9 @@ public sealed class Proposer(NodeId self, ConsensusTimes times, long alpha)
     /// <summary>Whether it leads.</summary>
     public bool IsLeading => Phase == ProposerPhase.Leading;
 
+    /// <summary>Determines whether an entry is a proposal of the current attempt that is not decided yet.</summary>
+    public bool IsInFlight(AcceptedEntry entry) => entry.Ballot == Ballot && _inFlight.ContainsKey(entry.Slot);
+
     /// <summary>Records a ballot that some node uses.</summary>
     public void Observe(Ballot ballot) => HighestSeen = Ballot.Max(HighestSeen, ballot);
 

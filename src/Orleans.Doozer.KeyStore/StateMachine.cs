@@ -77,11 +77,17 @@ public sealed class StateMachine
     /// </summary>
     public Slot SnapshotCandidate { get; private set; }
 
+    /// <summary>Gets the estimated memory of the files and the remembered requests. Any thread may read it.</summary>
+    public long MemoryBytes => Current.MemoryBytes + ((long)_requests.Window.Count * MemoryCost.RequestBytes);
+
     /// <summary>The limits.</summary>
     public StateMachineOptions Options { get; }
 
     /// <summary>Gets whether a client has written since the store was created. Only the applying thread may read it.</summary>
     internal bool HasClientWrites => _requests.Window.Count > 0;
+
+    /// <summary>Gets the size of the log up to <see cref="BaseSlot"/>. Only differences are meaningful.</summary>
+    internal long BaseLogBytes => _slots.FirstBytes;
 
     /// <summary>Gets the leases as of <see cref="Applied"/>. Only the applying thread may read them.</summary>
     internal LeaseTable Leases { get; } = new();
@@ -191,6 +197,9 @@ public sealed class StateMachine
     /// </summary>
     /// <param name="except">A slot whose state stays, because its snapshot is being saved.</param>
     public void ReleaseOldStates(Slot? except = null) => _slots.Release(SnapshotCandidate, except);
+
+    /// <summary>Determines whether a request was applied and is still remembered.</summary>
+    internal bool Remembers(Grains.RequestId id) => _requests.TryFind(new(id.Client, id.Sequence), out _);
 
     private CommandOutcome[] ApplyCommands(Slot slot, ReadOnlyMemory<byte> batch, Command[]? commands = null)
     {
@@ -341,7 +350,7 @@ public sealed class StateMachine
         var head = Current.Revision.Value;
         while (_slots.TryFindRetainedAfter(SnapshotCandidate, out var next)
             && (head - next.View.Revision.Value >= Options.History
-                || History.LogBytes - next.LogBytes > Options.HistoryBytes
+                || Options.ExceedsHistoryBytes(head - next.View.Revision.Value, History.LogBytes - next.LogBytes)
                 || Applied - SnapshotCandidate > Options.LogSlots))
         {
             SnapshotCandidate = next.View.Position;

@@ -17,7 +17,13 @@ public sealed record StateMachineOptions
     public long HistoryBytes { get; init; } = 256L << 20;
 
     /// <summary>
-    /// Gets how many request ids are remembered with their results, at about 120 bytes each. A new store copies this into its
+    /// Gets the memory that the history may take: its bytes of log, plus <see cref="MemoryCost.RevisionBytes"/> for each
+    /// revision. It may differ between nodes. The default is no limit.
+    /// </summary>
+    public long HistoryMemoryBytes { get; init; } = long.MaxValue;
+
+    /// <summary>
+    /// Gets how many request ids are remembered with their results, at about 70 bytes each. A new store copies this into its
     /// replicated state; a restored store keeps its snapshot's value, because all nodes must agree. The default is 100,000.
     /// </summary>
     public int Requests { get; init; } = 100_000;
@@ -50,4 +56,8 @@ public sealed record StateMachineOptions
         get => field > 0 ? field : (int)Math.Min(4L * History, int.MaxValue);
         init;
     }
+
+    /// <summary>Determines whether some revisions with the given bytes of log exceed a size limit of the history.</summary>
+    internal bool ExceedsHistoryBytes(long revisions, long logBytes) =>
+        logBytes > HistoryBytes || logBytes + (revisions * MemoryCost.RevisionBytes) > HistoryMemoryBytes;
 }

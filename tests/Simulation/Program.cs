@@ -23,13 +23,14 @@ var table = new Option<bool>("--injected-bugs") { Description = "Prints which ch
 
 // Help lists every alias of an option, so the hidden alias is an option of its own.
 var tableAlias = new Option<bool>("--sabotage") { Hidden = true };
+var limited = new Option<bool>("--limited") { Description = "Gives every seed limited bandwidth and memory, not one in 20" };
 var hashes = new Option<long?>("--hashes") { Description = "Prints the trace hashes of this many seeds, equal in every build" };
 var behind = new Option<long?>("--behind") { Description = "Measures how nodes catch up from this many slots behind" };
 var crashes = new Option<bool>("--crashes") { Description = "Injects a crash at every step of a short schedule" };
 var history = new Option<long?>("--history") { Description = "Measures the bytes per retained revision over this many writes" };
 var command = new RootCommand("Simulates a cluster in virtual time. Exits with 1 if a check fails.")
 {
-    seeds, from, fresh, minutes, threads, seed, quiet, variant, table, tableAlias, hashes, behind, crashes, history,
+    seeds, from, fresh, minutes, threads, seed, quiet, variant, table, tableAlias, limited, hashes, behind, crashes, history,
 };
 command.SetAction(Run);
 var parsed = command.Parse(args);
@@ -54,7 +55,7 @@ int Run(ParseResult given)
 
 int RunOne(long one, ParseResult given)
 {
-    var result = SimRun.Run((ulong)one, given.GetValue(variant), !given.GetValue(quiet));
+    var result = SimRun.Run((ulong)one, given.GetValue(variant), !given.GetValue(quiet), options: OptionsOf((ulong)one, given));
     Console.WriteLine(Report.Of(result));
     return result is { Failure: null, Undecided: null } ? 0 : 1;
 }
@@ -71,8 +72,10 @@ int Sweep(ParseResult given)
         TimeSpan.FromMinutes(given.GetValue(minutes) ?? 24 * 60),
         (int)Math.Clamp(given.GetValue(threads), 1, 256),
         Console.Out,
-        one => SimRun.Run(one, bug)).Run() ? 0 : 1;
+        one => SimRun.Run(one, bug, options: OptionsOf(one, given))).Run() ? 0 : 1;
 }
+
+SimOptions? OptionsOf(ulong one, ParseResult given) => given.GetValue(limited) ? SimOptions.DrawLimitedResources(new(one)) : null;
 
 static IEnumerable<string> Behind(long slots)
 {

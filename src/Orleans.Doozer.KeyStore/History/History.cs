@@ -13,7 +13,7 @@ public sealed class History
 {
     private readonly int _limit;
     private readonly int _stride;
-    private readonly long _limitBytes;
+    private readonly StateMachineOptions _options;
     private readonly long _base;
     private readonly HistoryRing _ring;
     private StoreView _current;
@@ -26,7 +26,7 @@ public sealed class History
     {
         _limit = options.History;
         _stride = options.WholeStateRevisions;
-        _limitBytes = options.HistoryBytes;
+        _options = options;
         _base = _head = _written = start.Revision.Value;
         _floor = _base - 1;
         _current = start;
@@ -115,7 +115,7 @@ public sealed class History
     internal void Publish(StoreView view)
     {
         var (forgotten, floor) = (_floor, _floor);
-        while (_written - floor > _limit || (floor < _written && LogBytes - _ring[floor + 1]!.LogBytes > _limitBytes))
+        while (_written - floor > _limit || (floor < _written && IsTooLargeAfter(_ring[floor + 1]!)))
         {
             floor++;
         }
@@ -135,6 +135,9 @@ public sealed class History
             Volatile.Write(ref _rebuilt, null);
         }
     }
+
+    private bool IsTooLargeAfter(HistoryRecord record) =>
+        _options.ExceedsHistoryBytes(_written - record.Revision.Value, LogBytes - record.LogBytes);
 
     private (bool TooLate, Revision Next) Scan<T>(Revision from, int limit, ICollection<T> found, Func<HistoryRecord, T> select)
     {

@@ -46,11 +46,25 @@ internal record HistoryRecord(
 
     private StoreView Replace(StoreView view, StoredFile old, StoredFile file, Revision revision, uint edit)
     {
-        var root = file.Exists ? FileTree.Put(view.Root, Path, file, edit)
-            : old.Exists ? FileTree.Remove(view.Root, Path, edit)
-            : view.Root;
+        var memory = view.MemoryBytes + MemoryCost.OfFile(Path, file) - MemoryCost.OfFile(Path, old);
+        var root = view.Root;
+        if (file.Exists)
+        {
+            // The directories are counted first, because Put may change the tree in place.
+            memory += old.Exists ? 0 : MemoryCost.OfMissingDirectories(root, Path);
+            root = FileTree.Put(root, Path, file, edit);
+        }
+        else if (old.Exists)
+        {
+            root = FileTree.Remove(root, Path, edit);
+            memory -= MemoryCost.OfMissingDirectories(root, Path);
+        }
+
         var files = view.FileCount + (file.Exists ? 1 : 0) - (old.Exists ? 1 : 0);
-        return new StoreView(root, revision, Position, files, view.SizeBytes + Size(file) - Size(old), view.Authors);
+        return new StoreView(root, revision, Position, files, view.SizeBytes + Size(file) - Size(old), view.Authors)
+        {
+            MemoryBytes = memory,
+        };
     }
 
     private long Size(StoredFile file) => file.Exists ? Path.Length + file.Length : 0;

@@ -6,9 +6,10 @@ namespace Orleans.Doozer.KeyStore;
 /// Decodes other nodes' batches on arrival. An unreadable batch must get no vote: once decided, it would stop every node, and
 /// again at each restart. The commands are cached until they are applied, so that they are decoded only once.
 /// </summary>
-internal sealed class DecodedBatchCache(int format)
+internal sealed class DecodedBatchCache(int format, long maxBytes)
 {
-    private const long MaxBytes = 16 << 20;
+    // The objects of a decoded command, apart from its paths and values.
+    private const int CommandBytes = 320;
     private readonly Dictionary<Slot, (byte[] Batch, Command[] Commands)> _kept = [];     // only ever looked up by key
     private Slot _applied;
     private long _bytes;
@@ -45,19 +46,20 @@ internal sealed class DecodedBatchCache(int format)
     public void Keep(Slot slot, byte[] batch, Command[] commands)
     {
         // A late or duplicate batch would never be removed from the cache.
-        if (slot <= _applied || batch.Length > MaxBytes)
+        var bytes = SizeOf(batch, commands);
+        if (slot <= _applied || bytes > maxBytes)
         {
             return;
         }
 
         Remove(slot);
-        if (_bytes + batch.Length > MaxBytes)
+        if (_bytes + bytes > maxBytes)
         {
             Reset(_applied);
         }
 
         _kept.Add(slot, (batch, commands));
-        _bytes += batch.Length;
+        _bytes += bytes;
     }
 
     /// <summary>The commands of a batch that is applied now; null when they are not kept.</summary>
@@ -75,6 +77,8 @@ internal sealed class DecodedBatchCache(int format)
         _bytes = 0;
     }
 
+    private static long SizeOf(byte[] batch, Command[] commands) => batch.Length + ((long)commands.Length * CommandBytes);
+
     private (byte[] Batch, Command[] Commands)? Remove(Slot slot)
     {
         if (!_kept.Remove(slot, out var kept))
@@ -82,7 +86,7 @@ internal sealed class DecodedBatchCache(int format)
             return null;
         }
 
-        _bytes -= kept.Batch.Length;
+        _bytes -= SizeOf(kept.Batch, kept.Commands);
         return kept;
     }
 }

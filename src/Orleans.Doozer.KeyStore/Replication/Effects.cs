@@ -55,6 +55,7 @@ public enum CommandStatus
 
     /// <summary>
     /// The command was not proposed, because this node does not lead or its queue is full. A retry after a delay is safe.
+    /// If the outcome has <see cref="DoozerErrorCode.LimitExceeded"/>, the leader has no memory for the command's files.
     /// </summary>
     NotProposed,
 

@@ -10,12 +10,13 @@ public interface IReplicaHost
 {
     /// <summary>
     /// Sends a reply, after completing it if it is a <see cref="JournalRead"/>. A reply to this node becomes an input of a
-    /// later step. An <see cref="InvalidMessage"/> is reported to the operator instead.
+    /// later step. An <see cref="InvalidMessage"/> is reported to the operator instead, and <see cref="Refused"/> fails the call.
     /// </summary>
     void Reply(PendingReply reply);
 
     /// <summary>
     /// Sends messages to other nodes. Messages to this node are included only for observation; the replica already has them.
+    /// The host reports each reply and each rejected call to <see cref="FlowControl.OnReply"/>.
     /// </summary>
     void Send(List<Outgoing> messages);
 

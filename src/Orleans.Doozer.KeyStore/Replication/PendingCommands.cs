@@ -9,13 +9,16 @@ internal sealed class PendingCommands(ReplicaOptions options)
     private const long OwnToken = 0;
 
     private readonly List<byte[]> _own = [];
-    private readonly Queue<(long Token, byte[] Command, Command? Decoded)> _waiting = new();
-    private readonly SortedDictionary<Slot, long[]> _proposed = [];
+    private readonly Queue<(long Token, byte[] Command, Command? Decoded, long Growth)> _waiting = new();
+    private readonly SortedDictionary<Slot, (long[] Tokens, long Growth)> _proposed = [];
     private readonly List<byte[]> _batch = [];
     private readonly List<Command> _decoded = [];
     private long _waitingBytes;
 
     public int Waiting => _waiting.Count + _own.Count;
+
+    /// <summary>Gets the memory that the store may need for the commands that are not applied yet.</summary>
+    public long GrowthBytes { get; private set; }
 
     /// <summary>How many of the replica's own commands are not applied yet.</summary>
     public int OwnCount { get; private set; }
@@ -34,7 +37,7 @@ internal sealed class PendingCommands(ReplicaOptions options)
     /// Adds a command, with its decoded form if available. Returns false if the queue is full. Clients resend unanswered
     /// commands, so a slow disk would otherwise make the queue grow without bound.
     /// </summary>
-    public bool TryAdd(long token, byte[] command, Command? decoded = null)
+    public bool TryAdd(long token, byte[] command, Command? decoded = null, long growth = 0)
     {
         if (_waiting.Count > 0 && _waitingBytes + command.Length > options.WaitingBytes)
         {
@@ -42,7 +45,8 @@ internal sealed class PendingCommands(ReplicaOptions options)
         }
 
         // A command that will wait for long is not kept in both forms, to save memory.
-        _waiting.Enqueue((token, command, _waitingBytes <= options.BatchBytes ? decoded : null));
+        _waiting.Enqueue((token, command, _waitingBytes <= options.BatchBytes ? decoded : null, growth));
+        GrowthBytes += growth;
         _waitingBytes += command.Length;
         return true;
     }
@@ -53,7 +57,7 @@ internal sealed class PendingCommands(ReplicaOptions options)
         for (var i = 0; i < commands.Count; i++)
         {
             var encoded = CommandCodec.Encode(commands[i]);
-            _waiting.Enqueue((OwnToken, encoded, null));
+            _waiting.Enqueue((OwnToken, encoded, null, 0));
             _waitingBytes += encoded.Length;
             OwnCount++;
         }
@@ -70,6 +74,7 @@ internal sealed class PendingCommands(ReplicaOptions options)
     {
         var tokens = new List<long>();
         long bytes = 0;
+        long growth = 0;
         _batch.Clear();
         _decoded.Clear();
         _batch.AddRange(_own);
@@ -85,6 +90,7 @@ internal sealed class PendingCommands(ReplicaOptions options)
 
             _waiting.Dequeue();
             _waitingBytes -= next.Command.Length;
+            growth += next.Growth;
             tokens.Add(next.Token);
             _batch.Add(next.Command);
             if (next.Decoded is not null)
@@ -93,17 +99,20 @@ internal sealed class PendingCommands(ReplicaOptions options)
             }
         }
 
-        _proposed.Add(slot, [.. tokens]);
+        _proposed.Add(slot, ([.. tokens], growth));
         return BatchCodec.Encode(_batch, timeMs);
     }
 
     /// <summary>Completes the commands that were proposed in an applied slot.</summary>
     public void OnApplied(Slot slot, IReadOnlyList<CommandOutcome> outcomes, List<CommandCompletion> completions)
     {
-        if (!_proposed.Remove(slot, out var tokens))
+        if (!_proposed.Remove(slot, out var proposed))
         {
             return;
         }
+
+        var tokens = proposed.Tokens;
+        GrowthBytes -= proposed.Growth;
 
         // While this node leads, the decided batch is the one that it proposed: the same commands in the same order.
         Invariant.Require(tokens.Length == outcomes.Count,
@@ -127,13 +136,14 @@ internal sealed class PendingCommands(ReplicaOptions options)
     public void AbandonAll(List<CommandCompletion> completions)
     {
         OwnCount = 0;
+        GrowthBytes = 0;
         _own.Clear();
-        foreach (var (token, _, _) in _waiting.Where(waiting => waiting.Token != OwnToken))
+        foreach (var (token, _, _, _) in _waiting.Where(waiting => waiting.Token != OwnToken))
         {
             completions.Add(new(token, CommandStatus.NotProposed, default, default));
         }
 
-        foreach (var (slot, tokens) in _proposed)
+        foreach (var (slot, (tokens, _)) in _proposed)
         {
             foreach (var token in tokens.Where(token => token != OwnToken))
             {

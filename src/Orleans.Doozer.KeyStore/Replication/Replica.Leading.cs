@@ -38,7 +38,7 @@ public sealed partial class Replica
     /// reach a majority does not unseat the leader.</summary>
     private void OnLeadershipOffered(Heartbeat offer, long nowMs, Effects effects)
     {
-        if (IsVoter && MayLead && _proposer.Phase == ProposerPhase.Idle && Applied >= offer.DecidedTo
+        if (IsVoter && CanLead && _proposer.Phase == ProposerPhase.Idle && Applied >= offer.DecidedTo
             && _leadership.Leader == offer.Ballot.Node && _leadership.Ballot == offer.Ballot)
         {
             SendToVoters(_election.StartSuccessorPreVote(offer.Ballot, Applied, nowMs), effects);
@@ -60,11 +60,11 @@ public sealed partial class Replica
         //    leader would inherit them, and with a disk slower than a tick, each leader in turn could abandon them.
         // 2. A majority has stopped replying. Clients would otherwise keep sending it writes that it cannot commit.
         var coming = _schedule!.For(_proposer.Next);
-        var done = (!coming.Contains(_self) || !MayLead) && _proposer.InFlight == 0;
+        var done = (!coming.Contains(_self) || !CanLead) && _proposer.InFlight == 0;
         var voters = coming.Contains(_self) ? coming : _schedule.For(Applied.Next);
         if (done || _leadership.IsLost(_proposer.IsLeading, voters, _self, nowMs))
         {
-            if (_proposer.IsLeading && !MayLead)
+            if (_proposer.IsLeading && !CanLead)
             {
                 SendHeartbeat(nowMs, effects, isLast: true);
             }

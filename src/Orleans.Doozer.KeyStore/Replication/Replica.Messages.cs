@@ -99,7 +99,7 @@ public sealed partial class Replica
         {
             ApplyDecided(nowMs, effects);
             RequireSameState(from, heartbeat);
-            _catchUp.Tick(_learner, from, _schedule.For(Applied.Next), _self, nowMs, effects.Messages);
+            _catchUp.Tick(from, _schedule.For(Applied.Next), nowMs, effects.Messages);
         }
 
         if (heartbeat.IsLast)
@@ -186,7 +186,7 @@ public sealed partial class Replica
             _learner.ObserveDecided(new Slot(fetch.From.Value - 1));
             if (Leader.IsNone)
             {
-                _catchUp.Continue(_learner, from, nowMs, effects.Messages);
+                _catchUp.Suggest(from, nowMs, effects.Messages);
             }
         }
 
@@ -197,9 +197,10 @@ public sealed partial class Replica
             return fetched;
         }
 
+        _retention.OnFetch(from, fetch.From, _machine.SnapshotCandidate, nowMs);
         return fetch.From <= log.ReleasedTo
-            ? new JournalRead(fetch.From, Applied, FetchBytes, fetched)
-            : fetched with { Entries = log.Page(fetch.From, Applied, FetchBytes).Entries };
+            ? new JournalRead(fetch.From, Applied, _options.FetchBytes, fetched)
+            : fetched with { Entries = log.Page(fetch.From, Applied, _options.FetchBytes).Entries };
     }
 
     private Message? OnReply(NodeId from, Message message, long nowMs, Effects effects)
@@ -312,7 +313,7 @@ public sealed partial class Replica
 
         if (fetched.SnapshotNeeded)
         {
-            if (_proposer.Phase == ProposerPhase.Idle && _catchUp.TryBeginSnapshot())
+            if (_proposer.Phase == ProposerPhase.Idle && _catchUp.TryBeginSnapshot(from, nowMs))
             {
                 effects.SnapshotFrom = from;
             }
@@ -326,16 +327,18 @@ public sealed partial class Replica
             return;
         }
 
+        // The page is dropped like a lost reply, so that catching up proceeds at the speed of the disk.
+        if (Disk.IsBacklogged)
+        {
+            return;
+        }
+
         foreach (var entry in fetched.Entries)
         {
             _learner.Decide(entry);
         }
 
         ApplyDecided(nowMs, effects);
-        _catchUp.OnReply();
-        if (fetched.Entries.Length > 0)
-        {
-            _catchUp.Continue(_learner, from, nowMs, effects.Messages);
-        }
+        _catchUp.OnFetched(from, fetched, nowMs, effects.Messages);
     }
 }

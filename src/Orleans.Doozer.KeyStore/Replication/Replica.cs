@@ -15,11 +15,11 @@ namespace Orleans.Doozer.KeyStore;
 /// and sends Accept to the voters, including the local acceptor. Their Accepted replies arrive at <see cref="Receive"/>, and a
 /// majority decides the slot. <c>ApplyDecided</c> applies it and completes the command. Followers apply the same slots when the
 /// leader's next Accept or Heartbeat arrives. <c>Replica.Messages.cs</c> handles peer messages, <c>Replica.Leading.cs</c> handles
-/// leadership, and <c>Replica.Applying.cs</c> applies decided slots.
+/// leadership, <c>Replica.Applying.cs</c> applies decided slots, and <c>Replica.Snapshots.cs</c> saves and installs snapshots.
 /// </remarks>
 public sealed partial class Replica
 {
-    private const int FetchBytes = 1 << 20;
+    private const int BacklogPollMs = 2;
     private const int TickMs = 15;
     private readonly NodeId _self;
     private readonly ReplicaOptions _options;
@@ -28,6 +28,8 @@ public sealed partial class Replica
     private readonly Election _election;
     private readonly Leadership _leadership;
     private readonly CatchUp _catchUp;
+    private readonly CatchUpMeter _catchUpMeter;
+    private readonly LogRetention _retention;
     private readonly ReadRounds _reads;
     private readonly PendingCommands _commands;
     private readonly BatchPacer _pacer = new();
@@ -62,7 +64,6 @@ public sealed partial class Replica
         _proposer = new Proposer(self, options.Times, options.Alpha);
         _election = new Election(options.Times, new DeterministicRandom(seed));
         _leadership = new Leadership(options.Times);
-        _catchUp = new CatchUp(options.Times);
         _reads = new ReadRounds(self, options.Times);
         _commands = new PendingCommands(options);
         _reconciler = new VoterReconciler(options.Voters, options.Times);
@@ -70,8 +71,13 @@ public sealed partial class Replica
         _barrier = new ReconfigurationBarrier(options.Times);
         _transfer = new LeadershipTransfer(options.Times);
         _learner = new Learner(Slot.Zero);
+        Flow = new FlowControl(self, options);
+        Disk = new DiskHealth(options.Times);
+        _catchUp = new CatchUp(self, options.Times, _learner, Flow, Disk);
+        _catchUpMeter = new CatchUpMeter(options);
+        _retention = new LogRetention(options);
         _areVotesVerified = persisted.Promised == Ballot.Zero;
-        _batches = new DecodedBatchCache(options.State.Format);
+        _batches = new DecodedBatchCache(options.State.Format, options.DecodedBytes);
         _snapshots = new SnapshotPolicy(options, new DeterministicRandom(~seed));
         Invariant.Require(
             persisted.TruncatedTo <= (snapshot?.Slot ?? Slot.Zero),
@@ -122,11 +128,26 @@ public sealed partial class Replica
     public bool HasOwnCommands => _commands.OwnCount > 0;
 
     /// <summary>
-    /// Gets or sets whether this node may lead. It is false while the disk is full or the node is shutting down. A leader then
-    /// proposes nothing new, finishes the proposals in flight, and resigns. Even if no node may lead, every accepted entry is
-    /// thus decided, so reads continue.
+    /// Gets or sets whether this node may lead. It is false while the node is shutting down, and a bad <see cref="Disk"/> has the
+    /// same effect. A leader then proposes nothing new, finishes the proposals in flight, and resigns. Even if no node may lead,
+    /// every accepted entry is thus decided, so reads continue.
     /// </summary>
     public bool MayLead { get; set; } = true;
+
+    /// <summary>Gets the state of the disk, which the host keeps up to date.</summary>
+    public DiskHealth Disk { get; }
+
+    /// <summary>Gets the windows of the peers, to which the host reports replies.</summary>
+    public FlowControl Flow { get; }
+
+    /// <summary>Gets the progress of a long catch-up, or null if there is none. Any thread may read it.</summary>
+    public CatchUpProgress? CatchUpProgress => _catchUpMeter.Progress;
+
+    /// <summary>
+    /// Gets or sets by how many bytes <see cref="StateMachine.MemoryBytes"/> may still grow. The host sets it before it proposes.
+    /// It limits only the commands that this node admits as the leader; every decided command is applied.
+    /// </summary>
+    public long FreeBytes { get; set; } = long.MaxValue;
 
     /// <summary>
     /// Gets or sets the wall clock in Unix milliseconds, or 0 for none. The host sets it before each step, and a leader stamps
@@ -137,6 +158,8 @@ public sealed partial class Replica
     /// <summary>Gets the newest <see cref="StoreFormat"/> that all members can read, as of the applied slot.</summary>
     public int Format => _format;
 
+    private bool CanLead => MayLead && !Disk.PreventsLeading;
+
     /// <summary>
     /// Processes a message. For a request, it returns the reply to send once the writes are durable; otherwise it returns null.
     /// An invalid message changes nothing and yields <see cref="InvalidMessage"/>.
@@ -145,6 +168,12 @@ public sealed partial class Replica
     {
         if (from != _self)
         {
+            // The replies to these wait for the disk. The sender treats a refusal as a lost message and sends it again.
+            if (Disk.IsBacklogged && message is Prepare or Accept or AppliedQuery)
+            {
+                return new Refused($"node {_self} is not voting because its disk has a backlog of writes");
+            }
+
             var known = new KnownState(Ballot.Max(_proposer.HighestSeen, _acceptor.Promised), Decided, _options);
             if (MessageValidator.Validate(from, message, known, _batches) is { } reason)
             {
@@ -169,30 +198,13 @@ public sealed partial class Replica
 
     /// <summary>
     /// Submits an encoded command. It is rejected immediately unless this node leads, all members can read it, and the queue
-    /// has room.
+    /// and the memory have room.
     /// </summary>
     public void Propose(long token, byte[] command, Effects effects)
     {
-        // The command may come from a node with another version. Once decided, it would permanently stop every member that
-        // cannot read it.
-        Command? decoded = null;
-        CommandStatus? refusal = !IsLeading || !MayLead ? CommandStatus.NotProposed
-            // Until the earlier leaders' proposals are applied, the store's format may be newer than this node knows.
-            : !CommandCodec.TryDecode(command, out decoded, _format)
-                ? (Applied < _proposer.FillTo ? CommandStatus.NotProposed : CommandStatus.Unreadable)
-            // Old votes may hold such a command, but a new one would bypass the rules for /ctl.
-            : decoded.IsLegacy ? CommandStatus.Unreadable
-            : _reconciler.AwaitsVoters(_machine!, Voters!, decoded) ? CommandStatus.NotProposed
-            : _reconciler.LosesQuorum(_machine!.Current, decoded, _self) ? CommandStatus.LosesQuorum
-            : _commands.TryAdd(token, command, decoded) ? null
-            : CommandStatus.NotProposed;
-        if (refusal is { } fate)
+        if (Admit(token, command) is { } refusal)
         {
-            effects.Completions.Add(new(token, fate, default, default));
-        }
-        else if (_options.Voters.Placement is not null)
-        {
-            _commands.AppendOwn(PlacementFiles.Pin(decoded!));
+            effects.Completions.Add(refusal);
         }
     }
 
@@ -226,8 +238,15 @@ public sealed partial class Replica
             return;
         }
 
-        while (MayLead && _proposer.CanPropose(_schedule, Applied) && TryPassBarrier(nowMs, effects))
+        while (CanLead && _proposer.CanPropose(_schedule, Applied) && TryPassBarrier(nowMs, effects))
         {
+            if (Disk.IsBacklogged)
+            {
+                // No input arrives when the backlog has been written.
+                effects.WakeAtMs = nowMs + BacklogPollMs;
+                break;
+            }
+
             if (_proposer.MustFill)
             {
                 SendBatch(BatchCodec.Empty, nowMs, effects);
@@ -258,6 +277,10 @@ public sealed partial class Replica
         PumpLeases(nowMs, effects);
         Announce(nowMs, effects);
     }
+
+    /// <summary>Reduces a step's messages to those that the peers have room for.</summary>
+    internal void ApplyFlowControl(long nowMs, Effects effects) =>
+        Flow.Admit(effects.Messages, _proposer, Voters?.Voters.Count ?? 0, nowMs);
 
     private void SendBatch(byte[] batch, long nowMs, Effects effects)
     {
@@ -314,7 +337,7 @@ public sealed partial class Replica
                 _leadership.HeartbeatDueMs,
             _ => nowMs,
         };
-        var shortestMs = _election.IsFastElection(nowMs) && IsVoter && MayLead ? 1 : TickMs;
+        var shortestMs = _election.IsFastElection(nowMs) && IsVoter && CanLead ? 1 : TickMs;
         var longestMs = Math.Max(_options.Times.HeartbeatMs, IsLeading ? _leadership.IdleHeartbeatMs : _election.IdleHeartbeatMs);
         if (IsLeading && _machine!.Leases.All.Any())
         {
@@ -329,15 +352,18 @@ public sealed partial class Replica
     /// </summary>
     public void Tick(long nowMs, Effects effects)
     {
+        Disk.Tick(nowMs);
+        TruncateLog(nowMs, effects);
         if (_schedule is not null && _machine is not null)
         {
+            _catchUpMeter.Tick(Decided - Applied, _catchUp, nowMs);
             _proposer.Tick(nowMs, effects.Messages);
             _reads.Tick(nowMs, effects);
             if (_proposer.Phase != ProposerPhase.Idle)
             {
                 TickProposer(nowMs, effects);
             }
-            else if (IsVoter && MayLead && (_election.IsDue(nowMs) || Voters!.Voters.Count == 1))
+            else if (IsVoter && CanLead && (_election.IsDue(nowMs) || Voters!.Voters.Count == 1))
             {
                 StartPreVote(nowMs, effects);
             }
@@ -351,47 +377,81 @@ public sealed partial class Replica
 
             if (_proposer.Phase == ProposerPhase.Idle)
             {
-                _catchUp.Tick(_learner, _leadership.Leader, _schedule.For(Applied.Next), _self, nowMs, effects.Messages);
+                _catchUp.Tick(_leadership.Leader, _schedule.For(Applied.Next), nowMs, effects.Messages);
             }
         }
 
         ProcessPending(nowMs, effects);
     }
 
-    /// <summary>The state as of a slot with the configurations that belong to it, to be written as the base snapshot.</summary>
-    public (CapturedState State, IReadOnlyList<ConfigurationChange> Configurations) Capture(Slot slot) =>
-        (_machine!.CaptureAt(slot), _schedule!.WindowAt(slot, _options.Alpha));
-
-    /// <summary>Truncates the log up to a slot whose base snapshot is now durable.</summary>
-    public void SnapshotSaved(Slot slot, Effects effects)
-    {
-        _acceptor.Truncate(slot, effects.Writes);
-        _machine!.ForgetBelow(slot);
-        _schedule!.Trim(slot);
-    }
-
-    /// <summary>
-    /// Reports that the snapshot in <see cref="Effects.SnapshotDue"/> could not be saved. It is requested again later.
-    /// </summary>
-    public void SnapshotFailed() => _snapshotRequested = Slot.Zero;
-
-    /// <summary>Installs a fetched snapshot that is already durable, unless the log has overtaken it.</summary>
-    public void Install(StoreSnapshot snapshot, long nowMs, Effects effects)
-    {
-        _catchUp.SnapshotDone();
-        if (_machine is null || snapshot.Slot > Applied)
-        {
-            StepDown(nowMs, effects);
-            _acceptor.Truncate(snapshot.Slot, effects.Writes);
-            Restore(snapshot);
-            ApplyDecided(nowMs, effects);
-        }
-    }
-
-    /// <summary>Reports that a snapshot could not be fetched. The replica retries with another node.</summary>
-    public void InstallFailed() => _catchUp.SnapshotDone();
-
     /// <summary>Fetches missing state from a node. A joining node, which gets no heartbeats yet, starts this way.</summary>
-    public void FetchFrom(NodeId node, Effects effects) =>
-        effects.Messages.Add(new(node, new Fetch(_machine is null ? Slot.Zero : Applied.Next)));
+    public void FetchFrom(NodeId node, long nowMs, Effects effects)
+    {
+        if (_machine is null)
+        {
+            effects.Messages.Add(new(node, new Fetch(Slot.Zero)));
+            return;
+        }
+
+        _catchUp.Suggest(node, nowMs, effects.Messages);
+    }
+
+    /// <summary>Queues a command, or returns why it is refused.</summary>
+    private CommandCompletion? Admit(long token, byte[] command)
+    {
+        var refusal = new CommandCompletion(token, CommandStatus.NotProposed, default, default);
+        if (!IsLeading || !CanLead)
+        {
+            return refusal;
+        }
+
+        // The command may come from a node with another version. Once decided, it would permanently stop every member that
+        // cannot read it.
+        if (!CommandCodec.TryDecode(command, out var decoded, _format))
+        {
+            // Until the earlier leaders' proposals are applied, the store's format may be newer than this node knows.
+            return Applied < _proposer.FillTo ? refusal : refusal with { Status = CommandStatus.Unreadable };
+        }
+
+        // Old votes may hold such a command, but a new one would bypass the rules for /ctl.
+        if (decoded.IsLegacy)
+        {
+            return refusal with { Status = CommandStatus.Unreadable };
+        }
+
+        if (_reconciler.AwaitsVoters(_machine!, Voters!, decoded))
+        {
+            return refusal;
+        }
+
+        if (_reconciler.LosesQuorum(_machine!.Current, decoded, _self))
+        {
+            return refusal with { Status = CommandStatus.LosesQuorum };
+        }
+
+        var growth = MemoryCost.MaxGrowth(decoded);
+        if (growth > FreeBytes - _commands.GrowthBytes)
+        {
+            growth = MemoryCost.Growth(_machine, decoded);
+        }
+
+        if (growth > 0 && growth > FreeBytes - _commands.GrowthBytes)
+        {
+            // If the command would fit without the pending ones, whose growth is only an upper bound, it is retried.
+            var error = growth > FreeBytes ? DoozerErrorCode.LimitExceeded : DoozerErrorCode.None;
+            return refusal with { Outcome = new(error, _machine.Current.Revision, Duplicate: false) };
+        }
+
+        if (!_commands.TryAdd(token, command, decoded, growth))
+        {
+            return refusal;
+        }
+
+        if (_options.Voters.Placement is not null)
+        {
+            _commands.AppendOwn(PlacementFiles.Pin(decoded));
+        }
+
+        return null;
+    }
 }

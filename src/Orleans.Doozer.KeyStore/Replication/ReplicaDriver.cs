@@ -15,7 +15,7 @@ namespace Orleans.Doozer.KeyStore;
 /// leader's own vote shares one append with the rest of the step.</item>
 /// <item>Messages are sent before the append, so that all nodes write in parallel. This is safe because no message depends on a
 /// write of its own step. In particular, a ballot is sent to other nodes only after its local promise is durable
-/// (<see cref="Proposer.Begin"/>).</item>
+/// (<see cref="Proposer.Begin"/>). <see cref="FlowControl"/> withholds the messages that a peer has no room for.</item>
 /// <item>The writes are appended together with the replies that depend on them, never after those replies. The journal releases
 /// a reply once everything appended so far is durable.</item>
 /// <item>Commands and reads complete while the disk is writing. Their results are durable on a majority, even if this node
@@ -60,6 +60,7 @@ public sealed class ReplicaDriver(NodeId self, Replica replica, IReplicaHost hos
             }
         }
 
+        replica.ApplyFlowControl(nowMs, Effects);
         host.Send(Effects.Messages);
         host.Append(Effects.Writes, _awaitingSync);
         foreach (var completion in Effects.Completions)

@@ -83,4 +83,27 @@ public sealed record ReplicaOptions
     /// journal when fetched. It may differ between nodes. The default is 16 MiB.
     /// </summary>
     public long LogMemoryBytes { get; init; } = 16L << 20;
+
+    /// <summary>
+    /// Gets how many bytes of unacknowledged batches a leader may have sent to all other voters together. Each voter gets an
+    /// equal part, and at least one batch. The default is 16 MiB.
+    /// </summary>
+    public long WindowBytes { get; init; } = 16L << 20;
+
+    /// <summary>Gets the approximate size of a reply to a fetch, which has at least one entry. The default is 1 MiB.</summary>
+    public int FetchBytes { get; init; } = 1 << 20;
+
+    /// <summary>Gets the memory for the decoded commands of batches that are not applied yet. The default is 64 MiB.</summary>
+    public long DecodedBytes { get; init; } = 64L << 20;
+
+    /// <summary>
+    /// Gets how many bytes of the log stay on disk, beyond the history, for nodes that copy a snapshot. The default is 1 GiB.
+    /// </summary>
+    public long RetainedLogBytes { get; init; } = 1L << 30;
+
+    /// <summary>
+    /// Gets how long that log is retained for a node that requests nothing. The node must decode and save the snapshot in this
+    /// time. The default is 120,000.
+    /// </summary>
+    public long RetainedLogMs { get; init; } = 120_000;
 }

@@ -167,7 +167,8 @@ public static class SnapshotCodec
 
     private static List<RequestEntry> ReadRequests(ChunkReader reader, SnapshotHeader header)
     {
-        var requests = new List<RequestEntry>();
+        // Growing the list would briefly take twice its memory. The header is not trusted with more than the usual size.
+        var requests = new List<RequestEntry>((int)Math.Min(header.Requests, new StateMachineOptions().Requests));
         for (var i = 0; i < header.Requests; i++)
         {
             var row = reader.Read(SnapshotRequest.Parser);

@@ -32,6 +32,9 @@ public sealed class StoreView
     /// <summary>The bytes of all paths and values.</summary>
     public long SizeBytes { get; }
 
+    /// <summary>Gets the estimated memory of all files and directories (<see cref="MemoryCost"/>).</summary>
+    public long MemoryBytes { get; internal init; }
+
     internal static StoreView Empty => new(null, default, Slot.Zero, 0, 0, new(AuthorNames.Empty));
 
     /// <summary>Gets the store's current author table. A name evicted since is therefore missing from old views too.</summary>
@@ -150,9 +153,11 @@ public sealed class StoreView
     /// <summary>Returns all files with their leases, in walk order.</summary>
     internal IEnumerable<(string Path, StoredFile File)> WalkFiles() => new WalkPlan(Glob.Everything).Walk(Root, null);
 
-    internal StoreView MoveTo(Slot position) => new(Root, Revision, position, FileCount, SizeBytes, Authors);
+    internal StoreView MoveTo(Slot position) =>
+        new(Root, Revision, position, FileCount, SizeBytes, Authors) { MemoryBytes = MemoryBytes };
 
-    internal StoreView With(AuthorTable authors) => new(Root, Revision, Position, FileCount, SizeBytes, authors);
+    internal StoreView With(AuthorTable authors) =>
+        new(Root, Revision, Position, FileCount, SizeBytes, authors) { MemoryBytes = MemoryBytes };
 
     private object? Find(string path) =>
         string.IsNullOrEmpty(path) || path[0] != '/' || (path.Length > 1 && path[^1] == '/')

@@ -9,6 +9,7 @@ internal sealed class TreeBuilder(AuthorTable authors)
 {
     private readonly List<Level> _open = [new(Path: "")];
     private string _last = "";
+    private long _memoryBytes;
 
     /// <summary>Files so far.</summary>
     public long FileCount { get; private set; }
@@ -31,6 +32,7 @@ internal sealed class TreeBuilder(AuthorTable authors)
         {
             RequireOrder(path[..slash], path);
             _open.Add(new(path[..slash]));
+            _memoryBytes += MemoryCost.OfDirectory(slash);
         }
 
         RequireOrder(path, path);
@@ -39,13 +41,14 @@ internal sealed class TreeBuilder(AuthorTable authors)
         authors.Replace(default, file);
         FileCount++;
         SizeBytes += path.Length + file.Length;
+        _memoryBytes += MemoryCost.OfFile(path, file);
     }
 
     /// <summary>The store with all files that were added.</summary>
     public StoreView Build(Revision revision, Slot position)
     {
         Close(1);
-        return new(_open[0].Build(), revision, position, FileCount, SizeBytes, authors);
+        return new(_open[0].Build(), revision, position, FileCount, SizeBytes, authors) { MemoryBytes = _memoryBytes };
     }
 
     private void Close(int depth)

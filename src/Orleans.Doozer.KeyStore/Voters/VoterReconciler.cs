@@ -121,6 +121,12 @@ internal sealed partial class VoterReconciler(VoterOptions options, ConsensusTim
             writes.Add(VoterPlan.Move(slots, from, to));
         }
 
+        if (Successor.IsNone && HasDiskTimedOut(self, nowMs) && StoreFormat.Of(view) >= StoreFormat.Placement)
+        {
+            // A leader never moves its own vote, so another voter must lead and replace this one.
+            Successor = answering.Find(voter => voter != self && IsSteady(voter, options.SteadyMs, nowMs));
+        }
+
         _demoted.UnionWith(slots
             .Where(slot => silent.Contains(slot.Voter) && writes.Exists(write => write.Write.Path == slot.Path))
             .Select(slot => slot.Voter));

@@ -36,8 +36,13 @@ internal static class ClusterNotices
         return notice.Contains(name, StringComparison.Ordinal) ? notice : $"{name}: {notice}";
     }
 
-    /// <summary>Describes a node whose size limit is below the size of the store.</summary>
-    internal static string DescribeLowMemory(StatusReport report) =>
-        $"{ServerError.Printable(report.Address)} has too little memory: the store has {report.Bytes} bytes, and this node takes "
-        + $"{report.MaxBytes} (MaxStoreBytes, at most an eighth of the memory it may use). Give it more.";
+    /// <summary>Describes a node whose size limit or memory is too small for the store.</summary>
+    internal static string DescribeLowMemory(StatusReport report)
+    {
+        string cause = report.Bytes > report.MaxBytes
+            ? $"the store has {report.Bytes} bytes, and this node takes {report.MaxBytes} "
+                + "(MaxStoreBytes, at most an eighth of the memory it may use)"
+            : $"it has no room for more than the store's {report.Files} files";
+        return $"{ServerError.Printable(report.Address)} has too little memory: {cause}. Give it more.";
+    }
 }

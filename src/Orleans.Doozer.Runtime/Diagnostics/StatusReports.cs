@@ -39,6 +39,11 @@ internal static class StatusReports
             VotersWanted = status.VotersWanted,
         };
         report.Voters.AddRange(status.Voters.Select(voter => voter.Value));
+        if (status.CatchUp is { } catchUp)
+        {
+            report.Notice.Add(catchUp);
+        }
+
         report.Notice.AddRange(status.Notices ?? []);
         report.Register.AddRange(status.RegisterKeepers ?? []);
         return report;

@@ -25,8 +25,8 @@ public interface IKeyStoreGrain : IGrainWithStringKey
     [Alias("PreVote"), AlwaysInterleave, ResponseTimeout("00:00:02")]
     Task<Message> PreVote(Envelope envelope, PreVote preVote);
 
-    /// <summary>Returns decided slots to another replica.</summary>
-    [Alias("Fetch"), AlwaysInterleave, ResponseTimeout("00:00:05")]
+    /// <summary>Returns decided slots to another replica. The timeout allows for a full page on a slow link.</summary>
+    [Alias("Fetch"), AlwaysInterleave, ResponseTimeout("00:01:00")]
     Task<Message> Fetch(Envelope envelope, Fetch fetch);
 
     /// <summary>Proposes commands that another node forwarded. Returns when each is applied or abandoned.</summary>

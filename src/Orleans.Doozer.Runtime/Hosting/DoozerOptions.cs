@@ -1,6 +1,7 @@
 using Orleans.Doozer;
 using Orleans.Doozer.Consensus;
 using Orleans.Doozer.KeyStore;
+using Orleans.Doozer.Runtime;
 
 namespace Orleans.Hosting;
 
@@ -49,13 +50,14 @@ public sealed class DoozerOptions
     public IDictionary<string, string> NodeFiles { get; } = new SortedDictionary<string, string>(StringComparer.Ordinal);
 
     /// <summary>Gets or sets the number of revisions that remain readable and watchable. Each costs a few hundred bytes of memory
-    /// plus its value. The default is 100,000.</summary>
+    /// plus its value. The default is 100,000. Unless it is raised or <see cref="HistoryBytes"/> is set, the histories of all
+    /// stores together are also limited to one eighth of the available memory.</summary>
     public int History { get; set; } = 100_000;
 
     /// <summary>Gets or sets the maximum size in bytes of the readable and watchable log. With large values, this retains fewer
     /// revisions than <see cref="History"/>. The log in memory and on disk can exceed the limit by 25% or by the size of the
     /// store, whichever is larger. The default is 256 MiB, capped at one eighth of the memory available to the process.</summary>
-    public long HistoryBytes { get; set; } = ProcessLimits.ShareOfMemory(8, 256L << 20);
+    public long HistoryBytes { get; set; } = MemoryBudget.DefaultHistoryBytes;
 
     /// <summary>Gets or sets the maximum number of voters that the leader assigns automatically. It must be odd, or 0 to manage
     /// voters manually. An operator can add more by creating empty slots under <c>/ctl/cal</c>. Use the same value on all nodes.
@@ -96,18 +98,17 @@ public sealed class DoozerOptions
 
     /// <summary>Gets or sets the maximum total size in bytes of in-flight writes on this node. Further writes are rejected. The
     /// default is 256 MiB, capped at one sixteenth of the available memory, and lower if that is below 192 MiB.</summary>
-    public long MaxPendingBytes { get; set; } = Math.Max(
-        2L << 20,
-        Math.Min(ProcessLimits.ShareOfMemory(16, 256L << 20), ProcessLimits.ShareOfMemory(4, 1L << 40) - (36L << 20)));
+    public long MaxPendingBytes { get; set; } = MemoryBudget.DefaultPendingBytes;
 
     /// <summary>Gets or sets the maximum number of concurrent watches on this node. Further watches are rejected. The default is
-    /// 200,000.</summary>
+    /// 200,000, or as many as fit in one sixteenth of the available memory.</summary>
     public int MaxWatchers { get; set; } = 200_000;
 
     /// <summary>Gets or sets the maximum total size in bytes of a store's paths and values. Above it, only deletes are accepted.
     /// The default is 2 GiB, capped at one eighth of the memory available to the process, because a node whose store does not fit
-    /// in memory would fail at every start.</summary>
-    public long MaxStoreBytes { get; set; } = ProcessLimits.ShareOfMemory(8, 2L << 30);
+    /// in memory would fail at every start. Independently of this limit, a write is rejected if the memory cannot hold the
+    /// additional files.</summary>
+    public long MaxStoreBytes { get; set; } = MemoryBudget.DefaultStoreBytes;
 
     /// <summary>Gets or sets whether external Orleans clients are restricted to the store's public grains. Intended for silos
     /// that host only the store. The default is false.</summary>

@@ -36,6 +36,10 @@ public static class DoozerSiloBuilderExtensions
         services.AddSingleton<SiloConnections>();
         services.AddOptions<SiloConnectionOptions>()
             .Configure<SiloConnections>((options, connections) => connections.Watch(options));
+        if (!MemoryBudget.CoversPooledBuffers)
+        {
+            services.PostConfigure<SiloConnectionOptions>(SmallBlockPipe.Use);
+        }
 
         // A host that restarts its silo in-process, or that also votes outside the silo, registers its own instances of these.
         services.TryAddSingleton(
@@ -55,6 +59,8 @@ public static class DoozerSiloBuilderExtensions
         services.AddSingleton<IIncomingGrainCallFilter, PublicGrainsOnlyFilter>();
         builder.AddGrainDirectory<NodeGrainDirectory>(
             NodeGrainDirectory.Name, (provider, _) => new NodeGrainDirectory(provider.GetRequiredService<NodeLocator>()));
+        services.AddOptions<GrainDirectoryOptions>().Configure<IOptions<DoozerOptions>>((directory, options) =>
+            directory.CacheSize = options.Value.RefuseOtherGrains ? MemoryBudget.DirectoryCacheEntries : directory.CacheSize);
         builder.AddPlacementDirector<AcceptorQuorumPlacement, AcceptorQuorumPlacementDirector>();
         services.TryAddSingleton<IQuorumPlacementPolicy, BalancedPlacementPolicy>();
         services.AddOptions<DoozerOptions>().PostConfigure<IQuorumPlacementPolicy>(

@@ -13,9 +13,12 @@ public interface IJournal : IAsyncDisposable
     /// they resume automatically when space is freed.</summary>
     bool IsFull { get; }
 
-    /// <summary>Gets whether too much data is waiting for a disk that is slow, full or hung. <see cref="Append"/> still works, so
-    /// callers must apply backpressure until the backlog has been written.</summary>
-    bool IsBacklogged => false;
+    /// <summary>Gets the size of the data that waits for the disk, as a percentage of its limit. <see cref="Append"/> works
+    /// beyond 100, so callers must apply backpressure until the backlog has been written.</summary>
+    long BacklogPercent => 0;
+
+    /// <summary>Gets for how long the current commit has been running, or zero if there is none.</summary>
+    TimeSpan CommitTime => TimeSpan.Zero;
 
     /// <summary>Gets a description of a disk problem that does not yet prevent writes, or null if none is known.</summary>
     string? Problem => null;

@@ -23,7 +23,6 @@ internal sealed class JournalWriter(
     private readonly object _gate = new();
     private readonly Queue<Work> _pieces = new();
     private readonly SyncLatency _latency = new(path, options.Time);
-    private readonly Action _commit = storage.Commit;
     private List<Work> _queue = new(256);
     private List<Work> _batch = new(256);
     private long _queuedBytes;
@@ -40,8 +39,11 @@ internal sealed class JournalWriter(
     /// <summary>See <see cref="IJournal.IsFull"/>.</summary>
     public bool IsFull => GetSpaceLevel() != SpaceLevel.Enough;
 
-    /// <summary>See <see cref="IJournal.IsBacklogged"/>.</summary>
-    public bool IsBacklogged => Volatile.Read(ref _backlogBytes) > options.MaxBacklogBytes;
+    /// <summary>See <see cref="IJournal.BacklogPercent"/>.</summary>
+    public long BacklogPercent => 100 * Volatile.Read(ref _backlogBytes) / options.MaxBacklogBytes;
+
+    /// <summary>See <see cref="IJournal.CommitTime"/>.</summary>
+    public TimeSpan CommitTime => _latency.CommitTime;
 
     /// <summary>See <see cref="IJournal.Problem"/>.</summary>
     public string? Problem => storage.Problem ?? _latency.Problem;
@@ -189,6 +191,9 @@ internal sealed class JournalWriter(
             try
             {
                 WaitForSpace();
+
+                // A large batch reaches the disk before its commit, so a hung disk may already block these writes.
+                _latency.Begin();
                 batch.ForEach(work => work.Write(storage));
                 if (before is { } step)
                 {
@@ -201,6 +206,10 @@ internal sealed class JournalWriter(
             catch (Exception error)
             {
                 Stop(error);
+            }
+            finally
+            {
+                _latency.End();
             }
         }
 
@@ -247,7 +256,9 @@ internal sealed class JournalWriter(
 
     private void Sync()
     {
-        var elapsed = _latency.Measure(_commit);
+        var started = options.Time.GetTimestamp();
+        storage.Commit();
+        var elapsed = options.Time.GetElapsedTime(started);
         options.Synced?.Invoke(elapsed);
         if (elapsed > SlowSync)
         {

@@ -72,7 +72,10 @@ public sealed class SqliteJournal : IJournal
     public bool IsFull => _writer.IsFull;
 
     /// <inheritdoc/>
-    public bool IsBacklogged => _writer.IsBacklogged;
+    public long BacklogPercent => _writer.BacklogPercent;
+
+    /// <inheritdoc/>
+    public TimeSpan CommitTime => _writer.CommitTime;
 
     /// <inheritdoc/>
     public string? Problem => _writer.Problem;

@@ -15,8 +15,7 @@ internal sealed class SyncLatency(string path, TimeProvider time)
     {
         get
         {
-            var (startedAt, lastSlowAt) = (Volatile.Read(ref _commitStartedAt), Volatile.Read(ref _lastSlowAt));
-            var pending = startedAt == None ? TimeSpan.Zero : time.GetElapsedTime(startedAt);
+            var (pending, lastSlowAt) = (CommitTime, Volatile.Read(ref _lastSlowAt));
             if (pending > SlowThreshold)
             {
                 return $"The disk of '{path}' has not responded for {pending.TotalSeconds:0} s. Check the disk.";
@@ -28,26 +27,27 @@ internal sealed class SyncLatency(string path, TimeProvider time)
         }
     }
 
-    /// <summary>Times a commit.</summary>
-    public TimeSpan Measure(Action commit)
+    /// <summary>Gets for how long the current commit has been running, or zero if there is none.</summary>
+    public TimeSpan CommitTime
     {
-        var startedAt = time.GetTimestamp();
-        Volatile.Write(ref _commitStartedAt, startedAt);
-        try
+        get
         {
-            commit();
+            var startedAt = Volatile.Read(ref _commitStartedAt);
+            return startedAt == None ? TimeSpan.Zero : time.GetElapsedTime(startedAt);
         }
-        finally
-        {
-            Volatile.Write(ref _commitStartedAt, None);
-        }
+    }
 
-        var elapsed = time.GetElapsedTime(startedAt);
-        if (elapsed > SlowThreshold)
+    /// <summary>Records that a commit begins with its first write.</summary>
+    public void Begin() => Volatile.Write(ref _commitStartedAt, time.GetTimestamp());
+
+    /// <summary>Records that the commit has completed or failed.</summary>
+    public void End()
+    {
+        if (CommitTime > SlowThreshold)
         {
             Volatile.Write(ref _lastSlowAt, time.GetTimestamp());
         }
 
-        return elapsed;
+        Volatile.Write(ref _commitStartedAt, None);
     }
 }

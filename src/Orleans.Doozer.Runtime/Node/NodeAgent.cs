@@ -255,7 +255,7 @@ internal sealed class NodeAgent(StoreHost host, StoreNode node, StoreHostService
         if (others.Count > 0)
         {
             var other = others[_nextPeer++ % others.Count];
-            host.Post(new ActionInput((replica, _, effects) => replica.FetchFrom(other, effects)));
+            host.Post(new ActionInput((replica, nowMs, effects) => replica.FetchFrom(other, nowMs, effects)));
         }
     }
 

@@ -24,7 +24,11 @@ public sealed class NodeJournal : INodeRecords, IAsyncDisposable
                 directory,
                 loggers.CreateLogger<SqliteJournal>(),
                 fault.Report,
-                JournalOptions.Default with { Synced = metrics.RecordSync })
+                JournalOptions.Default with
+                {
+                    Synced = metrics.RecordSync,
+                    MaxBacklogBytes = MemoryBudget.BacklogOf(ProcessLimits.Memory),
+                })
             : new MemoryJournal(loggers.CreateLogger<MemoryJournal>(), fault.Report);
     }
 

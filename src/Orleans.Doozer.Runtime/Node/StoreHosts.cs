@@ -45,6 +45,7 @@ internal sealed class StoreHosts : IStoreNodes, IStoreInspectors, ILifecyclePart
     private readonly ISiloList? _silos;
     private readonly HostHooks? _hooks;
     private readonly StoreBootstrap _bootstrap;
+    private readonly MemoryBudget _memory;
 
     public StoreHosts(
         NodeIdentity identity,
@@ -71,6 +72,7 @@ internal sealed class StoreHosts : IStoreNodes, IStoreInspectors, ILifecyclePart
         _connections = connections;
         _options = options.Value;
         _options.SiloEndpoint = silo.SiloAddress.Endpoint.ToString();
+        _memory = new MemoryBudget(_options);
         _time = time;
         _fault = fault;
         _metrics = metrics;
@@ -121,6 +123,7 @@ internal sealed class StoreHosts : IStoreNodes, IStoreInspectors, ILifecyclePart
             var services = new StoreHostServices(
                 _identity, _grains, _locator, _journal.Journal, _options, _time, _logger, _metrics, NewSeed(), Fault)
             {
+                Memory = _memory,
                 MayResume = _hooks?.MayResume,
                 Directories = new DirectoryGrains(_grains, _locator, _address, store, Self),
             };
@@ -169,35 +172,7 @@ internal sealed class StoreHosts : IStoreNodes, IStoreInspectors, ILifecyclePart
     private async Task<(StoreHost Host, bool Bootstraps)> OpenAsync(
         string store, StoreHostServices services, bool isBootstrapNode, CancellationToken cancellationToken)
     {
-        // The log must not fill a small disk, because users cannot free the space that it takes.
-        var disk = DiskSpace.Capacity(_identity.Directory?.Path)?.Total ?? long.MaxValue;
-        var historyBytes = Math.Min(_options.HistoryBytes, Math.Max(1L << 20, disk / 8));
-        var options = new ReplicaOptions
-        {
-            Times = _options.Times,
-            Voters = new VoterOptions
-            {
-                Count = _options.Voters,
-                InitialCount = Math.Min(
-                    _options.FirstVoters ?? IdentityRules.InitialVoters(_silos?.Count ?? 0, isRecovered: false), _options.Voters),
-                SilenceMs = (long)_options.VoterTimeout.TotalMilliseconds,
-                DeregisterMs = 10 * (long)_options.VoterTimeout.TotalMilliseconds,
-                Placement = _options.Placement,
-                Store = store,
-            },
-            State = new StateMachineOptions { History = _options.History, HistoryBytes = historyBytes },
-            SnapshotSlots = Math.Max(1000, _options.History / 4),
-
-            // However small the store is, a snapshot holds the results of the last 100,000 requests. At a high write rate, one
-            // snapshot per quarter of the history used 10% of the CPU and much of the disk.
-            SnapshotRevisions = Math.Max(1000, _options.History),
-            SnapshotBytes = historyBytes / 4,
-
-            // This node receives every write in the cluster, however little memory it has.
-            LogMemoryBytes = ProcessLimits.ShareOfMemory(16, 16L << 20),
-            VoterLagBytes = ProcessLimits.ShareOfMemory(16, 256L << 20),
-            WaitingBytes = ProcessLimits.ShareOfMemory(8, 64L << 20),
-        };
+        var options = CreateReplicaOptions(store);
         var saved = _journal.Journal.LoadSnapshot(store);
         if (saved is { } kept)
         {
@@ -233,6 +208,31 @@ internal sealed class StoreHosts : IStoreNodes, IStoreInspectors, ILifecyclePart
         }
 
         return (host, bootstraps);
+    }
+
+    private ReplicaOptions CreateReplicaOptions(string store)
+    {
+        var options = new ReplicaOptions
+        {
+            Times = _options.Times,
+            Voters = new VoterOptions
+            {
+                Count = _options.Voters,
+                InitialCount = Math.Min(
+                    _options.FirstVoters ?? IdentityRules.InitialVoters(_silos?.Count ?? 0, isRecovered: false), _options.Voters),
+                SilenceMs = (long)_options.VoterTimeout.TotalMilliseconds,
+                DeregisterMs = 10 * (long)_options.VoterTimeout.TotalMilliseconds,
+                Placement = _options.Placement,
+                Store = store,
+            },
+            State = new StateMachineOptions { History = _options.History },
+            SnapshotSlots = Math.Max(1000, _options.History / 4),
+
+            // However small the store is, a snapshot holds the results of the last 100,000 requests. At a high write rate, one
+            // snapshot per quarter of the history used 10% of the CPU and much of the disk.
+            SnapshotRevisions = Math.Max(1000, _options.History),
+        };
+        return _memory.Limit(options, DiskSpace.Capacity(_identity.Directory?.Path)?.Total ?? long.MaxValue);
     }
 
     private async Task StartAgentsAsync(CancellationToken cancellationToken)

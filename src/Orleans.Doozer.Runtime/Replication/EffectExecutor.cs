@@ -8,12 +8,12 @@ namespace Orleans.Doozer.Runtime.Replication;
 /// Executes the effects of a step in the order in which <see cref="ReplicaDriver"/> calls it: sends messages, appends to the
 /// journal and completes the waiting callers. Only <see cref="Reply"/> also runs outside a step.
 /// </summary>
-internal sealed class EffectExecutor(StoreHost host, StoreHostServices services, Acceptor acceptor, ReplicaClock clock)
+internal sealed class EffectExecutor(StoreHost host, StoreHostServices services, Replica replica, ReplicaClock clock)
     : IReplicaHost, IAsyncDisposable
 {
     // A peer that sends one invalid message may send thousands.
     private const long InvalidMessageLogIntervalMs = 60_000;
-    private readonly PeerSender _peers = new(host, services);
+    private readonly PeerSender _peers = new(host, services, replica.Flow);
     private readonly JournalReads _journalReads = new(host.Store, services.Journal);
     private readonly Dictionary<long, (StoreInput Input, int Index)> _waiters = [];
     private long _lastToken;
@@ -103,12 +103,16 @@ internal sealed class EffectExecutor(StoreHost host, StoreHostServices services,
     {
         if (reply.Message is Accepted vote)
         {
-            acceptor.RecordVote(vote.Slot);
+            replica.Acceptor.RecordVote(vote.Slot);
         }
 
         if (reply.Message is InvalidMessage invalid)
         {
             RejectInvalidMessage(reply, invalid.Reason);
+        }
+        else if (reply.Message is Refused refused)
+        {
+            (reply.Caller as TaskCompletionSource<Message>)?.TrySetException(new DoozerUnavailableException(refused.Reason));
         }
         else if (reply.Message is JournalRead wanted)
         {

@@ -7,12 +7,11 @@ namespace Orleans.Doozer.Runtime.Replication;
 /// Limits the queued bytes of each peer. Otherwise, a peer that sends faster than this node or its disk can process would exhaust
 /// the memory. The limit is per peer, so that one peer cannot starve the others.
 /// </summary>
-internal sealed class PeerQueue
+/// <param name="limit">The limit per peer in bytes. An empty queue admits a request of any size.</param>
+internal sealed class PeerQueue(long limit)
 {
-    /// <summary>The approximate limit per peer in bytes. Given enough memory, it is 100 times a leader's in-flight
-    /// data.</summary>
-    public static readonly long Limit = ProcessLimits.ShareOfMemory(8, 128L << 20);
-
+    // Forwarded writes that fill the queue must not block the peer's heartbeats and votes.
+    private const int ProtocolBytes = 512 * 1024;
     private const int MaxPeers = 1024;
     private const int Overhead = 1024;
     private readonly ConcurrentDictionary<NodeId, Share> _shares = [];
@@ -44,7 +43,9 @@ internal sealed class PeerQueue
         }
 
         var bytes = Overhead + length;
-        if (Interlocked.Add(ref share.Bytes, bytes) > Limit)
+        var queued = Interlocked.Add(ref share.Bytes, bytes);
+        var allowed = length == 0 ? limit + ProtocolBytes : limit;
+        if (queued > allowed && queued > bytes)
         {
             Leave(share, bytes);
             throw new DoozerUnavailableException($"too many messages from node {from} are queued; retry later");

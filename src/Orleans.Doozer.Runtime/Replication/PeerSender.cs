@@ -1,14 +1,15 @@
 using Orleans.Doozer.Consensus;
+using Orleans.Doozer.KeyStore;
 
 namespace Orleans.Doozer.Runtime.Replication;
 
 /// <summary>
 /// Sends a replica's messages to other nodes and delivers their replies to the replica. A call that fails or times out is a lost
-/// message, and the protocol resends any that it still needs. Only a step may call it.
+/// message, and the protocol resends any that it still needs. <see cref="FlowControl"/> has already limited the messages, and
+/// learns from here which of them have left Orleans' send queue. Only a step may call it.
 /// </summary>
-internal sealed class PeerSender(StoreHost host, StoreHostServices services)
+internal sealed class PeerSender(StoreHost host, StoreHostServices services, FlowControl flow)
 {
-    private const int MaxOutstandingCalls = 256;
     private readonly Dictionary<NodeId, Peer> _peers = [];
     private readonly List<Peer> _touched = [];
 
@@ -17,12 +18,6 @@ internal sealed class PeerSender(StoreHost host, StoreHostServices services)
     {
         if (!_peers.TryGetValue(outgoing.To, out var peer))
         {
-            // No state is kept for an unknown node, because its id may come from a request with a made-up sender.
-            if (services.Peers.Find(host.Store, outgoing.To) is null)
-            {
-                return;
-            }
-
             peer = new Peer(outgoing.To);
             _peers.Add(outgoing.To, peer);
         }
@@ -32,14 +27,7 @@ internal sealed class PeerSender(StoreHost host, StoreHostServices services)
             _touched.Add(peer);
         }
 
-        if (outgoing.Message is Accept accept)
-        {
-            peer.Accepts.Add(accept);
-        }
-        else
-        {
-            peer.Others.Add(outgoing.Message);
-        }
+        (outgoing.Message is Accept ? peer.Accepts : peer.Others).Add(outgoing);
     }
 
     /// <summary>Sends the buffered messages. All Accept messages for a peer share one call.</summary>
@@ -50,22 +38,22 @@ internal sealed class PeerSender(StoreHost host, StoreHostServices services)
         {
             if (services.Peers.Find(host.Store, peer.Node) is not { } proxy)
             {
-                peer.Accepts.Clear();
-                peer.Others.Clear();
+                // Orleans drops the queue of a silo that is not active. Its id may also come from a made-up sender.
+                _peers.Remove(peer.Node);
+                flow.Forget(peer.Node);
                 continue;
             }
 
-            if (peer.Accepts.Count > 0 && peer.TryBeginCall(MaxOutstandingCalls))
+            if (peer.Accepts.Count > 0)
             {
-                _ = ReceiveAllAsync(peer, proxy.AcceptAsync(envelope, [.. peer.Accepts]));
+                Outgoing[] requests = [.. peer.Accepts];
+                var accepts = Array.ConvertAll(requests, static request => (Accept)request.Message);
+                _ = ReceiveAllAsync(requests, proxy.AcceptAsync(envelope, accepts));
             }
 
-            foreach (var message in peer.Others)
+            foreach (var request in peer.Others)
             {
-                if (peer.TryBeginCall(MaxOutstandingCalls))
-                {
-                    _ = ReceiveAsync(peer, proxy.SendAsync(envelope, message));
-                }
+                _ = ReceiveAsync(request, proxy.SendAsync(envelope, request.Message));
             }
 
             peer.Accepts.Clear();
@@ -75,77 +63,66 @@ internal sealed class PeerSender(StoreHost host, StoreHostServices services)
         _touched.Clear();
     }
 
-    private async Task ReceiveAsync(Peer peer, Task<Message> call)
+    private async Task ReceiveAsync(Outgoing request, Task<Message> call)
     {
         try
         {
-            Deliver(peer, await call);
+            var reply = await call;
+            Deliver([request], [reply]);
         }
         catch (Exception exception)
         {
-            StoreLogMessages.MessageLost(services.Logger, host.Store, peer.Node, exception.Message);
-        }
-        finally
-        {
-            peer.EndCall();
+            OnFailed(request, exception);
         }
     }
 
-    private async Task ReceiveAllAsync(Peer peer, Task<Message[]> call)
+    private async Task ReceiveAllAsync(Outgoing[] requests, Task<Message[]> call)
     {
         try
         {
-            Deliver(peer, await call);
+            var replies = await call;
+            Deliver(requests, replies);
         }
         catch (Exception exception)
         {
-            StoreLogMessages.MessageLost(services.Logger, host.Store, peer.Node, exception.Message);
-        }
-        finally
-        {
-            peer.EndCall();
+            OnFailed(requests[^1], exception);
         }
     }
 
     /// <summary>Delivers the replies of one call to one step.</summary>
-    private void Deliver(Peer peer, params ReadOnlySpan<Message?> replies)
+    private void Deliver(ReadOnlySpan<Outgoing> requests, ReadOnlySpan<Message?> replies)
     {
-        var inputs = new StoreInput[replies.Length];
+        var inputs = new StoreInput[Math.Min(requests.Length, replies.Length)];
         var count = 0;
-        foreach (var reply in replies)
+        for (var i = 0; i < inputs.Length; i++)
         {
             // A request in place of a reply has no caller, so its answer would come back as one of this node's own messages.
-            if (reply is not (null or PeerRequest))
+            if (replies[i] is { } reply and not PeerRequest)
             {
-                inputs[count++] = new MessageInput(peer.Node, reply, null);
+                inputs[count++] = new MessageInput(requests[i].To, reply, null) { Request = requests[i] };
             }
         }
 
         host.Post(inputs.AsSpan(0, count));
     }
 
+    private void OnFailed(Outgoing request, Exception exception)
+    {
+        StoreLogMessages.MessageLost(services.Logger, host.Store, request.To, exception.Message);
+
+        // A request that timed out may still be queued. Any other failure comes from the peer or from a closed connection.
+        if (exception is not TimeoutException)
+        {
+            host.Post(new ActionInput((_, nowMs, _) => flow.OnReply(request, null, nowMs)));
+        }
+    }
+
     private sealed class Peer(NodeId node)
     {
-        private int _outstanding;
-
         public NodeId Node => node;
 
-        public List<Accept> Accepts { get; } = [];
+        public List<Outgoing> Accepts { get; } = [];
 
-        public List<Message> Others { get; } = [];
-
-        /// <summary>Counts a call, or returns false at the limit, so that calls to an unresponsive peer cannot pile up.</summary>
-        public bool TryBeginCall(int limit)
-        {
-            if (Interlocked.Increment(ref _outstanding) <= limit)
-            {
-                return true;
-            }
-
-            Interlocked.Decrement(ref _outstanding);
-            return false;
-        }
-
-        public void EndCall() => Interlocked.Decrement(ref _outstanding);
+        public List<Outgoing> Others { get; } = [];
     }
 }

@@ -81,7 +81,7 @@ internal sealed class ReplicaPublisher(StoreHost host, StoreHostServices service
 
     private void PublishVoters()
     {
-        if (!Equals(_voters, replica.Voters))
+        if (replica.Voters is not null && !Equals(_voters, replica.Voters))
         {
             _voters = replica.Voters;
             StoreLogMessages.VotersChanged(services.Logger, host.Store, _voters);

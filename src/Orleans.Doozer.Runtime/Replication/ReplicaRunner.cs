@@ -29,7 +29,7 @@ internal sealed class ReplicaRunner : IAsyncDisposable
         (_host, _services, _replica, _publisher) = (host, services, replica, publisher);
         _stepper = new(StepAsync);
         _clock = new(services.Time, () => Post(TickInput.Instance));
-        _effects = new(host, services, replica.Acceptor, _clock);
+        _effects = new(host, services, replica, _clock);
         _driver = new(host.Self, replica, _effects);
         _stopped = AbandonAfterLastStepAsync();
     }
@@ -131,14 +131,11 @@ internal sealed class ReplicaRunner : IAsyncDisposable
     {
         switch (input)
         {
-            case MessageInput { Message: Fetched { Entries.Length: > 0 } } fetched when _services.Journal.IsBacklogged:
-                // Dropped like a lost reply, so that catching up proceeds at the speed of the disk.
-                fetched.ReleaseShare();
-                break;
             case MessageInput message:
                 Receive(message, nowMs, effects);
                 break;
             case ProposeInput propose:
+                _replica.FreeBytes = _services.Memory.FreeBytes;
                 for (var i = 0; i < propose.Commands.Length; i++)
                 {
                     _replica.Propose(_effects.AddWaiter(propose, i), propose.Commands[i], effects);
@@ -160,7 +157,10 @@ internal sealed class ReplicaRunner : IAsyncDisposable
             case TickInput:
                 _clock.TickTaken();
                 _host.ProtocolTap.Expire();
-                _replica.MayLead = !_host.IsLeaving && !_services.Journal.IsFull && !_services.Journal.IsBacklogged;
+                _replica.MayLead = !_host.IsLeaving;
+                _replica.Disk.IsFull = _services.Journal.IsFull;
+                _replica.Disk.CommitMs = (long)_services.Journal.CommitTime.TotalMilliseconds;
+                _replica.Disk.BacklogPercent = _services.Journal.BacklogPercent;
                 _replica.Tick(nowMs, effects);
                 _clock.SetNextTick(_replica.NextTickMs(nowMs) - nowMs);
                 break;
@@ -175,8 +175,14 @@ internal sealed class ReplicaRunner : IAsyncDisposable
     private void Receive(MessageInput input, long nowMs, Effects effects)
     {
         input.ReleaseShare();
+        if (input.Request is { } request)
+        {
+            _replica.Flow.OnReply(request, input.Message, nowMs);
+        }
+
+        _replica.Disk.BacklogPercent = _services.Journal.BacklogPercent;
         var reply = _replica.Receive(input.From, input.Message, nowMs, effects);
-        if (reply is not InvalidMessage)
+        if (reply is not (InvalidMessage or Refused))
         {
             if (input.Message is Rejected)
             {

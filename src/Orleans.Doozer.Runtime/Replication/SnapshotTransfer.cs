@@ -24,13 +24,17 @@ internal sealed class SnapshotTransfer(StoreHost host, StoreHostServices service
     private Slot _slot;
     private int _next;
     private long _lastReadAt;
+    private volatile SnapshotProgress? _progress;
+
+    /// <summary>Gets the progress of the copy that this node is receiving, or null if there is none.</summary>
+    public SnapshotProgress? Progress => _progress;
 
     /// <summary>Starts saving a base snapshot. The log below it is truncated once it is durable.</summary>
     public void BeginSave(CapturedState state, IReadOnlyList<ConfigurationChange> configurations) =>
-        Begin(SaveAsync(state, configurations), replica => replica.SnapshotFailed());
+        Begin(SaveAsync(state, configurations), (replica, _) => replica.SnapshotFailed());
 
     /// <summary>Starts copying another node's base snapshot, from which the replica then continues.</summary>
-    public void BeginFetch(NodeId source) => Begin(FetchAsync(source), replica => replica.InstallFailed());
+    public void BeginFetch(NodeId source) => Begin(FetchAsync(source), (replica, nowMs) => replica.InstallFailed(nowMs));
 
     /// <summary>Reads a chunk of this node's base snapshot for a node that copies the chunks in order.</summary>
     public async Task<SnapshotChunk> ReadChunkAsync(NodeId reader, int chunk)
@@ -52,6 +56,7 @@ internal sealed class SnapshotTransfer(StoreHost host, StoreHostServices service
                         $"node {_reader} is copying the snapshot of node {host.Self}; try again shortly");
                 }
 
+                RetainLog(reader, Slot.Zero);
                 var snapshot = services.Journal.LoadSnapshot(host.Store)
                     ?? throw new DoozerUnavailableException($"node {host.Self} has no snapshot to copy yet");
                 _chunks?.Dispose();
@@ -63,6 +68,7 @@ internal sealed class SnapshotTransfer(StoreHost host, StoreHostServices service
                 throw new DoozerUnavailableException("another node started copying the snapshot; restart the transfer");
             }
 
+            RetainLog(reader, _slot);
             _next++;
             _lastReadAt = services.Time.GetTimestamp();
             var bytes = await Task.Run(() => _chunks.MoveNext() ? _chunks.Current : null);
@@ -98,10 +104,13 @@ internal sealed class SnapshotTransfer(StoreHost host, StoreHostServices service
         _chunks?.Dispose();
     }
 
-    private void Begin(Task transfer, Action<Replica> failed) =>
+    private void RetainLog(NodeId reader, Slot slot) =>
+        host.Post(new ActionInput((replica, nowMs, _) => replica.RetainLog(reader, slot, nowMs)));
+
+    private void Begin(Task transfer, Action<Replica, long> failed) =>
         _transfers = Task.WhenAll(_transfers, FinishAsync(transfer, failed));
 
-    private async Task FinishAsync(Task transfer, Action<Replica> failed)
+    private async Task FinishAsync(Task transfer, Action<Replica, long> failed)
     {
         try
         {
@@ -125,7 +134,7 @@ internal sealed class SnapshotTransfer(StoreHost host, StoreHostServices service
                 StoreLogMessages.SnapshotFailed(services.Logger, host.Store, exception.Message);
             }
 
-            host.Post(new ActionInput((replica, _, _) => failed(replica)));
+            host.Post(new ActionInput((replica, nowMs, _) => failed(replica, nowMs)));
         }
     }
 
@@ -134,18 +143,59 @@ internal sealed class SnapshotTransfer(StoreHost host, StoreHostServices service
         var chunks = SnapshotCodec.Encode(state, configurations, ChunkBytes);
         await services.Journal.SaveSnapshotAsync(host.Store, state.Slot, chunks, _stop.Token);
         StoreLogMessages.SnapshotSaved(services.Logger, host.Store, state.Slot);
-        host.Post(new ActionInput((replica, _, effects) => replica.SnapshotSaved(state.Slot, effects)));
+        host.Post(new ActionInput((replica, nowMs, effects) => replica.SnapshotSaved(state.Slot, nowMs, effects)));
     }
 
     private async Task FetchAsync(NodeId source)
     {
         StoreLogMessages.SnapshotFetching(services.Logger, host.Store, source);
-        var (slot, clusterId, chunks) = await CopyAsync(source);
+        var grain = services.Grains.GetGrain<IKeyStoreGrain>(NodeGrainKeys.Create(host.Store, source.Value));
+        var status = await grain.Status(services.Envelope).WaitAsync(_stop.Token);
+        if (ProcessLimits.DescribeShortage(status.Files, status.Bytes) is { } shortage)
+        {
+            throw new OrleansConfigurationException(shortage);
+        }
+
+        await services.Memory.SnapshotCopy.WaitAsync(_stop.Token);
+        try
+        {
+            await CopyAndInstallAsync(source, grain, status.Bytes);
+        }
+        finally
+        {
+            _progress = null;
+            services.Memory.SnapshotCopy.Release();
+        }
+    }
+
+    private async Task CopyAndInstallAsync(NodeId source, IKeyStoreGrain grain, long storeBytes)
+    {
+        var (slot, clusterId, chunks) = await CopyAsync(source, grain, storeBytes);
+        var bytes = chunks.Sum(chunk => (long)chunk.Length);
+        var (files, fileBytes) = SnapshotCodec.ReadSize(chunks);
+        await MakeRoomAsync(slot, bytes + MemoryCost.OfFiles(files, fileBytes));
         var snapshot = await Task.Run(() => Decode(slot, chunks), _stop.Token);
         await services.Identity.AdoptClusterAsync(clusterId, _stop.Token);
         await services.Journal.SaveSnapshotAsync(host.Store, slot, chunks, _stop.Token);
-        StoreLogMessages.SnapshotInstalled(services.Logger, host.Store, chunks.Sum(chunk => (long)chunk.Length), slot);
+        StoreLogMessages.SnapshotInstalled(services.Logger, host.Store, bytes, slot);
         host.Post(new ActionInput((replica, now, effects) => replica.Install(snapshot, now, effects)));
+    }
+
+    /// <summary>Discards the outdated state if the memory cannot hold some bytes of a snapshot beside it.</summary>
+    private Task MakeRoomAsync(Slot slot, long bytes)
+    {
+        if (host.Machine is null || bytes <= services.Memory.FreeBytes)
+        {
+            return Task.CompletedTask;
+        }
+
+        var unloaded = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        host.Post(new ActionInput((replica, nowMs, effects) =>
+        {
+            replica.Unload(slot, nowMs, effects);
+            unloaded.SetResult();
+        }));
+        return unloaded.Task.WaitAsync(_stop.Token);
     }
 
     // The snapshot is validated before it is saved, because an unusable one on disk would keep this node from ever starting.
@@ -158,21 +208,16 @@ internal sealed class SnapshotTransfer(StoreHost host, StoreHostServices service
         return snapshot;
     }
 
-    private async Task<(Slot Slot, string ClusterId, List<byte[]> Chunks)> CopyAsync(NodeId source)
+    private async Task<(Slot Slot, string ClusterId, List<byte[]> Chunks)> CopyAsync(
+        NodeId source, IKeyStoreGrain grain, long storeBytes)
     {
-        var grain = services.Grains.GetGrain<IKeyStoreGrain>(NodeGrainKeys.Create(host.Store, source.Value));
-        var status = await grain.Status(new Envelope(services.ClusterId, host.Self)).WaitAsync(_stop.Token);
-        if (ProcessLimits.DescribeShortage(status.Files, status.Bytes) is { } shortage)
-        {
-            throw new OrleansConfigurationException(shortage);
-        }
-
         var chunks = new List<byte[]>();
-        var remainingBytes = Math.Max(services.Options.MaxStoreBytes, MinStoreLimitBytes) * 4;
+        var limitBytes = Math.Max(services.Options.MaxStoreBytes, MinStoreLimitBytes) * 4;
+        long copiedBytes = 0;
         while (true)
         {
-            var chunk = await grain.FetchSnapshot(new Envelope(services.ClusterId, host.Self), chunks.Count)
-                .WaitAsync(_stop.Token);
+            _progress = new(source, copiedBytes, storeBytes);
+            var chunk = await grain.FetchSnapshot(services.Envelope, chunks.Count).WaitAsync(_stop.Token);
             StoreFormat.RequireReadable(chunk.Format);
             if (chunk.Bytes is null)
             {
@@ -180,8 +225,8 @@ internal sealed class SnapshotTransfer(StoreHost host, StoreHostServices service
             }
 
             chunks.Add(chunk.Bytes);
-            remainingBytes -= chunk.Bytes.Length;
-            if (remainingBytes < 0)
+            copiedBytes += chunk.Bytes.Length;
+            if (copiedBytes > limitBytes)
             {
                 throw new DoozerException(
                     DoozerErrorCode.LimitExceeded,
@@ -189,7 +234,14 @@ internal sealed class SnapshotTransfer(StoreHost host, StoreHostServices service
                     + "give this node more memory");
             }
 
+            await MakeRoomAsync(chunk.Slot, copiedBytes);
             await Task.Delay(TimeSpan.FromSeconds(1.0 / ChunksPerSecond), services.Time, _stop.Token);
         }
     }
 }
+
+/// <summary>The progress of a snapshot that this node is copying.</summary>
+/// <param name="Source">The node that sends it.</param>
+/// <param name="CopiedBytes">The bytes received so far.</param>
+/// <param name="StoreBytes">The size of the source's paths and values, which is about the size of the snapshot.</param>
+internal sealed record SnapshotProgress(NodeId Source, long CopiedBytes, long StoreBytes);

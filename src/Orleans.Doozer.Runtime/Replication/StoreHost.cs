@@ -31,6 +31,8 @@ internal sealed class StoreHost : IAsyncDisposable
         _replica = new Replica(Self, options, persisted, snapshot, services.Seed);
         _publisher = new ReplicaPublisher(this, services, _replica);
         _runner = new ReplicaRunner(this, services, _replica, _publisher);
+        PeerBacklog = new PeerQueue(services.Memory.PeerQueueBytes);
+        services.Memory.Track(() => _replica.Machine);
         ProtocolTap = new ProtocolTap(services.Time);
         Snapshots = new SnapshotTransfer(this, services);
         Reads = new ReadGate(this, services);
@@ -45,7 +47,7 @@ internal sealed class StoreHost : IAsyncDisposable
     public NodeId Self { get; }
 
     /// <summary>Gets the limit on each peer's queued requests.</summary>
-    public PeerQueue PeerBacklog { get; } = new();
+    public PeerQueue PeerBacklog { get; }
 
     public SnapshotTransfer Snapshots { get; }
 
@@ -85,7 +87,10 @@ internal sealed class StoreHost : IAsyncDisposable
     public LeaderView Leader => _publisher.Leader;
 
     /// <summary>Gets whether this node has stopped applying changes because its disk does not keep up.</summary>
-    public bool IsBacklogged => _services.Journal.IsBacklogged;
+    public bool IsBacklogged => _services.Journal.BacklogPercent >= DiskHealth.FetchPercent && Status.IsBehind;
+
+    /// <summary>Gets the progress of a long catch-up, or null if there is none.</summary>
+    public CatchUpProgress? CatchUpProgress => _replica.CatchUpProgress;
 
     /// <summary>Gets how long this node has known no leader.</summary>
     public TimeSpan Leaderless => _publisher.Leaderless;
@@ -119,31 +124,21 @@ internal sealed class StoreHost : IAsyncDisposable
     /// <summary>Delivers the proposals of one call to one step, so that they share a sync.</summary>
     public async Task<Message[]> AcceptAsync(NodeId from, Accept[] accepts)
     {
-        var inputs = new StoreInput[accepts.Length];
-        var replies = new Task<Message>[accepts.Length];
-        var admitted = 0;
+        // A call holds its batches until the disk has answered, even the copies that a leader resent meanwhile.
+        var bytes = accepts.Sum(static accept => (long)(accept?.Entry?.Batch?.Length ?? 0));
+        if (!_services.Memory.Votes.TryReserve(bytes))
+        {
+            throw new DoozerUnavailableException($"node {Self} is not voting because too many votes wait for its disk");
+        }
+
         try
         {
-            for (; admitted < accepts.Length; admitted++)
-            {
-                var input = Admit(from, accepts[admitted]);
-                (inputs[admitted], replies[admitted]) = (input, input.Caller!.Task);
-            }
+            return await VoteAsync(from, accepts);
         }
         finally
         {
-            // A call that exceeds the peer's limit still makes progress with its first proposals.
-            Post(inputs.AsSpan(0, admitted));
+            _services.Memory.Votes.Release(bytes);
         }
-
-        // Awaiting each reply directly lets the journal thread queue the continuation on the grain's scheduler. Awaiting only
-        // WhenAll would add a hop through the thread pool.
-        foreach (Task reply in replies)
-        {
-            await reply.ConfigureAwait(ConfigureAwaitOptions.ContinueOnCapturedContext | ConfigureAwaitOptions.SuppressThrowing);
-        }
-
-        return await Task.WhenAll(replies);
     }
 
     /// <summary>Proposes commands with this node as the leader. Completes when the outcome of each is known here.</summary>
@@ -221,17 +216,43 @@ internal sealed class StoreHost : IAsyncDisposable
         WatchStreams.Dispose();
         Observers.Dispose();
         Directories.Dispose();
+
+        // A silo that restarts in this process loads the store again, while timers and calls may still refer to this host.
+        _replica.Unload(new(long.MaxValue), nowMs: 0, new());
+    }
+
+    private async Task<Message[]> VoteAsync(NodeId from, Accept[] accepts)
+    {
+        var inputs = new StoreInput[accepts.Length];
+        var replies = new Task<Message>[accepts.Length];
+        var admitted = 0;
+        try
+        {
+            for (; admitted < accepts.Length; admitted++)
+            {
+                var input = Admit(from, accepts[admitted]);
+                (inputs[admitted], replies[admitted]) = (input, input.Caller!.Task);
+            }
+        }
+        finally
+        {
+            // A call that exceeds the peer's limit still makes progress with its first proposals.
+            Post(inputs.AsSpan(0, admitted));
+        }
+
+        // Awaiting each reply directly lets the journal thread queue the continuation on the grain's scheduler. Awaiting only
+        // WhenAll would add a hop through the thread pool.
+        foreach (Task reply in replies)
+        {
+            await reply.ConfigureAwait(ConfigureAwaitOptions.ContinueOnCapturedContext | ConfigureAwaitOptions.SuppressThrowing);
+        }
+
+        return await Task.WhenAll(replies);
     }
 
     private MessageInput Admit(NodeId from, PeerRequest request)
     {
-        // The replies to these wait for the disk. The sender treats a refusal as a lost message and sends it again.
-        if (request is Prepare or Accept or AppliedQuery && IsBacklogged)
-        {
-            throw new DoozerUnavailableException($"node {Self} is not voting because its disk has a backlog of writes");
-        }
-
-        var (share, bytes) = PeerBacklog.Enter(from, request is Accept { Entry.Batch: { } batch } ? batch.Length : 0);
+        var (share, bytes) = PeerBacklog.Enter(from, length: 0);
         var reply = new TaskCompletionSource<Message>(TaskCreationOptions.RunContinuationsAsynchronously);
 
         // The replica skips validation for messages from itself, but those never pass through here. A request that claims this

@@ -26,6 +26,9 @@ internal sealed class StoreHostServices(
 
     public IPeers Peers { get; init; } = new GrainPeers(grains, locator);
 
+    /// <summary>Gets the node's memory budget, which all its stores share.</summary>
+    public MemoryBudget Memory { get; init; } = new(options);
+
     /// <summary>Gets the check whether this node may resume after a long pause, or null if no other cluster can replace its
     /// own.</summary>
     public Func<Task<bool>>? MayResume { get; init; }

@@ -27,6 +27,9 @@ internal sealed class MessageInput(
 
     public TaskCompletionSource<Message>? Caller => caller;
 
+    /// <summary>Gets the request that a peer's reply answers, or null for any other message.</summary>
+    public Outgoing? Request { get; init; }
+
     /// <summary>Releases the message's share of its sender's queue limit.</summary>
     public void ReleaseShare()
     {

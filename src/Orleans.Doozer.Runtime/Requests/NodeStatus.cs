@@ -148,8 +148,16 @@ public sealed record NodeStatus
     [Id(33)]
     public IReadOnlyList<string>? RegisterKeepers { get; init; }
 
-    /// <summary>Gets whether the store exceeds <see cref="MaxBytes"/>.</summary>
-    public bool IsStoreFull => MaxBytes > 0 && Bytes > MaxBytes;
+    /// <summary>Gets whether the files of this node's stores fill their share of its memory.</summary>
+    [Id(34)]
+    public bool IsMemoryFull { get; init; }
+
+    /// <summary>Gets a sentence on the progress of a long catch-up, or null if there is none.</summary>
+    [Id(35)]
+    public string? CatchUp { get; init; }
+
+    /// <summary>Gets whether the store exceeds <see cref="MaxBytes"/>, or the memory cannot hold more files.</summary>
+    public bool IsStoreFull => IsMemoryFull || (MaxBytes > 0 && Bytes > MaxBytes);
 
     /// <summary>Gets whether the node can persist its votes.</summary>
     public bool CanWrite => !IsDiskFull && Broken is null;

@@ -5,6 +5,7 @@ namespace Orleans.Doozer.Runtime.Requests;
 /// <summary>Builds a node's status from the state that its store host publishes, without locks or messages.</summary>
 internal sealed class StatusReader(StoreHost host, StoreHostServices services)
 {
+    private const long SmallFileBytes = 4096;
     private static readonly string Version = typeof(StatusReader).Assembly.GetName().Version?.ToString(3) ?? "0";
 
     private readonly long _started = services.Time.GetTimestamp();
@@ -49,6 +50,9 @@ internal sealed class StatusReader(StoreHost host, StoreHostServices services)
             DiskProblem = services.Journal.Problem,
             VotersWanted = services.Options.Voters,
             MaxBytes = services.Options.MaxStoreBytes,
+            IsMemoryFull = services.Memory.FreeBytes < SmallFileBytes,
+            CatchUp = CatchUpNotice.Describe(
+                services.Options.Address, replica.Decided - replica.Applied, host.CatchUpProgress, host.Snapshots.Progress),
         };
     }
 }

@@ -13,6 +13,9 @@ internal sealed class WriteForwarder
 {
     private const int CommandsPerCall = 2048;
     private const int BytesPerCall = 1 << 20;
+
+    // The objects of a pending write and of its caller, apart from the value, which both the request and the command hold.
+    private const int WriteOverheadBytes = 1024;
     private const long JoinGraceMs = 2_000;
     private static readonly TimeSpan CallTimeout = TimeSpan.FromSeconds(3);
     private static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(20);
@@ -20,6 +23,7 @@ internal sealed class WriteForwarder
     private readonly StoreHost _host;
     private readonly StoreHostServices _services;
     private readonly RequestBatcher<PendingWrite> _batcher;
+    private readonly SilentLeaders _silent;
     private readonly Action<int> _release;
     private readonly long _started;
     private long _pendingBytes;
@@ -31,6 +35,7 @@ internal sealed class WriteForwarder
         _batcher = new(
             CommandsPerCall, BytesPerCall, write => write.Command.Length, writes => _ = CallAsync(writes), services.Time,
             isLocal: () => host.Leader.Node == host.Self);
+        _silent = new(host.Store, services, CallTimeout);
         _started = services.Time.GetTimestamp();
     }
 
@@ -40,6 +45,17 @@ internal sealed class WriteForwarder
     public Task<WriteReply> WriteAsync(byte[] command, CancellationToken cancellationToken)
     {
         var options = _services.Options;
+        var memory = _services.Memory.PendingWrites;
+        if (!memory.TryReserve(MemoryOf(command.Length)))
+        {
+            return Task.FromResult(new WriteReply(
+                DoozerErrorCode.LimitExceeded,
+                $"node {_host.Self} is overloaded: the waiting writes fill their {memory.Limit} bytes of its memory; "
+                + "retry later, or give the node more memory",
+                default,
+                0));
+        }
+
         var pending = Interlocked.Increment(ref _pending);
         var bytes = Interlocked.Add(ref _pendingBytes, command.Length);
         if (pending > options.MaxPendingRequests || bytes > options.MaxPendingBytes)
@@ -60,8 +76,11 @@ internal sealed class WriteForwarder
         return write.Task.WaitAsync(cancellationToken);
     }
 
+    private static long MemoryOf(int commandBytes) => WriteOverheadBytes + (2L * commandBytes);
+
     private void Release(int bytes)
     {
+        _services.Memory.PendingWrites.Release(MemoryOf(bytes));
         Interlocked.Decrement(ref _pending);
         Interlocked.Add(ref _pendingBytes, -bytes);
     }
@@ -102,9 +121,26 @@ internal sealed class WriteForwarder
             return batch;
         }
 
+        if (peer is not null && _silent.Contains(leader.Node))
+        {
+            await _silent.ProbeAsync(leader.Node, peer).WaitAsync(leader.Changed)
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            return batch;
+        }
+
         var request = new ProposeRequest([.. batch.Select(write => write.Command)]);
         var call = peer is null ? _host.ProposeAsync(request) : peer.ProposeAsync(_services.Envelope, request);
-        var reply = await call.WaitAsync(CallTimeout, _services.Time, leader.Changed).ConfigureAwait(false);
+        ProposeReply reply;
+        try
+        {
+            reply = await call.WaitAsync(CallTimeout, _services.Time, leader.Changed).ConfigureAwait(false);
+        }
+        catch (Exception exception) when (peer is not null && exception is TimeoutException or OperationCanceledException)
+        {
+            _silent.Add(leader.Node);
+            throw;
+        }
+
         var again = new List<PendingWrite>();
         for (var i = 0; i < batch.Count; i++)
         {
@@ -119,6 +155,12 @@ internal sealed class WriteForwarder
                         DoozerErrorCode.UnknownVerb,
                         "some nodes run an older version that cannot read this write; nothing was changed; "
                         + "upgrade them first (/ctl/node/*/version shows which)");
+                    break;
+                case CommandStatus.NotProposed when result.Error == DoozerErrorCode.LimitExceeded:
+                    batch[i].Abandon(
+                        DoozerErrorCode.LimitExceeded,
+                        $"the store is full: the memory of its leader, node {leader.Node}, cannot hold more files; "
+                        + "nothing was changed; delete files, or give the nodes more memory");
                     break;
                 // The leader may not have heard from a newly joined node yet, so this result is retried for a short time.
                 case CommandStatus.LosesQuorum when NowMs > SubmittedAtMs(batch[i]) + JoinGraceMs:

@@ -19,7 +19,12 @@ internal sealed class DirectoryTree : IDisposable
 
     // Unwatched directories do not count toward MaxWatchers. The tree checks for this surplus each time it has created as many
     // directories, so it holds at most twice this number beyond one for each watch.
-    private const int SpareDirectories = 5000;
+    private const int MaxSpareDirectories = 5000;
+
+    // A watch with its caller's request, without the glob; and a directory with its grain's activation.
+    private const int WatchBytes = 2048;
+    private const int GlobCharacterBytes = 8;
+    private const int DirectoryBytes = 3072;
     private readonly ConcurrentDictionary<string, WatchedDirectory> _directories = new(StringComparer.Ordinal);
     private readonly ConcurrentDictionary<string, WatchedDirectory>.AlternateLookup<ReadOnlySpan<char>> _byPrefix;
     private readonly StoreHostServices _services;
@@ -48,6 +53,11 @@ internal sealed class DirectoryTree : IDisposable
     }
 
     public string Store { get; }
+
+    // The spare directories take at most a quarter of the watches' memory.
+    private int SpareDirectories => (int)Math.Clamp(Memory.Limit / 8 / DirectoryBytes, 1, MaxSpareDirectories);
+
+    private MemoryAccount Memory => _services.Memory.Watches;
 
     /// <summary>Gets the number of subscriptions.</summary>
     public int Count => Volatile.Read(ref _count);
@@ -101,6 +111,12 @@ internal sealed class DirectoryTree : IDisposable
                     + "use another node or fewer watches");
         }
 
+        if (!Memory.TryReserve(MemoryOf(glob)))
+        {
+            Interlocked.Decrement(ref _count);
+            throw new DoozerException(DoozerErrorCode.LimitExceeded, DescribeFullMemory(_services));
+        }
+
         Subscription? subscription = null;
         bool isNew;
         do
@@ -120,11 +136,17 @@ internal sealed class DirectoryTree : IDisposable
         return subscription;
     }
 
+    /// <summary>Returns the error message for a watch that exceeds the watches' share of memory.</summary>
+    public static string DescribeFullMemory(StoreHostServices services) =>
+        $"the watches of node {services.Self} fill their limit of {services.Memory.Watches.Limit} bytes of its memory; "
+        + "use another node or fewer watches, or give the node more memory";
+
     public void Unsubscribe(Subscription subscription)
     {
         if (subscription.Directory.Remove(subscription))
         {
             Interlocked.Decrement(ref _count);
+            Memory.Release(MemoryOf(subscription.Glob));
         }
     }
 
@@ -168,7 +190,12 @@ internal sealed class DirectoryTree : IDisposable
         var created = new WatchedDirectory(path, new(path, this));
         var directory = _directories.GetOrAdd(path, created);
         isNew = directory == created;
-        Interlocked.Add(ref _directoryCount, isNew ? 1 : 0);
+        if (isNew)
+        {
+            Interlocked.Increment(ref _directoryCount);
+            Memory.Add(DirectoryBytes);
+        }
+
         return directory;
     }
 
@@ -208,6 +235,8 @@ internal sealed class DirectoryTree : IDisposable
         _sweep.Dispose();
     }
 
+    private static long MemoryOf(Glob glob) => WatchBytes + ((long)glob.Pattern.Length * GlobCharacterBytes);
+
     private void Sweep(bool evenIfUsed)
     {
         foreach (var (_, directory) in _directories)
@@ -243,6 +272,7 @@ internal sealed class DirectoryTree : IDisposable
         if (_directories.TryRemove(KeyValuePair.Create(directory.Path, directory)))
         {
             Interlocked.Decrement(ref _directoryCount);
+            Memory.Release(DirectoryBytes);
         }
     }
 }

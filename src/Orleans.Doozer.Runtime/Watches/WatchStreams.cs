@@ -10,6 +10,7 @@ namespace Orleans.Doozer.Runtime.Watches;
 /// </summary>
 internal sealed class WatchStreams : IDisposable
 {
+    private const int StreamBytes = 2048;
     private static readonly TimeSpan IdleTimeout = TimeSpan.FromSeconds(15);
     private static readonly TimeSpan SweepInterval = TimeSpan.FromSeconds(5);
     private readonly ConcurrentDictionary<Guid, WatchStream> _streams = [];
@@ -53,7 +54,17 @@ internal sealed class WatchStreams : IDisposable
                     $"node {_host.Self} has {_streams.Count} watch streams, its limit (MaxWatchers)");
             }
 
-            stream = _streams.GetOrAdd(change.Stream, _ => new WatchStream(_host, _services.Time));
+            if (!_services.Memory.Watches.TryReserve(StreamBytes))
+            {
+                return Reject(DoozerErrorCode.LimitExceeded, DirectoryTree.DescribeFullMemory(_services));
+            }
+
+            var created = new WatchStream(_host, _services.Time);
+            stream = _streams.GetOrAdd(change.Stream, created);
+            if (stream != created)
+            {
+                _services.Memory.Watches.Release(StreamBytes);
+            }
         }
 
         var refused = stream.TryUpdateSubscriptions(change);
@@ -117,6 +128,7 @@ internal sealed class WatchStreams : IDisposable
         if (_streams.TryRemove(id, out var stream))
         {
             stream.Close();
+            _services.Memory.Watches.Release(StreamBytes);
         }
     }
 

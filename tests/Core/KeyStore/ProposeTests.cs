@@ -42,7 +42,8 @@ public sealed class ProposeTests
         Run(effects => _replica.Propose(1, legacyNop, effects));
 
         Assert.Equal([(1, CommandStatus.Unreadable)], Fates);
-        Assert.True(new DecodedBatchCache(StoreFormat.Newest).TryRead(new(new(1), new(1, Self), BatchCodec.Encode([legacyNop]))));
+        var batches = new DecodedBatchCache(StoreFormat.Newest, maxBytes: 1 << 20);
+        Assert.True(batches.TryRead(new(new(1), new(1, Self), BatchCodec.Encode([legacyNop]))));
     }
 
     [Fact]
@@ -79,6 +80,68 @@ public sealed class ProposeTests
 
         Assert.Equal([2, 1, 4, 3, 5], Fates.Select(command => command.Token));
         Assert.Equal([2, 4], Fates.Where(command => command.Fate == CommandStatus.NotProposed).Select(command => command.Token));
+    }
+
+    [Fact]
+    public void Propose_MemoryIsFull_RejectsOnlyGrowth()
+    {
+        Propose(1, Set("/a", "12", request: Request(1)));
+        Propose(2, Set("/b", request: Request(2)));
+        Pump();
+        _replica.FreeBytes = -1;
+
+        Command[] commands =
+        [
+            Set("/new", request: Request(3)), Set("/a", "123", request: Request(4)), Set("/a", "21", request: Request(5)),
+            Delete("/b", request: Request(6)), Set("/b", request: Request(2)), Set("/ctl/name"),
+        ];
+        foreach (var command in commands)
+        {
+            Propose(3, command);
+            Pump();
+        }
+
+        Assert.Equal(
+            [DoozerErrorCode.LimitExceeded, DoozerErrorCode.LimitExceeded, default, default, default, default],
+            _completions.Skip(2).Select(completion => completion.Outcome.Error));
+        Assert.Equal(2, Fates.Count(command => command.Fate == CommandStatus.NotProposed));
+    }
+
+    [Fact]
+    public void Propose_PendingCommandsMayFillTheMemory_IsToBeRetried()
+    {
+        _replica.FreeBytes = 200;
+
+        Propose(1, Set("/a", request: Request(1)));
+        Propose(2, Set("/b", request: Request(2)));
+
+        Assert.Equal(new CommandCompletion(2, CommandStatus.NotProposed, default, default), Assert.Single(_completions));
+    }
+
+    [Fact]
+    public void Propose_DiskIsBacklogged_WaitsAndResignsAfterAnElectionTimeout()
+    {
+        _replica.Disk.BacklogPercent = 100;
+        Propose(1, Set("/a"));
+
+        Run(effects => _replica.Tick(600, effects));
+        Assert.Empty(Fates);
+
+        Run(effects => _replica.Tick(601, effects));
+        Assert.Equal([(1, CommandStatus.NotProposed)], Fates);
+        Assert.False(_replica.IsLeading);
+    }
+
+    [Theory]
+    [InlineData(DiskHealth.HungMs - 1, true)]
+    [InlineData(DiskHealth.HungMs, false)]
+    public void Tick_CommitDoesNotComplete_ResignsOnceTheDiskCountsAsHung(long commitMs, bool leads)
+    {
+        _replica.Disk.CommitMs = commitMs;
+
+        Run(effects => _replica.Tick(1, effects));
+
+        Assert.Equal(leads, _replica.IsLeading);
     }
 
     private void Propose(long token, Command command) => Run(effects => _replica.Propose(token, CommandCodec.Encode(command), effects));

@@ -259,6 +259,20 @@ public sealed class VoterReconcilerTests
         Assert.Equal("ADC", Voters());
     }
 
+    [Fact]
+    public void Leader_ItsDiskKeepsFailing_NamesASuccessorAfterTheTimeout()
+    {
+        _store.Apply([.. "ABCD".Select(name => ControlFiles.RecordFormat(Node($"{name}")))]);
+        Run(2_000, "B", "C");
+        _store.Apply(Set("/ctl/node/A/disk-state", "failing"));
+
+        Run(9_000, "B", "C", "D");
+        Assert.True(_keeper.Successor.IsNone);
+
+        Run(2_000, "B", "C", "D");
+        Assert.Equal(Node("B"), _keeper.Successor);
+    }
+
     /// <summary>The nodes of one zone joined first. Losing that zone would block all writes permanently.</summary>
     [Fact]
     public void Votes_TwoInOneZoneAndNoneInAnother_OneMovesOnceAllAreHealthy()

@@ -5,9 +5,10 @@ namespace Orleans.Doozer.Runtime.Tests;
 
 public sealed class PeerQueueTests
 {
-    private static readonly long Half = (PeerQueue.Limit / 2) - 2048;
+    private const long Limit = 4 << 20;
+    private const long Half = (Limit / 2) - 2048;
     private static readonly NodeId Greedy = NodeId.Parse("GREEDY");
-    private readonly PeerQueue _queue = new();
+    private readonly PeerQueue _queue = new(Limit);
 
     [Fact]
     public void Enter_OnePeerOverItsLimit_IsRefusedUntilTheQueueDrains()
@@ -19,6 +20,15 @@ public sealed class PeerQueueTests
 
         PeerQueue.Leave(share, bytes);
         _queue.Enter(Greedy, Half);
+    }
+
+    [Fact]
+    public void Enter_WritesFillTheQueue_StillAdmitsProtocolMessages()
+    {
+        _queue.Enter(Greedy, Limit - 1024);
+
+        Assert.Throws<DoozerUnavailableException>(() => _queue.Enter(Greedy, 1));
+        Assert.Equal(1024, _queue.Enter(Greedy, 0).Bytes);
     }
 
     [Fact]
@@ -47,7 +57,8 @@ public sealed class PeerQueueTests
     {
         for (var i = 0; i < 3; i++)
         {
-            await Assert.ThrowsAsync<IOException>(() => _queue.RunAsync<int>(Greedy, PeerQueue.Limit - 2048, () => throw new IOException()));
+            await Assert.ThrowsAsync<IOException>(
+                () => _queue.RunAsync<int>(Greedy, Limit - 2048, () => throw new IOException()));
         }
     }
 }

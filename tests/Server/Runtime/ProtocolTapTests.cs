@@ -84,7 +84,9 @@ public sealed class ProtocolTapTests
     [Fact]
     public void Tap_KnowsEveryMessage()
     {
-        foreach (var type in typeof(Message).Assembly.GetTypes().Where(type => type.IsSubclassOf(typeof(Message)) && !type.IsAbstract && type != typeof(InvalidMessage)))
+        foreach (var type in typeof(Message).Assembly.GetTypes()
+            .Where(type => type.IsSubclassOf(typeof(Message)) && !type.IsAbstract)
+            .Except([typeof(InvalidMessage), typeof(Refused)]))
         {
             var message = (Message)System.Runtime.CompilerServices.RuntimeHelpers.GetUninitializedObject(type);
             try

@@ -75,14 +75,14 @@ public sealed class StoreHostTests : IDisposable
         var batch = BatchCodec.Encode([CommandCodec.Encode(new(null, WriteKind.Set, "/a", new byte[1 << 16], Revision.Clobber))]);
         var (first, second) = (new AcceptedEntry(new(1), new(1, Other), batch), new AcceptedEntry(new(2), new(1, Other), batch));
         var vote = host.ReceiveAsync(Other, new Accept(first, Slot.Zero));
-        Assert.True(SpinWait.SpinUntil(() => open.Journal.IsBacklogged, Journal.JournalTesting.TestTimeout));
+        Assert.True(SpinWait.SpinUntil(() => open.Journal.BacklogPercent >= 100, Journal.JournalTesting.TestTimeout));
 
         await Assert.ThrowsAsync<DoozerUnavailableException>(() => host.ReceiveAsync(Other, new Accept(second, Slot.Zero)));
         Assert.Equal(Slot.Zero, await FetchAsync());
 
         disk.Set();
         Assert.IsType<Accepted>(await vote);
-        Assert.True(SpinWait.SpinUntil(() => !open.Journal.IsBacklogged, Journal.JournalTesting.TestTimeout));
+        Assert.True(SpinWait.SpinUntil(() => open.Journal.BacklogPercent < 100, Journal.JournalTesting.TestTimeout));
         Assert.Equal(second.Slot, await FetchAsync());
 
         Task<Slot> FetchAsync()

@@ -50,6 +50,9 @@ internal sealed class Checker
 
     public void Acknowledge(long revision) => Acknowledged = Math.Max(Acknowledged, revision);
 
+    /// <summary>Returns the size of the decided batches after a slot.</summary>
+    public long LogBytesAfter(Slot slot) => _slots.Skip((int)slot.Value + 1).Sum(decided => (long)decided.Batch.Length);
+
     public VotingConfiguration Configuration(Slot slot) => ChangeFor(slot).Configuration;
 
     /// <summary>Called with the previous voters when the first slot of a new configuration is decided.</summary>

@@ -81,7 +81,7 @@ internal sealed class DirectCluster
             {
                 node.Step((replica, effects) =>
                 {
-                    replica.FetchFrom(Leader.Id, effects);
+                    replica.FetchFrom(Leader.Id, NowMs, effects);
                     return null;
                 }, node.Id);
             }

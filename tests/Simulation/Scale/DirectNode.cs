@@ -69,7 +69,7 @@ internal sealed class DirectNode
             Saves++;
             Step((replica, inner) =>
             {
-                replica.SnapshotSaved(due.State.Slot, inner);
+                replica.SnapshotSaved(due.State.Slot, _cluster.NowMs, inner);
                 return null;
             }, Id);
         }

@@ -51,7 +51,7 @@ public class FoundFaultTests
     public void CatchUp_KnownVotersAreGone_AsksTheLeaderAgain()
     {
         var node = new OneNode([A]);
-        for (var now = 0L; now < 2_000; now += 50)
+        for (var now = 0L; now < 10_000; now += 50)
         {
             node.Receive(B, new Heartbeat(new(1, B), new(5), new(1), 0, 0), now);
         }

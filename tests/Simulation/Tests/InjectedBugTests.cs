@@ -56,6 +56,11 @@ public class InjectedBugTests
     [InlineData(nameof(InjectedBug.HeartbeatIntervalNotAnnounced), 20)]
     [InlineData(nameof(InjectedBug.PolicyDiffersByNode), 5)]
     [InlineData(nameof(InjectedBug.TakesOverWithoutOffer), 5)]
+    [InlineData(nameof(InjectedBug.SendQueueNotCounted), 150)]
+    [InlineData(nameof(InjectedBug.EveryPageFetchesAnother), 10)]
+    [InlineData(nameof(InjectedBug.LogNotRetainedForCopy), 20)]
+    [InlineData(nameof(InjectedBug.DiskBacklogIgnored), 100)]
+    [InlineData(nameof(InjectedBug.HungDiskNotReported), 150)]
     public void Checkers_InjectedBug_CaughtWithinSeeds(string name, int seeds, int firstSeed = 1)
     {
         var bug = Enum.Parse<InjectedBug>(name);

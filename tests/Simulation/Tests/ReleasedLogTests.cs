@@ -25,7 +25,7 @@ public class ReleasedLogTests
     public void Fetch_OfATruncatedSlot_ReportsThatASnapshotIsNeeded()
     {
         var node = Leader(written: 3);
-        node.Run(effects => node.Replica.SnapshotSaved(new(2), effects), 1_000);
+        node.Run(effects => node.Replica.SnapshotSaved(new(2), 1_000, effects), 1_000);
 
         Assert.True(Assert.IsType<Fetched>(node.Receive(A, new Fetch(new(2)))).SnapshotNeeded);
         Assert.IsType<JournalRead>(node.Receive(A, new Fetch(new(3))));

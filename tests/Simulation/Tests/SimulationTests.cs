@@ -36,6 +36,13 @@ public class SimulationTests
         Assert.Contains(results, result => result is { Moves: > 0, Transfers: > 0 });
     }
 
+    /// <summary>The workload that exposes the injected bugs of flow control must pass without them.</summary>
+    [Fact]
+    [Trait(Tier.Name, Tier.Ci)]
+    public void Replica_LimitedBandwidthAndMemory_StaysWithinItsBudgetAndCatchesUp() => Assert.All(
+        Enumerable.Range(1, 10),
+        seed => Assert.Null(SimRun.Run((ulong)seed, options: SimOptions.DrawLimitedResources(new((ulong)seed))).Failure));
+
     private static void RequirePasses(ulong seeds, SimOptions? options = null, ulong firstSeed = 1)
     {
         using var output = new StringWriter(CultureInfo.InvariantCulture);

@@ -9,6 +9,7 @@ internal sealed class Nemesis
     // A node treats a clock jump below 150 ms as elapsed time, which would shorten a lease by that amount.
     public const long LongestStallUs = 2_000_000;
     private const long ShortestStallUs = 200_000;
+    private const long LongestOutageUs = 20_000_000;
     private readonly World _world;
     private readonly DeterministicRandom _random;
     private readonly Operator _operator;
@@ -24,6 +25,9 @@ internal sealed class Nemesis
         Enable(options.Successions, Depose);
         Enable(options.Clogs, Clog);
         Enable(options.SlowDisks, SlowDisk);
+        Enable(options.HungDisks, HangDisk);
+        Enable(options.HasLimitedResources, node => LimitLink(node, bytesPerSecond: 0));
+        Enable(options.HasLimitedResources, SlowLink);
         Enable(options.FullDisks, node => node.Disk.Full = true);
         Enable(options.ClockStalls, node => node.StallClock(_random.Between(ShortestStallUs, LongestStallUs)));
         Enable(options.Retreats, SuspendEligibility);
@@ -52,6 +56,7 @@ internal sealed class Nemesis
         {
             node.Disk.Full = false;
             node.Disk.SlowUs = 0;
+            node.Disk.Resume();
             node.MayLead = true;
             if (node.Frozen)
             {
@@ -211,6 +216,30 @@ internal sealed class Nemesis
     {
         node.Disk.SlowUs = _random.Between(10_000, 500_000);
         _world.Queue.After(_random.Between(50_000, 3_000_000), () => node.Disk.SlowUs = 0);
+    }
+
+    private void HangDisk(SimNode node)
+    {
+        _world.Trace.Add("hang", node.Index);
+        node.Disk.Hang();
+        _world.Queue.After(_random.Between(50_000, LongestOutageUs), node.Disk.Resume);
+    }
+
+    private void SlowLink(SimNode node) => LimitLink(node, _world.Options.WriteBytesPerSecond * _random.Between(30, 300) / 100);
+
+    /// <summary>Slows down or stops one link, while the third node still reaches both ends.</summary>
+    private void LimitLink(SimNode node, long bytesPerSecond)
+    {
+        var other = _random.Pick(_world.Nodes.FindAll(one => one != node));
+        _world.Trace.Add("limit", node.Index, other.Index, bytesPerSecond);
+        _world.Network.Links.Limit(node.Index, other.Index, bytesPerSecond);
+        _world.Queue.After(_random.Between(50_000, LongestOutageUs), () =>
+        {
+            if (!Stopped)
+            {
+                _world.Network.Links.Restore(node.Index, other.Index);
+            }
+        });
     }
 
     /// <summary>

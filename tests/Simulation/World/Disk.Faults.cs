@@ -29,6 +29,7 @@ internal sealed partial class Disk
         _life++;
         _syncing = false;
         _gates.Clear();
+        UnsyncedBytes = 0;
         var kept = _durable;
         if (random.Chance(500))
         {

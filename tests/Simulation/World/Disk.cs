@@ -18,6 +18,8 @@ internal sealed partial class Disk(World world, SimNode node, DeterministicRando
     private bool _syncing;
     private int _covers;
     private int _life;
+    private long _syncStartedUs;
+    private Action? _hungSync;
 
     /// <summary>Gets or sets the additional sync latency.</summary>
     public long SlowUs { get; set; }
@@ -33,6 +35,24 @@ internal sealed partial class Disk(World world, SimNode node, DeterministicRando
     public int? KeepAtCrash { get; set; }
 
     public long UnsyncedWrites => _writes.Count - _durable;
+
+    /// <summary>Gets the size of the batches that wait for a sync.</summary>
+    public long UnsyncedBytes { get; private set; }
+
+    /// <summary>Gets for how long the current sync has been running, or 0 if there is none.</summary>
+    public long SyncingUs => _syncing ? world.Queue.NowUs - _syncStartedUs : 0;
+
+    /// <summary>Gets whether syncs do not complete.</summary>
+    public bool IsHung { get; private set; }
+
+    public void Hang() => IsHung = true;
+
+    public void Resume()
+    {
+        var sync = _hungSync;
+        (IsHung, _hungSync) = (false, null);
+        sync?.Invoke();
+    }
 
     /// <summary>Appends; false when the disk is full.</summary>
     public bool Append(List<JournalWrite> writes)
@@ -50,6 +70,7 @@ internal sealed partial class Disk(World world, SimNode node, DeterministicRando
             }
 
             _writes.Add(write);
+            UnsyncedBytes += SizeOf(write);
         }
 
         if (writes.Count > 0)
@@ -57,6 +78,7 @@ internal sealed partial class Disk(World world, SimNode node, DeterministicRando
             _ends.Add(_writes.Count);
         }
 
+        SyncBacklog();
         return true;
     }
 
@@ -125,8 +147,15 @@ internal sealed partial class Disk(World world, SimNode node, DeterministicRando
             ? new(long.MaxValue)
             : Slot.Min(wanted.To, durable.DecidedTo);
         var page = new List<AcceptedEntry>();
+        var bytes = 0;
         for (var slot = wanted.From; wanted.From > durable.TruncatedTo && slot <= to && durable.Entries.TryGetValue(slot, out var entry); slot = slot.Next)
         {
+            bytes += entry.Batch.Length;
+            if (page.Count > 0 && bytes > wanted.MaxBytes)
+            {
+                break;
+            }
+
             page.Add(entry);
         }
 
@@ -136,6 +165,17 @@ internal sealed partial class Disk(World world, SimNode node, DeterministicRando
     /// <summary>Returns the journal's entry for a slot, whether synced or not.</summary>
     public AcceptedEntry? Find(Slot slot) =>
         _writes.OfType<AcceptWrite>().LastOrDefault(write => write.Entry.Slot == slot)?.Entry ?? _settled.Entries.GetValueOrDefault(slot);
+
+    private static int SizeOf(JournalWrite write) => write is AcceptWrite accept ? accept.Entry.Batch.Length : 0;
+
+    /// <summary>Syncs writes that no caller waits for before they become a backlog, as the runtime's journal does.</summary>
+    private void SyncBacklog()
+    {
+        if (UnsyncedBytes > world.Options.BacklogBytes / 8)
+        {
+            StartSync();
+        }
+    }
 
     private void StartSync()
     {
@@ -148,20 +188,33 @@ internal sealed partial class Disk(World world, SimNode node, DeterministicRando
         _covers = _writes.Count;
         var life = _life;
         var duration = random.Between(world.Options.SyncMinUs, world.Options.SyncMaxUs) + (SlowUs > 0 ? random.Between(0, SlowUs) : 0);
-        world.Queue.After(duration, () =>
-        {
-            if (life != _life)
-            {
-                return;
-            }
+        _syncStartedUs = world.Queue.NowUs;
+        world.Queue.After(duration, () => FinishSync(life));
+    }
 
-            _syncing = false;
-            _durable = _covers;
-            if (!world.DiesAt(node, "synced"))
-            {
-                node.Run(Release);
-            }
-        });
+    private void FinishSync(int life)
+    {
+        if (life != _life)
+        {
+            return;
+        }
+
+        if (IsHung)
+        {
+            _hungSync = () => FinishSync(life);
+            return;
+        }
+
+        _syncing = false;
+        for (; _durable < _covers; _durable++)
+        {
+            UnsyncedBytes -= SizeOf(_writes[_durable]);
+        }
+
+        if (!world.DiesAt(node, "synced"))
+        {
+            node.Run(Release);
+        }
     }
 
     private void Release()
@@ -181,5 +234,7 @@ internal sealed partial class Disk(World world, SimNode node, DeterministicRando
         {
             StartSync();
         }
+
+        SyncBacklog();
     }
 }

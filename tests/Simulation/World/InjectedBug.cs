@@ -144,4 +144,19 @@ internal enum InjectedBug
 
     /// <summary>A follower takes every heartbeat for an offer of leadership.</summary>
     TakesOverWithoutOffer,
+
+    /// <summary>The host reports each request as having left the send queue, without waiting for a reply.</summary>
+    SendQueueNotCounted,
+
+    /// <summary>Every fetched page triggers another fetch, even a duplicate.</summary>
+    EveryPageFetchesAnother,
+
+    /// <summary>The source of a snapshot does not retain the log that follows it.</summary>
+    LogNotRetainedForCopy,
+
+    /// <summary>The host does not report the backlog of its disk.</summary>
+    DiskBacklogIgnored,
+
+    /// <summary>The host does not report that a sync has not completed.</summary>
+    HungDiskNotReported,
 }

@@ -50,7 +50,7 @@ internal sealed class LeaseMangler(World world, SimNode node)
         if (world.InjectedBug == InjectedBug.RenewalWithoutMajority && !world.Network.Calm && !world.Find(to)!.Gone)
         {
             var reply = new HeartbeatReply(heartbeat.Ballot, Slot.Zero, Slot.Zero, heartbeat.Round);
-            node.RunLater(0, () => node.Receive(world.Find(to)!, 0, reply));
+            node.RunLater(0, () => node.Receive(world.Find(to)!, Caller.None, reply));
         }
     }
 

@@ -84,16 +84,16 @@ internal sealed class Mangler(World world)
         {
             case (InjectedBug.ReadWithoutQuorum, HighestAcceptedQuery query):
                 var own = new HighestAccepted(query.Round, node.Replica!.Acceptor.Log.Highest);
-                node.RunLater(0, () => node.Receive(world.Find(outgoing.To)!, 0, own));
+                node.RunLater(0, () => node.Receive(world.Find(outgoing.To)!, Caller.None, own));
                 return true;
             case (InjectedBug.ReadReliesOnElectionTimeout, HighestAcceptedQuery query)
                 when IsFollowedBy(node, world.Find(outgoing.To)!):
                 var known = new HighestAccepted(query.Round, node.Replica!.Acceptor.Log.Highest);
-                node.RunLater(0, () => node.Receive(world.Find(outgoing.To)!, 0, known));
+                node.RunLater(0, () => node.Receive(world.Find(outgoing.To)!, Caller.None, known));
                 return true;
             case (InjectedBug.VoteForged, Accept accept):
                 var vote = new Accepted(accept.Entry.Ballot, accept.Entry.Slot);
-                node.RunLater(0, () => node.Receive(world.Find(outgoing.To)!, 0, vote));
+                node.RunLater(0, () => node.Receive(world.Find(outgoing.To)!, Caller.None, vote));
                 return false;
             default:
                 return false;

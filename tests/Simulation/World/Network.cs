@@ -13,6 +13,9 @@ internal sealed class Network(World world, DeterministicRandom random)
     /// <summary>Gets or sets whether the network is fast and free of faults.</summary>
     public bool Calm { get; private set; }
 
+    /// <summary>Gets the connections, which replace the random faults in a run with limited resources.</summary>
+    public Links Links { get; } = new(world);
+
     public void Cut(int from, int to) => _cuts.Add((from, to));
 
     public void Clog(int from, int to, long us) => _clogs[(from, to)] = us;
@@ -26,6 +29,7 @@ internal sealed class Network(World world, DeterministicRandom random)
     public void BeCalm()
     {
         Heal();
+        Links.RestoreAll();
         Calm = true;
     }
 
@@ -35,6 +39,12 @@ internal sealed class Network(World world, DeterministicRandom random)
     public void Send(int from, int to, Message message, Action arrive)
     {
         world.Trace.Add("send", from, to, message);
+        if (world.Options.HasLimitedResources)
+        {
+            Links.Send(from, to, Links.PayloadOf(message), arrive);
+            return;
+        }
+
         if (IsCut(from, to) || (!Calm && random.Chance(world.Options.LossPermille)))
         {
             return;

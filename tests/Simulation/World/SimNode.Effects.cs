@@ -80,14 +80,15 @@ internal sealed partial class SimNode : IReplicaHost
     {
         if (reply.Message is InvalidMessage untrue)
         {
-            if (reply.Caller is not NoLife && untrue.Reason.Contains("this version cannot read", StringComparison.Ordinal) && _world.Options.Upgrades)
+            if (!Caller.None.Equals(reply.Caller) && _world.Options.Upgrades
+                && untrue.Reason.Contains("this version cannot read", StringComparison.Ordinal))
             {
                 StopOutdated(untrue.Reason);
                 return;
             }
 
             SimFailure.Require(
-                reply.Caller is NoLife || _world.Options.ForgedPromise || _world.InjectedBug != InjectedBug.None,
+                Caller.None.Equals(reply.Caller) || _world.Options.ForgedPromise || _world.InjectedBug != InjectedBug.None,
                 "message validation", $"node {Index} rejected a valid message from node {reply.To}: {untrue.Reason}");
         }
         else if (reply.Message is JournalRead wanted)
@@ -118,9 +119,31 @@ internal sealed partial class SimNode : IReplicaHost
             _mangler.Leaves(outgoing.To, heartbeat);
         }
 
-        var life = Life;
-        _world.Network.Send(Index, to.Index, outgoing.Message, () => to.Arrive(this, life, outgoing.Message));
+        if (_world.InjectedBug == InjectedBug.SendQueueNotCounted)
+        {
+            Replica!.Flow.OnReply(outgoing, null, NowMs);
+        }
+
+        if (!to.IsUp && _world.Options.HangUps)
+        {
+            // The membership has declared the peer dead.
+            Replica!.Flow.Forget(to.Id);
+        }
+
+        // These are the response timeouts of the grain interfaces.
+        var deadlineUs = _world.Queue.NowUs + (outgoing.Message is Fetch ? 60_000_000 : 2_000_000);
+        var caller = new Caller(Life, outgoing, _world.Options.HasLimitedResources ? deadlineUs : long.MaxValue);
+        _world.Network.Send(Index, to.Index, outgoing.Message, () => to.Arrive(this, caller, outgoing.Message));
         _world.DiesAt(this, "sent");
+    }
+
+    /// <summary>Sends a fetch that neither the replica nor its flow control knows of.</summary>
+    private void FetchAgain(SimNode source)
+    {
+        if (Replica!.IsBehind)
+        {
+            Send(new Outgoing(source.Id, new Fetch(Replica.Applied.Next)));
+        }
     }
 
     private void ReplyWhenDurable(PendingReply reply)
@@ -140,7 +163,7 @@ internal sealed partial class SimNode : IReplicaHost
 
     private void Reply(PendingReply reply)
     {
-        var (message, to, toLife) = (reply.Message, reply.To, reply.Caller);
+        var (message, to, caller) = (reply.Message, reply.To, reply.Caller as Caller ?? Caller.None);
         _world.Checker.Answered(this, message);
         if (message is Accepted vote && _world.InjectedBug != InjectedBug.SentVotesNotRecorded)
         {
@@ -150,7 +173,7 @@ internal sealed partial class SimNode : IReplicaHost
         if (to == Id)
         {
             // The local acceptor's reply is a separate input, processed after the current step.
-            RunLater(0, () => Take(Id, Life, message));
+            RunLater(0, () => Take(Id, Caller.None, message));
             return;
         }
 
@@ -158,9 +181,9 @@ internal sealed partial class SimNode : IReplicaHost
         var sent = _world.Mangler.Leaves(this, message);
         _world.Network.Send(Index, target.Index, sent, () =>
         {
-            if (target.Life.Equals(toLife))
+            if (target.Life == caller.Life && _world.Queue.NowUs <= caller.DeadlineUs)
             {
-                target.Arrive(this, 0, sent);
+                target.Arrive(this, caller, sent);
             }
         });
         _world.DiesAt(this, "answered");

@@ -9,7 +9,6 @@ internal sealed partial class SimNode
 {
     private const long LateUs = 10_000;
     private const long BusyPermille = 300;
-    private const int NoLife = -1;
     private readonly Action _finish;
     private readonly Action _tick;
     private readonly World _world;
@@ -143,6 +142,7 @@ internal sealed partial class SimNode
         _reads.Clear();
         _leases.Clear();
         Disk.Crash();
+        _world.Network.Links.Close(Index);
         _world.HangUps.Ended(this);
     }
 
@@ -219,6 +219,7 @@ internal sealed partial class SimNode
     public void Step(Action<Replica, long, Effects> input)
     {
         ReadClock();
+        ReportDisk();
         try
         {
             input(Replica!, NowMs, _driver!.Effects);
@@ -229,8 +230,11 @@ internal sealed partial class SimNode
             return;
         }
 
-        Taken(null, Id, Life);
+        Taken(null, Id, Caller.None);
     }
+
+    /// <summary>Reports that another node is copying this node's snapshot.</summary>
+    public void RetainLog(SimNode reader, Slot slot) => Replica!.RetainLog(reader.Id, slot, NowMs);
 
     /// <summary>Reports that a peer is unreachable, as if its process had exited.</summary>
     public void NotifyPeerExit(SimNode ended)
@@ -248,12 +252,27 @@ internal sealed partial class SimNode
         _driver!.Effects.Writes.OfType<AcceptWrite>().LastOrDefault(write => write.Entry.Slot == slot)?.Entry ?? Disk.Find(slot);
 
     /// <summary>Delivers a message. Any reply goes to the incarnation that sent the message.</summary>
-    public void Receive(SimNode from, int fromLife, Message message)
+    public void Receive(SimNode from, Caller caller, Message message)
     {
         _world.Trace.Add("recv", from.Index, Index, message);
+        if (message is not PeerRequest && caller.Request is { } request)
+        {
+            Replica!.Flow.OnReply(request, message is Refused ? null : message, NowMs);
+        }
+
+        if (message is Refused)
+        {
+            return;
+        }
+
+        if (_world.InjectedBug == InjectedBug.EveryPageFetchesAnother && message is Fetched { Entries.Length: > 0 })
+        {
+            RunLater(0, () => FetchAgain(from));
+        }
+
         if (_world.InjectedBug == InjectedBug.None)
         {
-            Take(from.Id, fromLife, message);
+            Take(from.Id, caller, message);
             return;
         }
 
@@ -261,7 +280,7 @@ internal sealed partial class SimNode
         {
             if (IsUp)
             {
-                Take(from.Id, fromLife, seen);
+                Take(from.Id, caller, seen);
             }
         }
     }
@@ -272,7 +291,7 @@ internal sealed partial class SimNode
         _world.Trace.Add("invalid message", from.Index, Index, message.GetType().Name);
         if (_world.InjectedBug == InjectedBug.InvalidMessagesAccepted)
         {
-            Take(Id, NoLife, message);
+            Take(Id, Caller.None, message);
             return;
         }
 
@@ -281,11 +300,11 @@ internal sealed partial class SimNode
         var reply = Replica.Receive(from.Id, message, NowMs, _driver!.Effects);
 
         // Just after a start, a node neither validates nor votes on batches.
-        var isRefused = reply is InvalidMessage || (message is Accept && reply is HeartbeatReply);
+        var isRefused = reply is InvalidMessage or Refused || (message is Accept && reply is HeartbeatReply);
         SimFailure.Require(
             isRefused && Replica.Acceptor.Promised == promised,
             "message validation", $"node {Index} accepted an invalid message from node {from.Index}: {message}");
-        Taken(reply, from.Id, NoLife);
+        Taken(reply, from.Id, Caller.None);
     }
 
     private void RunIn(int life, Action action)
@@ -305,6 +324,13 @@ internal sealed partial class SimNode
         }
     }
 
+    private void ReportDisk()
+    {
+        var isIgnored = _world.InjectedBug == InjectedBug.DiskBacklogIgnored;
+        Replica!.Disk.BacklogPercent = isIgnored ? 0 : 100 * Disk.UnsyncedBytes / _world.Options.BacklogBytes;
+        Replica.Disk.CommitMs = _world.InjectedBug == InjectedBug.HungDiskNotReported ? 0 : Disk.SyncingUs / 1000;
+    }
+
     /// <summary>Returns the injected error in this node's alpha.</summary>
     private int AlphaError() => (_world.InjectedBug, Index) switch
     {
@@ -313,11 +339,12 @@ internal sealed partial class SimNode
         _ => 0,
     };
 
-    private void Take(NodeId from, int fromLife, Message message)
+    private void Take(NodeId from, Caller caller, Message message)
     {
         var effects = _driver!.Effects;
         Message? reply;
         ReadClock();
+        ReportDisk();
         try
         {
             reply = Replica!.Receive(from, message, NowMs, effects);
@@ -330,14 +357,14 @@ internal sealed partial class SimNode
 
         reply = _world.Mangler.Replies(this, message, reply, effects);
         _world.Checker.Loyalty.Received(this, from, message, reply, NowMs);
-        Taken(reply, from, fromLife);
+        Taken(reply, from, caller);
     }
 
     /// <summary>Completes the step after an input. A busy host completes it later, together with further inputs.</summary>
-    private void Taken(Message? reply, NodeId from, int fromLife)
+    private void Taken(Message? reply, NodeId from, Caller caller)
     {
         _world.Checker.Stepped(this, reply);
-        _driver!.Reply(reply, from, fromLife);
+        _driver!.Reply(reply, from, caller);
         if (_random.Chance(BusyPermille))
         {
             FinishLater();
@@ -375,15 +402,15 @@ internal sealed partial class SimNode
         }
     }
 
-    private void Arrive(SimNode from, int fromLife, Message message)
+    private void Arrive(SimNode from, Caller caller, Message message)
     {
         if (Frozen)
         {
-            _backlog.Add(() => Arrive(from, fromLife, message));
+            _backlog.Add(() => Arrive(from, caller, message));
         }
         else if (IsUp)
         {
-            Receive(from, fromLife, message);
+            Receive(from, caller, message);
         }
     }
 
@@ -415,6 +442,7 @@ internal sealed partial class SimNode
         if (life == Life)
         {
             _world.Checker.Rebalancing.Ticked(this, NowMs);
+            _world.Ledger.Check(this);
         }
 
         ScheduleTick();

@@ -197,6 +197,33 @@ internal sealed record SimOptions
 
     public long LogMemoryBytes { get; init; } = long.MaxValue;
 
+    public long VoterLagBytes { get; init; } = long.MaxValue;
+
+    public long WindowBytes { get; init; } = long.MaxValue;
+
+    public long BacklogBytes { get; init; } = long.MaxValue;
+
+    public int BatchBytes { get; init; } = 512 * 1024;
+
+    public int FetchBytes { get; init; } = 1 << 20;
+
+    public long RetainedLogBytes { get; init; } = long.MaxValue;
+
+    public long RetainedLogMs { get; init; } = 120_000;
+
+    /// <summary>Gets whether a node discards its state before it decodes a copied snapshot, as with little memory.</summary>
+    public bool UnloadsBeforeInstall { get; init; }
+
+    public bool HungDisks { get; init; }
+
+    /// <summary>Gets the rate of the <see cref="BulkWriter"/>, or 0 for none.</summary>
+    public long WriteBytesPerSecond { get; init; }
+
+    public int ValueBytes { get; init; }
+
+    /// <summary>Gets whether the run uses <see cref="Links"/>, <see cref="Ledger"/> and <see cref="CatchUpTrial"/>.</summary>
+    public bool HasLimitedResources => WriteBytesPerSecond > 0;
+
     /// <summary>Gets the log length in slots; 0 makes it proportional to the history.</summary>
     public int LogSlots { get; init; }
 
@@ -266,7 +293,59 @@ internal sealed record SimOptions
             LogMemoryBytes = random.Of(long.MaxValue, 0, 300, 3_000),
             BusyUs = random.Of(0, 300, 5_000, 20_000),
         };
-        return WithPlacement(WithTimes(WithLeases(options, random), random) with { HangUps = random.Chance(600) }, random);
+        options = WithPlacement(WithTimes(WithLeases(options, random), random) with { HangUps = random.Chance(600) }, random);
+        return random.Chance(50) ? DrawLimitedResources(random) : WithBudgets(options, random);
+    }
+
+    /// <summary>
+    /// Draws a run with bandwidths and memory budgets. Its sizes are about 1/100 of a small node's, and its timeouts are the
+    /// defaults, so a page takes longer than a retry on a slow link.
+    /// </summary>
+    public static SimOptions DrawLimitedResources(DeterministicRandom random) => IdleCluster with
+    {
+        InitialVoters = 3,
+        Spares = (int)random.Of(0, 0, 1),
+        Clients = 1,
+        Readers = 1,
+        ThinkUs = 400_000,
+        DurationUs = random.Between(8_000_000, 30_000_000),
+        DelayMinUs = random.Of(100, 1_000),
+        ClockDriftPermille = 0,
+        FaultGapUs = random.Of(2_000_000, 5_000_000),
+        Crashes = random.Chance(300),
+        HungDisks = random.Chance(600),
+        HangUps = random.Chance(500),
+        UnloadsBeforeInstall = random.Chance(500),
+        History = (int)random.Of(10, 10_000),
+        SnapshotSlots = 10,
+        Requests = 100,
+        PipelinedBatches = 2,
+        WriteBytesPerSecond = random.Of(20_000, 40_000),
+        ValueBytes = (int)random.Of(2_000, 4_000),
+        BatchBytes = 2_000,
+        FetchBytes = 16_000,
+        WindowBytes = random.Of(16_000, 48_000),
+        LogMemoryBytes = 16_000,
+        VoterLagBytes = 16_000,
+        BacklogBytes = random.Of(40_000, 400_000),
+    };
+
+    /// <summary>Adds budgets so small that flow control acts in runs with all other faults.</summary>
+    private static SimOptions WithBudgets(SimOptions options, DeterministicRandom random)
+    {
+        // As with a low VoterLagSlots, slots then need retries, so these must be quick.
+        var retriesAreQuick = options.Times.RetryMs <= 150;
+        return options with
+        {
+            VoterLagBytes = retriesAreQuick ? options.LogMemoryBytes : long.MaxValue,
+            BacklogBytes = retriesAreQuick ? random.Of(long.MaxValue, long.MaxValue, 1_000, 5_000) : long.MaxValue,
+            WindowBytes = random.Of(long.MaxValue, long.MaxValue, 1, 5_000),
+            FetchBytes = (int)random.Of(1 << 20, 1 << 20, 2_000),
+            RetainedLogBytes = random.Of(long.MaxValue, 0, 3_000),
+            RetainedLogMs = random.Of(500, 120_000),
+            UnloadsBeforeInstall = random.Chance(300),
+            HungDisks = random.Chance(100),
+        };
     }
 
     private static SimOptions WithPlacement(SimOptions options, DeterministicRandom random) =>
@@ -337,9 +416,12 @@ internal sealed record SimOptions
         PipelinedBatches = PipelinedBatches,
         CandidateLagSlots = CandidateLagSlots,
         VoterLagSlots = VoterLagSlots,
-
-        // As with a low VoterLagSlots, slots then need retries, so these must be quick.
-        VoterLagBytes = Times.RetryMs <= 150 ? LogMemoryBytes : long.MaxValue,
+        VoterLagBytes = VoterLagBytes,
+        WindowBytes = WindowBytes,
+        BatchBytes = BatchBytes,
+        FetchBytes = FetchBytes,
+        RetainedLogBytes = RetainedLogBytes,
+        RetainedLogMs = RetainedLogMs,
         SnapshotSlots = SnapshotSlots,
         SnapshotRevisions = SnapshotSlots,
         SnapshotBytes = SnapshotBytes,

@@ -36,6 +36,9 @@ internal static class SimRun
             InjectedBug.HeartbeatIntervalNotAnnounced => SimOptions.IdleCluster,
             InjectedBug.LeaseCountedFromReply => SimOptions.UnreliableTenants,
             InjectedBug.PolicyDiffersByNode => SimOptions.Rebalancing,
+            InjectedBug.SendQueueNotCounted or InjectedBug.EveryPageFetchesAnother or InjectedBug.LogNotRetainedForCopy
+                or InjectedBug.DiskBacklogIgnored or InjectedBug.HungDiskNotReported =>
+                SimOptions.DrawLimitedResources(new(seed)),
             _ => null,
         };
         World? world = null;
@@ -109,6 +112,7 @@ internal static class SimRun
         var nemesis = new Nemesis(world, world.Fork(), @operator);
         var mistakes = world.Options.Mistakes ? new Mistakes(world, world.Fork(), @operator) : null;
         var faulty = world.Options.HasFaultyMember ? new FaultyMember(world, world.Fork()) : null;
+        var bulk = world.Options.HasLimitedResources ? new BulkWriter(world, world.Fork()) : null;
         world.Queue.RunUntil(world.Options.DurationUs);
         world.Trace.Add("heal", 0);
         nemesis.Heal();
@@ -118,6 +122,12 @@ internal static class SimRun
         clients.ForEach(client => client.Stopped = true);
         readers.ForEach(reader => reader.Stopped = true);
         committers.ForEach(committer => committer.Stopped = true);
+        if (bulk is not null)
+        {
+            new CatchUpTrial(world, world.Fork()).Run();
+            bulk.Stopped = true;
+        }
+
         new Liveness(world, @operator).Check(LivenessUs);
     }
 }

@@ -10,21 +10,24 @@ namespace Orleans.Doozer.Simulation;
 internal sealed class SnapshotHost(World world, SimNode node, DeterministicRandom random)
 {
     public const int ChunkBytes = 256;
+    private const long ChunkTimeoutUs = 10_000_000;
+
+    private int EncodedChunkBytes => world.Options.HasLimitedResources ? 16 * ChunkBytes : ChunkBytes;
 
     public void Save(CapturedState state, IReadOnlyList<ConfigurationChange> configurations)
     {
-        if (world.InjectedBug == InjectedBug.SnapshotOfNewestState)
+        if (world.InjectedBug == InjectedBug.SnapshotOfNewestState && node.HasState)
         {
             (state, configurations) = node.Replica!.Capture(node.Replica.Applied);
         }
-        else if (world.InjectedBug == InjectedBug.SnapshotMissesLastBatch && state.Slot > node.Replica!.Machine!.BaseSlot)
+        else if (world.InjectedBug == InjectedBug.SnapshotMissesLastBatch && state.Slot > node.Replica!.Machine?.BaseSlot)
         {
             state = WithoutLastBatch(state.Slot);
         }
 
         // The bytes are encoded on demand, as the runtime does outside the store.
         var slot = state.Slot;
-        var encoded = SnapshotCodec.Encode(state, configurations, ChunkBytes);
+        var encoded = SnapshotCodec.Encode(state, configurations, EncodedChunkBytes);
         node.RunLater(random.Between(100, 20_000 + world.Options.SyncMaxUs), () =>
         {
             if (slot < node.Disk.SnapshotSlot || node.Disk.Full || (world.Options.SnapshotFailures && !world.Network.Calm && random.Chance(300)))
@@ -47,8 +50,8 @@ internal sealed class SnapshotHost(World world, SimNode node, DeterministicRando
                 return;
             }
 
-            node.Step((replica, _, effects) =>
-                replica.SnapshotSaved(Slot.Max(slot, replica.Applied < slot + tooFar ? slot : slot + tooFar), effects));
+            node.Step((replica, nowMs, effects) =>
+                replica.SnapshotSaved(Slot.Max(slot, replica.Applied < slot + tooFar ? slot : slot + tooFar), nowMs, effects));
         });
     }
 
@@ -84,7 +87,7 @@ internal sealed class SnapshotHost(World world, SimNode node, DeterministicRando
             var peer = random.Pick(world.Nodes);
             if (peer != node && !peer.Gone)
             {
-                node.Step((asking, _, effects) => asking.FetchFrom(peer.Id, effects));
+                node.Step((asking, nowMs, effects) => asking.FetchFrom(peer.Id, nowMs, effects));
             }
         }
 
@@ -95,7 +98,12 @@ internal sealed class SnapshotHost(World world, SimNode node, DeterministicRando
 
     private void NextChunk(SimNode source, int life, Slot slot, IReadOnlyList<byte[]> chunks, List<byte[]> got)
     {
-        node.RunLater(world.Network.Delay(source.Index, node.Index), () =>
+        if (source.Life == life && !source.Frozen && world.InjectedBug != InjectedBug.LogNotRetainedForCopy)
+        {
+            source.RetainLog(node, slot);
+        }
+
+        Transfer(source, chunks[got.Count].Length, () =>
         {
             if (source.Life != life || source.Frozen || Cut(source) || (!world.Network.Calm && random.Chance(10)))
             {
@@ -114,6 +122,11 @@ internal sealed class SnapshotHost(World world, SimNode node, DeterministicRando
             {
                 NextChunk(source, life, slot, chunks, got);
                 return;
+            }
+
+            if (world.Options.UnloadsBeforeInstall)
+            {
+                node.Step((replica, now, effects) => replica.Unload(slot, now, effects));
             }
 
             if (world.Options.FlippedBits && !world.Network.Calm && random.Chance(50))
@@ -145,10 +158,33 @@ internal sealed class SnapshotHost(World world, SimNode node, DeterministicRando
         });
     }
 
+    /// <summary>Runs an action when a chunk has arrived, or fails the copy if its call times out.</summary>
+    private void Transfer(SimNode source, int bytes, Action arrived)
+    {
+        if (!world.Options.HasLimitedResources)
+        {
+            node.RunLater(world.Network.Delay(source.Index, node.Index), arrived);
+            return;
+        }
+
+        var (life, isOver) = (node.Life, false);
+        world.Network.Links.Send(source.Index, node.Index, bytes, () => Complete(arrived));
+        world.Queue.After(ChunkTimeoutUs, () => Complete(Fail));
+
+        void Complete(Action outcome)
+        {
+            if (!isOver && life == node.Life)
+            {
+                isOver = true;
+                node.RunLater(0, outcome);
+            }
+        }
+    }
+
     private void Fail()
     {
         world.Trace.Add("fetch-fail", node.Index);
-        node.Run(() => node.Replica!.InstallFailed());
+        node.Run(() => node.Step(static (replica, nowMs, _) => replica.InstallFailed(nowMs)));
     }
 
     private CapturedState WithoutLastBatch(Slot slot)

@@ -26,6 +26,7 @@ internal sealed class World
         Mangler = new Mangler(this);
         HangUps = new Disconnects(this);
         Holders = new LeaseChecker(this);
+        Ledger = new Ledger(this);
         var genesis = CreateNodes();
         Checker = new Checker(this, genesis);
         Start(genesis);
@@ -48,6 +49,8 @@ internal sealed class World
     public Disconnects HangUps { get; }
 
     public Checker Checker { get; }
+
+    public Ledger Ledger { get; }
 
     /// <summary>Gets the checker of the clients' view of their leases.</summary>
     public LeaseChecker Holders { get; }

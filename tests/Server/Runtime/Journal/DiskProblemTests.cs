@@ -69,14 +69,16 @@ public sealed class DiskProblemTests : IDisposable
     {
         var time = new FakeTimeProvider();
         var clock = new SyncLatency("data", time);
-        clock.Measure(() => time.Advance(TimeSpan.FromSeconds(1)));
+        clock.Begin();
+        time.Advance(TimeSpan.FromSeconds(1));
+        clock.End();
         Assert.Null(clock.Problem);
 
-        clock.Measure(() =>
-        {
-            time.Advance(TimeSpan.FromSeconds(9));
-            Assert.Equal("The disk of 'data' has not responded for 9 s. Check the disk.", clock.Problem);
-        });
+        clock.Begin();
+        time.Advance(TimeSpan.FromSeconds(9));
+        Assert.Equal("The disk of 'data' has not responded for 9 s. Check the disk.", clock.Problem);
+        Assert.Equal(TimeSpan.FromSeconds(9), clock.CommitTime);
+        clock.End();
         Assert.StartsWith("The disk of 'data' took more than 2 s for a write.", clock.Problem, StringComparison.Ordinal);
 
         time.Advance(TimeSpan.FromSeconds(30));

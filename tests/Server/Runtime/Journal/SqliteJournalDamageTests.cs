@@ -155,11 +155,11 @@ public sealed class SqliteJournalDamageTests : IDisposable
 
         var writes = Enumerable.Range(1, 20)
             .Select(slot => open.Journal.AppendAsync("a", Accept(slot, batch: new byte[1 << 16]))).ToList();
-        Assert.True(open.Journal.IsBacklogged);
+        Assert.True(open.Journal.BacklogPercent >= 100);
         room = SpaceLevel.Enough;
 
         await Task.WhenAll(writes);
-        Assert.True(SpinWait.SpinUntil(() => !open.Journal.IsBacklogged, TestTimeout));
+        Assert.True(SpinWait.SpinUntil(() => open.Journal.BacklogPercent < 100, TestTimeout));
         Assert.Equal(20, open.Journal.Load("a").Slots().Length);
     }
 
@@ -171,7 +171,7 @@ public sealed class SqliteJournalDamageTests : IDisposable
 
         open.Journal.Append("a", [Accept(1, batch: new byte[2 << 20])], null);
 
-        Assert.True(SpinWait.SpinUntil(() => !open.Journal.IsBacklogged, TestTimeout));
+        Assert.True(SpinWait.SpinUntil(() => open.Journal.BacklogPercent < 100, TestTimeout));
         Assert.Single(open.Journal.Load("a").Entries);
     }
 

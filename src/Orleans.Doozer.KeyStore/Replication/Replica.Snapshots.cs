@@ -1,0 +1,77 @@
+using Orleans.Doozer.Consensus;
+
+namespace Orleans.Doozer.KeyStore;
+
+/// <content>The replica's part in saving, serving and installing snapshots. The host moves the bytes.</content>
+public sealed partial class Replica
+{
+    /// <summary>The state as of a slot with the configurations that belong to it, to be written as the base snapshot.</summary>
+    public (CapturedState State, IReadOnlyList<ConfigurationChange> Configurations) Capture(Slot slot) =>
+        (_machine!.CaptureAt(slot), _schedule!.WindowAt(slot, _options.Alpha));
+
+    /// <summary>Reports that a base snapshot is durable. The log that it covers is truncated once no peer needs it.</summary>
+    public void SnapshotSaved(Slot slot, long nowMs, Effects effects)
+    {
+        if (_machine is null)
+        {
+            return;
+        }
+
+        var (baseSlot, baseBytes) = (_machine.BaseSlot, _machine.BaseLogBytes);
+        _machine.ForgetBelow(slot);
+        _schedule!.Trim(slot);
+        _retention.OnSnapshotSaved(slot, _machine.BaseSlot - baseSlot, _machine.BaseLogBytes - baseBytes);
+        TruncateLog(nowMs, effects);
+    }
+
+    /// <summary>
+    /// Reports that the snapshot in <see cref="Effects.SnapshotDue"/> could not be saved. It is requested again later.
+    /// </summary>
+    public void SnapshotFailed() => _snapshotRequested = Slot.Zero;
+
+    /// <summary>
+    /// Retains the log for a node that copies the base snapshot. The host calls it with slot 0 before it opens the snapshot, so
+    /// that no truncation can come between, and with the snapshot's slot for each chunk.
+    /// </summary>
+    public void RetainLog(NodeId reader, Slot slot, long nowMs) =>
+        _retention.OnSnapshotRead(reader, Slot.Max(slot, _acceptor.Log.TruncatedTo), nowMs);
+
+    /// <summary>
+    /// Discards the applied state to make room for a copied snapshot of a later slot. Until <see cref="Install"/>, the replica
+    /// acts like one that has yet to join, but keeps its votes.
+    /// </summary>
+    public void Unload(Slot snapshotSlot, long nowMs, Effects effects)
+    {
+        if (_machine is not null && snapshotSlot > Applied)
+        {
+            StepDown(nowMs, effects);
+            _acceptor.Release(Applied, keepBytes: 0);
+            (_machine, _schedule) = (null, null);
+        }
+    }
+
+    /// <summary>Installs a fetched snapshot that is already durable, unless the log has overtaken it.</summary>
+    public void Install(StoreSnapshot snapshot, long nowMs, Effects effects)
+    {
+        var isUsable = snapshot.Slot > Applied || (snapshot.Slot == Applied && _machine is null);
+        _catchUp.OnSnapshotDone(isUsable, nowMs);
+        if (isUsable)
+        {
+            StepDown(nowMs, effects);
+            _acceptor.Truncate(snapshot.Slot, effects.Writes);
+            Restore(snapshot);
+            ApplyDecided(nowMs, effects);
+        }
+    }
+
+    /// <summary>Reports that a snapshot could not be fetched. The replica retries with another node.</summary>
+    public void InstallFailed(long nowMs) => _catchUp.OnSnapshotDone(isInstalled: false, nowMs);
+
+    private void TruncateLog(long nowMs, Effects effects)
+    {
+        if (_retention.TakeTruncation(Disk.IsFull, nowMs) is { } slot)
+        {
+            _acceptor.Truncate(slot, effects.Writes);
+        }
+    }
+}

@@ -1,0 +1,88 @@
+namespace Orleans.Doozer.KeyStore;
+
+/// <summary>
+/// Estimates the heap that a store's objects take on a 64-bit runtime. The estimates decide only what a node admits and retains,
+/// never the result of a command, so they may differ between versions.
+/// </summary>
+public static class MemoryCost
+{
+    /// <summary>
+    /// The memory of a revision in the history, apart from its command: the record, the replaced file and tree nodes, and the
+    /// request that the next snapshot still holds.
+    /// </summary>
+    public const int RevisionBytes = 320;
+
+    /// <summary>The memory of a remembered request, with its part of the index.</summary>
+    internal const int RequestBytes = 72;
+
+    // The headers of the content array and the path string, the revision and the stamp, and the entry in the directory.
+    private const int FileBytes = 104;
+
+    // The entry in the lease's set of files.
+    private const int EphemeralBytes = 48;
+
+    // The node with its two arrays, the header of the path string, and the entry in the parent.
+    private const int DirectoryBytes = 152;
+
+    // An appended file's name is a revision, which the path of the write does not contain yet.
+    private const string AppendedName = "/00000000000000000000";
+
+    /// <summary>Returns the approximate memory of some files whose paths and values have the given size.</summary>
+    public static long OfFiles(long files, long sizeBytes) => (files * FileBytes) + sizeBytes;
+
+    /// <summary>Returns the memory of a file, or 0 for a missing one.</summary>
+    internal static long OfFile(string path, StoredFile file) => file.Exists ? OfFile(path, file.Length, file.Lease) : 0;
+
+    /// <summary>Returns the memory of a directory whose path has the given length.</summary>
+    internal static long OfDirectory(int pathLength) => DirectoryBytes + (2L * pathLength);
+
+    /// <summary>Returns the memory of the directories above a file that are missing from a tree.</summary>
+    internal static long OfMissingDirectories(NameMap? root, string path)
+    {
+        long bytes = 0;
+        var directory = root;
+        for (var start = 1; start < path.Length && path.IndexOf('/', start) is var slash and > 0; start = slash + 1)
+        {
+            directory = directory is null ? null : NameMap.Find(directory, path.AsSpan(start..slash)) as NameMap;
+            bytes += directory is null ? OfDirectory(slash) : 0;
+        }
+
+        return bytes;
+    }
+
+    /// <summary>Returns an upper bound of a command's <see cref="Growth(StateMachine, Command)"/>, without a lookup.</summary>
+    internal static long MaxGrowth(Command command) => Growth(root: null, command);
+
+    /// <summary>
+    /// Returns by how much a command would enlarge a store's files. The nodes' own writes and voter changes count as 0, so that
+    /// a full cluster can still get larger nodes. So does a retry of an applied request, which changes nothing.
+    /// </summary>
+    internal static long Growth(StateMachine machine, Command command) =>
+        command.Request is { } id && !machine.Remembers(id) ? Growth(machine.Current.Root, command) : 0;
+
+    private static long Growth(NameMap? root, Command command) =>
+        Math.Max(Growth(root, command.Transaction.Then), Growth(root, command.Transaction.Else));
+
+    private static long Growth(NameMap? root, DoozerWrite[] writes)
+    {
+        long bytes = 0;
+        foreach (var write in writes)
+        {
+            if (write.Kind is WriteKind.Nop or WriteKind.Delete || write.Path.Length == 0 || ControlRules.IsVoterSlot(write.Path))
+            {
+                continue;
+            }
+
+            // A write that frees memory offsets no other, because several writes may replace the same file.
+            var path = write.Kind == WriteKind.Append ? write.Path + AppendedName : write.Path;
+            var replaced = StoredFile.From(FileTree.Find(root, path, out _, out _));
+            var added = OfFile(path, write.Value.Length, write.Lease) + OfMissingDirectories(root, path);
+            bytes += Math.Max(0, added - OfFile(path, replaced));
+        }
+
+        return bytes;
+    }
+
+    private static long OfFile(string path, int valueLength, LeaseId lease) =>
+        FileBytes + (2L * path.Length) + valueLength + (lease.IsNone ? 0 : EphemeralBytes);
+}

@@ -1,0 +1,166 @@
+using Orleans.Doozer.KeyStore;
+
+namespace Orleans.Doozer.Runtime;
+
+/// <summary>
+/// Divides a node's heap among everything that grows with load or with faults, for all its stores together. The files get what
+/// the other shares leave. docs/limits.md shows the result.
+/// </summary>
+/// <remarks>
+/// A limit that the application changed keeps its meaning: it replaces the share, and the application must provide the memory.
+/// </remarks>
+internal sealed class MemoryBudget
+{
+    /// <summary>The size of Orleans' grain directory caches in a silo that hosts only the store.</summary>
+    public const int DirectoryCacheEntries = 10_000;
+
+    private const long MiB = 1 << 20;
+
+    // An application's silo keeps Orleans' default of a million entries, whose tables are allocated at startup.
+    private const long DefaultDirectoryCacheBytes = 18 * MiB;
+
+    // The approximate size of an encoded file in a snapshot, apart from its path and value.
+    private const long EncodedFileBytes = 24;
+    private readonly DoozerOptions _options;
+    private readonly DoozerOptions _defaults = new();
+    private readonly int _stores;
+    private volatile Func<StateMachine?>[] _machines = [];
+
+    /// <summary>Creates the budget of a heap of <paramref name="memory"/> bytes, by default this process's.</summary>
+    public MemoryBudget(DoozerOptions options, long? memory = null)
+    {
+        var heap = memory ?? ProcessLimits.Memory;
+        _options = options;
+        _stores = Math.Max(1, options.Stores.Distinct(StringComparer.Ordinal).Count());
+        RuntimeBytes = (32 * MiB) + (heap / 8) + (options.RefuseOtherGrains ? 0 : DefaultDirectoryCacheBytes);
+        HistoryBytes = Math.Min(heap / 8, _stores * 288 * MiB);
+        PendingBytes = Math.Clamp(heap / 16, 4 * MiB, 544 * MiB);
+        ForwardedBytes = Math.Clamp(heap / 32, 2 * MiB, 256 * MiB);
+        WatchBytes = Math.Min(heap / 16, 1024 * MiB);
+        BacklogBytes = BacklogOf(heap);
+        WindowBytes = Math.Clamp(heap / 128, MiB, _stores * 32 * MiB);
+        LogBytes = Math.Clamp(heap / 64, 2 * MiB, _stores * 16 * MiB);
+        LagBytes = Math.Clamp(heap / 64, 2 * MiB, _stores * 256 * MiB);
+        DecodedBytes = Math.Min(heap / 64, _stores * 64 * MiB);
+
+        // A heap below the recommended minimum is overcommitted, because it would otherwise hold hardly any file.
+        var rest = heap - OtherBytes - (options.InMemory ? HistoryBytes : 0);
+        FileBytes = Math.Max(rest, heap / 5);
+
+        var hasOwnPendingLimit = options.MaxPendingBytes != _defaults.MaxPendingBytes
+            || options.MaxPendingRequests > _defaults.MaxPendingRequests;
+        PendingWrites = new(hasOwnPendingLimit ? long.MaxValue : PendingBytes);
+        Watches = new(options.MaxWatchers != _defaults.MaxWatchers ? long.MaxValue : WatchBytes);
+        Votes = new(BacklogBytes);
+    }
+
+    /// <summary>Gets the default of <see cref="DoozerOptions.HistoryBytes"/>.</summary>
+    public static long DefaultHistoryBytes => Math.Min(ProcessLimits.Memory / 8, 256 * MiB);
+
+    /// <summary>Gets the default of <see cref="DoozerOptions.MaxStoreBytes"/>.</summary>
+    public static long DefaultStoreBytes => Math.Min(ProcessLimits.Memory / 8, 2048 * MiB);
+
+    /// <summary>Gets the default of <see cref="DoozerOptions.MaxPendingBytes"/>.</summary>
+    public static long DefaultPendingBytes =>
+        Math.Clamp(Math.Min(ProcessLimits.Memory / 16, (ProcessLimits.Memory / 4) - (36 * MiB)), 2 * MiB, 256 * MiB);
+
+    /// <summary>Gets whether the runtime's share can hold the buffers that <see cref="SmallBlockPipe"/> avoids.</summary>
+    public static bool CoversPooledBuffers => ProcessLimits.Memory >= 1024 * MiB;
+
+    /// <summary>Gets the share of the files and the remembered requests.</summary>
+    public long FileBytes { get; }
+
+    /// <summary>Gets the sum of all other shares.</summary>
+    public long OtherBytes => RuntimeBytes + HistoryBytes + PendingBytes + ForwardedBytes + WatchBytes + BacklogBytes
+        + WindowBytes + LogBytes + LagBytes + DecodedBytes;
+
+    /// <summary>Gets by how many bytes the stores may still grow. It is negative if they exceed their share.</summary>
+    public long FreeBytes
+    {
+        get
+        {
+            var free = FileBytes;
+            foreach (var machine in _machines)
+            {
+                free -= machine() is { } state ? SizeOf(state) : 0;
+            }
+
+            return free;
+        }
+    }
+
+    /// <summary>Gets the account of the writes that wait for the leader's answer.</summary>
+    public MemoryAccount PendingWrites { get; }
+
+    /// <summary>Gets the account of the watches, their streams and their directories.</summary>
+    public MemoryAccount Watches { get; }
+
+    /// <summary>Gets the account of the batches whose votes wait for the disk. The backlog holds the same arrays.</summary>
+    public MemoryAccount Votes { get; }
+
+    /// <summary>Gets the right to hold a copied snapshot in memory, which one store has at a time.</summary>
+    public SemaphoreSlim SnapshotCopy { get; } = new(1);
+
+    /// <summary>Gets the bytes of one peer's requests that one store may hold. Two peers usually forward writes.</summary>
+    public long PeerQueueBytes => ForwardedBytes / 2 / _stores;
+
+    // With values of 1 MB, Orleans' connection buffers take 16 MiB, and the garbage collector cannot use another 16 MiB. The rest
+    // is for the runtime's own objects, requests that are being parsed, and the state of a snapshot that is being saved.
+    private long RuntimeBytes { get; }
+
+    private long HistoryBytes { get; }
+
+    private long PendingBytes { get; }
+
+    private long ForwardedBytes { get; }
+
+    private long WatchBytes { get; }
+
+    private long BacklogBytes { get; }
+
+    private long WindowBytes { get; }
+
+    private long LogBytes { get; }
+
+    private long LagBytes { get; }
+
+    private long DecodedBytes { get; }
+
+    /// <summary>Returns the share of the journal's unwritten data. It is static because the journal opens first.</summary>
+    public static long BacklogOf(long heap) => Math.Clamp(heap / 32, 4 * MiB, 64 * MiB);
+
+    /// <summary>Counts a store's state, while it has one, toward <see cref="FileBytes"/>. Stores open one at a time.</summary>
+    public void Track(Func<StateMachine?> machine) => _machines = [.. _machines, machine];
+
+    /// <summary>Sets the limits of one store's replica, on a disk of the given size.</summary>
+    public ReplicaOptions Limit(ReplicaOptions replica, long diskBytes)
+    {
+        var hasOwnBytes = _options.HistoryBytes != _defaults.HistoryBytes;
+        var hasOwnHistory = hasOwnBytes || _options.History > _defaults.History;
+        var memoryBytes = hasOwnBytes ? _options.HistoryBytes : Math.Min(_options.HistoryBytes, HistoryBytes / _stores);
+
+        // The log must not fill a small disk, because users cannot free the space that it takes.
+        var historyBytes = Math.Min(memoryBytes, Math.Max(MiB, diskBytes / 8));
+        return replica with
+        {
+            State = replica.State with
+            {
+                HistoryBytes = historyBytes,
+                HistoryMemoryBytes = hasOwnHistory ? long.MaxValue : HistoryBytes / _stores,
+            },
+            SnapshotBytes = historyBytes / 4,
+            RetainedLogBytes = (_options.InMemory ? BacklogBytes : diskBytes / 8) / _stores,
+
+            // The queue holds the same arrays as the pending and the forwarded writes.
+            WaitingBytes = Math.Min(64 * MiB, (PendingBytes + ForwardedBytes) / _stores),
+            WindowBytes = WindowBytes / _stores,
+            LogMemoryBytes = LogBytes / _stores,
+            VoterLagBytes = LagBytes / _stores,
+            DecodedBytes = DecodedBytes / _stores,
+        };
+    }
+
+    // A node without a disk keeps its snapshot in memory too.
+    private long SizeOf(StateMachine state) =>
+        state.MemoryBytes + (_options.InMemory ? state.Current.SizeBytes + (state.Current.FileCount * EncodedFileBytes) : 0);
+}

@@ -1,0 +1,169 @@
+using System.Collections.Concurrent;
+using Microsoft.Extensions.Logging.Abstractions;
+using Microsoft.Extensions.Time.Testing;
+using Orleans.Doozer.Consensus;
+using Orleans.Doozer.Grains;
+using Orleans.Doozer.KeyStore;
+using Orleans.Doozer.Runtime.Diagnostics;
+using Orleans.Doozer.Runtime.Grains;
+using Orleans.Doozer.Runtime.Journal;
+using Orleans.Doozer.Runtime.Node;
+using Orleans.Doozer.Runtime.Replication;
+using Orleans.Doozer.Runtime.Requests;
+using Orleans.Doozer.Runtime.Watches;
+
+namespace Orleans.Doozer.Runtime.Tests;
+
+/// <summary>Tests a follower with the budget of a 96 MiB heap, whose leader answers only when the test does.</summary>
+public sealed class SmallHeapTests : IPeers, IPeer, IDisposable
+{
+    private static readonly NodeId Leader = NodeId.Parse("LEADER");
+    private readonly NodeIdentity _identity = NodeIdentity.Open(new DoozerOptions { InMemory = true });
+    private readonly DoozerMetrics _metrics = new();
+    private readonly MemoryBudget _memory = new(new(), 96 << 20);
+    private readonly FakeTimeProvider _time = new();
+    private readonly ConcurrentQueue<(int Commands, TaskCompletionSource<ProposeReply> Reply)> _proposals = new();
+
+    public void Dispose()
+    {
+        _identity.Dispose();
+        _metrics.Dispose();
+    }
+
+    [Fact]
+    public async Task Write_PendingWritesFillTheirShare_IsRejected()
+    {
+        await using var journal = new MemoryJournal();
+        await using var host = Start(journal);
+        var forwarder = new WriteForwarder(host, Services(journal));
+
+        var writes = Enumerable.Range(0, 4).Select(_ => forwarder.WriteAsync(new byte[1_000_000], default)).ToList();
+
+        Assert.Equal([false, false, false, true], writes.Select(write => write.IsCompleted));
+        Assert.Equal(DoozerErrorCode.LimitExceeded, (await writes[3]).Error);
+    }
+
+    [Fact]
+    public async Task Write_LeaderLeftItUnanswered_IsResentOnlyAfterAProbeIsAnswered()
+    {
+        await using var journal = new MemoryJournal();
+        await using var host = await FollowAsync(journal);
+        var write = new WriteForwarder(host, Services(journal)).WriteAsync(new byte[10], default);
+        Assert.Equal(1, NextProposal().Commands);
+
+        var probe = NextProposal();
+        Assert.Equal(0, probe.Commands);
+        probe.Reply.SetResult(new([]));
+
+        var retry = NextProposal();
+        retry.Reply.SetResult(new([new(CommandStatus.Applied, default, new(7), new(1))]));
+        Assert.Equal(new(7), (await write.WaitAsync(TestTimes.Hang)).Revision);
+    }
+
+    [Fact]
+    public async Task Write_LeaderHasNoMemoryForIt_IsRejectedWithTheRemedy()
+    {
+        await using var journal = new MemoryJournal();
+        await using var host = await FollowAsync(journal);
+        var write = new WriteForwarder(host, Services(journal)).WriteAsync(new byte[10], default);
+
+        NextProposal().Reply.SetResult(new([new(CommandStatus.NotProposed, DoozerErrorCode.LimitExceeded, default, default)]));
+
+        var reply = await write.WaitAsync(TestTimes.Hang);
+        Assert.Equal(DoozerErrorCode.LimitExceeded, reply.Error);
+        Assert.Contains("delete files", reply.Detail, StringComparison.Ordinal);
+        Assert.Equal(0, _memory.PendingWrites.Used);
+    }
+
+    [Fact]
+    public async Task Subscribe_WatchesFillTheirShare_IsRejectedUntilOneEnds()
+    {
+        await using var journal = new MemoryJournal();
+        await using var host = Start(journal);
+        var watches = new List<Subscription>();
+
+        var refusal = Assert.Throws<DoozerException>(() => watches.AddRange(Enumerable.Range(0, 4_000).Select(_ => Subscribe())));
+
+        Assert.Equal(DoozerErrorCode.LimitExceeded, refusal.Code);
+        Assert.InRange(watches.Count, 2_900, 3_100);
+        host.Directories.Unsubscribe(watches[0]);
+        Subscribe();
+        Assert.Equal(watches.Count, host.Directories.Count);
+
+        Subscription Subscribe() => host.Directories.Subscribe(new(new(1)), Glob.Parse("/a/*"), new(1));
+    }
+
+    [Fact]
+    public async Task AcceptAsync_ResentBatchWhileTheDiskHangs_IsRefusedOnceTheCopiesFillTheirShare()
+    {
+        using var scratch = new Journal.ScratchDirectory();
+        using var disk = new ManualResetEventSlim();
+        var options = new JournalOptions { Probe = _ => disk.Wait(TestTimes.Hang) };
+        await using var open = new Journal.OpenJournal(scratch.Path, options);
+        await using var host = Start(open.Journal);
+        var command = new Command(null, WriteKind.Set, "/a", new byte[1_000_000], Revision.Clobber);
+        var batch = BatchCodec.Encode([CommandCodec.Encode(command)]);
+        Accept[] accepts = [new(new(new(1), new(1, Leader), batch), Slot.Zero)];
+        var votes = Enumerable.Range(0, 4).Select(_ => host.AcceptAsync(Leader, accepts)).ToList();
+
+        await Assert.ThrowsAsync<DoozerUnavailableException>(() => host.AcceptAsync(Leader, accepts));
+
+        disk.Set();
+        await Task.WhenAll(votes);
+        Assert.Equal(0, _memory.Votes.Used);
+    }
+
+    IPeer IPeers.Find(string store, NodeId node) => this;
+
+    Task<Message[]> IPeer.AcceptAsync(Envelope envelope, Accept[] accepts) => throw new NotSupportedException();
+
+    Task<Message> IPeer.SendAsync(Envelope envelope, Message request) => throw new NotSupportedException();
+
+    Task<int[]?> IPeer.RequestLeasesAsync(Envelope envelope, LeaseRequest request) => throw new NotSupportedException();
+
+    Task<ProposeReply> IPeer.ProposeAsync(Envelope envelope, ProposeRequest request)
+    {
+        var reply = new TaskCompletionSource<ProposeReply>();
+        _proposals.Enqueue((request.Commands.Length, reply));
+        return reply.Task;
+    }
+
+    /// <summary>Advances the clock until the forwarder makes its next call.</summary>
+    private (int Commands, TaskCompletionSource<ProposeReply> Reply) NextProposal()
+    {
+        (int, TaskCompletionSource<ProposeReply>) proposal = default;
+        Assert.True(SpinWait.SpinUntil(() => _proposals.TryDequeue(out proposal) || Advance(), TestTimes.Hang));
+        return proposal;
+
+        bool Advance()
+        {
+            _time.Advance(TimeSpan.FromMilliseconds(100));
+            return false;
+        }
+    }
+
+    private async Task<StoreHost> FollowAsync(IJournal journal)
+    {
+        var host = Start(journal);
+        await host.ReceiveAsync(Leader, new Heartbeat(new(1, Leader), Slot.Zero, new(1), 0, 0));
+        Assert.True(SpinWait.SpinUntil(() => host.Leader.Node == Leader, TestTimes.Hang));
+        return host;
+    }
+
+    private StoreHost Start(IJournal journal)
+    {
+        var voters = new ConfigurationChange(new(1), new VotingConfiguration([_identity.Self, Leader]));
+        var snapshot = SnapshotCodec.Decode(SnapshotCodec.Encode(new StateMachine(new()).CaptureAt(Slot.Zero), [voters]));
+        var host = new StoreHost("default", Services(journal), new(), PersistedState.Empty, snapshot);
+        host.Start();
+        return host;
+    }
+
+    private StoreHostServices Services(IJournal journal) => new(
+        _identity, null!, null!, journal, new() { RequestTimeout = TimeSpan.FromDays(1) }, _time, NullLogger.Instance,
+        _metrics, 1, error => Assert.Fail(error.ToString()))
+    {
+        Memory = _memory,
+        Peers = this,
+    };
+}
