@@ -34,6 +34,7 @@ internal sealed class NodeAgent(StoreHost host, StoreNode node, StoreHostService
     private long _appliedPublishedAt = services.Time.GetTimestamp();
     private int _nextPeer;
     private bool _hasProblem;
+    private bool _hasPublishedProblem;
     private bool _isFull;
     private string _disk = "ok";
     private long _diskSince;
@@ -222,10 +223,16 @@ internal sealed class NodeAgent(StoreHost host, StoreNode node, StoreHostService
                 // while it was down, it cannot find the leader through them.
                 RequestState();
             }
+            else if (services.Journal.Problem is not null && !_hasPublishedProblem)
+            {
+                // A hung disk keeps this node behind, so it cannot see its own write and must remember it.
+                _hasPublishedProblem = await PublishDiskStateAsync(cancellationToken);
+            }
 
             return;
         }
 
+        _hasPublishedProblem = false;
         if (host.Leader.Node == host.Self)
         {
             _placement.Check(node.Current);
@@ -296,8 +303,8 @@ internal sealed class NodeAgent(StoreHost host, StoreNode node, StoreHostService
     }
 
     /// <summary>Publishes the disk's state for the leader, which assigns the votes. The state must have lasted for a while,
-    /// because each change uses a revision.</summary>
-    private async Task PublishDiskStateAsync(CancellationToken cancellationToken)
+    /// because each change uses a revision. Returns whether it has.</summary>
+    private async Task<bool> PublishDiskStateAsync(CancellationToken cancellationToken)
     {
         var disk = services.Journal.IsFull ? "full" : services.Journal.Problem is null ? "ok" : "failing";
         if (disk != _disk)
@@ -306,10 +313,13 @@ internal sealed class NodeAgent(StoreHost host, StoreNode node, StoreHostService
         }
 
         var isKnown = disk == "ok" && !node.Current.Get(ControlFiles.NodeFile(host.Self, ControlFiles.DiskState)).Revision.IsFile;
-        if (!isKnown && services.Time.GetElapsedTime(_diskSince) > DiskStateDelay)
+        var hasLasted = services.Time.GetElapsedTime(_diskSince) > DiskStateDelay;
+        if (!isKnown && hasLasted)
         {
             await WriteOwnAsync(ControlFiles.DiskState, disk, cancellationToken);
         }
+
+        return hasLasted;
     }
 
     private Task WriteFormatAsync(CancellationToken cancellationToken) =>
