@@ -14,7 +14,7 @@ internal enum Outcome
     Refused,
     Unknown,
 
-    /// <summary>The request was never sent, because the connection failed.</summary>
+    /// <summary>The request was never executed, because the connection failed or a limit rejected it.</summary>
     Unsent,
 }
 
@@ -28,6 +28,10 @@ internal sealed class NodeClient(ServerAddress address, TimeSpan? timeout = null
     private WireConnection? _connection;
 
     public ServerAddress Address => address;
+
+    /// <summary>Determines whether a limit rejected a request. The original verbs report that only as text.</summary>
+    public static bool IsOverLimit(Response response) =>
+        response.ErrDetail.StartsWith("limit exceeded", StringComparison.Ordinal);
 
     /// <summary>Creates a file.</summary>
     public async Task<(Outcome Outcome, long Revision)> CreateAsync(string path, string value)
@@ -78,7 +82,7 @@ internal sealed class NodeClient(ServerAddress address, TimeSpan? timeout = null
         return response is null ? (_connection is null ? Outcome.Unsent : Outcome.Unknown, 0)
             : !response.HasErrCode ? (Outcome.Ok, response.Rev)
             : response.ErrCode == ServerError.RevisionMismatch ? (Outcome.Refused, 0)
-            : (Outcome.Unknown, 0);
+            : (IsOverLimit(response) ? Outcome.Unsent : Outcome.Unknown, 0);
     }
 
     private async Task<Response?> CallAsync(Request request)

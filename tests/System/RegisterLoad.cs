@@ -28,6 +28,9 @@ internal sealed class RegisterLoad(IReadOnlyList<ServerAddress> nodes, TimeSpan?
     /// </summary>
     public int Epoch { get; set; }
 
+    /// <summary>Gets the delay after each answered operation, which keeps the history small enough to check.</summary>
+    public TimeSpan Pause { get; init; } = TimeSpan.FromMilliseconds(2);
+
     public void Start()
     {
         foreach (var node in nodes)
@@ -63,8 +66,8 @@ internal sealed class RegisterLoad(IReadOnlyList<ServerAddress> nodes, TimeSpan?
         using var client = new NodeClient(node, timeout);
         for (var number = 0; !_stop.IsCancellationRequested; number++)
         {
-            // The longer delay backs off from a node that may be down. The shorter one keeps the history small enough to check.
-            await Task.Delay(await act(client, name, number) ? 2 : 20);
+            // The longer delay backs off from a node that may be down.
+            await Task.Delay(await act(client, name, number) ? Pause : 10 * Pause);
         }
     }
 

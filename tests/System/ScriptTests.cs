@@ -24,6 +24,16 @@ public sealed class ScriptTests
     }
 
     [SkippableFact]
+    public async Task Pressure_SmallHeapUnderFloodsAndFaults_NoNodeExitsAndAllConverge()
+    {
+        Skip.IfNot(OperatingSystem.IsLinux() && Environment.IsPrivilegedProcess, "network namespaces need root on Linux");
+        RequirePublishedServer();
+
+        await RequireSuccessAsync(() => Pressure.RunAsync(
+            Programs.Doozerd, TimeSpan.FromSeconds(8), Pressure.RecommendedHeapMiB, seed: 1, CancellationToken.None));
+    }
+
+    [SkippableFact]
     public async Task Features_NativeNodesAreKilledWipedAndStopped_KeepWorking()
     {
         RequirePublishedServer();

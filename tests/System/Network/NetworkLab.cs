@@ -73,6 +73,12 @@ internal sealed class NetworkLab : IDisposable
         }
     }
 
+    /// <summary>Limits the bandwidth of all traffic to a node until <see cref="Unthrottle"/> is called.</summary>
+    public void Throttle(int node, int megabitsPerSecond) =>
+        Tc($"qdisc add dev {_name}v{node} root tbf rate {megabitsPerSecond}mbit burst 64kb latency 100ms");
+
+    public void Unthrottle(int node) => Tc($"qdisc del dev {_name}v{node} root");
+
     /// <summary>Checks whether one node can connect to another's Doozer port.</summary>
     public bool CanConnect(int from, int to)
     {
@@ -114,6 +120,14 @@ internal sealed class NetworkLab : IDisposable
         if (Run("ip", [.. options, "-batch", "-"], string.Join('\n', lines) + "\n") is { Length: > 0 } error)
         {
             throw new NoNetworkException($"network namespaces cannot be created here (they need root and iproute2): {error}");
+        }
+    }
+
+    private static void Tc(string arguments)
+    {
+        if (Run("tc", arguments.Split(' ')) is { Length: > 0 } error)
+        {
+            throw new NoNetworkException($"a link cannot be throttled here (it needs the kernel's tbf queue): {error}");
         }
     }
 

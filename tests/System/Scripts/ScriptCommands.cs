@@ -14,6 +14,7 @@ internal static class ScriptCommands
         CreateRestarts(),
         CreateWipes(),
         CreateCuts(),
+        CreatePressure(),
         CreateLocks(),
         CreateHolder(),
         CreateBlocked(),
@@ -102,6 +103,20 @@ internal static class ScriptCommands
         var command = new Command("cuts", "Five nodes in network namespaces, cut off from each other; needs root and iproute2.") { hold, only, seed, doozerd };
         command.SetAction((parsed, stop) => Cuts.RunAsync(
             Program(parsed.GetValue(doozerd)), TimeSpan.FromSeconds(parsed.GetValue(hold)), parsed.GetRequiredValue(only), parsed.GetValue(seed), stop));
+        return command;
+    }
+
+    private static Command CreatePressure()
+    {
+        var (minutes, seed, doozerd) = (Number("--minutes", "How long.", 30), Seed(), Doozerd());
+        var heap = Number("--heap", "The heap limit of each node, in MiB.", Pressure.RecommendedHeapMiB);
+        var command = new Command("pressure", "Floods small nodes while links, disks and processes fail; needs root and cc.")
+        {
+            minutes, heap, seed, doozerd,
+        };
+        command.SetAction((parsed, stop) => Pressure.RunAsync(
+            Program(parsed.GetValue(doozerd)), TimeSpan.FromMinutes(parsed.GetValue(minutes)), parsed.GetValue(heap),
+            parsed.GetValue(seed), stop));
         return command;
     }
 
