@@ -181,7 +181,11 @@ internal sealed class SnapshotTransfer(StoreHost host, StoreHostServices service
         host.Post(new ActionInput((replica, now, effects) => replica.Install(snapshot, now, effects)));
     }
 
-    /// <summary>Discards the outdated state if the memory cannot hold some bytes of a snapshot beside it.</summary>
+    /// <summary>Discards the outdated state if the memory cannot hold a completely copied snapshot beside it.</summary>
+    /// <remarks>
+    /// The state is kept during the copy: if the source fails, no other node may have a snapshot that is as new. Meanwhile the
+    /// chunks use the shares for leading and voting, which a node that lags this far does not need.
+    /// </remarks>
     private Task MakeRoomAsync(Slot slot, long bytes)
     {
         if (host.Machine is null || bytes <= services.Memory.FreeBytes)
@@ -234,7 +238,6 @@ internal sealed class SnapshotTransfer(StoreHost host, StoreHostServices service
                     + "give this node more memory");
             }
 
-            await MakeRoomAsync(chunk.Slot, copiedBytes);
             await Task.Delay(TimeSpan.FromSeconds(1.0 / ChunksPerSecond), services.Time, _stop.Token);
         }
     }
