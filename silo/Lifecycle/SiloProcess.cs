@@ -18,6 +18,7 @@ internal static class SiloProcess
     [
         "Orleans.Runtime.GrainCallCancellationManager",
         "Orleans.Runtime.GrainDirectory.ClientDirectory",
+        "Orleans.Runtime.MembershipService.MembershipAgent",
         "Orleans.Runtime.MembershipService.MembershipTableManager",
         "Orleans.Runtime.Silo",
         "Microsoft.Extensions.Hosting.Internal.Host",

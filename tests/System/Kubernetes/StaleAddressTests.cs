@@ -1,6 +1,6 @@
 namespace Orleans.Doozer.SystemTests.Kubernetes;
 
-/// <summary>Tests a node whose name first resolves to an address that nothing has, like that of a deleted pod.</summary>
+/// <summary>Tests nodes whose names first resolve to addresses that nothing has, like those of deleted pods.</summary>
 [Trait(Tier.Name, Tier.Scheduled)]
 public sealed class StaleAddressTests
 {
@@ -13,15 +13,15 @@ public sealed class StaleAddressTests
         {
             var (one, two) = (network.Add("none"), network.Add("none"));
             one.WriteHosts($"{network.AddressOf(200)} db1", $"{two.Address} db2");
-            two.WriteHosts($"{one.Address} db1", $"{two.Address} db2");
+            two.WriteHosts($"{one.Address} db1", $"{network.AddressOf(201)} db2");
             await using var first = Create(one, "db1", []);
             await using var second = Create(two, "db2", ["-a", "db1"]);
             await first.StartAsync();
 
-            // Orleans checks the connectivity for two minutes.
+            // Neither silo can reach the other, and Orleans checks the connectivity for two minutes.
             second.Start();
             await UntilLoggedAsync(second, "cannot join, because an active node does not answer", TimeSpan.FromMinutes(4));
-            one.WriteHosts($"{one.Address} db1", $"{two.Address} db2");
+            Array.ForEach([one, two], sandbox => sandbox.WriteHosts($"{one.Address} db1", $"{two.Address} db2"));
 
             await UntilLoggedAsync(first, $"db1 now resolves to {one.Address}", TestTimes.Hang);
             await UntilLoggedAsync(second, "serves on", TimeSpan.FromMinutes(4));
