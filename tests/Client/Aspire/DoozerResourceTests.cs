@@ -93,7 +93,7 @@ public sealed class DoozerResourceTests
 
         var variables = await CollectAsync(shop.Resource);
         Assert.Same(cluster.Resource.Secret, variables["DOOZER_SECRET"]);
-        Assert.Contains(cluster.Resource.Secret, _host.Resources);
+        Assert.Contains(cluster.Resource.Secret, host.Resources);
         Assert.Equal(("Doozer", "coordination"), (variables["Orleans__Clustering__ProviderType"], variables["Orleans__Clustering__ServiceKey"]));
         Assert.Equal("coordination", variables["Orleans__Reminders__ServiceKey"]);
         Assert.DoesNotContain("DOOZER_SECRET", await CollectAsync(other.Resource));
