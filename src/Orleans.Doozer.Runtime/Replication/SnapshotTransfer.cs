@@ -19,6 +19,7 @@ internal sealed class SnapshotTransfer(StoreHost host, StoreHostServices service
     private readonly CancellationTokenSource _stop = new();
     private readonly SemaphoreSlim _reading = new(1);
     private Task _transfers = Task.CompletedTask;
+    private volatile Task _save = Task.CompletedTask;
     private IEnumerator<byte[]>? _chunks;
     private NodeId _reader;
     private Slot _slot;
@@ -30,8 +31,11 @@ internal sealed class SnapshotTransfer(StoreHost host, StoreHostServices service
     public SnapshotProgress? Progress => _progress;
 
     /// <summary>Starts saving a base snapshot. The log below it is truncated once it is durable.</summary>
-    public void BeginSave(CapturedState state, IReadOnlyList<ConfigurationChange> configurations) =>
-        Begin(SaveAsync(state, configurations), (replica, _) => replica.SnapshotFailed());
+    public void BeginSave(CapturedState state, IReadOnlyList<ConfigurationChange> configurations)
+    {
+        _save = SaveAsync(state, configurations);
+        Begin(_save, (replica, _) => replica.SnapshotFailed());
+    }
 
     /// <summary>Starts copying another node's base snapshot, from which the replica then continues.</summary>
     public void BeginFetch(NodeId source) => Begin(FetchAsync(source), (replica, nowMs) => replica.InstallFailed(nowMs));
@@ -173,7 +177,11 @@ internal sealed class SnapshotTransfer(StoreHost host, StoreHostServices service
         var (slot, clusterId, chunks) = await CopyAsync(source, grain, storeBytes);
         var bytes = chunks.Sum(chunk => (long)chunk.Length);
         var (files, fileBytes) = SnapshotCodec.ReadSize(chunks);
-        await MakeRoomAsync(slot, bytes + MemoryCost.OfFiles(files, fileBytes));
+        if (host.Machine is not null && bytes + MemoryCost.OfFiles(files, fileBytes) > services.Memory.FreeBytes)
+        {
+            await UnloadAsync(slot);
+        }
+
         var snapshot = await Task.Run(() => Decode(slot, chunks), _stop.Token);
         await services.Identity.AdoptClusterAsync(clusterId, _stop.Token);
         await services.Journal.SaveSnapshotAsync(host.Store, slot, chunks, _stop.Token);
@@ -181,25 +189,33 @@ internal sealed class SnapshotTransfer(StoreHost host, StoreHostServices service
         host.Post(new ActionInput((replica, now, effects) => replica.Install(snapshot, now, effects)));
     }
 
-    /// <summary>Discards the outdated state if the memory cannot hold a completely copied snapshot beside it.</summary>
+    /// <summary>Discards the outdated state, because the memory cannot hold a completely copied snapshot beside it.</summary>
     /// <remarks>
     /// The state is kept during the copy: if the source fails, no other node may have a snapshot that is as new. Meanwhile the
     /// chunks use the shares for leading and voting, which a node that lags this far does not need.
     /// </remarks>
-    private Task MakeRoomAsync(Slot slot, long bytes)
+    private async Task UnloadAsync(Slot slot)
     {
-        if (host.Machine is null || bytes <= services.Memory.FreeBytes)
-        {
-            return Task.CompletedTask;
-        }
-
         var unloaded = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         host.Post(new ActionInput((replica, nowMs, effects) =>
         {
             replica.Unload(slot, nowMs, effects);
             unloaded.SetResult();
         }));
-        return unloaded.Task.WaitAsync(_stop.Token);
+        await unloaded.Task.WaitAsync(_stop.Token);
+        RequireNeeded(slot);
+
+        // A save holds the old state until it ends. FinishAsync reports its failure.
+        await _save.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+    }
+
+    // The reply that started the copy may answer a fetch from before an outage, and another peer may have sent the log since.
+    private void RequireNeeded(Slot slot)
+    {
+        if (host.Machine?.Current.Position >= slot)
+        {
+            throw new DoozerUnavailableException($"this node has already applied slot {slot}, so it stopped the copy");
+        }
     }
 
     // The snapshot is validated before it is saved, because an unusable one on disk would keep this node from ever starting.
@@ -223,6 +239,7 @@ internal sealed class SnapshotTransfer(StoreHost host, StoreHostServices service
             _progress = new(source, copiedBytes, storeBytes);
             var chunk = await grain.FetchSnapshot(services.Envelope, chunks.Count).WaitAsync(_stop.Token);
             StoreFormat.RequireReadable(chunk.Format);
+            RequireNeeded(chunk.Slot);
             if (chunk.Bytes is null)
             {
                 return (chunk.Slot, chunk.ClusterId, chunks);

@@ -64,23 +64,26 @@ internal sealed class StoreNode(StoreHost host, StoreHostServices services, Audi
             return new(DoozerErrorCode.ReadOnly, host.UnavailableReason, default, 0);
         }
 
-        var view = host.Machine?.Current;
+        // A pending write must not hold the view, which would keep an old tree in memory.
+        var (size, revision, position) = host.Machine?.Current is { } view
+            ? (view.SizeBytes, view.Revision, view.Position.Value)
+            : default;
         if (WriteLimits.Describe(request, services.Options) is { } problem)
         {
-            return new(problem.Error, problem.Detail, view?.Revision ?? default, view?.Position.Value ?? 0);
+            return new(problem.Error, problem.Detail, revision, position);
         }
 
-        if (view?.SizeBytes > services.Options.MaxStoreBytes
+        if (size > services.Options.MaxStoreBytes
             && WriteLimits.MayGrowStore(request)
-            && !await HasRoomAsync(view.SizeBytes).ConfigureAwait(false))
+            && !await HasRoomAsync(size).ConfigureAwait(false))
         {
             return new(
                 DoozerErrorCode.LimitExceeded,
-                $"the store is full: {view.SizeBytes} bytes; the limit of this node is {services.Options.MaxStoreBytes} "
+                $"the store is full: {size} bytes; the limit of this node is {services.Options.MaxStoreBytes} "
                 + "(MaxStoreBytes, at most one eighth of its available memory), and the leader allows no more; "
                 + "delete files, or give the nodes more memory",
-                view.Revision,
-                view.Position.Value);
+                revision,
+                position);
         }
 
         var started = services.Time.GetTimestamp();

@@ -62,11 +62,12 @@ internal sealed class WatchReader(StoreHost host, TimeProvider time)
         for (var isLast = request.MaxWait <= TimeSpan.Zero; ;)
         {
             var (from, through, woken) = host.Directories.Take(subscriber);
-            var machine = host.RequiredMachine;
-            var page = await HistoryRange.ReadAsync(machine, from, through, limit, matches, time, cancellationToken);
+
+            // A local variable for the state would keep it in memory while the watch waits, even after a snapshot replaced it.
+            var page = await HistoryRange.ReadAsync(host.RequiredMachine, from, through, limit, matches, time, cancellationToken);
             if (isLast || page.TooLate || page.Events.Count > 0)
             {
-                return new(page.StatusOf(machine, from), [.. page.Events], page.Next);
+                return new(page.StatusOf(host.RequiredMachine, from), [.. page.Events], page.Next);
             }
 
             // A linked token source would allocate five more objects per watch, and 100,000 watches may be waiting.

@@ -66,6 +66,8 @@ internal sealed class WatchStream(StoreHost host, TimeProvider time, Revision st
             while (true)
             {
                 var (unread, changes) = Take();
+
+                // If this were used after an await, a waiting stream would keep a replaced state in memory.
                 var machine = host.RequiredMachine;
                 if (unread.From <= unread.Through)
                 {
@@ -82,12 +84,12 @@ internal sealed class WatchStream(StoreHost host, TimeProvider time, Revision st
                     // This node cannot know that nothing has changed. The client reopens the stream at another node.
                     var detail = $"node {host.Self} may be missing changes: "
                         + "it has no leader, or its disk is stalled; use another node";
-                    return new(HistoryRange.StatusOf(machine, DoozerErrorCode.Unavailable, detail), [], default, 0);
+                    return new(HistoryRange.StatusOf(host.Machine, DoozerErrorCode.Unavailable, detail), [], default, 0);
                 }
                 else if (timeout.IsCancellationRequested)
                 {
                     cancellationToken.ThrowIfCancellationRequested();
-                    return new(HistoryRange.StatusOf(machine), [], unread.Through.Next, changes);
+                    return new(HistoryRange.StatusOf(host.RequiredMachine), [], unread.Through.Next, changes);
                 }
                 else
                 {

@@ -93,6 +93,37 @@ public sealed class SmallHeapTests : IPeers, IPeer, IDisposable
         Subscription Subscribe() => host.Directories.Subscribe(new(new(1)), Glob.Parse("/a/*"), new(1));
     }
 
+#if !DEBUG // A debug build keeps every local variable alive.
+    [Fact]
+    public async Task Unload_WhileWatchesWait_FreesTheState()
+    {
+        await using var journal = new MemoryJournal();
+        await using var host = await FollowAsync(journal);
+        using var stop = new CancellationTokenSource();
+        var stream = new WatchStream(host, _time, new(1));
+        stream.TryUpdateSubscriptions(new(Guid.Empty, 1, [new("/a/*", new(1))], []));
+        var wait = TimeSpan.FromDays(1);
+        Task[] watches =
+        [
+            new WatchReader(host, _time).ReadAsync(new("/a/*", new(1), wait, 1), stop.Token),
+            stream.FollowAsync(new(Guid.Empty, wait, 1), stop.Token),
+        ];
+        var state = await Task.Run(() => new WeakReference(host.Machine));
+
+        host.Post(new ActionInput((replica, nowMs, effects) => replica.Unload(new(1), nowMs, effects)));
+
+        Assert.True(SpinWait.SpinUntil(IsFreed, TestTimes.Hang));
+        Assert.DoesNotContain(watches, watch => watch.IsCompleted);
+        await stop.CancelAsync();
+
+        bool IsFreed()
+        {
+            GC.Collect();
+            return !state.IsAlive;
+        }
+    }
+#endif
+
     [Fact]
     public async Task AcceptAsync_ResentBatchWhileTheDiskHangs_IsRefusedOnceTheCopiesFillTheirShare()
     {
