@@ -121,12 +121,6 @@ internal sealed partial class VoterReconciler(VoterOptions options, ConsensusTim
             writes.Add(VoterPlan.Move(slots, from, to));
         }
 
-        if (Successor.IsNone && HasDiskTimedOut(self, nowMs) && StoreFormat.Of(view) >= StoreFormat.Placement)
-        {
-            // A leader never moves its own vote, so another voter must lead and replace this one.
-            Successor = answering.Find(voter => voter != self && IsSteady(voter, options.SteadyMs, nowMs));
-        }
-
         _demoted.UnionWith(slots
             .Where(slot => silent.Contains(slot.Voter) && writes.Exists(write => write.Write.Path == slot.Path))
             .Select(slot => slot.Voter));
@@ -135,6 +129,13 @@ internal sealed partial class VoterReconciler(VoterOptions options, ConsensusTim
         if (!gone.IsNone)
         {
             writes.AddRange(ControlFiles.Deregister(view, gone));
+        }
+
+        var isIdle = writes.Count == 0 && Successor.IsNone;
+        if (isIdle && HasDiskTimedOut(self, nowMs) && StoreFormat.Of(view) >= StoreFormat.Placement)
+        {
+            // A leader never moves its own vote, so another voter must lead and replace this one.
+            Successor = answering.Find(voter => voter != self && IsSteady(voter, options.SteadyMs, nowMs));
         }
 
         return writes;
