@@ -13,7 +13,7 @@ public sealed class SmallBlockPipeTests
         var sent = new byte[1_000_020];
         new Random(1).NextBytes(sent);
 
-        foreach (var part in (Range[])[..10, 10..^10, ^10..])
+        foreach (var part in (Range[])[0..10, 10..^10, ^10..])
         {
             var length = part.GetOffsetAndLength(sent.Length).Length;
             sent.AsSpan(part).CopyTo(writer.GetSpan(length));
