@@ -61,7 +61,8 @@ internal static class SiloCommand
             if (RecoveryCommandLine.WantsDump(result))
             {
                 var directory = SiloCommandLine.ReadData(result, external);
-                await StoppedNodeData.PrintAsync(directory, RecoveryCommandLine.StoreOf(result), Console.OpenStandardOutput(), stop);
+                await StoppedNodeData.PrintAsync(
+                    directory, RecoveryCommandLine.StoreOf(result), Console.OpenStandardOutput(), stop);
                 return 0;
             }
 

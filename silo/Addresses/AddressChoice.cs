@@ -8,7 +8,9 @@ internal static class AddressChoice
 {
     /// <summary>Prefers an address that this machine has, and then IPv4. Behind NAT, the machine has none of them.</summary>
     public static IPAddress Choose(IEnumerable<IPAddress> resolved, Func<IPAddress, bool> isLocal) =>
-        resolved.OrderByDescending(isLocal).ThenByDescending(address => address.AddressFamily == AddressFamily.InterNetwork).First();
+        resolved.OrderByDescending(isLocal)
+            .ThenByDescending(address => address.AddressFamily == AddressFamily.InterNetwork)
+            .First();
 
     /// <summary>Returns the address to which a running node must move, or null if it stays.</summary>
     /// <remarks>

@@ -99,7 +99,8 @@ internal static class SiloProcess
                 return null;
             }
 
-            Console.Error.WriteLine($"doozerd: {settings.Name.Host} now resolves to {next}, not {settings.Address}; restarting there");
+            Console.Error.WriteLine(
+                $"doozerd: {settings.Name.Host} now resolves to {next}, not {settings.Address}; restarting there");
             await leave.CancelAsync();
             return next;
         }

@@ -34,7 +34,8 @@ internal static class Recovery
 
         // A service passes the same options at every start. A second recovery therefore needs a terminal or this node's id.
         var cluster = ClusterIncarnation.Parse(identity.ClusterId ?? "");
-        if (!settings.IsOffline && IdentityRules.IsLeftoverRecover(cluster, identity.Self, settings.Yes, canAsk: input is not null))
+        if (!settings.IsOffline
+            && IdentityRules.IsLeftoverRecover(cluster, identity.Self, settings.Yes, canAsk: input is not null))
         {
             return DescribeDone(identity.Self);
         }
@@ -61,7 +62,8 @@ internal static class Recovery
         await Console.Error.WriteAsync(RecoveryPlan.Describe(settings, data.Stores, others, Path.Combine(directory, file)));
         await RequireYesAsync(identity.Self, settings.Yes, input, cancellationToken);
         var successor = new SuccessorCluster(settings, new(cluster.Text, register, file), loggers);
-        var stores = await successor.CreateAsync(data.Stores.ToDictionary(store => store.Name, store => store.View), cancellationToken);
+        var stores = await successor.CreateAsync(
+            data.Stores.ToDictionary(store => store.Name, store => store.View), cancellationToken);
         var result = SuccessorCluster.Describe(
             stores, store => $"a new cluster has the {store.Files} files and continues at revision {store.Revision}");
         var names = $": {string.Join(", ", others.Select(other => other.Address))}, and any non-voters";

@@ -154,7 +154,8 @@ internal static class RecoveryCommandLine
         var peers = silos?.Split(',', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries) ?? [];
         if (silo is null || peers.Length == 0)
         {
-            throw new SettingsException("an embedded silo needs both --silo and --silos, as it passes them to UseDoozerClustering");
+            throw new SettingsException(
+                "an embedded silo needs both --silo and --silos, as it passes them to UseDoozerClustering");
         }
 
         if (peers.Prepend(silo).FirstOrDefault(address => !RegisterAddress.TryParse(address, out _, out _)) is { } invalid)

@@ -10,14 +10,16 @@ internal sealed record OtherNode(NodeId Node, string Address, bool IsReplaced);
 /// <summary>The consequences of a recovery, which the operator confirms.</summary>
 internal static class RecoveryPlan
 {
-    public static string Describe(SiloSettings settings, IReadOnlyList<SurvivingStore> stores, List<OtherNode> others, string file)
+    public static string Describe(
+        SiloSettings settings, IReadOnlyList<SurvivingStore> stores, List<OtherNode> others, string file)
     {
         var text = new StringBuilder("Recovery creates a new cluster from this node's data.\n");
         foreach (var store in stores)
         {
             var name = stores is [{ Name: "default" }] ? "" : $"store {store.Name}: ";
             text.Append(
-                CultureInfo.InvariantCulture, $"Kept:     {name}{store.Files.Count()} files as of revision {store.View.Revision}.\n");
+                CultureInfo.InvariantCulture,
+                $"Kept:     {name}{store.Files.Count()} files as of revision {store.View.Revision}.\n");
             if (store.View.Revision > store.Decided)
             {
                 text.Append(CultureInfo.InvariantCulture,
@@ -39,11 +41,13 @@ internal static class RecoveryPlan
             text.Append(CultureInfo.InvariantCulture, $"          {other.Node}  {other.Address}  {Describe(settings, other)}\n");
         }
 
-        text.Append("          If they are only down or unreachable, answer no, and nothing is lost. After a yes, never start them on\n");
+        text.Append(
+            "          If they are only down or unreachable, answer no, and nothing is lost. After a yes, never start them on\n");
         text.Append("          their old data: they learn that they are fenced only from a running node of the new cluster.\n");
         if (settings.Embedded is { Address: null })
         {
-            text.Append("Required: all silos are stopped, and the membership table is empty. This command cannot check either.\n");
+            text.Append(
+                "Required: all silos are stopped, and the membership table is empty. This command cannot check either.\n");
         }
 
         text.Append(CultureInfo.InvariantCulture, $"Old data: stays in {file}, until you delete it.\n");

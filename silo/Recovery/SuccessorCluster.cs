@@ -83,7 +83,8 @@ internal sealed class SuccessorCluster(SiloSettings settings, ReplacedCluster? r
         var unserved = stores.Select(store => store.Name).Except([DefaultStore]).ToList();
         return unserved.Count == 0 ? step
             : $"{step}. WARNING: doozerd serves and replicates only the store '{DefaultStore}'. The other stores "
-                + $"({string.Join(", ", unserved)}) are kept in this directory alone; for embedded silos, see 'doozerd restore -h'";
+                + $"({string.Join(", ", unserved)}) are kept in this directory alone; "
+                + "for embedded silos, see 'doozerd restore -h'";
     }
 
     private async Task<IReadOnlyList<SuccessorStore>> WriteAsync(
@@ -119,7 +120,8 @@ internal sealed class SuccessorCluster(SiloSettings settings, ReplacedCluster? r
             await journal.BootstrapAsync(join: true, cancellationToken);
         }
 
-        await new SuccessorRegister(settings, replaced).WriteAsync(journal, identity.Self, cluster, stores.Keys, cancellationToken);
+        await new SuccessorRegister(settings, replaced).WriteAsync(
+            journal, identity.Self, cluster, stores.Keys, cancellationToken);
         return written;
     }
 

@@ -28,7 +28,11 @@ internal sealed class SuccessorRegister(SiloSettings settings, ReplacedCluster? 
 
     /// <summary>Writes the votes, unless the silo uses an external membership provider.</summary>
     public async Task WriteAsync(
-        NodeJournal journal, NodeId self, ClusterIncarnation cluster, IEnumerable<string> stores, CancellationToken cancellationToken)
+        NodeJournal journal,
+        NodeId self,
+        ClusterIncarnation cluster,
+        IEnumerable<string> stores,
+        CancellationToken cancellationToken)
     {
         if (settings.Membership is not { Address: { } address } membership)
         {

@@ -36,7 +36,8 @@ public sealed class GrainAccessTests(OverOrleans shared) : IClassFixture<OverOrl
         var extension = Type.GetType("Orleans.Runtime.IGrainCallCancellationExtension, Orleans.Core", throwOnError: true)!;
         var cancel = Assert.Single(extension.GetMethods());
         var grain = (await External.GetDirectoryAsync("/canceled")).AsReference(extension);
-        object?[] unknownCall = [.. cancel.GetParameters().Select(parameter => Activator.CreateInstance(parameter.ParameterType))];
+        object?[] unknownCall =
+            [.. cancel.GetParameters().Select(parameter => Activator.CreateInstance(parameter.ParameterType))];
 
         Assert.Null(await Record.ExceptionAsync(() => ((ValueTask)cancel.Invoke(grain, unknownCall)!).AsTask()));
     }

@@ -19,7 +19,8 @@ public sealed class ClientListenerTests
     public async Task Status_NodeWaitsForOthers_ReportsWhatItWaitsForUntilClosed()
     {
         var port = TestPorts.TakeForDoozerd(1)[0];
-        var settings = SiloCommandLine.Read(SiloCommandLine.Create().Parse(["-l", $"127.0.0.1:{port}", "--memory"]), TestSettings.Of()).Node;
+        var settings =
+            SiloCommandLine.Read(SiloCommandLine.Create().Parse(["-l", $"127.0.0.1:{port}", "--memory"]), TestSettings.Of()).Node;
         using var identity = NodeIdentity.Open(new DoozerOptions { InMemory = true });
         using var shown = new ViewerNode();
         var time = new FakeTimeProvider();

@@ -17,8 +17,10 @@ public sealed partial class MonitoringTests
         authority.Write("node", days: 90);
         var (files, port, web) = (authority.FilesOf("node"), TestPorts.TakeForDoozerd(1)[0], $"127.0.0.1:{TestPorts.Take()}");
         var data = Directory.CreateTempSubdirectory("doozer-metrics-").FullName;
-        var names = Metric().Matches(Manual.Read($"{Folder}/alerts.yml") + string.Join('\n', Queries())).Select(match => match.Value).ToHashSet();
-        string[] options = ["-l", $"127.0.0.1:{port}", "-w", web, "-d", data, "--tlscert", files.Certificate!, "--tlskey", files.Key!];
+        var names = Metric()
+            .Matches(Manual.Read($"{Folder}/alerts.yml") + string.Join('\n', Queries())).Select(match => match.Value).ToHashSet();
+        string[] options =
+            ["-l", $"127.0.0.1:{port}", "-w", web, "-d", data, "--tlscert", files.Certificate!, "--tlskey", files.Key!];
         await using (var node = new DoozerdProcess("127.0.0.1", port, options))
         {
             await node.StartAsync();
@@ -33,7 +35,8 @@ public sealed partial class MonitoringTests
                 ["DOOZER_TLSCA"] = files.Authority!,
             });
             await http.GetStringAsync(new Uri($"https://{web}/api/tree?path=/&fresh=true"));
-            var exposed = (await http.GetStringAsync(new Uri($"https://{web}/metrics"))).Split('\n').Select(line => line.Split('{', ' ')[0]);
+            var exposed = (await http.GetStringAsync(new Uri($"https://{web}/metrics"))).Split('\n').Select(
+                line => line.Split('{', ' ')[0]);
 
             Assert.Contains("doozer_writable", names);
             Assert.Empty(names.Except(exposed));

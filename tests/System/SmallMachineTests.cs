@@ -91,7 +91,10 @@ public sealed class SmallMachineTests
         const int Clients = 5000;
         var (secret, port) = (ClusterSecret.Create(), TestPorts.TakeForDoozerd(1)[0]);
         var identity = ClusterIdentity.FromSecret(secret);
-        await using var node = new DoozerdProcess("127.0.0.1", port, ["-l", $"127.0.0.1:{port}", "-w", "false", "--memory"]) { Wrapper = ["prlimit", $"--nofile=1024:{360 + (3 * Clients)}"] };
+        await using var node = new DoozerdProcess("127.0.0.1", port, ["-l", $"127.0.0.1:{port}", "-w", "false", "--memory"])
+        {
+            Wrapper = ["prlimit", $"--nofile=1024:{360 + (3 * Clients)}"],
+        };
         node.Environment["DOOZER_SECRET"] = secret;
         await node.StartAsync();
         var clients = new WireConnection[Clients];

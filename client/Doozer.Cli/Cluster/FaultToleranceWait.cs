@@ -49,7 +49,8 @@ internal static class FaultToleranceWait
             if (stores.All.Any(store => store.IsForbidden))
             {
                 throw new UsageException(
-                    "status: --wait must see every store, and an access token sees only the default one; use the cluster's secret",
+                    "status: --wait must see every store, and an access token sees only the default one; "
+                    + "use the cluster's secret",
                     "status");
             }
 

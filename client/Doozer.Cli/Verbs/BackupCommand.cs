@@ -118,7 +118,9 @@ internal sealed class BackupCommand : Verb
 
     private static async Task WriteToPathAsync(VerbContext context, BackupWriter backup, CancellationToken cancellationToken)
     {
-        string path = context.Options.Keep is null ? context.Path : BackupTarget.NameIn(context.Path, context.Console.Time.GetUtcNow());
+        string path = context.Options.Keep is null
+            ? context.Path
+            : BackupTarget.NameIn(context.Path, context.Console.Time.GetUtcNow());
         try
         {
             // Opening a pipe blocks until it has a reader, and Ctrl-C must still stop the command.

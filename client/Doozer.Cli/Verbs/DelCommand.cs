@@ -34,7 +34,8 @@ internal sealed class DelCommand : Verb
         catch (ServerErrorException exception) when (exception.Code == ServerError.IsDirectory)
         {
             throw new CommandException(
-                $"{context.Path} is a directory; to delete the files in it: {context.Options.Program} delall '{context.Path}/**'");
+                $"{context.Path} is a directory; to delete the files in it: "
+                + $"{context.Options.Program} delall '{context.Path}/**'");
         }
     }
 }

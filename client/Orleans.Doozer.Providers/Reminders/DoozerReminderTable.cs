@@ -12,7 +12,9 @@ internal sealed partial class DoozerReminderTable(IDoozer doozer, ReminderFiles 
     private readonly ReminderCache _cache = new(doozer, files);
 
     // Orleans' cancellation token limits how long a silo waits here for an unreachable cluster.
-    /// <summary>Gets whether the silo's start waits until the reminders are loaded. Otherwise, the first read loads them.</summary>
+    /// <summary>
+    /// Gets whether the silo's start waits until the reminders are loaded. Otherwise, the first read loads them.
+    /// </summary>
     public bool LoadsAtStart { get; init; } = true;
 
     public Task StartAsync(CancellationToken cancellationToken) =>

@@ -8,7 +8,8 @@ internal static class SystemLibraries
     private static readonly Version MinGlibc = new(2, 34);
 
     // These are the names that .NET tries.
-    private static readonly string[] OpenSslNames = ["libssl.so.3", "libssl.so.1.1", "libssl.so.1.0.2", "libssl.so.1.0.0", "libssl.so.10"];
+    private static readonly string[] OpenSslNames =
+        ["libssl.so.3", "libssl.so.1.1", "libssl.so.1.0.2", "libssl.so.1.0.0", "libssl.so.10"];
 
     /// <summary>Returns why this process cannot use cryptography and the remedy, or null if it can.</summary>
     public static string? FindOpenSslProblem()

@@ -27,7 +27,8 @@ internal static class SessionSetup
         Response response = await connection.CallAsync(request, cancellationToken).ConfigureAwait(false);
         if (response.HasErrCode)
         {
-            throw Refusal($"{connection.Address} rejects the secret in the URI ({ServerError.Name(response.ErrCode)}); check sk=");
+            throw Refusal(
+                $"{connection.Address} rejects the secret in the URI ({ServerError.Name(response.ErrCode)}); check sk=");
         }
     }
 

@@ -91,7 +91,8 @@ public static class DoozerServerExtensions
         var register = provider.GetService<RegisterNode>();
 
         // The register depends on the node's options, so its ID cannot be added while those are configured.
-        provider.GetRequiredService<IOptions<DoozerOptions>>().Value.NodeFiles[NodeFileNames.Embedded] = register?.Self.Value ?? "";
+        provider.GetRequiredService<IOptions<DoozerOptions>>().Value.NodeFiles[NodeFileNames.Embedded] =
+            register?.Self.Value ?? "";
 
         // The stores depend on the hooks, so they are resolved lazily.
         var stores = new Lazy<IStoreNodes>(provider.GetRequiredService<IStoreNodes>);

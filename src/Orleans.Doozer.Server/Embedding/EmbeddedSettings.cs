@@ -4,7 +4,9 @@ using Orleans.Doozer.Security;
 
 namespace Orleans.Doozer.Server;
 
-/// <summary>Validates <see cref="DoozerEndpointOptions"/>, and derives the settings that doozerd reads from its options.</summary>
+/// <summary>
+/// Validates <see cref="DoozerEndpointOptions"/>, and derives the settings that doozerd reads from its options.
+/// </summary>
 internal static class EmbeddedSettings
 {
     private const string DefaultStore = "default";
@@ -98,7 +100,8 @@ internal static class EmbeddedSettings
         var settings = options.Identity ?? IdentitySettings.FromEnvironment() with { Token = null, TokenFile = null };
         if (settings is { Authority: not null, Certificate: null })
         {
-            throw Invalid("a CA (DOOZER_TLSCA) is set without this silo's certificate. Set DOOZER_TLSCERT and DOOZER_TLSKEY too.");
+            throw Invalid(
+                "a CA (DOOZER_TLSCA) is set without this silo's certificate. Set DOOZER_TLSCERT and DOOZER_TLSKEY too.");
         }
 
         try

@@ -8,7 +8,8 @@ namespace Orleans.Doozer.Server;
 /// <summary>Runs the checks of <c>/livez</c> or <c>/readyz</c> as one health check of the application.</summary>
 internal sealed class NodeHealthCheck(string route, ViewerNode viewer, LocalNode node) : IHealthCheck
 {
-    public async Task<HealthCheckResult> CheckHealthAsync(HealthCheckContext context, CancellationToken cancellationToken = default)
+    public async Task<HealthCheckResult> CheckHealthAsync(
+        HealthCheckContext context, CancellationToken cancellationToken = default)
     {
         // Without the web UI, nothing else refreshes the node's view of the cluster.
         viewer.PollHealth();
@@ -19,7 +20,8 @@ internal sealed class NodeHealthCheck(string route, ViewerNode viewer, LocalNode
             return HealthCheckResult.Healthy();
         }
 
-        var status = findings.TrueForAll(finding => finding.IsWarning) ? HealthStatus.Degraded : context.Registration.FailureStatus;
+        var status =
+            findings.TrueForAll(finding => finding.IsWarning) ? HealthStatus.Degraded : context.Registration.FailureStatus;
         return new(status, string.Join("; ", findings.Select(finding => finding.Message).Distinct()));
     }
 }

@@ -4,7 +4,9 @@ using Orleans.Doozer.Security;
 
 namespace Orleans.Doozer.Server;
 
-/// <summary>The validated settings of a node's endpoints, which doozerd and an embedded silo read from different sources.</summary>
+/// <summary>
+/// The validated settings of a node's endpoints, which doozerd and an embedded silo read from different sources.
+/// </summary>
 /// <param name="Name">The address by which operators and other nodes know this node.</param>
 /// <param name="Listen">The address of the client port, or null if there is none.</param>
 internal sealed record NodeSettings(ServerAddress Name, IPEndPoint? Listen)

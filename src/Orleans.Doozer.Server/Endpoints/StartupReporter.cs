@@ -40,7 +40,8 @@ internal sealed class StartupReporter : IAsyncDisposable
     public NodeStartup Startup { get; }
 
     /// <summary>Creates the startup state of a node that has opened its data but has no silo yet.</summary>
-    public static NodeStartup CreateStartupState(NodeSettings settings, NodeIdentity identity, Func<bool> isDiskFull, string waitsFor)
+    public static NodeStartup CreateStartupState(
+        NodeSettings settings, NodeIdentity identity, Func<bool> isDiskFull, string waitsFor)
     {
         var started = TimeProvider.System.GetTimestamp();
         return new(Status, waitsFor);

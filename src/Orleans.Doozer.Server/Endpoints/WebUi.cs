@@ -11,7 +11,9 @@ namespace Orleans.Doozer.Server;
 internal sealed record WebUi(ViewerHost Host, string Notice) : IAsyncDisposable
 {
     /// <summary>Starts the web UI.</summary>
-    /// <exception cref="IOException">The address cannot be bound. The message has no remedy, which depends on the host.</exception>
+    /// <exception cref="IOException">
+    /// The address cannot be bound. The message has no remedy, which depends on the host.
+    /// </exception>
     public static async Task<WebUi> StartAsync(
         NodeSettings settings, WebSettings web, ViewerNode node, Action<ILoggingBuilder> logging)
     {

@@ -64,7 +64,8 @@ internal sealed class LocalNode(ViewerNode node, DoozerViewerOptions options, Ti
         }
     });
 
-    private sealed class Facts(LocalNode owner, ServingNode? store, string? reason, DoozerViewerOptions options, TimeProvider time)
+    private sealed class Facts(
+        LocalNode owner, ServingNode? store, string? reason, DoozerViewerOptions options, TimeProvider time)
         : ILocalNode
     {
         public bool IsServing => store is not null;

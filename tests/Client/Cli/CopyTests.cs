@@ -66,7 +66,8 @@ public sealed class CopyTests : IAsyncLifetime
         Assert.Equal(0, (await RunAsync("", "backup", link.FullName)).ExitCode);
 
         Assert.Equal("target", new FileInfo(link.FullName).LinkTarget);
-        Assert.Equal((await RunAsync("", "backup", "-")).OutputBytes, await File.ReadAllBytesAsync(Path.Combine(_directory, "target")));
+        Assert.Equal(
+            (await RunAsync("", "backup", "-")).OutputBytes, await File.ReadAllBytesAsync(Path.Combine(_directory, "target")));
     }
 
     [Fact]

@@ -23,11 +23,14 @@ public sealed class AddressChoiceTests
     [InlineData("10.0.0.1", "10.9.9.9", null)]
     [InlineData("10.9.9.9", "127.0.1.1 0.0.0.0", null)]
     [InlineData("10.9.9.9", "", null)]
-    public void FindMove_NameResolvesAgain_FollowsItUnlessThatLeavesTheMachine(string current, string resolved, string? expected) =>
+    public void FindMove_NameResolvesAgain_FollowsItUnlessThatLeavesTheMachine(
+        string current, string resolved, string? expected) =>
         Assert.Equal(expected, AddressChoice.FindMove(IPAddress.Parse(current), Parse(resolved), IsLocal)?.ToString());
 
-    private static IPAddress[] Parse(string text) => [.. text.Split(' ', StringSplitOptions.RemoveEmptyEntries).Select(IPAddress.Parse)];
+    private static IPAddress[] Parse(string text) =>
+        [.. text.Split(' ', StringSplitOptions.RemoveEmptyEntries).Select(IPAddress.Parse)];
 
     private static bool IsLocal(IPAddress address) =>
-        $"{address}".StartsWith("10.0.0.", StringComparison.Ordinal) || $"{address}".StartsWith("fd00:", StringComparison.Ordinal);
+        $"{address}".StartsWith("10.0.0.", StringComparison.Ordinal)
+            || $"{address}".StartsWith("fd00:", StringComparison.Ordinal);
 }

@@ -109,7 +109,9 @@ public sealed class CommandLineTests
 
         authority.Write("late", days: -1);
         var late = Read(Options(authority.FilesOf("late")));
-        Assert.Contains("the certificate of 127.0.0.1:8046 expired on ", Assert.Single(Orleans.Doozer.Server.SecurityWarnings.Of(late.Node, TimeProvider.System)), StringComparison.Ordinal);
+        Assert.Contains(
+            "the certificate of 127.0.0.1:8046 expired on ",
+            Assert.Single(Orleans.Doozer.Server.SecurityWarnings.Of(late.Node, TimeProvider.System)), StringComparison.Ordinal);
 
         static string Refuse(IdentitySettings files) => Assert.Throws<SettingsException>(() => Read(Options(files))).Message;
 

@@ -43,7 +43,8 @@ public sealed class EmbeddedIdentityTests
 
         var stopping = host.Services.GetRequiredService<IHostApplicationLifetime>().ApplicationStopping;
         await Wait.UntilAsync(() => Task.FromResult(stopping.IsCancellationRequested), "the application stops");
-        Assert.StartsWith("This node is fenced", host.Services.GetRequiredService<NodeFault>().Reason!.Message, StringComparison.Ordinal);
+        Assert.StartsWith(
+            "This node is fenced", host.Services.GetRequiredService<NodeFault>().Reason!.Message, StringComparison.Ordinal);
         await host.StopAsync(new CancellationToken(canceled: true));
     }
 }

@@ -43,7 +43,9 @@ public sealed class EmbeddedSettingsTests
         Assert.Contains(expected, refusal.Message, StringComparison.Ordinal);
     }
 
-    /// <summary>A node takes over the vote of an unresponsive node with the same address, so the address must be unique.</summary>
+    /// <summary>
+    /// A node takes over the vote of an unresponsive node with the same address, so the address must be unique.
+    /// </summary>
     [Theory]
     [InlineData("0.0.0.0:9000", null, "10.0.0.2", "10.0.0.2:9000")]
     [InlineData("0.0.0.0:9000", "app2", "10.0.0.2", "app2:9000")]

@@ -9,7 +9,9 @@ using Orleans.Doozer.Runtime.Node;
 
 namespace Doozer.Silo.Tests;
 
-/// <summary>Tests <c>doozerd restore</c> and <c>doozerd recover</c> on the directory of an embedded silo with two stores.</summary>
+/// <summary>
+/// Tests <c>doozerd restore</c> and <c>doozerd recover</c> on the directory of an embedded silo with two stores.
+/// </summary>
 public sealed class OfflineCommandTests : IDisposable
 {
     private static readonly string[] Stores = ["default", "prices"];
@@ -107,7 +109,8 @@ public sealed class OfflineCommandTests : IDisposable
 
         Assert.Contains("Add --silo and --silos", await RefusalAsync(["recover"], "yes"), StringComparison.Ordinal);
         Assert.Contains("--membership-data", await RefusalAsync(["recover", .. SiloOptions], "yes"), StringComparison.Ordinal);
-        Assert.Contains("both --silo and --silos", await RefusalAsync(["recover", .. SiloOptions[..2]]), StringComparison.Ordinal);
+        Assert.Contains(
+            "both --silo and --silos", await RefusalAsync(["recover", .. SiloOptions[..2]]), StringComparison.Ordinal);
     }
 
     [Fact]
@@ -130,7 +133,8 @@ public sealed class OfflineCommandTests : IDisposable
         await StoppedNodeData.PrintAsync(Data, "prices", output, default);
 
         Assert.Equal("/kept in prices\n", Encoding.UTF8.GetString(output.ToArray()));
-        var unknown = await Assert.ThrowsAsync<SettingsException>(() => StoppedNodeData.PrintAsync(Data, "other", output, default));
+        var unknown = await Assert.ThrowsAsync<SettingsException>(
+            () => StoppedNodeData.PrintAsync(Data, "other", output, default));
         Assert.Contains("has the stores default, prices", unknown.Message, StringComparison.Ordinal);
     }
 

@@ -28,14 +28,18 @@ public sealed class ContainerTests
 
         var containers = Lines(await engine.ComposeAsync("ps", "-q"));
         await engine.ComposeAsync("stop");
-        Assert.Equal("0 0 0", string.Join(' ', Lines(await engine.RunAsync("docker", ["inspect", "-f", "{{.State.ExitCode}}", .. containers]))));
+        Assert.Equal(
+            "0 0 0",
+            string.Join(' ', Lines(await engine.RunAsync("docker", ["inspect", "-f", "{{.State.ExitCode}}", .. containers]))));
     }
 
     private static async Task WaitUntilHealthyAsync(DockerEngine engine)
     {
         try
         {
-            await Wait.UntilAsync(async () => Lines(await engine.RunAsync("docker", "ps", "-q", "--filter", "health=healthy")).Length == Nodes, "all containers are healthy", TimeSpan.FromMinutes(3));
+            await Wait.UntilAsync(
+                async () => Lines(await engine.RunAsync("docker", "ps", "-q", "--filter", "health=healthy")).Length == Nodes,
+                "all containers are healthy", TimeSpan.FromMinutes(3));
         }
         catch (TimeoutException)
         {

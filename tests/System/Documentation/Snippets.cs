@@ -38,7 +38,8 @@ internal static class Snippets
             .Configure<DoozerOptions>(store => store.Stores.Add("prices"))
             .AddDoozerGrainStorageAsDefault()
             .UseDoozerReminderService();
-        silo.Services.AddKeyedSingleton("prices", (services, _) => services.GetRequiredService<IGrainFactory>().GetDoozer("prices"));
+        silo.Services.AddKeyedSingleton(
+            "prices", (services, _) => services.GetRequiredService<IGrainFactory>().GetDoozer("prices"));
     }
 }
 

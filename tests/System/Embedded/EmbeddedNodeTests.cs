@@ -30,7 +30,8 @@ public sealed class EmbeddedNodeTests(EmbeddedNodeTests.Silo silo) : IClassFixtu
 
         Assert.Equal(2, result.ExitCode);
         Assert.Contains("'default' and 'prices' only", result.Error, StringComparison.Ordinal);
-        Assert.Contains("it has: default, prices", (await GetAsync("/stores/price/api/tree?path=/", Secret)).Text, StringComparison.Ordinal);
+        Assert.Contains(
+            "it has: default, prices", (await GetAsync("/stores/price/api/tree?path=/", Secret)).Text, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -39,7 +40,8 @@ public sealed class EmbeddedNodeTests(EmbeddedNodeTests.Silo silo) : IClassFixtu
         var token = (await SucceedAsync("access", "add", "reader", "--read", "/**", "--operate")).Trim();
         var credentials = new Dictionary<string, string> { ["DOOZER_TOKEN"] = token };
 
-        var read = await Programs.RunAsync(Programs.Doozer, ["--store", "prices", "rev"], uri: silo.Uri, environment: credentials);
+        var read = await Programs.RunAsync(
+            Programs.Doozer, ["--store", "prices", "rev"], uri: silo.Uri, environment: credentials);
         var status = await Programs.RunAsync(Programs.Doozer, ["status"], uri: silo.Uri, environment: credentials);
 
         Assert.Contains("access tokens are valid in the store 'default' only", read.Error, StringComparison.Ordinal);
@@ -80,7 +82,8 @@ public sealed class EmbeddedNodeTests(EmbeddedNodeTests.Silo silo) : IClassFixtu
     public async Task HealthChecks_WhileTheSiloServesAndAfterItStopped_ReportItsState()
     {
         var checks = silo.Cluster.GetService<HealthCheckService>(0);
-        await Wait.UntilAsync(async () => (await checks.CheckHealthAsync()).Status == HealthStatus.Healthy, "the node is healthy");
+        await Wait.UntilAsync(
+            async () => (await checks.CheckHealthAsync()).Status == HealthStatus.Healthy, "the node is healthy");
         var viewer = silo.Cluster.GetService<Viewer.ViewerNode>(0);
 
         viewer.Pause(Viewer.ViewerNode.Stopped, "the node is stopping");

@@ -66,7 +66,8 @@ public sealed class EmbeddedRunbookTests(SharedNode shared, PackageFolder folder
             await load.DuringAsync(step);
             var took = TimeProvider.System.GetElapsedTime(start);
             var found = await load.CheckAsync();
-            output.WriteLine($"{name}: {took.TotalSeconds:0} s; all {load.Acknowledged.Count} expected orders are in both stores");
+            output.WriteLine(
+                $"{name}: {took.TotalSeconds:0} s; all {load.Acknowledged.Count} expected orders are in both stores");
             return found;
         }
     }

@@ -56,7 +56,8 @@ internal sealed class OrderLoad(OrdersCluster cluster) : IDisposable
 
         foreach (var order in Acknowledged)
         {
-            Assert.Equal("true", await _http.GetStringAsync(cluster.AddressOf((int)(order % OrdersCluster.Count), $"/orders/{order}")));
+            Assert.Equal(
+                "true", await _http.GetStringAsync(cluster.AddressOf((int)(order % OrdersCluster.Count), $"/orders/{order}")));
         }
 
         return priced;

@@ -72,7 +72,8 @@ internal sealed partial class OrdersCluster(string program, Membership membershi
                 "# On app3" => [2],
                 "# On app1 and app2" => [0, 1],
                 "# On app2 and app3" => [1, 2],
-                var other => throw new InvalidOperationException($"{Page}: a block must start with its hosts, not with '{other}'"),
+                var other =>
+                    throw new InvalidOperationException($"{Page}: a block must start with its hosts, not with '{other}'"),
             };
             foreach (var host in hosts)
             {
@@ -149,7 +150,8 @@ internal sealed partial class OrdersCluster(string program, Membership membershi
             result = await ShellAsync(host, $"{line} --yes {question.Groups[1].Value}");
         }
 
-        Assert.True(result.ExitCode == 0, $"'{line}' exited with {result.ExitCode}: {result.Output}{result.Error}; logs in {Root}");
+        Assert.True(
+            result.ExitCode == 0, $"'{line}' exited with {result.ExitCode}: {result.Output}{result.Error}; logs in {Root}");
     }
 
     private Task<ProgramResult> ShellAsync(int host, string line)

@@ -27,7 +27,8 @@ internal sealed partial record Container(string[] Command, Dictionary<string, st
             }
 
             // A claim that is deleted and created again has a new ID, and therefore an empty folder.
-            var folder = Directory.CreateDirectory(Path.Combine(api.Root, "volumes", $"{metadata["name"]}-{metadata["uid"]}")).FullName;
+            var folder =
+                Directory.CreateDirectory(Path.Combine(api.Root, "volumes", $"{metadata["name"]}-{metadata["uid"]}")).FullName;
             words = words.ConvertAll(word => Regex.Replace(word, $"(?<=^|=){mount["mountPath"]}(?=/|$)", folder));
         }
 

@@ -9,7 +9,8 @@ namespace Orleans.Doozer.SystemTests.Kubernetes;
 internal sealed class ControlPlane : IDisposable
 {
     // The node controllers are left out, because they would evict the pods of a node that sends no heartbeats.
-    private const string Controllers = "statefulset,job,cronjob,endpointslice,serviceaccount,garbagecollector,pvc-protection,disruption";
+    private const string Controllers =
+        "statefulset,job,cronjob,endpointslice,serviceaccount,garbagecollector,pvc-protection,disruption";
     private readonly string _token = Guid.NewGuid().ToString("N");
     private readonly int[] _ports = TestPorts.Take(3);
     private readonly List<Process> _processes = [];
@@ -38,14 +39,19 @@ internal sealed class ControlPlane : IDisposable
     {
         await WriteFilesAsync(nameServer);
         var (client, peer) = ($"http://127.0.0.1:{_ports[0]}", $"http://127.0.0.1:{_ports[1]}");
-        Start("etcd", "--data-dir=etcd", $"--listen-client-urls={client}", $"--advertise-client-urls={client}", $"--listen-peer-urls={peer}");
         Start(
-            "kube-apiserver", $"--etcd-servers={client}", "--cert-dir=certificates", "--bind-address=127.0.0.1", $"--secure-port={_ports[2]}",
-            $"--advertise-address={nameServer}", "--endpoint-reconciler-type=none", "--token-auth-file=tokens", "--authorization-mode=RBAC",
+            "etcd", "--data-dir=etcd", $"--listen-client-urls={client}", $"--advertise-client-urls={client}",
+            $"--listen-peer-urls={peer}");
+        Start(
+            "kube-apiserver", $"--etcd-servers={client}", "--cert-dir=certificates", "--bind-address=127.0.0.1",
+            $"--secure-port={_ports[2]}", $"--advertise-address={nameServer}", "--endpoint-reconciler-type=none",
+            "--token-auth-file=tokens", "--authorization-mode=RBAC",
             "--service-account-key-file=key", "--service-account-signing-key-file=key", "--service-account-issuer=drill",
             "--service-cluster-ip-range=10.96.0.0/24");
         await Wait.UntilAsync(IsReadyAsync, $"the API server is ready; logs in {Root}", TimeSpan.FromMinutes(4));
-        Start("kube-controller-manager", "--kubeconfig=kubeconfig", "--leader-elect=false", "--secure-port=0", $"--controllers={Controllers}");
+        Start(
+            "kube-controller-manager", "--kubeconfig=kubeconfig", "--leader-elect=false", "--secure-port=0",
+            $"--controllers={Controllers}");
         Start("coredns", "-conf", "Corefile");
     }
 
@@ -56,7 +62,8 @@ internal sealed class ControlPlane : IDisposable
     public async Task<JsonNode?> SendAsync(HttpMethod method, string path, string? json)
     {
         var type = method == HttpMethod.Patch ? "application/merge-patch+json" : "application/json";
-        using var request = new HttpRequestMessage(method, path) { Content = json is null ? null : new StringContent(json, Encoding.UTF8, type) };
+        using var request =
+            new HttpRequestMessage(method, path) { Content = json is null ? null : new StringContent(json, Encoding.UTF8, type) };
         using var response = await _http.SendAsync(request);
         var text = await response.Content.ReadAsStringAsync();
         if (response.StatusCode is HttpStatusCode.NotFound or HttpStatusCode.Conflict)
@@ -124,5 +131,6 @@ internal sealed class ControlPlane : IDisposable
     }
 
     private void Start(string program, params string[] arguments) => _processes.Add(
-        Programs.Start("/bin/sh", ["-c", $"exec \"$@\" >{program}.log 2>&1", "sh", Path.Combine(Tools!, program), .. arguments], Root));
+        Programs.Start(
+            "/bin/sh", ["-c", $"exec \"$@\" >{program}.log 2>&1", "sh", Path.Combine(Tools!, program), .. arguments], Root));
 }

@@ -44,7 +44,8 @@ internal sealed class Kubelet(ControlPlane api, PodNetwork network, string space
                 await SyncAsync(pod!);
             }
 
-            await Task.Delay(Interval, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
+            await Task.Delay(Interval, stop).ConfigureAwait(
+                ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
         }
     }
 
@@ -87,8 +88,10 @@ internal sealed class Kubelet(ControlPlane api, PodNetwork network, string space
     /// <summary>Writes the script that runs its arguments like <c>kubectl exec</c>.</summary>
     private void WriteExecScript(string name, Sandbox sandbox, Container container)
     {
-        var words = sandbox.Wrapper.Append("env").Concat(container.Environment.Select(variable => $"{variable.Key}={variable.Value}"));
-        File.WriteAllText(Path.Combine(api.Root, $"{name}.exec"), $"exec {string.Join(' ', words.Select(word => $"'{word}'"))} \"$@\"\n");
+        var words = sandbox.Wrapper.Append("env").Concat(
+            container.Environment.Select(variable => $"{variable.Key}={variable.Value}"));
+        File.WriteAllText(
+            Path.Combine(api.Root, $"{name}.exec"), $"exec {string.Join(' ', words.Select(word => $"'{word}'"))} \"$@\"\n");
     }
 
     private async Task DeleteAsync(string id, string path)

@@ -4,7 +4,9 @@ using Xunit.Abstractions;
 
 namespace Orleans.Doozer.SystemTests.Kubernetes;
 
-/// <summary>Follows the Kubernetes page with the shipped files, on a real control plane, under a load of counted writes.</summary>
+/// <summary>
+/// Follows the Kubernetes page with the shipped files, on a real control plane, under a load of counted writes.
+/// </summary>
 [Trait(Tier.Name, Tier.Scheduled)]
 public sealed class KubernetesDrillTests(ITestOutputHelper output) : IDisposable
 {

@@ -56,8 +56,10 @@ internal sealed class Operator(ControlPlane api, string space)
             ["KUBECACHEDIR"] = Path.Combine(api.Root, "cache"),
             ["ROOT"] = api.Root,
         };
-        var result = await Programs.RunAsync("/bin/sh", ["-ec", $"cd $ROOT\n{Prelude}{script}"], environment: environment, seconds: 600);
-        Assert.True(result.ExitCode == 0, $"{script}\nexited with {result.ExitCode}: {result.Output}{result.Error}; logs in {api.Root}");
+        var result = await Programs.RunAsync(
+            "/bin/sh", ["-ec", $"cd $ROOT\n{Prelude}{script}"], environment: environment, seconds: 600);
+        Assert.True(
+            result.ExitCode == 0, $"{script}\nexited with {result.ExitCode}: {result.Output}{result.Error}; logs in {api.Root}");
         return result.Output;
     }
 }

@@ -32,7 +32,8 @@ internal sealed class PodNetwork : IDisposable
     public PodNetwork(string root)
     {
         _root = root;
-        Run($"ip link add {Bridge} address 02:00:00:00:02:fe type bridge && ip addr add {Gateway}/24 dev {Bridge} && ip link set {Bridge} up");
+        Run($"ip link add {Bridge} address 02:00:00:00:02:fe type bridge "
+            + $"&& ip addr add {Gateway}/24 dev {Bridge} && ip link set {Bridge} up");
     }
 
     /// <summary>Gets this process's address, which is also the sandboxes' name server.</summary>
@@ -64,7 +65,8 @@ internal sealed class PodNetwork : IDisposable
     public void Remove(Sandbox sandbox)
     {
         _sandboxes.Remove(sandbox);
-        Run($"ip netns pids {sandbox.Namespace} | xargs -r kill -9; ip link del {sandbox.Namespace}; ip netns del {sandbox.Namespace}");
+        Run($"ip netns pids {sandbox.Namespace} | xargs -r kill -9; "
+            + $"ip link del {sandbox.Namespace}; ip netns del {sandbox.Namespace}");
     }
 
     public void Dispose()

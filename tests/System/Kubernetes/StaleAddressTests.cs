@@ -32,7 +32,8 @@ public sealed class StaleAddressTests
         Directory.Delete(root, recursive: true);
 
         DoozerdProcess Create(Sandbox sandbox, string name, string[] options) => new(
-            sandbox.Address, 8046, ["-l", "0.0.0.0", "--advertise", name, "-w", "false", "-d", Path.Combine(root, name), .. options])
+            sandbox.Address, 8046,
+            ["-l", "0.0.0.0", "--advertise", name, "-w", "false", "-d", Path.Combine(root, name), .. options])
         {
             Wrapper = sandbox.Wrapper,
         };

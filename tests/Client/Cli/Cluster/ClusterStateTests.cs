@@ -97,7 +97,9 @@ public sealed class ClusterStateTests
 
         Assert.Equal("NO QUORUM: 3 of 3 voters reachable, 2 of them broken", state.Summary);
         Assert.Equal("Start the broken nodes again; their logs say why they stopped.", state.Remedy);
-        Assert.Contains("\nNODE2: two leaders\nNODE3: two leaders\nNO QUORUM", StatusText.Of(StoreStates.Of(state)), StringComparison.Ordinal);
+        Assert.Contains(
+            "\nNODE2: two leaders\nNODE3: two leaders\nNO QUORUM", StatusText.Of(StoreStates.Of(state)),
+            StringComparison.Ordinal);
     }
 
     /// <summary>
