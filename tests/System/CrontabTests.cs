@@ -17,15 +17,13 @@ public sealed class CrontabTests(PrivateNode shared)
         var variables = lines[(lines.FindLastIndex(last, line => line.StartsWith("```", StringComparison.Ordinal)) + 1)..last];
         var job = lines[last].Split(' ', 6)[5];
         Assert.DoesNotContain('%', job.Replace(@"\%", "", StringComparison.Ordinal));
-        var (old, recent) = (Path.Combine(root, "doozer-2020-01-01"), Path.Combine(root, "doozer-yesterday"));
-        await File.WriteAllTextAsync(old, "");
-        await File.WriteAllTextAsync(recent, "");
-        File.SetLastWriteTimeUtc(old, DateTime.UtcNow.AddDays(-60));
+        var earlier = Enumerable.Range(1, 30).Select(day => Path.Combine(root, $"doozer-202001{day:00}-020000.backup")).ToList();
+        earlier.ForEach(file => File.WriteAllText(file, ""));
 
         var result = await Programs.RunAsync("env", ["-i", "PATH=/usr/bin:/bin", $"DOTNET_ROOT={DotnetRoot}", .. variables.Select(Here), "/bin/sh", "-c", Here(job.Replace(@"\%", "%", StringComparison.Ordinal))]);
 
         Assert.Equal((0, "", ""), (result.ExitCode, result.Output, result.Error));
-        Assert.Equal((false, true, 2), (File.Exists(old), File.Exists(recent), Directory.GetFiles(root).Length));
+        Assert.Equal((false, true, 30), (File.Exists(earlier[0]), File.Exists(earlier[1]), Directory.GetFiles(root).Length));
         Directory.Delete(root, recursive: true);
 
         string Here(string line) => line.Replace("doozer:?ca=db1&ca=db2&ca=db3", shared.Node.Uri, StringComparison.Ordinal).Replace("/etc/doozer.secret", shared.SecretFile, StringComparison.Ordinal)

@@ -62,7 +62,6 @@ public sealed class RunbookTests
         await File.WriteAllLinesAsync(settings, [$"DOOZER_LISTEN={node.Address}", $"DOOZER_ATTACH={attach}", "DOOZER_WEB=false"]);
         var command = line.Replace("/var/lib/doozerd", cluster.DataOf(host), StringComparison.Ordinal)
             .Replace("/etc/doozerd.env", settings, StringComparison.Ordinal)
-            .Replace("$(date +%F)", "2030-01-01", StringComparison.Ordinal)
             .Replace("/backups", cluster.Root, StringComparison.Ordinal);
         var path = $"{Path.GetDirectoryName(Programs.Doozer)}:{Path.GetDirectoryName(Programs.Doozerd)}:/usr/bin:/bin";
 

@@ -168,7 +168,6 @@ internal sealed partial class OrdersCluster(string program, Membership membershi
             },
         };
         var command = line.Replace("/var/lib/orders", DataOf(host), StringComparison.Ordinal)
-            .Replace("$(date +%F)", "2030-01-01", StringComparison.Ordinal)
             .Replace("/backups", Root, StringComparison.Ordinal);
         return Programs.RunAsync("/bin/sh", ["-ec", command], uri: Uri, environment: environment, seconds: 240);
     }
