@@ -82,11 +82,12 @@ internal sealed class Mangler(World world)
     {
         switch (world.InjectedBug, outgoing.Message)
         {
-            case (InjectedBug.ReadWithoutQuorum, HighestAcceptedQuery query):
+            // Round 0 is a probe of flow control, not a read.
+            case (InjectedBug.ReadWithoutQuorum, HighestAcceptedQuery { Round: > 0 } query):
                 var own = new HighestAccepted(query.Round, node.Replica!.Acceptor.Log.Highest);
                 node.RunLater(0, () => node.Receive(world.Find(outgoing.To)!, Caller.None, own));
                 return true;
-            case (InjectedBug.ReadReliesOnElectionTimeout, HighestAcceptedQuery query)
+            case (InjectedBug.ReadReliesOnElectionTimeout, HighestAcceptedQuery { Round: > 0 } query)
                 when IsFollowedBy(node, world.Find(outgoing.To)!):
                 var known = new HighestAccepted(query.Round, node.Replica!.Acceptor.Log.Highest);
                 node.RunLater(0, () => node.Receive(world.Find(outgoing.To)!, Caller.None, known));
