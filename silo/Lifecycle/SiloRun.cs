@@ -99,12 +99,14 @@ internal sealed class SiloRun(
             && fatal.IsDeclaredDead && !stop.IsCancellationRequested)
         {
             // The silo was declared dead before it had started. The delay keeps a persistent cause from making this a busy loop.
+            await CleanUpAsync(app);
             await Task.Delay(TimeSpan.FromSeconds(1), stop);
             return (true, fault.Reason);
         }
         catch (Exception) when (stop.IsCancellationRequested)
         {
             // Each part of a silo that is stopped during its start fails with an exception of its own.
+            await CleanUpAsync(app);
             return (false, fault.Reason);
         }
         catch (OrleansClusterConnectivityCheckFailedException)
@@ -112,7 +114,7 @@ internal sealed class SiloRun(
             // Orleans has tried for minutes, so this is no busy loop. The new silo reads the membership table again.
             Console.Error.WriteLine("doozerd: cannot join, because an active node does not answer on its silo port; retrying. "
                 + $"Check each node's advertised address, and that its silo port (here {settings.SiloPort}) is open");
-            await app.StopAsync(CancellationToken.None);
+            await CleanUpAsync(app);
             return (true, fault.Reason);
         }
 
@@ -129,6 +131,9 @@ internal sealed class SiloRun(
         return (fatal.IsDeclaredDead && !stop.IsCancellationRequested,
             fault.Reason ?? (failure is null ? null : new InvalidOperationException($"a background service failed: {failure}")));
     }
+
+    private static Task CleanUpAsync(IHost app) =>
+        app.Services.GetRequiredService<FailedStartCleanup>().RunAsync(app.Services.GetRequiredService<ISiloLifecycleSubject>());
 
     private void OnStopping(IServiceProvider silo, FatalErrorHandler fatal, NodeFault fault)
     {
@@ -152,6 +157,8 @@ internal sealed class SiloRun(
         builder.Services.AddSingleton(fault).AddSingleton(identity).AddSingleton(journal).AddSingleton(metrics);
         builder.Services.AddSingleton<FatalErrorHandler>().AddSingleton<IFatalErrorHandler>(services =>
             services.GetRequiredService<FatalErrorHandler>());
+        builder.Services.AddSingleton<FailedStartCleanup>().AddSingleton<ILifecycleParticipant<ISiloLifecycle>>(services =>
+            services.GetRequiredService<FailedStartCleanup>());
         builder.Services.AddSingleton<IHostLifetime, PassiveLifetime>();
         builder.Services.Configure<HostOptions>(host => host.ShutdownTimeout = TimeSpan.FromSeconds(10));
         builder.UseOrleans(silo => silo
