@@ -1,6 +1,6 @@
 namespace Orleans.Doozer.SystemTests.Kubernetes;
 
-/// <summary>Tests nodes whose names first resolve to addresses that nothing has, like those of deleted pods.</summary>
+/// <summary>Tests a node whose name first resolves to an address that nothing has, like that of a deleted pod.</summary>
 [Trait(Tier.Name, Tier.Scheduled)]
 public sealed class StaleAddressTests
 {
@@ -11,22 +11,28 @@ public sealed class StaleAddressTests
         var root = Directory.CreateTempSubdirectory("doozer-stale-").FullName;
         using (var network = new PodNetwork(root))
         {
-            var (one, two) = (network.Add("none"), network.Add("none"));
-            one.WriteHosts($"{network.AddressOf(200)} db1", $"{two.Address} db2");
-            two.WriteHosts($"{one.Address} db1", $"{network.AddressOf(201)} db2");
-            await using var first = Create(one, "db1", []);
-            await using var second = Create(two, "db2", ["-a", "db1"]);
-            await first.StartAsync();
+            var (one, two, three) = (network.Add("none"), network.Add("none"), network.Add("none"));
+            string[] hosts = [$"{one.Address} db1", $"{two.Address} db2", $"{three.Address} db3"];
+            one.WriteHosts([$"{network.AddressOf(200)} db1", .. hosts[1..]]);
+            two.WriteHosts(hosts);
+            three.WriteHosts(hosts);
+            await using var stale = Create(one, "db1", []);
+            await using var healthy = Create(two, "db2", ["-a", "db1"]);
+            await using var joining = Create(three, "db3", ["-a", "db1"]);
+            await stale.StartAsync();
+            await healthy.StartAsync();
 
-            // Neither silo can reach the other, and Orleans checks the connectivity for two minutes.
-            second.Start();
-            await UntilLoggedAsync(second, "cannot join, because an active node does not answer", TimeSpan.FromMinutes(4));
-            Array.ForEach([one, two], sandbox => sandbox.WriteHosts($"{one.Address} db1", $"{two.Address} db2"));
+            // A connection from the stale node would satisfy Orleans' connectivity check, which lasts two minutes.
+            string[] block = ["-n", one.Namespace, "rule", "add", "to", three.Address, "dport", "18046", "blackhole"];
+            Assert.Equal(0, (await Programs.RunAsync("ip", block)).ExitCode);
+            joining.Start();
+            await UntilLoggedAsync(joining, "cannot join, because an active node does not answer", TimeSpan.FromMinutes(4));
+            one.WriteHosts(hosts);
 
-            await UntilLoggedAsync(first, $"db1 now resolves to {one.Address}", TestTimes.Hang);
-            await UntilLoggedAsync(second, "serves on", TimeSpan.FromMinutes(4));
-            Assert.Equal(0, (await Programs.RunAsync(Programs.Doozer, ["put", "/moved", "x"], uri: second.Uri)).ExitCode);
-            Assert.DoesNotContain("   at ", second.Log, StringComparison.Ordinal);
+            await UntilLoggedAsync(stale, $"db1 now resolves to {one.Address}", TestTimes.Hang);
+            await UntilLoggedAsync(joining, "serves on", TimeSpan.FromMinutes(4));
+            Assert.Equal(0, (await Programs.RunAsync(Programs.Doozer, ["put", "/moved", "x"], uri: joining.Uri)).ExitCode);
+            Assert.DoesNotContain("   at ", joining.Log, StringComparison.Ordinal);
         }
 
         Directory.Delete(root, recursive: true);
