@@ -33,7 +33,7 @@ internal sealed class Kubelet(ControlPlane api, PodNetwork network, string space
 
     public IEnumerable<RunningPod> Pods => _pods.Values.Where(pod => !pod.Process.HasExited && !pod.IsStopping);
 
-    /// <summary>Runs pods until canceled. It fails if a node exits by itself.</summary>
+    /// <summary>Runs pods until canceled. It fails if a node exits unexpectedly.</summary>
     public async Task RunAsync(CancellationToken stop)
     {
         await api.SendAsync(HttpMethod.Post, "/api/v1/nodes", $$"""{"metadata": {"name": "{{Node}}"} }""");
