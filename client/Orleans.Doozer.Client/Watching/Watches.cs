@@ -121,6 +121,12 @@ internal sealed class Watches(DoozerClientOptions options, RetryPolicy retryPoli
             // final only when all nodes have rejected the watch.
             ThrowUnlessRetryable(reply?.Status.Error, reply?.Status.Detail, node?.Id, refused);
             (failed, node) = (node?.Id, null);
+            if (reply is null && !isCompacted)
+            {
+                // The scan may have taken too long. A poll with a wait reports the progress of its scan when the wait is over.
+                request = request with { MaxWait = options.WatchWait };
+            }
+
             await retryPolicy.BackOffAsync(failures++, cancellationToken).ConfigureAwait(false);
         }
     }
