@@ -179,8 +179,9 @@ public sealed class WatchStreamTests(ExclusiveOverOrleans shared)
     private WatchStreamChanged Change(long number, WatchedGlob[] added, params string[] removed) =>
         Streams.Change(new(_stream, number, added, removed));
 
-    /// <summary>Waits until the first node's watchers have been notified up to the revision.</summary>
+    /// <summary>Waits until the first node's replica has applied the revision.</summary>
     private Task CaughtUpAsync(Revision revision) =>
         shared.Cluster.UntilAsync(
-            () => Host.Directories.Coverage.Covered >= revision, $"the node did not notify its watchers of revision {revision}");
+            () => Host.RequiredMachine.Current.Revision >= revision,
+            $"the node did not apply revision {revision}");
 }

@@ -23,6 +23,17 @@ public sealed class DirectorySubscriber(IGrainFactory grains, string path, Revis
     // The cluster that the cursor belongs to, or null until the cursor has been verified.
     private string? _cluster;
     private int _isRunning;
+    private bool _isInHandler;
+
+    // Whether the subscriber has no usable cursor, and the store's next revision when it last verified the cluster.
+    private bool _needsStart;
+    private Revision _start;
+
+    /// <summary>Creates a subscriber without a cursor, which starts at the store's current revision.</summary>
+    /// <param name="grains">The grain factory of an Orleans client or silo.</param>
+    /// <param name="path">The directory.</param>
+    public DirectorySubscriber(IGrainFactory grains, string path)
+        : this(grains, path, default) => _needsStart = true;
 
     /// <summary>Gets the store's name. The default is <c>default</c>.</summary>
     public string Store { get; init; } = "default";
@@ -48,7 +59,26 @@ public sealed class DirectorySubscriber(IGrainFactory grains, string path, Revis
     /// <exception cref="DoozerTooLateException">The cursor is no longer in the history, or the cluster was replaced.</exception>
     /// <exception cref="DoozerException">The path, pattern or store is invalid, or no node can take another watch.</exception>
     /// <exception cref="InvalidOperationException">The subscriber is already running.</exception>
-    public async Task RunAsync(Func<IReadOnlyList<DoozerEvent>, Task> handler, CancellationToken cancellationToken)
+    public Task RunAsync(Func<IReadOnlyList<DoozerEvent>, Task> handler, CancellationToken cancellationToken) =>
+        RunCoreAsync(null, handler, cancellationToken);
+
+    /// <summary>
+    /// Runs like <see cref="RunAsync(Func{IReadOnlyList{DoozerEvent}, Task}, CancellationToken)"/>, but starts with the directory's
+    /// files if there is no cursor. It also starts again with the files whenever the cursor is too late.
+    /// </summary>
+    /// <param name="reset">Receives all matching files at one revision. They replace everything that was handled before.</param>
+    /// <param name="handler">Receives the later changes.</param>
+    /// <param name="cancellationToken">Stops the subscriber.</param>
+    /// <exception cref="DoozerException">The path, pattern or store is invalid, or no node can take the subscription.</exception>
+    /// <exception cref="InvalidOperationException">The subscriber is already running.</exception>
+    public Task RunAsync(
+        Func<IReadOnlyList<DoozerEntry>, Task> reset, Func<IReadOnlyList<DoozerEvent>, Task> handler,
+        CancellationToken cancellationToken) =>
+        RunCoreAsync(reset ?? throw new ArgumentNullException(nameof(reset)), handler, cancellationToken);
+
+    private async Task RunCoreAsync(
+        Func<IReadOnlyList<DoozerEntry>, Task>? reset, Func<IReadOnlyList<DoozerEvent>, Task> handler,
+        CancellationToken cancellationToken)
     {
         ArgumentNullException.ThrowIfNull(grains);
         ArgumentNullException.ThrowIfNull(handler);
@@ -61,10 +91,20 @@ public sealed class DirectorySubscriber(IGrainFactory grains, string path, Revis
         try
         {
             _rejected.Clear();
+            _isInHandler = false;
             while (true)
             {
-                // Orleans creates object references only outside a grain's turn.
-                await Task.Run(() => ObserveAsync(handler, cancellationToken), cancellationToken).ConfigureAwait(false);
+                try
+                {
+                    // Orleans creates object references only outside a grain's turn.
+                    await Task.Run(() => ObserveAsync(reset, handler, cancellationToken), cancellationToken).ConfigureAwait(false);
+                }
+                catch (DoozerTooLateException exception) when (reset is not null && !_isInHandler)
+                {
+                    (LastError, _needsStart, _cluster) = (exception, true, null);
+                    _rejected.Clear();
+                }
+
                 await Task.Delay(RetryInterval, cancellationToken).ConfigureAwait(false);
             }
         }
@@ -75,7 +115,9 @@ public sealed class DirectorySubscriber(IGrainFactory grains, string path, Revis
     }
 
     /// <summary>Runs one subscription until it is lost.</summary>
-    private async Task ObserveAsync(Func<IReadOnlyList<DoozerEvent>, Task> handler, CancellationToken cancellationToken)
+    private async Task ObserveAsync(
+        Func<IReadOnlyList<DoozerEntry>, Task>? reset, Func<IReadOnlyList<DoozerEvent>, Task> handler,
+        CancellationToken cancellationToken)
     {
         var (id, observer) = (Guid.NewGuid(), new Observer());
         var reference = grains.CreateObjectReference<IDirectoryObserver>(observer);
@@ -94,7 +136,19 @@ public sealed class DirectorySubscriber(IGrainFactory grains, string path, Revis
             }
 
             directory = grains.GetGrain<IDirectoryGrain>(DirectoryGrainKeys.Create(Store, ChooseNode(route), path));
-            var request = new SubscribeRequest(id, Cursor) { Pattern = Pattern, Heartbeat = Heartbeat };
+            if (_needsStart && reset is null)
+            {
+                _needsStart = false;
+                Volatile.Write(ref _cursor, _start.Value);
+            }
+
+            var request = new SubscribeRequest(id, _needsStart ? _start : Cursor)
+            {
+                Pattern = Pattern,
+                Heartbeat = Heartbeat,
+                IncludeFiles = _needsStart,
+            };
+            var files = new List<DoozerEntry>();
             var isOpen = await TryAsync(() => SubscribeAsync(directory, request, reference)).ConfigureAwait(false)
                 is (true, var status) && Accept(status);
             var silence = (2 * SubscribeRequest.Clamp(Heartbeat)) + HeartbeatMargin;
@@ -102,7 +156,11 @@ public sealed class DirectorySubscriber(IGrainFactory grains, string path, Revis
             {
                 var next = await TryAsync(() => observer.ReadAsync(silence)).ConfigureAwait(false);
                 isOpen = next.Succeeded && Accept(next.Value.Status);
-                if (isOpen)
+                if (isOpen && _needsStart)
+                {
+                    isOpen = await CollectAsync(next.Value, files, reset!).ConfigureAwait(false);
+                }
+                else if (isOpen)
                 {
                     await HandleAsync(next.Value, handler).ConfigureAwait(false);
                 }
@@ -132,15 +190,22 @@ public sealed class DirectorySubscriber(IGrainFactory grains, string path, Revis
 
     /// <summary>
     /// Checks that the store has reached the cursor, and adopts the cluster's id. A node cannot tell a cursor of a replaced
-    /// cluster from one that it lags behind, so it would skip all changes before the cursor.
+    /// cluster from one that it lags behind, so it would skip all changes before the cursor. A subscriber without a cursor
+    /// adopts the store's revision.
     /// </summary>
     private async Task<string> VerifyCursorAsync(CancellationToken cancellationToken)
     {
-        var read = DoozerRead.AtLeast(new(Math.Max(Cursor.Value, 1) - 1));
+        var read = _needsStart ? DoozerRead.Linearizable : DoozerRead.AtLeast(new(Math.Max(Cursor.Value, 1) - 1));
         var status = await grains.GetGrain<IStoreGrain>(Store).Position(read, cancellationToken).ConfigureAwait(false);
-        return _cluster = status.Error == DoozerErrorCode.None
-            ? ClusterOf(status)
-            : throw DoozerException.From(status.Error, status.Detail);
+        if (status.Error != DoozerErrorCode.None)
+        {
+            throw DoozerException.From(status.Error, status.Detail);
+        }
+
+        cancellationToken.ThrowIfCancellationRequested();
+        _cluster = ClusterOf(status);
+        _start = status.Revision.Next;
+        return _cluster;
     }
 
     /// <summary>Subscribes at a node, and checks that the node belongs to the cursor's cluster.</summary>
@@ -168,13 +233,46 @@ public sealed class DirectorySubscriber(IGrainFactory grains, string path, Revis
         ? cluster
         : throw new DoozerUnavailableException("the node has not joined a cluster yet; try again later");
 
+    /// <summary>Collects a page of files, and passes them all on after the last. Returns whether the subscription continues.</summary>
+    private async Task<bool> CollectAsync(
+        DirectoryChanges batch, List<DoozerEntry> files, Func<IReadOnlyList<DoozerEntry>, Task> reset)
+    {
+        if (batch.Files is null)
+        {
+            var detail = $"node {_node} runs a version that cannot send a directory's files; upgrade it";
+            return Accept(batch.Status with { Error = DoozerErrorCode.Other, Detail = detail });
+        }
+
+        // A page whose acknowledgment was lost arrives again.
+        if (batch.Files.Length > 0 && (files.Count == 0 || files[^1].Path != batch.Files[^1].Path))
+        {
+            files.AddRange(batch.Files);
+        }
+
+        if (batch.MoreFiles)
+        {
+            return true;
+        }
+
+        _rejected.Clear();
+        LastError = null;
+        _isInHandler = true;
+        await reset([.. files]).ConfigureAwait(false);
+        (_isInHandler, _needsStart) = (false, false);
+        files.Clear();
+        Volatile.Write(ref _cursor, batch.Next.Value);
+        return true;
+    }
+
     private async Task HandleAsync(DirectoryChanges batch, Func<IReadOnlyList<DoozerEvent>, Task> handler)
     {
         _rejected.Clear();
         LastError = null;
         if (Array.FindAll(batch.Events, change => change.Revision >= Cursor) is { Length: > 0 } events)
         {
+            _isInHandler = true;
             await handler(events).ConfigureAwait(false);
+            _isInHandler = false;
         }
 
         Volatile.Write(ref _cursor, Revision.Max(Cursor, batch.Next).Value);

@@ -53,7 +53,9 @@ public interface IDirectoryObserver : IGrainObserver
 }
 
 /// <summary>Describes a subscription to a directory.</summary>
-/// <param name="Id">A unique id that the caller chooses. A subscription with the same id on that node is replaced.</param>
+/// <param name="Id">
+/// A unique id that the caller chooses. A subscription with the same id on that node is replaced, unless this one is rejected.
+/// </param>
 /// <param name="From">The first revision of interest; 0 or less is 1.</param>
 [GenerateSerializer, Immutable, Alias("doozer.SubscribeRequest")]
 public sealed record SubscribeRequest([property: Id(0)] Guid Id, [property: Id(1)] Revision From)
@@ -72,6 +74,13 @@ public sealed record SubscribeRequest([property: Id(0)] Guid Id, [property: Id(1
     [Id(3)]
     public TimeSpan Heartbeat { get; init; } = DefaultHeartbeat;
 
+    /// <summary>
+    /// Gets whether the subscription starts with the matching files (<see cref="DirectoryChanges.Files"/>), followed by every later
+    /// change. The files include all changes before <see cref="From"/>, which need not be in the history.
+    /// </summary>
+    [Id(4)]
+    public bool IncludeFiles { get; init; }
+
     internal static TimeSpan Clamp(TimeSpan heartbeat) =>
         new(Math.Clamp(heartbeat.Ticks, TimeSpan.TicksPerSecond / 10, TimeSpan.TicksPerMinute));
 }
@@ -89,4 +98,16 @@ public sealed record DirectoryChanges(
     [property: Id(0)] Guid Subscription,
     [property: Id(1)] ReadStatus Status,
     [property: Id(2)] DoozerEvent[] Events,
-    [property: Id(3)] Revision Next);
+    [property: Id(3)] Revision Next)
+{
+    /// <summary>
+    /// Gets a page of the files at the revision before <see cref="Next"/>, in the order of a walk, or null in a batch of changes.
+    /// A subscription with <see cref="SubscribeRequest.IncludeFiles"/> starts with at least one page, which may be empty.
+    /// </summary>
+    [Id(4)]
+    public DoozerEntry[]? Files { get; init; }
+
+    /// <summary>Gets whether another page of files follows. <see cref="Next"/> is a cursor only after the last page.</summary>
+    [Id(5)]
+    public bool MoreFiles { get; init; }
+}

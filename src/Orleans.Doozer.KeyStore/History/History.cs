@@ -78,6 +78,15 @@ public sealed class History
         return new(tooLate, events, next);
     }
 
+    /// <summary>Reads the changes of selected paths in at most <paramref name="revisions"/> revisions.</summary>
+    public HistoryPage Read(Revision from, int revisions, Func<string, bool> includes)
+    {
+        var events = new List<DoozerEvent>();
+        var authors = Current.Authors;
+        var (tooLate, next) = Scan(from, revisions, events, record => record.ToEvent(authors.Names), includes);
+        return new(tooLate, events, next);
+    }
+
     /// <summary>
     /// Reads the paths changed from a revision on, without allocating per change. Most callers need only the paths.
     /// </summary>
@@ -139,7 +148,8 @@ public sealed class History
     private bool IsTooLargeAfter(HistoryRecord record) =>
         _options.ExceedsHistoryBytes(_written - record.Revision.Value, LogBytes - record.LogBytes);
 
-    private (bool TooLate, Revision Next) Scan<T>(Revision from, int limit, ICollection<T> found, Func<HistoryRecord, T> select)
+    private (bool TooLate, Revision Next) Scan<T>(
+        Revision from, int limit, ICollection<T> found, Func<HistoryRecord, T> select, Func<string, bool>? includes = null)
     {
         var oldest = OldestAt(Volatile.Read(ref _floor));
         var head = Volatile.Read(ref _head);
@@ -159,7 +169,10 @@ public sealed class History
                 return (next == first, new(next));
             }
 
-            found.Add(select(record));
+            if (includes is null || includes(record.Path))
+            {
+                found.Add(select(record));
+            }
         }
 
         return (false, new(next));

@@ -10,8 +10,8 @@ using Orleans.GrainDirectory;
 namespace Orleans.Doozer.Runtime.Grains;
 
 /// <summary>
-/// One directory of a node's replica. It applies the changes of its subtree in log order, matches them against the subscriptions
-/// rooted at the directory, and passes them on to its watched children (<see cref="DirectoryActivation"/>).
+/// One directory of a node's replica. It holds the files of its subtree, applies their changes in log order, and delivers them to
+/// its watches, its observers and the directories below it (<see cref="DirectoryActivation"/>).
 /// </summary>
 [AcceptorQuorumPlacement, GrainDirectory(NodeGrainDirectory.Name), Orleans.Placement.Immovable, Reentrant]
 internal sealed class DirectoryGrain(StoreHosts stores, TimeProvider time) : Grain, IDirectoryGrain, IDirectoryLogGrain
@@ -25,8 +25,7 @@ internal sealed class DirectoryGrain(StoreHosts stores, TimeProvider time) : Gra
     {
         get
         {
-            // Loading counts as use, so the activation stays while it is being read.
-            _state!.Load();
+            _state!.Use();
             return _reads ??= new(stores.Get(_host.Store), time);
         }
     }
@@ -43,7 +42,6 @@ internal sealed class DirectoryGrain(StoreHosts stores, TimeProvider time) : Gra
 
         _host = stores.GetHost(store);
         _state = new(_host.Directories, _path, Deactivate);
-        _state.Load();
         return Task.CompletedTask;
     }
 
@@ -53,7 +51,8 @@ internal sealed class DirectoryGrain(StoreHosts stores, TimeProvider time) : Gra
         return Task.CompletedTask;
     }
 
-    public Task<Revision> Apply(ChangeBatch batch) => Task.FromResult(_state!.Apply(batch));
+    public Task<Revision> Apply(ChangeBatch batch) =>
+        _state!.IsSlow ? ApplyWithPermitAsync(batch) : Task.FromResult(_state.Apply(batch));
 
     public Task<GetReply> Get(string name, DoozerRead read) =>
         Reads.GetAsync(new(DoozerPath.Combine(_path, name), read), CancellationToken.None);
@@ -64,15 +63,28 @@ internal sealed class DirectoryGrain(StoreHosts stores, TimeProvider time) : Gra
     public Task<WalkReply> Walk(DoozerRead read, string? after) =>
         Reads.WalkAsync(new(DoozerPath.Combine(_path, "**"), read, after, Limit: 0), CancellationToken.None);
 
-    public Task<ReadStatus> Subscribe(SubscribeRequest request, IDirectoryObserver observer) => Task.FromResult(
-        request is null || observer is null
+    public Task<ReadStatus> Subscribe(SubscribeRequest request, IDirectoryObserver observer)
+    {
+        var status = request is null || observer is null
             ? HistoryRange.StatusOf(_host.Machine, DoozerErrorCode.MissingArgument, "Subscribe needs a request and an observer")
-            : _host.Observers.Subscribe(_path, request, observer));
+            : _host.Observers.Subscribe(_path, request, observer);
+        _state!.Use();
+        return Task.FromResult(status);
+    }
 
     public Task Unsubscribe(Guid id)
     {
         _host.Observers.Unsubscribe(id);
+        _state!.Use();
         return Task.CompletedTask;
+    }
+
+    // The permits limit the threads that slow directories use together.
+    private async Task<Revision> ApplyWithPermitAsync(ChangeBatch batch)
+    {
+        using var work = new SlowWorkLimiter(time);
+        await work.YieldAsync(CancellationToken.None);
+        return _state!.Apply(batch);
     }
 
     // Unlike DeactivateOnIdle, the context's method may be called from outside a turn.

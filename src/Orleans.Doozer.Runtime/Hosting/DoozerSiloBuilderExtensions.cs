@@ -9,8 +9,10 @@ using Orleans.Doozer.KeyStore;
 using Orleans.Doozer.Runtime;
 using Orleans.Doozer.Runtime.Access;
 using Orleans.Doozer.Runtime.Diagnostics;
+using Orleans.Doozer.Runtime.Grains;
 using Orleans.Doozer.Runtime.Node;
 using Orleans.Doozer.Runtime.Placement;
+using Orleans.GrainReferences;
 using Orleans.Runtime.Hosting;
 
 namespace Orleans.Hosting;
@@ -57,6 +59,7 @@ public static class DoozerSiloBuilderExtensions
         // Votes are counted by node id; the directory finds a node's silo by the same name.
         services.AddOptions<SiloOptions>().PostConfigure<NodeIdentity>((silo, identity) => silo.SiloName = identity.Self.Value);
         services.AddSingleton<IIncomingGrainCallFilter, PublicGrainsOnlyFilter>();
+        services.AddSingleton<IGrainReferenceActivatorProvider, UnknownObserverReferences>();
         builder.AddGrainDirectory<NodeGrainDirectory>(
             NodeGrainDirectory.Name, (provider, _) => new NodeGrainDirectory(provider.GetRequiredService<NodeLocator>()));
         services.AddOptions<GrainDirectoryOptions>().Configure<IOptions<DoozerOptions>>((directory, options) =>

@@ -1,7 +1,9 @@
 namespace Orleans.Doozer.Runtime;
 
 /// <summary>Counts the bytes in use of one share of a <see cref="MemoryBudget"/>. It is thread-safe.</summary>
-internal sealed class MemoryAccount(long limit)
+/// <param name="limit">The size of the share.</param>
+/// <param name="whole">The account that this one is a part of, if any. Its limit applies too.</param>
+internal sealed class MemoryAccount(long limit, MemoryAccount? whole = null)
 {
     private long _used;
 
@@ -13,17 +15,22 @@ internal sealed class MemoryAccount(long limit)
     public bool TryReserve(long bytes)
     {
         var used = Interlocked.Add(ref _used, bytes);
-        if (used <= limit || used == bytes)
+        var fits = used <= limit || used == bytes;
+        if (fits && whole?.TryReserve(bytes) != false)
         {
             return true;
         }
 
-        Release(bytes);
+        Interlocked.Add(ref _used, -bytes);
         return false;
     }
 
     /// <summary>Counts bytes that cannot be refused.</summary>
-    public void Add(long bytes) => Interlocked.Add(ref _used, bytes);
+    public void Add(long bytes)
+    {
+        Interlocked.Add(ref _used, bytes);
+        whole?.Add(bytes);
+    }
 
-    public void Release(long bytes) => Interlocked.Add(ref _used, -bytes);
+    public void Release(long bytes) => Add(-bytes);
 }

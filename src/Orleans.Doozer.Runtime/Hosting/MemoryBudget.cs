@@ -51,6 +51,8 @@ internal sealed class MemoryBudget
             || options.MaxPendingRequests > _defaults.MaxPendingRequests;
         PendingWrites = new(hasOwnPendingLimit ? long.MaxValue : PendingBytes);
         Watches = new(options.MaxWatchers != _defaults.MaxWatchers ? long.MaxValue : WatchBytes);
+        Directories = new(WatchBytes / 2, Watches);
+        WatchBuffers = new(WatchBytes / 4, Watches);
         Votes = new(BacklogBytes);
     }
 
@@ -94,6 +96,12 @@ internal sealed class MemoryBudget
 
     /// <summary>Gets the account of the watches, their streams and their directories.</summary>
     public MemoryAccount Watches { get; }
+
+    /// <summary>Gets the part of <see cref="Watches"/> for the directory grains.</summary>
+    public MemoryAccount Directories { get; }
+
+    /// <summary>Gets the part of <see cref="Watches"/> for the changes that wait for a directory or a subscriber.</summary>
+    public MemoryAccount WatchBuffers { get; }
 
     /// <summary>Gets the account of the batches whose votes wait for the disk. The backlog holds the same arrays.</summary>
     public MemoryAccount Votes { get; }

@@ -38,7 +38,7 @@ internal sealed class ReplicaPublisher(StoreHost host, StoreHostServices service
     {
         PublishLeader();
         PublishVoters();
-        if (Status.Applied != replica.Applied)
+        if (Status.Applied != replica.Applied || Status.HasJoined != (replica.Machine is not null))
         {
             Interlocked.Exchange(ref _applied, NewSignal()).TrySetResult();
             host.Directories.RouteAppliedChanges();

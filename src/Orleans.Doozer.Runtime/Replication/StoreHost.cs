@@ -36,7 +36,7 @@ internal sealed class StoreHost : IAsyncDisposable
         ProtocolTap = new ProtocolTap(services.Time);
         Snapshots = new SnapshotTransfer(this, services);
         Reads = new ReadGate(this, services);
-        Directories = new DirectoryTree(store, () => Machine?.History, services);
+        Directories = new DirectoryTree(store, () => Machine, services);
         Observers = new ObserverSubscriptions(this, services);
         WatchStreams = new WatchStreams(this, services);
         _publisher.Publish();

@@ -33,7 +33,7 @@ internal sealed class StoreHostServices(
     /// own.</summary>
     public Func<Task<bool>>? MayResume { get; init; }
 
-    /// <summary>Gets the store's directory grains. Without them, watches read the history after every write.</summary>
+    /// <summary>Gets the store's directory grains. Without them, watches receive no new changes.</summary>
     public IDirectoryGrains? Directories { get; init; }
 
     public IGrainFactory Grains => grains;

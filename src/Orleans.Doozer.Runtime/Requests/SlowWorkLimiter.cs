@@ -39,6 +39,14 @@ public sealed class SlowWorkLimiter : IDisposable
         _sliceStart = _time.GetTimestamp();
     }
 
+    /// <summary>Yields like <see cref="YieldAsync"/>, but returns false if the deadline is canceled first.</summary>
+    internal async Task<bool> TryYieldAsync(CancellationToken deadline)
+    {
+        var yielded = YieldAsync(deadline);
+        await yielded.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        return yielded.IsCompletedSuccessfully;
+    }
+
     /// <inheritdoc/>
     public void Dispose()
     {

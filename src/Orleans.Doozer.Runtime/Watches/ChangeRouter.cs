@@ -3,80 +3,84 @@ using Orleans.Doozer.KeyStore;
 namespace Orleans.Doozer.Runtime.Watches;
 
 /// <summary>
-/// One level of the hierarchy: passes each change to the nearest watched directory on its path. The replica has the root router,
-/// and each activation has its own. Not thread-safe.
+/// Passes changes one level down the hierarchy, from the replica or a directory to the nearest directories below it. The tree's
+/// lock guards it, so a child receives a parent's batch as a whole.
 /// </summary>
-/// <param name="tree">The store's directories.</param>
-/// <param name="path">The directory that this router belongs to, or the empty string for the replica.</param>
-internal sealed class ChangeRouter(DirectoryTree tree, string path)
+internal sealed class ChangeRouter(DirectoryTree tree, DirectoryTable directories, DirectoryProgress progress)
 {
-    private const int PageChanges = 1024;
-    private readonly List<DirectoryFeed> _activeChildren = [];
-    private readonly List<(Revision Revision, string Path)> _page = [];
+    private readonly HashSet<WatchedDirectory> _children = [];
 
-    /// <summary>Queues a change for the child that contains it, if there is one. Changes must arrive in log order.</summary>
-    public void Route(PathChange change)
+    /// <summary>Queues changes for the directories that contain them, and starts their feeds.</summary>
+    /// <param name="parent">The directory that passes them on, or null for the replica.</param>
+    /// <param name="changes">The changes, in log order.</param>
+    /// <param name="files">The parent's files after the changes, or null if they are not known.</param>
+    public void Route(WatchedDirectory? parent, IReadOnlyList<DoozerEvent> changes, Subtree? files)
     {
-        // The cost depends on the depth of the path, not on the number of watched directories.
-        for (var length = NextLevel(change.Path, path.Length); length > 0; length = NextLevel(change.Path, length))
+        var reached = parent?.Queue.Reached ?? progress.Routed;
+        for (var index = 0; index < changes.Count; index++)
         {
-            if (tree.Find(change.Path.AsSpan(0, length)) is not { } child)
+            var change = changes[index];
+            if (directories.FindNext(change.Path, parent) is { } child && child.Queue.Add(change, reached))
+            {
+                _children.Add(child);
+            }
+        }
+
+        foreach (var child in _children)
+        {
+            child.Queue.SetFiles(files?.Below(child.Path));
+            progress.Update(child);
+
+            // A pool thread prefers its local queue, so many feeds there would delay consensus.
+            StartFeed(child, preferLocal: _children.Count == 1);
+        }
+
+        _children.Clear();
+    }
+
+    /// <summary>Calls a directory's grain without a change, so that it activates and loads its subscriptions.</summary>
+    public void Call(WatchedDirectory directory)
+    {
+        directory.NeedsCall = true;
+        StartFeed(directory, preferLocal: false);
+    }
+
+    /// <summary>
+    /// Reports revisions that left the history before they were passed on. Any of them may have matched, so the subscribers that
+    /// need them get TooLate.
+    /// </summary>
+    public void Skip(string path, Revision from, Revision through)
+    {
+        foreach (var directory in directories.All)
+        {
+            if (directory.Path != path && !DirectoryTable.IsBelow(directory.Path, path))
             {
                 continue;
             }
 
-            var result = child.Feed.Queue.Offer(change, child.IsWatched);
-            if (result == OfferResult.First)
+            ForgetFiles(directory, through);
+            foreach (var subscription in directory.Subscriptions)
             {
-                _activeChildren.Add(child.Feed);
-            }
-
-            if (result != OfferResult.Skipped)
-            {
-                return;
+                subscription.Subscriber.Miss(from, through);
             }
         }
     }
 
-    /// <summary>Sends the queued changes, as one batch for each child.</summary>
-    public void Flush()
+    /// <summary>Releases a directory's files, and accepts only those of a revision or a later one from now on.</summary>
+    public static void ForgetFiles(WatchedDirectory directory, Revision validFrom)
     {
-        _activeChildren.ForEach(static child => child.Start());
-        _activeChildren.Clear();
+        directory.FilesValidFrom = Revision.Max(directory.FilesValidFrom, validFrom);
+        directory.Queue.ForgetFiles();
+        directory.Activation?.Files = null;
     }
 
-    /// <summary>Replays one page of the subtree's history, and returns the last revision that the page covers.</summary>
-    public Revision Replay(History history, Revision from, Revision through, Action<PathChange> apply)
+    private void StartFeed(WatchedDirectory directory, bool preferLocal)
     {
-        _page.Clear();
-        var (tooLate, next) = history.ReadPaths(from, (int)Math.Min(PageChanges, through.Value - from.Value + 1), _page);
-        if (tooLate)
+        if (!directory.IsSending)
         {
-            // Any of the compacted changes may have matched. Watches that have not read them yet get TooLate.
-            var compacted = new Revision(Math.Clamp(history.Oldest.Value - 1, from.Value, through.Value));
-            tree.NotifySubtree(path, from, compacted);
-            return compacted;
+            directory.IsSending = true;
+            directory.Feed ??= new(directory, tree);
+            tree.Services.Directories?.Schedule(directory.Feed, preferLocal);
         }
-
-        foreach (var (revision, changed) in _page)
-        {
-            if (IsInSubtree(changed, path))
-            {
-                apply(new(revision, changed));
-            }
-        }
-
-        return new(next.Value - 1);
     }
-
-    /// <summary>
-    /// Determines whether a path is below a directory. "/" counts as below the root, because it is the path of a no-op.
-    /// </summary>
-    public static bool IsInSubtree(string path, string directory) => directory.Length <= 1
-        || (path.Length > directory.Length && path[directory.Length] == '/'
-            && path.StartsWith(directory, StringComparison.Ordinal));
-
-    /// <summary>Returns the length of the next deeper directory on a path, or -1 if there is none.</summary>
-    private static int NextLevel(string path, int length) =>
-        length == 0 ? 1 : length < path.Length ? path.IndexOf('/', length + 1) : -1;
 }

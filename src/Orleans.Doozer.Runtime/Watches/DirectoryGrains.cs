@@ -13,6 +13,9 @@ internal interface IDirectoryGrains
 
     /// <summary>Returns a function that calls <see cref="IDirectoryLogGrain.Apply"/> on a directory's grain.</summary>
     Func<ChangeBatch, Task<Revision>> Connect(string path);
+
+    /// <summary>Starts a directory's feed on the thread pool, so that the caller's turn does no messaging.</summary>
+    void Schedule(IThreadPoolWorkItem feed, bool preferLocal) => ThreadPool.UnsafeQueueUserWorkItem(feed, preferLocal);
 }
 
 /// <summary>Reaches the directory grains through Orleans.</summary>

@@ -1,112 +1,94 @@
+using Orleans.Doozer.KeyStore;
+
 namespace Orleans.Doozer.Runtime.Watches;
 
-/// <summary>The outcome of offering a change to a directory.</summary>
-internal enum OfferResult
-{
-    /// <summary>The directory needs no changes, so the next directory on the path gets this one.</summary>
-    Skipped,
-
-    /// <summary>The change will be sent after the outstanding batch.</summary>
-    Queued,
-
-    /// <summary>The directory was idle, so the caller must start its feed.</summary>
-    First,
-}
-
 /// <summary>
-/// The changes that wait for one directory, and its cursor. When the queue overflows or a batch is lost, only the cursor is kept,
-/// and the directory catches up from the history.
+/// The batch that a directory is applying, and the changes that wait behind it. If they do not fit, only their range is kept, and
+/// the directory reads them from the history. The tree's lock guards it.
 /// </summary>
-internal sealed class DirectoryQueue(CoverageWatermark coverage)
+internal sealed class DirectoryQueue(MemoryAccount memory)
 {
-    public const int Capacity = 4096;
-    private readonly Lock _lock = new();
-    private readonly long _id = coverage.Register();
-    private List<PathChange>? _changes;
-
-    // The first revision that is not acknowledged, or null while the directory is idle.
-    private Revision? _cursor;
+    private Pending? _sending;
+    private Pending? _waiting;
     private Revision _last;
-    private bool _hasGap;
-    private bool _isClosed;
+    private Revision _applied;
 
-    /// <summary>Offers the next change of the directory's subtree. A duplicate is dropped.</summary>
-    public OfferResult Offer(PathChange change, bool isWatched)
+    /// <summary>
+    /// Gets the revision that the directory has reached, or null while it is idle. It moves from one batch to the next, so it is
+    /// never inside a transaction.
+    /// </summary>
+    public Revision? Reached => (_sending ?? _waiting)?.After;
+
+    /// <summary>Adds the next change of the subtree, or returns false for a duplicate.</summary>
+    /// <param name="change">The change.</param>
+    /// <param name="after">The revision that the parent has reached.</param>
+    public bool Add(DoozerEvent change, Revision after)
     {
-        lock (_lock)
+        if (change.Revision <= _last)
         {
-            // Skipping a directory that still has changes to pass on would let this one overtake them.
-            if (_isClosed || (_cursor is null && !isWatched))
-            {
-                return OfferResult.Skipped;
-            }
-
-            if (change.Revision <= _last)
-            {
-                return OfferResult.Queued;
-            }
-
-            _last = change.Revision;
-            if (_hasGap || _changes?.Count >= Capacity)
-            {
-                (_changes, _hasGap) = (null, true);
-            }
-            else
-            {
-                (_changes ??= []).Add(change);
-            }
-
-            if (_cursor is not null)
-            {
-                return OfferResult.Queued;
-            }
-
-            MoveCursor(change.Revision);
-            return OfferResult.First;
+            return false;
         }
+
+        _waiting ??= new(after, change.Revision) { Buffer = new(memory) };
+        _waiting.Through = _last = change.Revision;
+        if (_waiting.Buffer?.TryAdd(change) == false)
+        {
+            _waiting.Buffer.Release();
+            _waiting.Buffer = null;
+        }
+
+        return true;
     }
 
-    /// <summary>Takes everything from the cursor on. The previous batch must have been acknowledged.</summary>
-    public ChangeBatch Take()
+    /// <summary>Sets the directory's files after the changes that were just added.</summary>
+    public void SetFiles(Subtree? files) => _waiting!.Files = files;
+
+    /// <summary>Returns the batch to send, which stays the same until all of it is applied, or null if there is none.</summary>
+    public ChangeBatch? Peek()
     {
-        lock (_lock)
+        if (_sending is null)
         {
-            var batch = new ChangeBatch(_cursor!.Value, _last, _changes);
-            (_changes, _hasGap) = (null, false);
-            return batch;
+            (_sending, _waiting) = (_waiting, null);
         }
+
+        return _sending is { } batch ? new(batch.From, batch.Through, batch.Buffer?.Changes) { Files = batch.Files } : null;
     }
 
-    /// <summary>Records how much of a batch was applied, and returns whether more is outstanding.</summary>
-    /// <param name="batch">The batch.</param>
-    /// <param name="applied">The last revision that was applied, or null if the call failed.</param>
-    public bool Acknowledge(ChangeBatch batch, Revision? applied)
-    {
-        lock (_lock)
-        {
-            var next = applied?.Next ?? batch.From;
-            if (next <= batch.Through)
-            {
-                (_changes, _hasGap) = (null, true);
-            }
+    /// <summary>Returns the first revision of a batch that is not applied yet, or null if the batch is not the current one.</summary>
+    public Revision? FindStart(ChangeBatch batch) =>
+        batch.From == _sending?.From && batch.Through == _sending.Through ? Revision.Max(batch.From, _applied.Next) : null;
 
-            MoveCursor(next <= _last ? next : null);
-            return _cursor is not null;
+    /// <summary>Records the last applied revision, and returns whether it completes the batch.</summary>
+    public bool Acknowledge(Revision applied)
+    {
+        _applied = Revision.Max(_applied, applied);
+        if (_sending is null || _applied < _sending.Through)
+        {
+            return false;
         }
+
+        _sending.Buffer?.Release();
+        _sending = null;
+        return true;
     }
 
-    /// <summary>Refuses all further changes, or returns false if some are outstanding.</summary>
-    public bool TryClose()
+    /// <summary>Releases the queued files, which would keep an old state in memory.</summary>
+    public void ForgetFiles()
     {
-        lock (_lock)
-        {
-            return _isClosed = _cursor is null;
-        }
+        _sending?.Files = null;
+        _waiting?.Files = null;
     }
 
-    private void MoveCursor(Revision? cursor)
+    private sealed class Pending(Revision after, Revision from)
     {
-        coverage.Move(_id, _cursor, cursor);
-        _cursor = cursor;
+        public Revision After => after;
+
+        public Revision From => from;
+
+        public Revision Through { get; set; }
+
+        public ChangeBuffer? Buffer { get; set; }
+
+        public Subtree? Files { get; set; }
     }
 }

@@ -1,15 +1,13 @@
-using System.Collections.Concurrent;
-using Microsoft.Extensions.Logging;
 using Orleans.Doozer.KeyStore;
 using Orleans.Doozer.Runtime.Replication;
 
 namespace Orleans.Doozer.Runtime.Watches;
 
 /// <summary>
-/// The silo's side of one store's directory grains. It keeps their subscriptions and cursors, and passes the replica's changes to
-/// the topmost watched directories. The grains do the matching.
+/// The silo's side of one store's directory grains: which subscriptions exist, and what each directory has acknowledged. This
+/// part serves the replica and the subscribers. One lock guards the tree, and no glob is matched while it is held.
 /// </summary>
-internal sealed class DirectoryTree : IDisposable
+internal sealed partial class DirectoryTree : IDisposable
 {
     /// <summary>An unused directory stays for one to two intervals, so that successive long polls share a grain.</summary>
     public static readonly TimeSpan SweepInterval = TimeSpan.FromSeconds(5);
@@ -17,207 +15,134 @@ internal sealed class DirectoryTree : IDisposable
     // Early activation speeds up a watch's first event, but an activation takes several times the memory of a watch.
     private const int EagerDirectories = 1000;
 
-    // Unwatched directories do not count toward MaxWatchers. The tree checks for this surplus each time it has created as many
-    // directories, so it holds at most twice this number beyond one for each watch.
-    private const int MaxSpareDirectories = 5000;
-
-    // A watch with its caller's request, without the glob; and a directory with its grain's activation.
+    // A watch with its caller's request, without the glob.
     private const int WatchBytes = 2048;
     private const int GlobCharacterBytes = 8;
-    private const int DirectoryBytes = 3072;
-    private readonly ConcurrentDictionary<string, WatchedDirectory> _directories = new(StringComparer.Ordinal);
-    private readonly ConcurrentDictionary<string, WatchedDirectory>.AlternateLookup<ReadOnlySpan<char>> _byPrefix;
-    private readonly StoreHostServices _services;
-    private readonly Func<History?> _history;
-    private readonly ChangeRouter _root;
-    private readonly Action<PathChange> _route;
+    private readonly Lock _lock = new();
+    private readonly Func<StateMachine?> _machine;
+    private readonly DirectoryTable _directories;
+    private readonly DirectoryProgress _progress;
+    private readonly ChangeRouter _router;
+    private readonly Func<string, bool> _isWatched;
     private readonly ITimer _sweep;
-    private Revision _routed;
-    private int _count;
-    private int _directoryCount;
-    private long _created;
-    private int _unreachable;
+    private StateMachine? _routedMachine;
     private int _isWakeQueued;
-    private volatile bool _isDisposed;
+    private bool _isDisposed;
 
     /// <param name="store">The store's name.</param>
-    /// <param name="history">Returns the replica's history, or null while the node does not serve.</param>
+    /// <param name="machine">Returns the replica's state, or null while the node does not serve.</param>
     /// <param name="services">The node's services.</param>
-    public DirectoryTree(string store, Func<History?> history, StoreHostServices services)
+    public DirectoryTree(string store, Func<StateMachine?> machine, StoreHostServices services)
     {
-        (Store, _history, _services) = (store, history, services);
-        _byPrefix = _directories.GetAlternateLookup<ReadOnlySpan<char>>();
-        _root = new(this, "");
-        _route = _root.Route;
+        (Store, _machine, Services) = (store, machine, services);
+        _directories = new(services.Memory);
+        _progress = new(_directories);
+        _router = new(this, _directories, _progress);
+        _isWatched = path => _directories.FindNext(path, null) is not null;
         _sweep = services.Time.CreateTimer(_ => Sweep(), null, SweepInterval, SweepInterval);
     }
 
     public string Store { get; }
 
-    // The spare directories take at most a quarter of the watches' memory.
-    private int SpareDirectories => (int)Math.Clamp(Memory.Limit / 8 / DirectoryBytes, 1, MaxSpareDirectories);
-
-    private MemoryAccount Memory => _services.Memory.Watches;
+    public StoreHostServices Services { get; }
 
     /// <summary>Gets the number of subscriptions.</summary>
-    public int Count => Volatile.Read(ref _count);
-
-    public CoverageWatermark Coverage { get; } = new();
-
-    public History? History => _history();
-
-    public IDirectoryGrains? Grains => _services.Directories;
-
-    public TimeProvider Time => _services.Time;
-
-    public ILogger Logger => _services.Logger;
-
-    public bool IsDisposed => _isDisposed;
-
-    /// <summary>Queues newly applied changes for their directories. It runs in the step and waits for no grain.</summary>
-    public void RouteAppliedChanges()
-    {
-        if (History is not { Head: var head } history)
-        {
-            return;
-        }
-
-        // This thread writes the head and then reads the subscriptions. Subscribe adds a subscription and then reads the head.
-        // With a barrier in both, either the change is routed to the new subscription, or the watch finds it in the history.
-        Interlocked.MemoryBarrier();
-        while (_routed < head)
-        {
-            _routed = Count == 0 ? head : _root.Replay(history, _routed.Next, head, _route);
-        }
-
-        Coverage.Routed(_routed);
-        _root.Flush();
-        if (Volatile.Read(ref _unreachable) > 0)
-        {
-            WakeAll();
-        }
-    }
-
-    /// <summary>Subscribes to the changes that match a glob, from a revision on.</summary>
-    /// <exception cref="DoozerException">The node has reached its limit of watches.</exception>
-    public Subscription Subscribe(Subscriber subscriber, Glob glob, Revision from)
-    {
-        if (Interlocked.Increment(ref _count) > _services.Options.MaxWatchers)
-        {
-            Interlocked.Decrement(ref _count);
-            throw new DoozerException(
-                DoozerErrorCode.LimitExceeded,
-                $"node {_services.Self} has reached its limit of {_services.Options.MaxWatchers} watches (MaxWatchers); "
-                    + "use another node or fewer watches");
-        }
-
-        if (!Memory.TryReserve(MemoryOf(glob)))
-        {
-            Interlocked.Decrement(ref _count);
-            throw new DoozerException(DoozerErrorCode.LimitExceeded, DescribeFullMemory(_services));
-        }
-
-        Subscription? subscription = null;
-        bool isNew;
-        do
-        {
-            subscription = new(subscriber, glob, Open(glob.LiteralDirectory, subscription?.Directory, out isNew));
-        }
-        while (!subscription.Directory.TryAdd(subscription));
-
-        if (isNew && Volatile.Read(ref _directoryCount) <= EagerDirectories)
-        {
-            subscription.Directory.Feed.Activate();
-        }
-
-        // The directory reports only changes that are applied from now on.
-        Interlocked.MemoryBarrier();
-        Rewind(subscriber, from);
-        return subscription;
-    }
+    public int Count { get; private set; }
 
     /// <summary>Returns the error message for a watch that exceeds the watches' share of memory.</summary>
     public static string DescribeFullMemory(StoreHostServices services) =>
         $"the watches of node {services.Self} fill their limit of {services.Memory.Watches.Limit} bytes of its memory; "
         + "use another node or fewer watches, or give the node more memory";
 
+    /// <summary>Queues newly applied changes for the topmost directories. It runs in the step and waits for no grain.</summary>
+    public void RouteAppliedChanges()
+    {
+        lock (_lock)
+        {
+            var machine = _machine();
+            if (machine != _routedMachine)
+            {
+                // A snapshot replaces the state, and the directories must not keep the old one in memory.
+                _routedMachine = machine;
+                ForgetAllFiles();
+            }
+
+            if (machine?.Current is { } view && view.Revision > _progress.Routed)
+            {
+                Route(machine.History, view);
+                _progress.Routed = view.Revision;
+            }
+        }
+    }
+
+    /// <summary>Creates a subscriber that needs no revision before <paramref name="start"/>.</summary>
+    public Subscriber CreateSubscriber(Revision start) => new(start, Services.Memory.WatchBuffers);
+
+    /// <summary>Subscribes to the changes that match a glob, from a revision on.</summary>
+    /// <exception cref="DoozerException">The node has reached its limit of watches.</exception>
+    public Subscription Subscribe(Subscriber subscriber, Glob glob, Revision from, ObserverDelivery? observer = null)
+    {
+        var path = observer?.Directory ?? glob.LiteralDirectory;
+        lock (_lock)
+        {
+            Admit(glob);
+            Resume(subscriber, from);
+            var directory = _directories.OpenNearest(path);
+            var subscription = new Subscription(subscriber, glob, directory) { Observer = observer };
+            subscriber.Patterns.Add(glob.Pattern);
+            directory.Subscriptions.Add(subscription);
+            directory.Toggle(subscription);
+            _directories.Touch(directory);
+            if (observer is not null || (directory.Feed is null && _directories.All.Count <= EagerDirectories))
+            {
+                _router.Call(directory);
+            }
+
+            return subscription;
+        }
+    }
+
     public void Unsubscribe(Subscription subscription)
     {
-        if (subscription.Directory.Remove(subscription))
+        var (subscriber, directory) = (subscription.Subscriber, subscription.Directory);
+        lock (_lock)
         {
-            Interlocked.Decrement(ref _count);
-            Memory.Release(MemoryOf(subscription.Glob));
+            if (!directory.Subscriptions.Remove(subscription))
+            {
+                return;
+            }
+
+            Count--;
+            Services.Memory.Watches.Release(MemoryOf(subscription.Glob));
+            directory.Toggle(subscription);
+            _directories.Touch(directory);
+            subscriber.Patterns.Remove(subscription.Glob.Pattern);
+            subscriber.WaitFor(null);
+            subscriber.Wake();
         }
     }
 
-    /// <summary>Makes a subscriber read the history from a revision on, unless that revision is still to come.</summary>
-    public void Rewind(Subscriber subscriber, Revision from)
+    /// <summary>Makes a subscriber read the history from a revision, up to where the directories take over.</summary>
+    public void Resume(Subscriber subscriber, Revision from)
     {
-        if (from <= History?.Head)
+        lock (_lock)
         {
-            subscriber.Rewind(from);
+            SkipUnwatchedChanges();
+            subscriber.Resume(from, _progress.Of(subscriber).Revision, _progress.Routed);
         }
     }
 
-    /// <inheritdoc cref="Subscriber.Take"/>
-    public UnreadRange Take(Subscriber subscriber) => subscriber.Take(Coverage, _history);
-
-    public WatchedDirectory? Find(ReadOnlySpan<char> path) => _byPrefix.TryGetValue(path, out var directory) ? directory : null;
-
-    /// <summary>Returns the directory of a path, and creates it if necessary.</summary>
-    /// <param name="path">The path.</param>
-    /// <param name="retired">The retired directory of that path, if the caller found one. It may still be listed.</param>
-    /// <param name="isNew">Whether this call created the directory.</param>
-    public WatchedDirectory Open(string path, WatchedDirectory? retired, out bool isNew)
+    /// <summary>Takes a subscriber's next changes, as far as all its directories have come.</summary>
+    public Delivery Take(Subscriber subscriber, int limit)
     {
-        if (retired is not null)
+        lock (_lock)
         {
-            Remove(retired);
-        }
-
-        isNew = false;
-        if (Find(path) is { } known)
-        {
-            return known;
-        }
-
-        if (Interlocked.Increment(ref _created) % SpareDirectories == 0
-            && Volatile.Read(ref _directoryCount) - Count >= SpareDirectories)
-        {
-            Sweep(evenIfUsed: true);
-        }
-
-        var created = new WatchedDirectory(path, new(path, this));
-        var directory = _directories.GetOrAdd(path, created);
-        isNew = directory == created;
-        if (isNew)
-        {
-            Interlocked.Increment(ref _directoryCount);
-            Memory.Add(DirectoryBytes);
-        }
-
-        return directory;
-    }
-
-    /// <summary>Reports a range of revisions as a possible match to all subscribers in and below a directory.</summary>
-    public void NotifySubtree(string path, Revision from, Revision through)
-    {
-        foreach (var subscription in SubscriptionsIn(path))
-        {
-            subscription.Subscriber.Notify(from, through);
+            SkipUnwatchedChanges();
+            return subscriber.Take(_progress.Of(subscriber), limit);
         }
     }
 
-    /// <summary>Counts the unreachable grains. While there is one, every change wakes all watches to read the history.</summary>
-    public void CountUnreachable(int difference)
-    {
-        if (Interlocked.Add(ref _unreachable, difference) == 1 && difference > 0)
-        {
-            WakeAll();
-        }
-    }
-
-    /// <summary>Wakes all watches from the thread pool, so that the caller does not pay for their number.</summary>
+    /// <summary>Wakes all watches to notice a failure. The thread pool does it, so the caller does not pay for their number.</summary>
     public void WakeAll()
     {
         if (Interlocked.Exchange(ref _isWakeQueued, 1) == 0)
@@ -226,53 +151,112 @@ internal sealed class DirectoryTree : IDisposable
         }
     }
 
+    /// <summary>Returns a path's directory, or null if it has none.</summary>
+    public WatchedDirectory? Find(string path)
+    {
+        lock (_lock)
+        {
+            return _directories.Find(path);
+        }
+    }
+
     /// <summary>Retires the directories that were unused since the previous sweep, and deactivates their grains.</summary>
-    public void Sweep() => Sweep(evenIfUsed: false);
+    public void Sweep()
+    {
+        lock (_lock)
+        {
+            _directories.RetireUnused();
+            foreach (var directory in _directories.All)
+            {
+                // Only a call updates the index, so a quiet directory would keep its removed subscriptions.
+                if (directory.HasStaleIndex && directory.Subscriptions.Count > 0)
+                {
+                    _router.Call(directory);
+                }
+            }
+        }
+    }
 
     public void Dispose()
     {
-        _isDisposed = true;
         _sweep.Dispose();
+        lock (_lock)
+        {
+            (_isDisposed, _routedMachine) = (true, null);
+            ForgetAllFiles();
+        }
     }
 
     private static long MemoryOf(Glob glob) => WatchBytes + ((long)glob.Pattern.Length * GlobCharacterBytes);
 
-    private void Sweep(bool evenIfUsed)
+    private void Admit(Glob glob)
     {
-        foreach (var (_, directory) in _directories)
+        if (Count >= Services.Options.MaxWatchers)
         {
-            if (directory.TryRetire(evenIfUsed, out var activation))
-            {
-                Remove(directory);
-                activation?.Deactivate();
-            }
-            else if (directory.HasStaleIndex)
-            {
-                // Only a call updates the index, so a quiet directory would keep its removed subscriptions.
-                directory.Feed.Activate();
-            }
+            throw new DoozerException(
+                DoozerErrorCode.LimitExceeded,
+                $"node {Services.Self} has reached its limit of {Services.Options.MaxWatchers} watches (MaxWatchers); "
+                    + "use another node or fewer watches");
+        }
+
+        if (!Services.Memory.Watches.TryReserve(MemoryOf(glob)))
+        {
+            throw new DoozerException(DoozerErrorCode.LimitExceeded, DescribeFullMemory(Services));
+        }
+
+        Count++;
+    }
+
+    /// <summary>Moves on to the current revision if there is no directory. A state can start at any revision.</summary>
+    private void SkipUnwatchedChanges()
+    {
+        if (_directories.All.Count == 0 && _machine() is { } machine)
+        {
+            _progress.Routed = Revision.Max(_progress.Routed, machine.Current.Revision);
+        }
+    }
+
+    private void Route(History history, StoreView view)
+    {
+        if (_directories.All.Count == 0)
+        {
+            return;
+        }
+
+        var from = _progress.Routed.Next;
+        if (from < history.Oldest)
+        {
+            _router.Skip(DoozerPath.Root, from, new(history.Oldest.Value - 1));
+            from = history.Oldest;
+        }
+
+        var changes = history.Read(from, int.MaxValue, _isWatched).Events;
+        if (changes.Count > 0)
+        {
+            _router.Route(null, changes, Subtree.Of(view));
+        }
+    }
+
+    private void ForgetAllFiles()
+    {
+        foreach (var directory in _directories.All)
+        {
+            ChangeRouter.ForgetFiles(directory, _progress.Routed.Next);
         }
     }
 
     private void WakeSubscribers()
     {
         Interlocked.Exchange(ref _isWakeQueued, 0);
-        foreach (var subscription in SubscriptionsIn(DoozerPath.Root))
+        Subscription[] subscriptions;
+        lock (_lock)
+        {
+            subscriptions = [.. _directories.All.SelectMany(directory => directory.Subscriptions)];
+        }
+
+        foreach (var subscription in subscriptions)
         {
             subscription.Subscriber.Wake();
-        }
-    }
-
-    private IEnumerable<Subscription> SubscriptionsIn(string path) => _directories
-        .Where(entry => entry.Key == path || ChangeRouter.IsInSubtree(entry.Key, path))
-        .SelectMany(entry => entry.Value.GetSubscriptions());
-
-    private void Remove(WatchedDirectory directory)
-    {
-        if (_directories.TryRemove(KeyValuePair.Create(directory.Path, directory)))
-        {
-            Interlocked.Decrement(ref _directoryCount);
-            Memory.Release(DirectoryBytes);
         }
     }
 }

@@ -10,49 +10,54 @@ namespace Orleans.Doozer.Runtime.Watches;
 /// <param name="Next">The revision to continue from.</param>
 internal readonly record struct HistoryRange(bool TooLate, IReadOnlyList<DoozerEvent> Events, Revision Next)
 {
-    private const int PageEvents = 1024;
-    private const int MaxBytes = 1 << 20;
+    /// <summary>A reply ends after the change that exceeds this size.</summary>
+    public const int MaxBytes = 1 << 20;
+    private const int PageRevisions = 128;
 
-    /// <summary>Reads a range of revisions, and stops early at the limit of events or bytes.</summary>
+    /// <summary>
+    /// Reads a range of revisions, and stops early at the limit of events or bytes. It also stops when
+    /// <paramref name="deadline"/> is canceled, so that a long scan reports its progress.
+    /// </summary>
     public static async ValueTask<HistoryRange> ReadAsync(
-        StateMachine machine, Revision from, Revision to, int limit, Func<DoozerEvent, bool> matches, TimeProvider time,
-        CancellationToken cancellationToken)
+        StateMachine machine, Revision from, Revision to, int limit, Func<string, bool> matches, TimeProvider time,
+        CancellationToken deadline)
     {
         using var work = new SlowWorkLimiter(time);
         var events = new List<DoozerEvent>();
+        var paths = new List<(Revision Revision, string Path)>();
         long bytes = 0;
         var next = from;
         while (next <= to)
         {
-            var page = machine.History.Read(next, PageEvents);
-            if (page.TooLate)
+            paths.Clear();
+            var revisions = (int)Math.Min(PageRevisions, to.Value - next.Value + 1);
+            if (machine.History.ReadPaths(next, revisions, paths).TooLate)
             {
                 return new(events.Count == 0, events, next);
             }
 
-            foreach (var change in page.Events)
+            foreach (var (revision, path) in paths)
             {
-                if (work.ShouldYield)
+                if (matches(path))
                 {
-                    await work.YieldAsync(cancellationToken).ConfigureAwait(false);
-                }
+                    if (machine.History.Read(revision, 1).Events is not [var change])
+                    {
+                        return new(events.Count == 0, events, next);
+                    }
 
-                // A range ends only between revisions, so all changes of one revision are returned together.
-                if (change.Revision > to || (change.Revision > next && (events.Count >= limit || bytes > MaxBytes)))
-                {
-                    return new(false, events, change.Revision);
-                }
-
-                next = change.Revision;
-                if (matches(change))
-                {
                     events.Add(change);
-                    bytes += change.Value.Length + (change.Previous?.Value.Length ?? 0);
+                    bytes += ChangeBuffer.ValueBytesOf(change);
+                }
+
+                next = revision.Next;
+                var isFull = events.Count >= limit || bytes > MaxBytes;
+                if (isFull || (work.ShouldYield && !await work.TryYieldAsync(deadline).ConfigureAwait(false)))
+                {
+                    return new(false, events, next);
                 }
             }
 
-            next = page.Next;
-            if (events.Count >= limit)
+            if (paths.Count == 0)
             {
                 break;
             }

@@ -5,7 +5,7 @@ namespace Orleans.Doozer.Runtime.Watches;
 internal static partial class WatchLog
 {
     [LoggerMessage(EventId = 60, Message = "Store {Store}: a call to the grain of directory {Path} failed; retrying. "
-        + "Until it succeeds, watches read the history after every write, which is slower")]
+        + "Until it succeeds, streams that watch the directory move to another node, and long polls are delayed")]
     public static partial void DirectoryUnreachable(
         ILogger logger, LogLevel level, Exception exception, string store, string path);
 

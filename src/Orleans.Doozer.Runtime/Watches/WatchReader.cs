@@ -4,8 +4,8 @@ using Orleans.Doozer.Runtime.Replication;
 namespace Orleans.Doozer.Runtime.Watches;
 
 /// <summary>
-/// Serves a watch from the history, starting at the requested revision. The revision is the cursor and no state is kept between
-/// replies, so any node can continue the watch without losing or duplicating an event.
+/// Serves one long poll. It resumes from the history at the requested revision, and then waits for its directory. No state is kept
+/// between replies, so any node can continue the watch without losing or duplicating an event.
 /// </summary>
 internal sealed class WatchReader(StoreHost host, TimeProvider time)
 {
@@ -24,58 +24,72 @@ internal sealed class WatchReader(StoreHost host, TimeProvider time)
         }
 
         var from = Revision.Max(request.From, new(1));
-        var subscriber = new Subscriber(from);
-        Subscription? subscription = null;
+        var limit = Math.Clamp(request.Limit, 1, MaxEvents);
         try
         {
-            if (request.MaxWait > TimeSpan.Zero)
-            {
-                subscription = host.Directories.Subscribe(subscriber, glob, from);
-            }
-            else
-            {
-                // A request that does not wait only reads the history, so it needs no directory.
-                subscriber.Rewind(from);
-            }
-
-            return await ReadAsync(subscriber, glob, request, cancellationToken);
+            return request.MaxWait > TimeSpan.Zero
+                ? await WaitAsync(glob, from, limit, request.MaxWait, cancellationToken)
+                : await ScanAsync(glob, from, host.RequiredMachine.History.Head, limit, null, cancellationToken);
         }
         catch (DoozerException exception)
         {
             return Reject(exception.Code, exception.Message);
         }
+    }
+
+    private async Task<WatchReply> WaitAsync(Glob glob, Revision from, int limit, TimeSpan wait, CancellationToken cancellationToken)
+    {
+        var started = time.GetTimestamp();
+        var subscriber = host.Directories.CreateSubscriber(from);
+        var subscription = host.Directories.Subscribe(subscriber, glob, from);
+        try
+        {
+            for (var isLast = false; ;)
+            {
+                var delivery = host.Directories.Take(subscriber, limit);
+                var remaining = TimeSpan.FromTicks(Math.Max(0, (wait - time.GetElapsedTime(started)).Ticks));
+                if (delivery.HistoryFrom is { } first)
+                {
+                    var scanned = await ScanAsync(glob, first, new(delivery.Next.Value - 1), limit, remaining, cancellationToken);
+                    if (isLast || scanned.Next < delivery.Next || scanned.Events.Length > 0)
+                    {
+                        return scanned;
+                    }
+
+                    continue;
+                }
+
+                // A local variable for the state would keep it in memory while the watch waits, even after a snapshot replaced it.
+                var status = HistoryRange.StatusOf(host.RequiredMachine);
+                if (isLast || delivery.Events.Length > 0)
+                {
+                    return new(status, delivery.Events, delivery.Next);
+                }
+
+                // A linked token source would allocate five more objects per watch, and 100,000 watches may be waiting.
+                var woken = delivery.Woken;
+                await woken.WaitAsync(remaining, time, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                cancellationToken.ThrowIfCancellationRequested();
+                isLast = remaining == TimeSpan.Zero || !woken.IsCompleted;
+            }
+        }
         finally
         {
-            if (subscription is not null)
-            {
-                host.Directories.Unsubscribe(subscription);
-            }
+            host.Directories.Unsubscribe(subscription);
+            subscriber.Close();
         }
     }
 
-    private async Task<WatchReply> ReadAsync(
-        Subscriber subscriber, Glob glob, WatchRequest request, CancellationToken cancellationToken)
+    /// <summary>Reads a range of the history. After <paramref name="wait"/>, the reply reports how far the scan has come.</summary>
+    private async Task<WatchReply> ScanAsync(
+        Glob glob, Revision from, Revision through, int limit, TimeSpan? wait, CancellationToken cancellationToken)
     {
-        var started = time.GetTimestamp();
-        var limit = Math.Clamp(request.Limit, 1, MaxEvents);
-        Func<DoozerEvent, bool> matches = change => glob.IsMatch(change.Path);
-        for (var isLast = request.MaxWait <= TimeSpan.Zero; ;)
-        {
-            var (from, through, woken) = host.Directories.Take(subscriber);
-
-            // A local variable for the state would keep it in memory while the watch waits, even after a snapshot replaced it.
-            var page = await HistoryRange.ReadAsync(host.RequiredMachine, from, through, limit, matches, time, cancellationToken);
-            if (isLast || page.TooLate || page.Events.Count > 0)
-            {
-                return new(page.StatusOf(host.RequiredMachine, from), [.. page.Events], page.Next);
-            }
-
-            // A linked token source would allocate five more objects per watch, and 100,000 watches may be waiting.
-            var remaining = TimeSpan.FromTicks(Math.Max(0, (request.MaxWait - time.GetElapsedTime(started)).Ticks));
-            await woken.WaitAsync(remaining, time, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            cancellationToken.ThrowIfCancellationRequested();
-            isLast = remaining == TimeSpan.Zero || !woken.IsCompleted;
-        }
+        using var deadline = new CancellationTokenSource(wait ?? Timeout.InfiniteTimeSpan, time);
+        using var canceled = cancellationToken.UnsafeRegister(static source => ((CancellationTokenSource)source!).Cancel(), deadline);
+        var machine = host.RequiredMachine;
+        var range = await HistoryRange.ReadAsync(machine, from, through, limit, path => glob.IsMatch(path), time, deadline.Token);
+        cancellationToken.ThrowIfCancellationRequested();
+        return new(range.StatusOf(machine, from), [.. range.Events], range.Next);
     }
 
     private WatchReply Reject(DoozerErrorCode error, string detail) =>

@@ -1,31 +1,43 @@
 using Orleans.Doozer.Grains;
-using Orleans.Doozer.KeyStore;
 using Orleans.Doozer.Runtime.Replication;
 
 namespace Orleans.Doozer.Runtime.Watches;
 
-/// <summary>All watches of one client on this node. They share one subscriber, so each change is read only once.</summary>
-/// <param name="host">The store.</param>
-/// <param name="time">The clock.</param>
-/// <param name="start">A revision that no glob of the stream starts before. A lagging node skips the changes up to it.</param>
-internal sealed class WatchStream(StoreHost host, TimeProvider time, Revision start = default)
+/// <summary>All watches of one client on this node. They share one subscriber, so each change is sent only once.</summary>
+internal sealed class WatchStream
 {
     private const int MaxEvents = 1000;
 
     // An election takes less time than this, so a normal leader change does not move streams to other nodes.
     private static readonly TimeSpan MaxLeaderless = TimeSpan.FromSeconds(2);
     private readonly Lock _lock = new();
+    private readonly StoreHost _host;
+    private readonly TimeProvider _time;
     private readonly Dictionary<string, Subscription> _subscriptions = new(StringComparer.Ordinal);
     private readonly GlobMap<bool> _wildcards = new();
-    private readonly Subscriber _subscriber = new(Revision.Max(host.Machine?.History.Head.Next ?? default, start));
     private volatile bool _isClosed;
     private long _subscriptionVersion;
     private int _requests;
-    private long _lastRequest = time.GetTimestamp();
+    private long _lastRequest;
+
+    /// <param name="host">The store.</param>
+    /// <param name="time">The clock.</param>
+    /// <param name="start">A revision that no glob of the stream starts before. A lagging node skips the changes up to it.</param>
+    public WatchStream(StoreHost host, TimeProvider time, Revision start = default)
+    {
+        (_host, _time, _lastRequest) = (host, time, time.GetTimestamp());
+        Start = Revision.Max(host.Machine?.Current.Revision.Next ?? default, start);
+        Subscriber = host.Directories.CreateSubscriber(Start);
+    }
+
+    /// <summary>Gets the first revision that the stream sends, unless a glob starts earlier.</summary>
+    public Revision Start { get; }
+
+    public Subscriber Subscriber { get; }
 
     /// <summary>Gets the time since the last request completed, or zero while a request is pending.</summary>
     public TimeSpan IdleTime =>
-        Volatile.Read(ref _requests) > 0 ? TimeSpan.Zero : time.GetElapsedTime(Volatile.Read(ref _lastRequest));
+        Volatile.Read(ref _requests) > 0 ? TimeSpan.Zero : _time.GetElapsedTime(Volatile.Read(ref _lastRequest));
 
     /// <summary>Adds and removes globs. Returns null if the change is out of sequence or the stream is closed.</summary>
     public RefusedGlob[]? TryUpdateSubscriptions(WatchStreamChange change)
@@ -45,7 +57,7 @@ internal sealed class WatchStream(StoreHost host, TimeProvider time, Revision st
                 }
             }
 
-            var refused = change.Added.Select(Add).OfType<RefusedGlob>().ToArray();
+            var refused = change.Added.Select(added => Add(added)).OfType<RefusedGlob>().ToArray();
 
             _subscriptionVersion = change.Number;
             return refused;
@@ -59,62 +71,62 @@ internal sealed class WatchStream(StoreHost host, TimeProvider time, Revision st
         Interlocked.Increment(ref _requests);
         try
         {
-            using var timeout = new CancellationTokenSource(request.MaxWait, time);
+            using var timeout = new CancellationTokenSource(request.MaxWait, _time);
             using var canceled = cancellationToken.UnsafeRegister(
                 static source => ((CancellationTokenSource)source!).Cancel(), timeout);
             var limit = Math.Clamp(request.Limit, 1, MaxEvents);
+
+            // A request that does not wait asks for what the history has, however long that takes.
+            var scanDeadline = request.MaxWait > TimeSpan.Zero ? timeout.Token : cancellationToken;
             while (true)
             {
-                var (unread, changes) = Take();
-
-                // If this were used after an await, a waiting stream would keep a replaced state in memory.
-                var machine = host.RequiredMachine;
-                if (unread.From <= unread.Through)
+                var (delivery, changes) = Take(limit);
+                var reply = delivery.HistoryFrom is { } from
+                    ? await ReadHistoryAsync(from, delivery.Next, limit, changes, scanDeadline).ConfigureAwait(false)
+                    : new(HistoryRange.StatusOf(_host.RequiredMachine), delivery.Events, delivery.Next, changes);
+                ThrowIfClosed();
+                if (reply.Events.Length > 0 || reply.Status.Error != DoozerErrorCode.None)
                 {
-                    var reply = await ReadAsync(machine, unread, limit, changes, cancellationToken).ConfigureAwait(false);
-                    ThrowIfClosed();
-                    if (reply.Events.Length > 0 || reply.Status.Error != DoozerErrorCode.None)
-                    {
-                        return reply;
-                    }
+                    return reply;
                 }
 
-                if (host.Leaderless >= MaxLeaderless || host.IsBacklogged)
+                if (DescribeStall(delivery) is { } cause)
                 {
                     // This node cannot know that nothing has changed. The client reopens the stream at another node.
-                    var detail = $"node {host.Self} may be missing changes: "
-                        + "it has no leader, or its disk is stalled; use another node";
-                    return new(HistoryRange.StatusOf(host.Machine, DoozerErrorCode.Unavailable, detail), [], default, 0);
+                    var detail = $"node {_host.Self} may be missing changes: {cause}; use another node";
+                    return new(HistoryRange.StatusOf(_host.Machine, DoozerErrorCode.Unavailable, detail), [], default, 0);
                 }
-                else if (timeout.IsCancellationRequested)
+
+                if (timeout.IsCancellationRequested)
                 {
                     cancellationToken.ThrowIfCancellationRequested();
-                    return new(HistoryRange.StatusOf(host.RequiredMachine), [], unread.Through.Next, changes);
+                    return reply;
                 }
-                else
+
+                if (delivery.HistoryFrom is null)
                 {
-                    await unread.Woken.WaitAsync(timeout.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                    await delivery.Woken.WaitAsync(timeout.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
                 }
             }
         }
         finally
         {
-            Volatile.Write(ref _lastRequest, time.GetTimestamp());
+            Volatile.Write(ref _lastRequest, _time.GetTimestamp());
             Interlocked.Decrement(ref _requests);
         }
     }
 
     /// <summary>
-    /// Returns the range to read, and the number of the latest change to the stream's globs. The lock keeps the two consistent.
+    /// Returns what to send next, and the number of the latest change to the stream's globs. The lock keeps the two consistent.
     /// The client ignores events for a glob that was added after the reply's change number, so a range that already included
     /// such a glob would lose its events.
     /// </summary>
-    private (UnreadRange Unread, long Changes) Take()
+    private (Delivery Delivery, long Changes) Take(int limit)
     {
         lock (_lock)
         {
             ThrowIfClosed();
-            return (host.Directories.Take(_subscriber), _subscriptionVersion);
+            return (_host.Directories.Take(Subscriber, limit), _subscriptionVersion);
         }
     }
 
@@ -123,7 +135,7 @@ internal sealed class WatchStream(StoreHost host, TimeProvider time, Revision st
     {
         if (_isClosed)
         {
-            throw new DoozerUnavailableException($"node {host.Self} has closed the watch stream; open a new one");
+            throw new DoozerUnavailableException($"node {_host.Self} has closed the watch stream; open a new one");
         }
     }
 
@@ -139,18 +151,27 @@ internal sealed class WatchStream(StoreHost host, TimeProvider time, Revision st
             }
 
             _subscriptions.Clear();
-            _subscriber.Wake();
+            Subscriber.Close();
         }
     }
 
-    private RefusedGlob? Add(WatchedGlob added)
+    /// <summary>Adds a glob, and returns the reason if it is rejected.</summary>
+    public RefusedGlob? Add(WatchedGlob added, ObserverDelivery? observer = null)
+    {
+        lock (_lock)
+        {
+            return AddCore(added, observer);
+        }
+    }
+
+    private RefusedGlob? AddCore(WatchedGlob added, ObserverDelivery? observer)
     {
         if (!Glob.TryParse(added.Glob, out var glob))
         {
             return new(added.Glob, DoozerErrorCode.BadPath, $"invalid glob pattern: {added.Glob}");
         }
 
-        var machine = host.RequiredMachine;
+        var machine = _host.RequiredMachine;
         var from = Revision.Max(added.From, new(1));
         if (from < machine.History.Oldest)
         {
@@ -159,13 +180,13 @@ internal sealed class WatchStream(StoreHost host, TimeProvider time, Revision st
 
         if (_subscriptions.ContainsKey(added.Glob))
         {
-            host.Directories.Rewind(_subscriber, from);
+            _host.Directories.Resume(Subscriber, from);
             return null;
         }
 
         try
         {
-            _subscriptions[added.Glob] = host.Directories.Subscribe(_subscriber, glob, from);
+            _subscriptions[added.Glob] = _host.Directories.Subscribe(Subscriber, glob, from, observer);
             if (!glob.IsLiteral)
             {
                 _wildcards.Add(glob, true);
@@ -182,28 +203,39 @@ internal sealed class WatchStream(StoreHost host, TimeProvider time, Revision st
     private void Unsubscribe(Subscription subscription)
     {
         _wildcards.Remove(subscription.Glob, true);
-        host.Directories.Unsubscribe(subscription);
+        _host.Directories.Unsubscribe(subscription);
     }
 
-    private bool IsWatched(DoozerEvent change)
+    private bool IsWatched(string path)
     {
         lock (_lock)
         {
             // A literal glob is its own path.
-            return _subscriptions.ContainsKey(change.Path) || _wildcards.Contains(change.Path, true);
+            return _subscriptions.ContainsKey(path) || _wildcards.Contains(path, true);
         }
     }
 
-    private async ValueTask<WatchStreamReply> ReadAsync(
-        StateMachine machine, UnreadRange unread, int limit, long changes, CancellationToken cancellationToken)
+    private string? DescribeStall(Delivery delivery)
     {
-        var range = await HistoryRange.ReadAsync(machine, unread.From, unread.Through, limit, IsWatched, time, cancellationToken)
-            .ConfigureAwait(false);
-        if (range.Next <= unread.Through && !range.TooLate)
+        if (_host.Leaderless >= MaxLeaderless || _host.IsBacklogged)
         {
-            _subscriber.Rewind(range.Next);
+            return "it has no leader, or its disk is stalled";
         }
 
-        return new(range.StatusOf(machine, unread.From), [.. range.Events], range.Next, changes);
+        return delivery.Unreachable is { } path ? $"the grain of directory {path} does not answer" : null;
+    }
+
+    private async ValueTask<WatchStreamReply> ReadHistoryAsync(
+        Revision from, Revision end, int limit, long changes, CancellationToken deadline)
+    {
+        var machine = _host.RequiredMachine;
+        var range = await HistoryRange.ReadAsync(machine, from, new(end.Value - 1), limit, IsWatched, _time, deadline)
+            .ConfigureAwait(false);
+        if (range.Next < end)
+        {
+            Subscriber.Rewind(range.Next);
+        }
+
+        return new(range.StatusOf(machine, from), [.. range.Events], range.Next, changes);
     }
 }

@@ -1,6 +1,6 @@
 namespace Orleans.Doozer.Runtime.Watches;
 
-/// <summary>One glob of a subscriber, rooted at the deepest directory that contains all its matches.</summary>
+/// <summary>One glob of a subscriber, and the directory that serves it.</summary>
 internal sealed class Subscription(Subscriber subscriber, Glob glob, WatchedDirectory directory)
 {
     public Subscriber Subscriber => subscriber;
@@ -8,126 +8,79 @@ internal sealed class Subscription(Subscriber subscriber, Glob glob, WatchedDire
     public Glob Glob => glob;
 
     public WatchedDirectory Directory => directory;
+
+    /// <summary>Gets the observer that the directory's grain pushes the changes to, or null if a client polls for them.</summary>
+    public ObserverDelivery? Observer { get; init; }
 }
 
-/// <summary>The state of a directory that the silo keeps, so that it outlives the grain's activations.</summary>
-internal sealed class WatchedDirectory(string path, DirectoryFeed feed)
+/// <summary>The state of a directory that must outlive its grain's activations. The tree's lock guards it.</summary>
+internal sealed class WatchedDirectory(string path, MemoryAccount buffers)
 {
-    private readonly Lock _lock = new();
-    private readonly HashSet<Subscription> _subscriptions = [];
-
     // The subscriptions that were added or removed since the activation last updated its index. An add and its remove cancel out.
     private HashSet<Subscription>? _changed;
-    private DirectoryActivation? _activation;
-    private volatile bool _isWatched;
-    private bool _wasUsed = true;
-    private bool _isRetired;
 
     public string Path => path;
 
-    public DirectoryFeed Feed => feed;
+    public DirectoryQueue Queue { get; } = new(buffers);
 
-    /// <summary>Gets whether a subscription is rooted here.</summary>
-    public bool IsWatched => _isWatched;
+    public HashSet<Subscription> Subscriptions { get; } = [];
 
-    /// <summary>Gets whether the directory is watched and its activation's index lacks some changes.</summary>
-    public bool HasStaleIndex
+    public DirectoryActivation? Activation { get; private set; }
+
+    /// <summary>Gets or sets the feed, which exists from the first call of the grain.</summary>
+    public DirectoryFeed? Feed { get; set; }
+
+    /// <summary>Gets or sets whether the feed is running.</summary>
+    public bool IsSending { get; set; }
+
+    /// <summary>Gets or sets whether the grain must be called even if there is no change.</summary>
+    public bool NeedsCall { get; set; }
+
+    /// <summary>Gets or sets whether the latest calls of the grain failed.</summary>
+    public bool IsUnreachable { get; set; }
+
+    /// <summary>Gets or sets whether the directory was used since the previous sweep.</summary>
+    public bool WasUsed { get; set; }
+
+    /// <summary>Gets or sets the oldest revision whose files are valid. The directory has missed changes up to it.</summary>
+    public Revision FilesValidFrom { get; set; }
+
+    /// <summary>Gets or sets the subscribers that have later changes, and wait for this directory to catch up.</summary>
+    public HashSet<Subscriber>? Waiters { get; set; }
+
+    /// <summary>Gets or sets the directory's place among those without a subscription.</summary>
+    public LinkedListNode<WatchedDirectory>? Unwatched { get; set; }
+
+    public bool HasStaleIndex => _changed is { Count: > 0 };
+
+    /// <summary>Records that a subscription was added or removed.</summary>
+    public void Toggle(Subscription subscription)
     {
-        get
+        if (Activation is null)
         {
-            lock (_lock)
-            {
-                return _isWatched && _changed is { Count: > 0 };
-            }
+            return;
+        }
+
+        _changed ??= [];
+        if (!_changed.Remove(subscription))
+        {
+            _changed.Add(subscription);
         }
     }
 
-    /// <summary>Adds a subscription, or returns false if the directory is retired.</summary>
-    public bool TryAdd(Subscription subscription)
+    /// <summary>Sets the activation. All subscriptions are new to it.</summary>
+    public void Bind(DirectoryActivation? activation)
     {
-        lock (_lock)
-        {
-            if (!_isRetired)
-            {
-                _subscriptions.Add(subscription);
-                Changed(subscription);
-            }
-
-            return !_isRetired;
-        }
+        Activation?.Files = null;
+        Activation = activation;
+        _changed = activation is null ? null : [.. Subscriptions];
     }
 
-    /// <summary>Removes a subscription, or returns false if it is not present.</summary>
-    public bool Remove(Subscription subscription)
+    /// <summary>Returns the subscriptions that were added or removed since the last call.</summary>
+    public HashSet<Subscription>? TakeChanged()
     {
-        lock (_lock)
-        {
-            var isRemoved = _subscriptions.Remove(subscription);
-            if (isRemoved)
-            {
-                Changed(subscription);
-            }
-
-            return isRemoved;
-        }
-    }
-
-    public Subscription[] GetSubscriptions()
-    {
-        lock (_lock)
-        {
-            return [.. _subscriptions];
-        }
-    }
-
-    /// <summary>Binds an activation to the directory, or returns false if the directory is retired.</summary>
-    /// <param name="activation">The activation.</param>
-    /// <param name="isNew">Whether the activation was not bound before, and must discard its index.</param>
-    /// <param name="changed">
-    /// The subscriptions that were added or removed since the last call, or all of them for a new activation. The caller toggles
-    /// each one: it removes those that its index has, and adds the others.
-    /// </param>
-    public bool TryLoad(DirectoryActivation activation, out bool isNew, out HashSet<Subscription>? changed)
-    {
-        lock (_lock)
-        {
-            isNew = _activation != activation;
-            changed = isNew ? [.. _subscriptions] : _changed;
-            (_activation, _changed, _wasUsed) = (activation, null, true);
-            return !_isRetired;
-        }
-    }
-
-    public void Unload(DirectoryActivation activation)
-    {
-        lock (_lock)
-        {
-            if (_activation == activation)
-            {
-                (_activation, _changed) = (null, null);
-            }
-        }
-    }
-
-    /// <summary>Retires the directory if it is not watched and was not used since the previous call.</summary>
-    /// <param name="evenIfUsed">Whether to ignore recent use.</param>
-    /// <param name="activation">The activation to deactivate, if there is one.</param>
-    public bool TryRetire(bool evenIfUsed, out DirectoryActivation? activation)
-    {
-        lock (_lock)
-        {
-            _isRetired |= !_isWatched && (evenIfUsed || !_wasUsed) && feed.Queue.TryClose();
-            (activation, _wasUsed) = (_activation, false);
-            return _isRetired;
-        }
-    }
-
-    private void Changed(Subscription subscription)
-    {
-        (_isWatched, _wasUsed) = (_subscriptions.Count > 0, true);
-        if (_activation is not null && !(_changed ??= []).Add(subscription))
-        {
-            _changed.Remove(subscription);
-        }
+        var changed = _changed;
+        _changed = null;
+        return changed;
     }
 }

@@ -26,7 +26,7 @@ public sealed class SlowWorkLimiterTests
     }
 
     [Fact]
-    public async Task HistoryRange_WhereNothingMatchesForLong_WaitsForItsTurn()
+    public async Task HistoryRange_WhereNothingMatchesForLong_WaitsForItsTurnOrReportsItsProgress()
     {
         var machine = StateMachine.CreateGenesis(ControlFiles.Genesis("local", NodeId.Parse("A"), "127.0.0.1:1", "host", "1"), new() { History = 30_000 });
         var change = CommandCodec.Encode(new Command(null, WriteKind.Set, "/f", default, Revision.Clobber));
@@ -39,8 +39,10 @@ public sealed class SlowWorkLimiterTests
 
         var time = new FakeTimeProvider();
         var range = HistoryRange.ReadAsync(machine, new(1), machine.History.Head, 1, _ => RejectSlowly(), time, default);
+        var late = await HistoryRange.ReadAsync(machine, new(1), machine.History.Head, 1, _ => RejectSlowly(), time, new(true));
         Assert.False(range.IsCompleted);
         working.ForEach(work => work.Dispose());
+        Assert.InRange(late.Next.Value, 2, 1000);
         Assert.Equal(machine.History.Head.Next, (await range).Next);
 
         bool RejectSlowly()

@@ -90,7 +90,7 @@ public sealed class SmallHeapTests : IPeers, IPeer, IDisposable
         Subscribe();
         Assert.Equal(watches.Count, host.Directories.Count);
 
-        Subscription Subscribe() => host.Directories.Subscribe(new(new(1)), Glob.Parse("/a/*"), new(1));
+        Subscription Subscribe() => host.Directories.Subscribe(host.Directories.CreateSubscriber(new(1)), Glob.Parse("/a/*"), new(1));
     }
 
 #if !DEBUG // A debug build keeps every local variable alive.

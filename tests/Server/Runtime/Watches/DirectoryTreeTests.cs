@@ -1,275 +1,218 @@
-using System.Threading.Channels;
-using Microsoft.Extensions.Logging.Abstractions;
-using Orleans.Doozer.KeyStore;
-using Orleans.Doozer.Runtime.Node;
-using Orleans.Doozer.Runtime.Replication;
 using Orleans.Doozer.Runtime.Watches;
 
 namespace Orleans.Doozer.Runtime.Tests.Watches;
 
-/// <summary>The directory hierarchy without Orleans. Each test decides when a grain call runs and whether it fails.</summary>
-public sealed class DirectoryTreeTests : IDirectoryGrains, IDisposable
+/// <summary>The directory hierarchy without Orleans.</summary>
+public sealed class DirectoryTreeTests : IDisposable
 {
-    private const int HistoryLength = 3 * DirectoryQueue.Capacity;
-    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(30);
-    private readonly NodeIdentity _identity = NodeIdentity.Open(new DoozerOptions { InMemory = true });
-    private readonly StateMachine _machine = new(new() { History = HistoryLength });
-    private readonly Channel<Call> _calls = Channel.CreateUnbounded<Call>();
-    private readonly Dictionary<string, DirectoryActivation> _activations = [];
-    private readonly DirectoryTree _tree;
-    private volatile bool _areReachable = true;
+    private const long SmallHeap = 128 << 20;
+    private DirectoryHarness _harness = new();
 
-    public DirectoryTreeTests()
-    {
-        var services = new StoreHostServices(
-            _identity, null!, null!, null!, new() { MaxWatchers = 3 }, new NoSweeps(), NullLogger.Instance, null!, 1, null!)
-        {
-            Directories = this,
-        };
-        _tree = new("default", () => _machine.History, services);
-    }
+    private DirectoryTree Tree => _harness.Tree;
 
-    bool IDirectoryGrains.AreReachable => _areReachable;
-
-    private Revision Head => _machine.History.Head;
-
-    public void Dispose()
-    {
-        _tree.Dispose();
-        _identity.Dispose();
-    }
-
-    Func<ChangeBatch, Task<Revision>> IDirectoryGrains.Connect(string path) => batch =>
-    {
-        var call = new Call(path, batch, new());
-        return batch != ChangeBatch.Empty && _calls.Writer.TryWrite(call) ? call.Reply.Task : Task.FromResult(batch.Through);
-    };
+    public void Dispose() => _harness.Dispose();
 
     [Fact]
-    public async Task Changes_UnderNestedWatches_PassThroughTheWatchedLevelsOnly()
+    public void Changes_UnderNestedWatches_PassThroughTheWatchedLevelsOnly()
     {
-        var (upper, lower) = (Subscribe("/a/*"), Subscribe("/a/b/c/**"));
-        Subscribe("/a/bc/*");
+        var (upper, lower) = (_harness.Subscribe("/a/*"), _harness.Subscribe("/a/b/c/**"));
+        _harness.Subscribe("/a/bc/*");
+        _harness.RunAll();
 
-        Write("/other/x", "/a/b/c/d/x", "/a/x", "/ab/x");
+        _harness.Write("/other/x", "/a/b/c/d/x", "/a/x", "/ab/x");
 
-        Assert.Equal("/a: /a/b/c/d/x /a/x", Describe(await RunNextAsync()));
-        Assert.Equal("/a/b/c: /a/b/c/d/x", Describe(await RunNextAsync()));
-        await CoveredAsync();
-        Assert.Equal((new Revision(3), new Revision(2)), (_tree.Take(upper).From, _tree.Take(lower).From));
+        Assert.Equal(
+            ["/a: /a/b/c/d/x /a/x", "/a/b/c: /a/b/c/d/x"],
+            _harness.RunAll().Select(call => $"{call.Path}: {PathsOf(call.Batch.Changes!)}"));
+        Assert.Equal(("/a/x", "/a/b/c/d/x"), (Take(upper), Take(lower)));
     }
 
     [Fact]
-    public void Changes_OutsideWatchedDirectories_AreCoveredWithoutACall()
+    public void Subscriber_ChangesOutsideItsDirectories_AdvancesWithoutACall()
     {
-        var subscriber = Subscribe("/a/*");
-        var woken = _tree.Take(subscriber).Woken;
+        var subscriber = _harness.Subscribe("/a/*");
+        _harness.RunAll();
+        var woken = Tree.Take(subscriber, 1).Woken;
 
-        Write("/b/x", "/a");
+        _harness.Write("/b/x", "/a");
 
-        Assert.Equal(Head, _tree.Coverage.Covered);
+        Assert.Empty(_harness.Calls);
         Assert.False(woken.IsCompleted);
-        Assert.Equal(Head.Next, _tree.Take(subscriber).From);
+        Assert.Equal(_harness.Head.Next, Tree.Take(subscriber, 1).Next);
     }
 
     [Fact]
-    public async Task Subscriber_OneOfItsDirectoriesIsSlow_SkipsNothingThatItHasNotCovered()
+    public void Directory_ThatIsSlow_HoldsBackOnlyItsOwnSubscribersAndWholeSlots()
     {
-        var subscriber = Subscribe("/slow/*");
-        _tree.Subscribe(subscriber, Glob.Parse("/fast/*"), Head.Next);
-        Write("/other/x", "/slow/x");
-        var slow = await NextAsync();
+        var (both, fast) = (_harness.Subscribe("/slow/*", "/fast/*"), _harness.Subscribe("/fast/*"));
+        _harness.Write("/fast/x", "/slow/x");
+        _harness.Write("/fast/y");
 
-        Write("/fast/x");
-        await RunNextAsync();
+        _harness.RunAll(except: "/slow");
 
-        Assert.Equal(new Revision(1), _tree.Coverage.Covered);
-        var unread = _tree.Take(subscriber);
-        Assert.Equal((new Revision(2), new Revision(3)), (unread.From, unread.Through));
-        Run(slow);
-        await CoveredAsync();
-        Assert.False(unread.Woken.IsCompleted);
+        Assert.Equal("/fast/x /fast/y", Take(fast));
+        var held = Tree.Take(both, 10);
+        Assert.Equal((0, new Revision(1)), (held.Events.Length, held.Next));
+        _harness.RunAll();
+        Assert.True(held.Woken.IsCompleted);
+        Assert.Equal("/fast/x /slow/x /fast/y", Take(both));
     }
 
     [Fact]
-    public async Task Activation_AfterALostBatch_ReloadsAndCatchesUpFromTheHistory()
+    public void Directory_WhoseCallsFail_IsReportedOnlyToTheSubscribersBelowIt()
     {
-        var (parent, child) = (Subscribe("/a/x"), Subscribe("/a/b/x"));
-        Write("/a/y");
-        await RunNextAsync();
-        Write("/a/z", "/a/x", "/a/b/x");
-        var lost = await NextAsync();
+        _harness.Subscribe("/a/x");
+        var (below, beside) = (_harness.Subscribe("/a/b/*"), _harness.Subscribe("/ab/*"));
+        _harness.RunAll();
+        _harness.Write("/a/b/x");
 
-        Deactivate("/a");
-        lost.Reply.SetException(new TimeoutException());
+        _harness.Fail(_harness.Calls.Single());
+        _harness.Fail(_harness.Calls.Single());
 
-        Assert.Equal(new ChangeBatch(new(2), new(4), null), (await RunNextAsync()).Batch);
-        Assert.Equal("/a/b: /a/b/x", Describe(await RunNextAsync()));
-        await CoveredAsync();
-        Assert.Equal((new Revision(3), new Revision(4)), (_tree.Take(parent).From, _tree.Take(child).From));
-
-        // The lost call arrives after all.
-        Deactivate("/a");
-        Activate("/a").Apply(lost.Batch);
-        Assert.Equal((Head.Next, Head.Next), (_tree.Take(parent).From, _tree.Take(child).From));
+        Assert.Equal(("/a", null), (Tree.Take(below, 1).Unreachable, Tree.Take(beside, 1).Unreachable));
+        _harness.RunAll();
+        Assert.Equal("/a/b/x", Take(below));
     }
 
     [Fact]
-    public async Task Queue_OverflowsBehindASlowCall_KeepsOnlyTheCursor()
+    public void Apply_TimeSliceEnds_AcknowledgesAPartAndContinues()
     {
-        var subscriber = Subscribe("/a/last");
-        Write("/a/first");
-        var slow = await NextAsync();
-        Write([.. Enumerable.Repeat("/a/x", DirectoryQueue.Capacity), "/a/last"]);
+        var subscriber = _harness.Subscribe("/a/*");
+        _harness.RunAll();
+        _harness.Write("/a/1", "/a/2", "/a/3");
+        _harness.Time.AutoAdvanceAmount = TimeSpan.FromMilliseconds(1);
 
-        Run(slow);
-        for (var applied = new Revision(1); applied < Head;)
+        Assert.Equal(3, _harness.RunAll().Count);
+
+        Assert.True(_harness.Activations["/a"].IsSlow);
+        Assert.Equal("/a/1 /a/2 /a/3", Take(subscriber));
+    }
+
+    [Fact]
+    public void Buffers_Overflow_KeepOnlyTheCursors()
+    {
+        var (busy, last) = (_harness.Subscribe("/a/*"), _harness.Subscribe("/a/last"));
+        _harness.RunAll();
+
+        _harness.Write([.. Enumerable.Repeat("/a/x", ChangeBuffer.Capacity), "/a/last"]);
+
+        Assert.All(_harness.RunAll(), call => Assert.Null(call.Batch.Changes));
+        Assert.Equal("/a/last", Take(last));
+        Assert.Equal(new Revision(1), Tree.Take(busy, 1).HistoryFrom);
+        Assert.Equal(0, _harness.Memory.WatchBuffers.Used);
+    }
+
+    [Fact]
+    public void Subscriber_ChangesAreCompactedBeforeTheyAreRouted_IsSentToTheGap()
+    {
+        Replace(new(history: 10));
+        var subscriber = _harness.Subscribe("/a/x");
+
+        _harness.Write(["/a/x", .. Enumerable.Repeat("/b/x", 10)]);
+
+        Assert.Equal(new Revision(1), Tree.Take(subscriber, 1).HistoryFrom);
+        Assert.True(_harness.Machine.History.Oldest > new Revision(1));
+    }
+
+    [Fact]
+    public void Files_OfADirectoryThatLags_AreThoseOfItsOwnRevision()
+    {
+        _harness.Subscribe("/a/b/*");
+        _harness.RunAll();
+        _harness.Write("/a/b/x", "/a/c");
+        _harness.RunAll();
+        _harness.Write("/other");
+
+        _harness.Write("/a/b/y");
+
+        var files = _harness.Activations["/a/b"].GetFiles(default);
+        Assert.Equal(new Revision(3), files.Revision);
+        Assert.Equal(["/a/b/x"], files.WalkSteps(Glob.Everything).OfType<DoozerEntry>().Select(file => file.Path));
+    }
+
+    [Fact]
+    public void Subscribe_BeyondTheBudgetOfDirectories_AttachesToTheNearestAncestor()
+    {
+        Replace(new(heap: SmallHeap));
+        _harness.Subscribe("/t/*");
+        var subscriber = _harness.Subscribe([.. Enumerable.Range(0, 1500).Select(number => $"/t/{number}/c")]);
+
+        _harness.Write("/t/1499/c", "/t/0/c");
+        _harness.RunAll();
+
+        Assert.Null(Tree.Find("/t/1499"));
+        Assert.Null(Tree.Find("/"));
+        Assert.InRange(_harness.Memory.Directories.Used, 1, _harness.Memory.Directories.Limit);
+        Assert.Equal("/t/1499/c /t/0/c", Take(subscriber));
+    }
+
+    [Fact]
+    public void Activations_OnlyReadInLargeNumbers_ReplaceEachOtherWithinTheBudget()
+    {
+        Replace(new(heap: SmallHeap));
+        _harness.Subscribe("/kept/*");
+
+        for (var number = 0; number < 5000; number++)
         {
-            var call = await RunNextAsync();
-            Assert.Equal(new ChangeBatch(applied.Next, Head, null), call.Batch);
-            applied = await call.Reply.Task;
+            _harness.Activate($"/d{number}").Use();
         }
 
-        await CoveredAsync();
-        Assert.Equal(Head, _tree.Take(subscriber).From);
-    }
-
-    [Fact]
-    public async Task Subscribers_ChangesAreCompactedBeforeTheyAreRouted_AreSentToTheGap()
-    {
-        var subscriber = Subscribe("/a/x");
-
-        Write(["/a/x", .. Enumerable.Repeat("/b/x", HistoryLength)]);
-
-        await CoveredAsync();
-        Assert.Equal(new Revision(1), _tree.Take(subscriber).From);
-        Assert.True(_machine.History.Oldest > new Revision(1));
-    }
-
-    [Fact]
-    public async Task Subscriber_WhileGrainsAreUnreachable_IsWokenToReadTheHistory()
-    {
-        _areReachable = false;
-        var subscriber = Subscribe("/a/*");
-        for (var revision = 1; revision <= 2; revision++)
-        {
-            var woken = _tree.Take(subscriber).Woken;
-            Write("/a/x");
-            await woken.WaitAsync(Timeout);
-            Assert.Equal(new Revision(revision), _tree.Take(subscriber).From);
-        }
-
-        Assert.Equal(default, _tree.Coverage.Covered);
-        _areReachable = true;
-        await RunNextAsync();
-        await CoveredAsync();
-    }
-
-    [Fact]
-    public async Task Index_SubscriptionsChangeBetweenBatches_FollowsThem()
-    {
-        var (gone, back) = (new Subscriber(new(1)), new Subscriber(new(1)));
-        var glob = Glob.Parse("/a/x");
-        Subscription[] first = [_tree.Subscribe(gone, glob, new(1)), _tree.Subscribe(back, glob, new(1))];
-        Activate("/a").Load();
-        Array.ForEach(first, _tree.Unsubscribe);
-        _tree.Unsubscribe(_tree.Subscribe(gone, glob, new(1)));
-        _tree.Subscribe(back, glob, new(1));
-
-        Write("/a/x");
-        await RunNextAsync();
-
-        await CoveredAsync();
-        Assert.Equal((Head.Next, Head), (_tree.Take(gone).From, _tree.Take(back).From));
+        Assert.InRange(_harness.Activations.Count, 1000, 1400);
+        Assert.Contains("/d4999", _harness.Activations.Keys);
+        Assert.NotNull(Tree.Find("/kept"));
     }
 
     [Fact]
     public void Sweep_DirectoryUnwatchedForAWholeInterval_DeactivatesOnlyIt()
     {
-        Subscribe("/kept/*");
-        var subscription = _tree.Subscribe(new(new(1)), Glob.Parse("/a/*"), new(1));
-        Activate("/kept").Load();
-        Activate("/a").Load();
-        _tree.Unsubscribe(subscription);
+        _harness.Subscribe("/kept/*");
+        var subscription = Tree.Subscribe(Tree.CreateSubscriber(new(1)), Glob.Parse("/a/*"), new(1));
+        _harness.RunAll();
+        Tree.Unsubscribe(subscription);
 
-        _tree.Sweep();
-        Assert.Equal(2, _activations.Count);
-        _tree.Sweep();
+        Tree.Sweep();
+        Assert.Equal(2, _harness.Activations.Count);
+        Tree.Sweep();
 
-        Assert.Equal(["/kept"], _activations.Keys);
-        Assert.Null(_tree.Find("/a"));
+        Assert.Equal(["/kept"], _harness.Activations.Keys);
+        Assert.Null(Tree.Find("/a"));
+    }
+
+    [Fact]
+    public void Sweep_QuietDirectoryWithARemovedSubscription_CallsItsGrain()
+    {
+        _harness.Subscribe("/a/kept");
+        var removed = Tree.Subscribe(Tree.CreateSubscriber(new(1)), Glob.Parse("/a/removed"), new(1));
+        _harness.RunAll();
+        Tree.Unsubscribe(removed);
+
+        Tree.Sweep();
+
+        Assert.Equal("/a", Assert.Single(_harness.Calls).Path);
     }
 
     [Fact]
     public void Subscribe_AtTheLimit_IsRejectedUntilOneIsRemoved()
     {
-        Subscribe("/a");
-        Subscribe("/b");
-        var third = _tree.Subscribe(new(new(1)), Glob.Everything, new(1));
+        Replace(new(options: new() { MaxWatchers = 3 }));
+        _harness.Subscribe("/a", "/b");
+        var third = Tree.Subscribe(Tree.CreateSubscriber(new(1)), Glob.Everything, new(1));
 
-        Assert.Equal(DoozerErrorCode.LimitExceeded, Assert.Throws<DoozerException>(() => Subscribe("/c")).Code);
-        _tree.Unsubscribe(third);
-        _tree.Unsubscribe(third);
-        Subscribe("/c");
-        Assert.Equal(3, _tree.Count);
+        Assert.Equal(DoozerErrorCode.LimitExceeded, Assert.Throws<DoozerException>(() => _harness.Subscribe("/c")).Code);
+        Tree.Unsubscribe(third);
+        Tree.Unsubscribe(third);
+        _harness.Subscribe("/c");
+        Assert.Equal(3, Tree.Count);
     }
 
-    private static string Describe(Call call) =>
-        $"{call.Path}: {string.Join(' ', call.Batch.Changes!.Select(change => change.Path))}";
+    private static string PathsOf(IEnumerable<DoozerEvent> changes) => string.Join(' ', changes.Select(change => change.Path));
 
-    private Subscriber Subscribe(string glob)
+    /// <summary>Returns the paths of the changes that the grains have delivered.</summary>
+    private string Take(Subscriber subscriber) => PathsOf(Tree.Take(subscriber, 100).Events);
+
+    private void Replace(DirectoryHarness harness)
     {
-        var subscriber = new Subscriber(Head.Next);
-        _tree.Subscribe(subscriber, Glob.Parse(glob), Head.Next);
-        return subscriber;
-    }
-
-    private void Write(params string[] paths)
-    {
-        var commands = paths.Select(
-            path => CommandCodec.Encode(new Command(null, WriteKind.Set, path, default, Revision.Clobber)));
-        _machine.Apply(_machine.Applied.Next, BatchCodec.Encode([.. commands]));
-        _tree.RouteAppliedChanges();
-    }
-
-    private Task<Call> NextAsync() => _calls.Reader.ReadAsync().AsTask().WaitAsync(Timeout);
-
-    private async Task<Call> RunNextAsync() => Run(await NextAsync());
-
-    private Call Run(Call call)
-    {
-        call.Reply.SetResult(Activate(call.Path).Apply(call.Batch));
-        return call;
-    }
-
-    private DirectoryActivation Activate(string path) =>
-        _activations.GetValueOrDefault(path) ?? (_activations[path] = new(_tree, path, () => Deactivate(path)));
-
-    private void Deactivate(string path)
-    {
-        _activations.Remove(path, out var activation);
-        activation!.Unload();
-    }
-
-    private async Task CoveredAsync()
-    {
-        using var timeout = new CancellationTokenSource(Timeout);
-        while (_tree.Coverage.Covered < Head)
-        {
-            timeout.Token.ThrowIfCancellationRequested();
-            await Task.Yield();
-        }
-
-        Assert.Equal(0, _calls.Reader.Count);
-    }
-
-    private sealed record Call(string Path, ChangeBatch Batch, TaskCompletionSource<Revision> Reply);
-
-    /// <summary>The system's clock without periodic timers, so that only the tests sweep.</summary>
-    private sealed class NoSweeps : TimeProvider
-    {
-        public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period) =>
-            base.CreateTimer(period > TimeSpan.Zero ? _ => { }
-        : callback, state, dueTime, period);
+        _harness.Dispose();
+        _harness = harness;
     }
 }

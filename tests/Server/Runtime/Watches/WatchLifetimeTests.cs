@@ -11,18 +11,16 @@ using Orleans.Doozer.Runtime.Watches;
 
 namespace Orleans.Doozer.Runtime.Tests.Watches;
 
-/// <summary>Where streams start, and how streams and directories are released, on a node whose clock is stopped.</summary>
+/// <summary>Where streams start, and how they close, on a node whose clock is stopped.</summary>
 public sealed class WatchLifetimeTests : IDirectoryGrains, IDirectoryObserver, IAsyncLifetime
 {
     private readonly NodeIdentity _identity = NodeIdentity.Open(new DoozerOptions { InMemory = true });
     private readonly DoozerMetrics _metrics = new();
     private readonly MemoryJournal _journal = new();
-    private readonly TaskCompletionSource _called = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly TaskCompletionSource<DirectoryChanges> _delivered = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private StoreHost _host = null!;
-    private volatile bool _areReachable;
 
-    bool IDirectoryGrains.AreReachable => _areReachable;
+    bool IDirectoryGrains.AreReachable => true;
 
     private DirectoryTree Tree => _host.Directories;
 
@@ -47,11 +45,11 @@ public sealed class WatchLifetimeTests : IDirectoryGrains, IDirectoryObserver, I
         _identity.Dispose();
     }
 
-    Func<ChangeBatch, Task<Revision>> IDirectoryGrains.Connect(string path) => batch =>
+    Func<ChangeBatch, Task<Revision>> IDirectoryGrains.Connect(string path)
     {
-        _called.TrySetResult();
-        return Task.FromResult(batch.Through);
-    };
+        var activation = new DirectoryActivation(Tree, path, () => { });
+        return batch => Task.FromResult(activation.Apply(batch));
+    }
 
     Task IDirectoryObserver.OnChanges(DirectoryChanges changes)
     {
@@ -76,9 +74,7 @@ public sealed class WatchLifetimeTests : IDirectoryGrains, IDirectoryObserver, I
     {
         _host.Observers.Subscribe("/a", new(Guid.NewGuid(), new(100)), this);
 
-        var command = CommandCodec.Encode(new Command(null, WriteKind.Set, "/a/x", default, Revision.Clobber));
-        _host.Machine!.Apply(_host.Machine.Applied.Next, BatchCodec.Encode([.. Enumerable.Repeat(command, 100)]));
-        Tree.RouteAppliedChanges();
+        Write(100);
 
         var batch = await _delivered.Task.WaitAsync(TestTimes.Hang);
         Assert.Equal(DoozerErrorCode.None, batch.Status.Error);
@@ -86,46 +82,22 @@ public sealed class WatchLifetimeTests : IDirectoryGrains, IDirectoryObserver, I
     }
 
     [Fact]
-    public void Directories_WatchedBrieflyInLargeNumbers_AreBounded()
+    public async Task Subscribe_RejectedWithTheIdOfAnOpenSubscription_LeavesItOpen()
     {
-        var kept = Subscribe("/kept/*");
-        var paths = Enumerable.Range(0, 16_000).Select(number => $"/d{number}").ToList();
+        var request = new SubscribeRequest(Guid.NewGuid(), new(1));
+        _host.Observers.Subscribe("/a", request, this);
 
-        paths.ForEach(path => Tree.Unsubscribe(Subscribe(path + "/*")));
+        var status = _host.Observers.Subscribe("/a", request with { Pattern = "a b" }, this);
+        Write(1);
 
-        Assert.InRange(paths.Count(path => Tree.Find(path) is not null), 1, 10_000);
-        Assert.Same(kept.Directory, Tree.Find("/kept"));
+        Assert.Equal(DoozerErrorCode.BadPath, status.Error);
+        Assert.Single((await _delivered.Task.WaitAsync(TestTimes.Hang)).Events);
     }
 
-    [Fact]
-    public void Activations_OnlyReadInLargeNumbers_AreBounded()
+    private void Write(int count)
     {
-        var active = 0;
-
-        for (var number = 0; number < 16_000; number++, active++)
-        {
-            new DirectoryActivation(Tree, $"/d{number}", () => active--).Load();
-        }
-
-        Assert.InRange(active, 1, 10_000);
+        var command = CommandCodec.Encode(new Command(null, WriteKind.Set, "/a/x", default, Revision.Clobber));
+        _host.Machine!.Apply(_host.Machine.Applied.Next, BatchCodec.Encode([.. Enumerable.Repeat(command, count)]));
+        Tree.RouteAppliedChanges();
     }
-
-    [Fact]
-    public async Task Sweep_QuietDirectoryWithARemovedSubscription_CallsItsGrain()
-    {
-        // The directory exists before its first subscription, so subscribing causes no call.
-        var activation = new DirectoryActivation(Tree, "/a", () => { });
-        activation.Load();
-        Subscribe("/a/kept");
-        var removed = Subscribe("/a/removed");
-        activation.Load();
-        Tree.Unsubscribe(removed);
-        _areReachable = true;
-
-        Tree.Sweep();
-
-        await _called.Task.WaitAsync(TestTimes.Hang);
-    }
-
-    private Subscription Subscribe(string glob) => Tree.Subscribe(new(new(1)), Glob.Parse(glob), new(1));
 }
