@@ -52,9 +52,8 @@ public sealed class DoozerClient : IDoozer, ILockStore, IAsyncDisposable, IDispo
     internal DoozerClient(
         Func<IGrainFactory> grains, DoozerClientOptions? options, ClusterConnection connection, TimeProvider? time,
         IAsyncDisposable? ownedResource = null, ILoggerFactory? loggers = null)
-        : this(checkedOptions => new OrleansTransport(grains, checkedOptions), options, connection, time, ownedResource, loggers)
-    {
-    }
+        : this(checkedOptions => new OrleansTransport(grains, checkedOptions), options, connection, time, ownedResource, loggers) =>
+        Grains = grains;
 
     /// <param name="open">Creates the transport, which is used once <paramref name="connection"/> is open.</param>
     /// <param name="options">The options, or null for the defaults.</param>
@@ -125,11 +124,17 @@ public sealed class DoozerClient : IDoozer, ILockStore, IAsyncDisposable, IDispo
         var ownedResource = new DedicatedClient(uri, options, loggers, time);
         return new DoozerClient(
             checkedOptions => new OrleansTransport(() => ownedResource.Grains, checkedOptions, clearsContext: true),
-            options, ownedResource.Connection, time, ownedResource, loggers);
+            options, ownedResource.Connection, time, ownedResource, loggers)
+        {
+            Grains = () => ownedResource.Grains,
+        };
     }
 
     /// <inheritdoc/>
     public string Store => _options.Store;
+
+    /// <summary>Gets the function that returns the grain factory once connected, or null on the TCP transport.</summary>
+    internal Func<IGrainFactory>? Grains { get; private init; }
 
     /// <inheritdoc/>
     public async Task<DoozerEntry?> GetAsync(

@@ -61,7 +61,7 @@ public sealed class NativeTests(SharedCluster shared)
         Assert.All(cluster.Nodes, node => NativeCode.RequireComplete(node.Log, node.SkippedTypes));
     }
 
-    /// <summary>Only this call makes a node deserialize a grain reference and call a client.</summary>
+    /// <summary>Only this call makes a node deserialize a grain reference, here of an interface that it does not know.</summary>
     [Fact]
     public async Task DirectoryGrain_ClientSubscribes_ServesReadsAndCallsTheObserver()
     {
@@ -70,12 +70,40 @@ public sealed class NativeTests(SharedCluster shared)
         var written = await host.Services.GetRequiredService<IDoozer>().SetAsync("/observed/file", "x", Revision.Clobber);
         var (directory, id) = (await grains.GetDirectoryAsync("/observed"), Guid.NewGuid());
 
-        await directory.Subscribe(new(id, written), grains.CreateObjectReference<IDirectoryObserver>(observer));
+        await directory.Subscribe(new(id, written), grains.CreateObjectReference<IApplicationObserver>(observer));
 
         Assert.Equal(written, (await observer.First.Task.WaitAsync(TimeSpan.FromSeconds(30))).Revision);
         Assert.Single((await directory.List()).Names);
         await directory.Unsubscribe(id);
         await host.StopAsync();
+    }
+
+    [Fact]
+    public async Task DirectoryGrain_ThroughTheClientsOwnConnection_SendsTheFilesAndTheChanges()
+    {
+        var cluster = await shared.StartAsync();
+        await using var doozer = DoozerClient.Connect(cluster.Uri);
+        await using var overTcp = DoozerClient.Connect(cluster.Uri, new() { SinglePort = true });
+        var first = await doozer.SetAsync("/mirrored/a", "x", Revision.Clobber);
+        using var stop = new CancellationTokenSource(TestTimes.Hang);
+        var (seen, second) = (new List<Revision>(), default(Revision));
+
+        var run = new DirectorySubscriber(await doozer.GetGrainFactoryAsync(), "/mirrored").RunAsync(
+            async files =>
+            {
+                seen.AddRange(files.Select(file => file.Revision));
+                second = await doozer.SetAsync("/mirrored/b", "y", Revision.Clobber);
+            },
+            changes =>
+            {
+                seen.AddRange(changes.Select(change => change.Revision));
+                return stop.CancelAsync();
+            },
+            stop.Token);
+
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => run);
+        Assert.Equal([first, second], seen);
+        await Assert.ThrowsAsync<NotSupportedException>(() => overTcp.GetGrainFactoryAsync());
     }
 
     [Theory]
@@ -100,7 +128,7 @@ public sealed class NativeTests(SharedCluster shared)
         return host;
     }
 
-    private sealed class Observer : IDirectoryObserver
+    private sealed class Observer : IApplicationObserver
     {
         public TaskCompletionSource<DoozerEvent> First { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
@@ -123,3 +151,6 @@ internal enum TenantKind
 {
     Trial,
 }
+
+/// <summary>An application's own observer interface, which doozerd does not know.</summary>
+public interface IApplicationObserver : IDirectoryObserver;

@@ -32,6 +32,15 @@ internal static class Snippets
         await app.Services.GetRequiredService<DoozerBackup>().WriteAsync(destination);
     }
 
+    public static async Task FollowRoutesAsync(IDoozer doozer, CancellationToken stopping)
+    {
+        var grains = await doozer.GetGrainFactoryAsync(stopping);
+        await new DirectorySubscriber(grains, "/routes").RunAsync(
+            files => Console.Out.WriteLineAsync($"starting with {files.Count} routes"),
+            changes => Console.Out.WriteLineAsync($"{changes.Count} routes changed"),
+            stopping);
+    }
+
     public static void UseEmbeddedStores(ISiloBuilder silo)
     {
         silo.Configure<ClusterOptions>(ids => ids.ServiceId = "orders")
