@@ -1,5 +1,6 @@
 using Microsoft.Extensions.Logging.Abstractions;
 using Orleans.Doozer;
+using Orleans.Doozer.Protocol.Wire;
 
 #pragma warning disable IDE0130 // By convention, extension methods are in the namespace of the type they extend.
 
@@ -26,6 +27,7 @@ public static class DoozerConfigurationExtensions
             uri, directory, () => DoozerClient.Connect(uri, loggers: NullLoggerFactory.Instance))
         {
             OwnsClient = true,
+            Addresses = DoozerUri.ListAddresses(uri),
         };
         return builder.Add(source, configure);
     }

@@ -15,7 +15,9 @@ internal sealed class DoozerConfigurationProvider(DoozerConfigurationSource sour
     private readonly CancellationTokenSource _stop = new();
     private readonly Lock _lock = new();
     private readonly TaskCompletionSource _initialLoad = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private readonly SettingsCache? _cache = source.LastCopy is { } path ? new(path, source.Warn) : null;
+    private readonly SettingsCache? _cache =
+        source.LastCopy is { } path ? new(path, new(source.Directory, source.Addresses), source.Warn) : null;
+
     private readonly HashSet<string> _reportedWarnings = [];
     private bool _isFollowing;
 

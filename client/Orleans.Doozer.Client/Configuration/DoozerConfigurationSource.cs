@@ -22,6 +22,9 @@ public sealed class DoozerConfigurationSource : IConfigurationSource
     /// <summary>Gets the cluster's name for use in messages.</summary>
     internal string Cluster { get; }
 
+    /// <summary>Gets the addresses in the cluster's URI. The list is empty if the application supplied the client.</summary>
+    internal IReadOnlyList<string> Addresses { get; init; } = [];
+
     /// <summary>Gets the directory that contains the settings.</summary>
     public string Directory { get; }
 
@@ -36,7 +39,8 @@ public sealed class DoozerConfigurationSource : IConfigurationSource
 
     /// <summary>
     /// Gets or sets the path of a local file that caches the latest settings. If the cluster does not respond, the application
-    /// starts from this file and reloads when it does. Only the current user can read the file. The default is none.
+    /// starts from this file and reloads when it does. Only the current user can read the file. A file that was saved from
+    /// another directory or cluster is ignored. The default is none.
     /// </summary>
     public string? LastCopy { get; set; }
 

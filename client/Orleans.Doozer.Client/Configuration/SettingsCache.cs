@@ -3,10 +3,13 @@ using System.Text.Json.Serialization;
 
 namespace Orleans.Doozer;
 
-/// <summary>Caches the latest settings in a local file. Read and write errors go to <paramref name="report"/>.</summary>
-internal sealed class SettingsCache(string path, Action<string> report)
+/// <summary>Caches the latest settings of one source in a local file. Errors go to <paramref name="report"/>.</summary>
+internal sealed class SettingsCache(string path, SettingsOrigin origin, Action<string> report)
 {
-    /// <summary>Returns the cached settings, or null if the file is missing or unreadable.</summary>
+    /// <summary>No setting has an empty key, and the file stays a flat object that earlier versions can read.</summary>
+    private const string OriginKey = "";
+
+    /// <summary>Returns the cached settings, or null if the file is missing, unreadable or from another source.</summary>
     public Dictionary<string, string?>? Read()
     {
         if (!File.Exists(path))
@@ -19,6 +22,16 @@ internal sealed class SettingsCache(string path, Action<string> report)
             var settings = new Dictionary<string, string?>(StringComparer.OrdinalIgnoreCase);
             var stored = JsonSerializer.Deserialize(File.ReadAllBytes(path), SettingsJson.Default.DictionaryStringString)
                 ?? throw new JsonException("it is null");
+
+            // Earlier versions recorded no origin. Their copy must still start an application that is upgraded during an outage.
+            var saved = stored.Remove(OriginKey, out var text) && text is not null ? SettingsOrigin.Parse(text) : origin;
+            if (!origin.IsSameSource(saved))
+            {
+                report($"The copy of the settings in {path} is ignored, because it was saved from {saved}, not from {origin}. "
+                    + "Give each source its own LastCopy file.");
+                return null;
+            }
+
             foreach (var (key, value) in stored)
             {
                 settings[key] = value;
@@ -55,7 +68,8 @@ internal sealed class SettingsCache(string path, Action<string> report)
 
             using (var file = new FileStream(temporaryPath, options))
             {
-                JsonSerializer.Serialize(file, settings, SettingsJson.Default.DictionaryStringString);
+                var stored = new Dictionary<string, string?>(settings) { [OriginKey] = origin.ToString() };
+                JsonSerializer.Serialize(file, stored, SettingsJson.Default.DictionaryStringString);
                 file.Flush(flushToDisk: true);
             }
 

@@ -70,14 +70,38 @@ public sealed class SettingFilesTests : IDisposable
     public void Cache_Corrupt_IsReportedAndTreatedAsMissing(string content)
     {
         File.WriteAllText(_copy, content);
-        Assert.Null(new SettingsCache(_copy, _reports.Add).Read());
+        Assert.Null(new SettingsCache(_copy, new("/c", []), _reports.Add).Read());
         Assert.Contains("is damaged", Assert.Single(_reports), StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("/staging at a:1, b:1", true)]
+    [InlineData("/staging at b:1, c:1", true)]
+    [InlineData("/staging", true)]
+    [InlineData("/staging at c:1", false)]
+    [InlineData("/production at a:1, b:1", false)]
+    public async Task Cache_ReadForAnOrigin_IsUsedOnlyForTheSameSource(string origin, bool isUsed)
+    {
+        await new SettingsCache(_copy, new("/staging", ["a:1", "b:1"]), _reports.Add).SaveAsync(new() { ["a"] = "1" });
+
+        var settings = new SettingsCache(_copy, SettingsOrigin.Parse(origin), _reports.Add).Read();
+
+        Assert.Equal(isUsed ? "a" : null, settings?.Keys.Single());
+        Assert.Equal(!isUsed, _reports.Exists(report => report.Contains("saved from /staging at a:1, b:1", StringComparison.Ordinal)));
+    }
+
+    [Fact]
+    public void Cache_OfAnEarlierVersion_IsUsed()
+    {
+        File.WriteAllText(_copy, """{"a": "1"}""");
+
+        Assert.Equal("1", new SettingsCache(_copy, new("/c", ["a:1"]), _reports.Add).Read()!["a"]);
     }
 
     [Fact]
     public async Task Cache_CannotBeWritten_KeepsThePreviousContent()
     {
-        var copy = new SettingsCache(_copy, _reports.Add);
+        var copy = new SettingsCache(_copy, new("/c", []), _reports.Add);
         await copy.SaveAsync(new() { ["a"] = "1" });
         Directory.CreateDirectory($"{_copy}.{Environment.ProcessId}");
 
@@ -92,7 +116,7 @@ public sealed class SettingFilesTests : IDisposable
     [Fact]
     public async Task Cache_PowerLossBeforeTheRename_KeepsThePreviousContentAndIsReplacedLater()
     {
-        var copy = new SettingsCache(_copy, _reports.Add);
+        var copy = new SettingsCache(_copy, new("/c", []), _reports.Add);
         await copy.SaveAsync(new() { ["a"] = "1" });
         File.WriteAllText($"{_copy}.{Environment.ProcessId}", "{ \"a\": ");
         Assert.Equal("1", copy.Read()!["a"]);
