@@ -55,6 +55,10 @@ internal sealed class Options
 
     internal Option<string?> Format { get; } = Value("--format");
 
+    internal Option<string?> Label { get; } = Value("--label");
+
+    internal Option<bool> Prune { get; } = Flag("--prune");
+
     internal Option<bool> Recursive { get; } = Flag("--recursive");
 
     internal Option<bool> Long { get; } = Flag("--long");
@@ -94,6 +98,10 @@ internal sealed class Options
         DryRun = parsed.GetValue(DryRun),
         Prefix = parsed.GetValue(Prefix),
         Format = parsed.GetValue(Format),
+        Label = parsed.GetValue(Label),
+        Prune = parsed.GetValue(Prune),
+        HasUri = NotEmpty(parsed.GetValue(Uri)) is not null,
+        HasBootUri = NotEmpty(parsed.GetValue(BootUri)) is not null,
         Recursive = parsed.GetValue(Recursive),
         Long = parsed.GetValue(Long),
         Slot = parsed.GetValue(Slot) is { } slot ? ParseSlot(slot, verb) : null,
@@ -154,8 +162,14 @@ internal sealed record OptionValues(string Uri, string? BootUri, long Revision, 
     /// <summary>The store to use; null for the one that the port serves by default.</summary>
     internal string? Store { get; init; }
 
-    /// <summary>The start of a suggested command, which must use the same store as this one.</summary>
-    internal string Program => Store is null ? "doozer" : $"doozer --store {Store}";
+    /// <summary>The start of a suggested command, which must use the same cluster and store as this one.</summary>
+    internal string Program => CommandHint.ProgramOf(this);
+
+    /// <summary>Distinguishes <c>-a</c> from the variable and the default.</summary>
+    internal bool HasUri { get; init; }
+
+    /// <summary>Distinguishes <c>-b</c> from the variable.</summary>
+    internal bool HasBootUri { get; init; }
 
     /// <summary>Back up every store.</summary>
     internal bool AllStores { get; init; }
@@ -196,6 +210,12 @@ internal sealed record OptionValues(string Uri, string? BootUri, long Revision, 
 
     /// <summary>The format of the file to import; null to detect it.</summary>
     internal string? Format { get; init; }
+
+    /// <summary>The labels to import from an Azure App Configuration export; null if the export has only one.</summary>
+    internal string? Label { get; init; }
+
+    /// <summary>Delete the files that the imported file does not have.</summary>
+    internal bool Prune { get; init; }
 
     /// <summary>Delete a directory with everything below it.</summary>
     internal bool Recursive { get; init; }

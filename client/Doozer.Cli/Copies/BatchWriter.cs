@@ -1,10 +1,17 @@
 using System.Text;
 using Doozer.Cli.Calls;
+using Google.Protobuf;
 using Orleans.Doozer;
 using Orleans.Doozer.Protocol;
 using Orleans.Doozer.Protocol.Wire;
 
 namespace Doozer.Cli.Copies;
+
+/// <summary>A write of one file.</summary>
+/// <param name="Path">The file.</param>
+/// <param name="Value">The new value, or null to delete the file.</param>
+/// <param name="Revision">The revision that the file must have, or null for any.</param>
+internal sealed record TreeEdit(string Path, ByteString? Value, long? Revision);
 
 /// <summary>
 /// Writes many files in as few transactions as the cluster's limits allow, and reports progress while that takes long.
@@ -17,7 +24,12 @@ internal sealed class BatchWriter(Session session, int bytesMax, CliConsole cons
     private static readonly TimeSpan ProgressInterval = TimeSpan.FromSeconds(2);
 
     /// <summary>Writes the files in order. Unless it may overwrite, it stops at a transaction with a file that exists.</summary>
-    internal async Task WriteAsync(IReadOnlyList<TreeFile> files, bool overwrite, CancellationToken cancellationToken)
+    internal Task WriteAsync(IReadOnlyList<TreeFile> files, bool overwrite, CancellationToken cancellationToken) => WriteAsync(
+        [.. files.Select(file => new TreeEdit(file.Path, file.Value, overwrite ? null : DoozerRevision.Missing))],
+        cancellationToken);
+
+    /// <summary>Applies the edits in order, and stops at a transaction with a file that has another revision.</summary>
+    internal async Task WriteAsync(IReadOnlyList<TreeEdit> files, CancellationToken cancellationToken)
     {
         long shown = console.Time.GetTimestamp();
         for (int written = 0; written < files.Count;)
@@ -28,13 +40,13 @@ internal sealed class BatchWriter(Session session, int bytesMax, CliConsole cons
                 console.WriteError($"wrote {written} of {files.Count} files");
             }
 
-            TransactionCall call = NextBatch(files, written, overwrite);
+            TransactionCall call = NextBatch(files, written);
             try
             {
                 if (!(await session.CommitAsync(call, null, cancellationToken)).Succeeded)
                 {
                     throw new CommandException(
-                        "one of the files was created concurrently; run the command again, "
+                        "one of the files was created or modified concurrently; run the command again, "
                         + "which skips files that already have their value",
                         ExitCode.RevisionMismatch);
                 }
@@ -49,24 +61,26 @@ internal sealed class BatchWriter(Session session, int bytesMax, CliConsole cons
         }
     }
 
-    private TransactionCall NextBatch(IReadOnlyList<TreeFile> files, int first, bool overwrite)
+    private TransactionCall NextBatch(IReadOnlyList<TreeEdit> files, int first)
     {
         var call = new TransactionCall();
         long bytes = 0;
-        foreach (TreeFile file in files.Skip(first).Take(overwrite ? DoozerTransaction.MaxParts : FilesMax))
+        foreach (TreeEdit file in files.Skip(first))
         {
             // Long paths exceed the room that a frame has beyond the value limit. A compare repeats the path.
-            bytes += file.Value.Length + (Encoding.UTF8.GetByteCount(file.Path) * (overwrite ? 1 : 2));
-            if (bytes > bytesMax && call.Then.Count > 0)
+            int parts = file.Revision is null ? 1 : 2;
+            bytes += (file.Value?.Length ?? 0) + (Encoding.UTF8.GetByteCount(file.Path) * parts);
+            bool isFull = bytes > bytesMax || call.Compares.Count + call.Then.Count + parts > DoozerTransaction.MaxParts;
+            if (isFull && call.Then.Count > 0)
             {
                 break;
             }
 
-            call.Then.Add(new TransactionWrite { Kind = (int)WriteKind.Set, Path = file.Path, Value = file.Value });
-            if (!overwrite)
+            WriteKind kind = file.Value is null ? WriteKind.Delete : WriteKind.Set;
+            call.Then.Add(new TransactionWrite { Kind = (int)kind, Path = file.Path, Value = file.Value ?? ByteString.Empty });
+            if (file.Revision is { } revision)
             {
-                call.Compares.Add(
-                    new TransactionCompare { Path = file.Path, Kind = (int)CompareKind.At, Revision = DoozerRevision.Missing });
+                call.Compares.Add(new TransactionCompare { Path = file.Path, Kind = (int)CompareKind.At, Revision = revision });
             }
         }
 

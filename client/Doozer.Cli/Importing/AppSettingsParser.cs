@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Runtime.InteropServices;
 using System.Text.Json;
 using Orleans.Doozer;
 
@@ -18,13 +19,21 @@ internal static class AppSettingsParser
             throw json.Error("appsettings.json must be a JSON object");
         }
 
-        ReadValue(ref json, null, file);
+        ReadValue(ref json, null, file, null);
         json.Next();
     }
 
-    private static void ReadValue(ref JsonCursor json, string? key, ImportFile file)
+    /// <summary>Flattens JSON that is the value of <paramref name="key"/> on one line of another file.</summary>
+    internal static void ParseEmbedded(JsonElement value, string key, int line, ImportFile file)
     {
-        int line = json.Line;
+        var json = new JsonCursor(JsonMarshal.GetRawUtf8Value(value));
+        json.Next();
+        ReadValue(ref json, key, file, line);
+    }
+
+    private static void ReadValue(ref JsonCursor json, string? key, ImportFile file, int? outerLine)
+    {
+        int line = outerLine ?? json.Line;
         if (key?.Length > DoozerPath.DefaultMaxLength)
         {
             file.Reject(line, key, $"is longer than {DoozerPath.DefaultMaxLength} characters; shorten it");
@@ -39,14 +48,14 @@ internal static class AppSettingsParser
             case JsonTokenType.StartObject:
                 for (; json.NextProperty() is { } name; children++)
                 {
-                    ReadValue(ref json, Combine(key, name), file);
+                    ReadValue(ref json, Combine(key, name), file, outerLine);
                 }
 
                 break;
             case JsonTokenType.StartArray:
                 for (; json.Next() != JsonTokenType.EndArray; children++)
                 {
-                    ReadValue(ref json, Combine(key, children.ToString(CultureInfo.InvariantCulture)), file);
+                    ReadValue(ref json, Combine(key, children.ToString(CultureInfo.InvariantCulture)), file, outerLine);
                 }
 
                 value = "";
@@ -66,8 +75,7 @@ internal static class AppSettingsParser
 
         if (value is null)
         {
-            file.Count(line, key);
-            file.Warn(line, key, "is null or {} and is skipped; .NET reads a missing key as null too");
+            file.AddNull(line, key);
         }
         else
         {

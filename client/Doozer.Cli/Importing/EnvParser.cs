@@ -5,11 +5,12 @@ namespace Doozer.Cli.Importing;
 
 /// <summary>
 /// Reads a <c>.env</c> file in the syntax of Docker Compose, and maps its variables to keys as <c>AddEnvironmentVariables</c>
-/// does. Variables are never expanded, so the result does not depend on the environment of this process.
+/// does. Only the file's own variables are expanded, so the result does not depend on the environment of this process.
 /// </summary>
 internal sealed class EnvParser(TextReader reader, ImportFile file)
 {
     private const string Blanks = " \t";
+    private const string UnknownFormat = "the input starts with neither JSON nor NAME=VALUE; 'doozer help import' lists the formats";
 
     /// <summary>The prefixes that .NET maps to <c>ConnectionStrings</c>, with the provider name that it adds.</summary>
     private static readonly (string Prefix, string? Provider)[] ConnectionStrings =
@@ -20,11 +21,13 @@ internal sealed class EnvParser(TextReader reader, ImportFile file)
         ("EVENTHUBCONNSTR_", null), ("NOTIFICATIONHUBCONNSTR_", null), ("REDISCACHECONNSTR_", null), ("SERVICEBUSCONNSTR_", null),
     ];
 
+    private readonly Dictionary<string, (int Line, string Value)> variables = new(StringComparer.Ordinal);
     private int line;
+    private long expandedCharacters;
 
     internal void Parse()
     {
-        var variables = new Dictionary<string, (int Line, string Value)>(StringComparer.Ordinal);
+        bool hasBareName = false;
         while (ReadLine() is { } text)
         {
             ReadOnlySpan<char> rest = text.AsSpan().TrimStart();
@@ -34,7 +37,14 @@ internal sealed class EnvParser(TextReader reader, ImportFile file)
             }
 
             int first = line;
-            string name = ReadName(ref rest);
+            if (ReadName(ref rest, isIndented: rest.Length < text.Length) is not { } name)
+            {
+                // The name is not printed, because the line may be a stray part of a password.
+                file.Warn(line, null, "a name without a value is skipped, because the environment is not read");
+                hasBareName = true;
+                continue;
+            }
+
             string value = rest.TrimStart(Blanks) is ['"' or '\'', ..] quoted ? ReadQuoted(name, quoted) : ReadPlain(name, rest);
             if (variables.ContainsKey(name))
             {
@@ -46,6 +56,11 @@ internal sealed class EnvParser(TextReader reader, ImportFile file)
             }
 
             variables[name] = (first, value);
+        }
+
+        if (hasBareName && variables.Count == 0)
+        {
+            throw new ImportSyntaxException(1, UnknownFormat);
         }
 
         foreach ((string name, (int first, string value)) in variables)
@@ -72,21 +87,48 @@ internal sealed class EnvParser(TextReader reader, ImportFile file)
         return reader.ReadLine();
     }
 
-    /// <summary>Reads up to and including the equals sign.</summary>
-    private string ReadName(ref ReadOnlySpan<char> rest)
+    /// <summary>Reads <c>NAME=</c> or <c>NAME: </c>. Returns null if the line has only a name.</summary>
+    private string? ReadName(ref ReadOnlySpan<char> rest, bool isIndented)
     {
-        int equals = rest.IndexOf('=');
-        ReadOnlySpan<char> start = rest[..Math.Max(equals, 0)].TrimEnd(Blanks);
-        string name = (start is ['e', 'x', 'p', 'o', 'r', 't', ' ' or '\t', .. var exported]
-            ? exported.TrimStart(Blanks)
-            : start).ToString();
-        rest = rest[(equals + 1)..];
-        return name.Length > 0 && name.All(character => char.IsLetterOrDigit(character) || character is '_' or '.' or '-' or ':')
-            ? name
-            : throw new ImportSyntaxException(line, line == 1
-                ? "the input starts with neither JSON nor NAME=VALUE; 'doozer help import' lists the formats"
-                : "expected NAME=VALUE, with only letters, digits and _ . - : in NAME");
+        if (rest is ['e', 'x', 'p', 'o', 'r', 't', ' ' or '\t', .. var exported] && exported.TrimStart(Blanks) is not ['=', ..])
+        {
+            rest = exported.TrimStart(Blanks);
+        }
+
+        int length = 0;
+        while (length < rest.Length && IsNameCharacter(rest[length]))
+        {
+            length++;
+        }
+
+        string name = rest[..length].ToString();
+        rest = rest[length..];
+        if (name.Length > 0 && rest.TrimStart(Blanks) is ['=', .. var value])
+        {
+            rest = value;
+            return name;
+        }
+
+        bool isWord = name is [var initial, ..] && (char.IsLetter(initial) || initial == '_');
+        if (isWord && name.EndsWith(':') && rest is [] or [' ' or '\t', ..])
+        {
+            return isIndented
+                ? throw new ImportSyntaxException(
+                    line, "an indented 'NAME: VALUE' looks like nested YAML; convert the file to JSON, or write NAME=VALUE")
+                : name[..^1];
+        }
+
+        if (isWord && !name.Contains(':', StringComparison.Ordinal) && IsEndOfValue(rest))
+        {
+            return null;
+        }
+
+        throw new ImportSyntaxException(
+            line, line == 1 ? UnknownFormat : "expected NAME=VALUE, with only letters, digits and _ . - : [ ] in NAME");
     }
+
+    private static bool IsNameCharacter(char character) =>
+        char.IsLetterOrDigit(character) || character is '_' or '.' or '-' or ':' or '[' or ']';
 
     private string ReadPlain(string name, ReadOnlySpan<char> rest)
     {
@@ -97,11 +139,17 @@ internal sealed class EnvParser(TextReader reader, ImportFile file)
                 rest = rest[..index];
                 break;
             }
-
-            CheckExpansion(name, rest[index..]);
         }
 
-        return rest.Trim(Blanks).ToString();
+        var value = new StringBuilder();
+        for (rest = rest.Trim(Blanks); rest.IndexOf('$') is >= 0 and var dollar;)
+        {
+            value.Append(rest[..dollar]);
+            rest = rest[dollar..];
+            value.Append(ReadDollar(name, ref rest));
+        }
+
+        return value.Append(rest).ToString();
     }
 
     private string ReadQuoted(string name, ReadOnlySpan<char> rest)
@@ -119,6 +167,16 @@ internal sealed class EnvParser(TextReader reader, ImportFile file)
                 rest = ReadLine() ?? throw new ImportSyntaxException(first, $"the value of {name} has no closing {quote}");
                 value.Append('\n');
             }
+            else if (quote == '\'' && rest is ['\\', '\'', .. var after] && !IsEndOfValue(after))
+            {
+                // At the end of a line, the quote closes a value such as 'C:\data\'.
+                value.Append(quote);
+                rest = after;
+            }
+            else if (quote == '"' && rest is ['$', ..])
+            {
+                value.Append(ReadDollar(name, ref rest));
+            }
             else if (quote == '"' && rest is ['\\', 'n' or 'r' or 't' or '"' or '\\' or '$', ..])
             {
                 if (control is null && char.IsAsciiLetter(rest[1]))
@@ -131,11 +189,6 @@ internal sealed class EnvParser(TextReader reader, ImportFile file)
             }
             else
             {
-                if (quote == '"')
-                {
-                    CheckExpansion(name, rest);
-                }
-
                 hasLiteralBackslash |= rest[0] == '\\';
                 value.Append(rest[0]);
                 rest = rest[1..];
@@ -152,11 +205,13 @@ internal sealed class EnvParser(TextReader reader, ImportFile file)
             file.Warn(suspect.Line, name, $@"looks like a path, but \{suspect.Letter} is read as an escape; use single quotes");
         }
 
-        return rest[1..].TrimStart(Blanks) is [] or ['#', ..]
+        return IsEndOfValue(rest[1..])
             ? value.ToString()
             : throw new ImportSyntaxException(
                 first, $"text follows the closing {quote} of {name} on line {line}; check the quotes");
     }
+
+    private static bool IsEndOfValue(ReadOnlySpan<char> rest) => rest.TrimStart(Blanks) is [] or ['#', ..];
 
     /// <summary>Guesses whether the backslash that starts <paramref name="rest"/> is meant as a directory separator.</summary>
     private static bool LooksLikePath(string before, ReadOnlySpan<char> rest) =>
@@ -164,18 +219,67 @@ internal sealed class EnvParser(TextReader reader, ImportFile file)
         && (letter != 'n' || before is "" or "." or ".." or "~" or ['%', .., '%'] or [.., '=' or ' ', _, ':']
             || before.Contains('\\', StringComparison.Ordinal));
 
-    // Some readers of .env files expand variables and others do not. '${' is surely meant to be expanded; '$x' may be in a
-    // password.
-    private void CheckExpansion(string name, ReadOnlySpan<char> rest)
+    /// <summary>
+    /// Reads what a dollar sign starts, and returns its text. Some readers of .env files expand variables and others do not:
+    /// <c>${</c> is surely meant to be expanded, but <c>$x</c> and <c>$$</c> may be in a password.
+    /// </summary>
+    private string ReadDollar(string name, ref ReadOnlySpan<char> rest)
     {
-        if (rest is ['$', '{', ..])
+        rest = rest[1..];
+        if (rest is ['{', ..])
+        {
+            int end = rest.IndexOf('}');
+            if (end < 0)
+            {
+                throw new ImportSyntaxException(line, $"the value of {name} has ${{ without }}; single-quote it to keep the text");
+            }
+
+            ReadOnlySpan<char> reference = rest[1..end];
+            rest = rest[(end + 1)..];
+            return Expand(name, reference);
+        }
+
+        if (rest is ['$', ..])
+        {
+            rest = rest[1..];
+            file.Reject(line, name, "contains $$, which only some tools read as one $; write the exact value in single quotes");
+        }
+        else if (rest is [var next, ..] && (char.IsAsciiLetter(next) || next is '_' or '('))
+        {
+            file.Warn(line, name, "contains a $, which is imported as text; only ${NAME} is expanded");
+        }
+
+        return "$";
+    }
+
+    /// <summary>Evaluates <c>NAME</c>, <c>NAME-default</c> or <c>NAME:-default</c> with the variables of earlier lines.</summary>
+    private string Expand(string name, ReadOnlySpan<char> reference)
+    {
+        int dash = reference.IndexOf('-');
+        ReadOnlySpan<char> variable = dash < 0 ? reference : reference[..dash];
+        bool replacesEmpty = dash >= 0 && variable.EndsWith(':');
+        string? value = variables.GetValueOrDefault((replacesEmpty ? variable[..^1] : variable).ToString()).Value;
+        bool hasDefault = dash > 0 && !variable.ContainsAny('?', '+') && !reference.ContainsAny('$', '\\');
+        if (hasDefault && (value is null || (replacesEmpty && value.Length == 0)))
+        {
+            file.Warn(line, name, "gets the default of its ${...}, because the environment is not read");
+            return reference[(dash + 1)..].ToString();
+        }
+
+        if (value is null || (dash >= 0 && !hasDefault))
         {
             file.Reject(
-                line, name, "contains ${...}, which is not expanded; write the value out, or single-quote it to keep the text");
+                line,
+                name,
+                "contains ${...} that is not an earlier variable of this file; write the value out, or single-quote it to keep it");
+            return "";
         }
-        else if (rest is ['$', var next, ..] && (char.IsAsciiLetter(next) || next is '_' or '$' or '('))
-        {
-            file.Warn(line, name, "contains a $, which is imported as text and not expanded");
-        }
+
+        // Each line can multiply the length of the one before it.
+        expandedCharacters += value.Length;
+        return expandedCharacters <= ImportFile.BytesMax
+            ? value
+            : throw new ImportSyntaxException(
+                line, $"the variables expand to more than {ImportFile.BytesMax >> 20} MiB; write the values out");
     }
 }

@@ -11,41 +11,6 @@ internal static class ExportParser
     private const string NotConsul = "expected the output of 'consul kv export', an array of objects with \"key\" and \"value\"";
     private const string NotEtcd = "expected the output of 'etcdctl get -w json', an object with \"header\" and \"kvs\"";
 
-    /// <summary>Returns the format of a JSON export, or null for any other JSON.</summary>
-    internal static ImportFormat? Detect(ReadOnlySpan<byte> text)
-    {
-        var json = new JsonCursor(text);
-        JsonTokenType root = json.Next();
-        if (root != JsonTokenType.StartObject)
-        {
-            return root == JsonTokenType.StartArray ? ImportFormat.Consul : null;
-        }
-
-        // Tools such as jq reorder or drop properties, so either of two fields that only etcd writes is enough.
-        while (json.NextProperty() is { } name and ("header" or "kvs" or "count" or "more"))
-        {
-            JsonCursor inner = json;
-            if (name == "kvs" && inner.Token == JsonTokenType.StartArray)
-            {
-                inner.Next();
-            }
-
-            for (bool isObject = inner.Token == JsonTokenType.StartObject;
-                isObject && inner.NextProperty() is { } field;
-                inner.Skip())
-            {
-                if (field is "raft_term" or "mod_revision")
-                {
-                    return ImportFormat.Etcd;
-                }
-            }
-
-            json.Skip();
-        }
-
-        return null;
-    }
-
     internal static void ParseConsul(ReadOnlySpan<byte> text, ImportFile file)
     {
         var json = new JsonCursor(text);

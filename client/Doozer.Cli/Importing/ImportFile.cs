@@ -13,6 +13,7 @@ internal enum ImportFormat
     Env,
     Consul,
     Etcd,
+    Azure,
 }
 
 /// <summary>One key of an input file.</summary>
@@ -35,7 +36,7 @@ internal sealed class ImportFile(ImportFormat format)
     internal const int DepthMax = 64;
 
     private readonly List<ImportEntry> entries = [];
-    private readonly Dictionary<string, (int Line, string Key, int Count)> warnings = [];
+    private readonly Dictionary<string, (int Line, string? Key, int Count)> warnings = [];
     private int keys;
     private long keyCharacters;
 
@@ -46,12 +47,19 @@ internal sealed class ImportFile(ImportFormat format)
         ["env"] = ImportFormat.Env,
         ["consul"] = ImportFormat.Consul,
         ["etcd"] = ImportFormat.Etcd,
+        ["azure"] = ImportFormat.Azure,
     };
 
     /// <summary>Whether the keys are .NET configuration keys, and the values text.</summary>
-    internal bool HoldsSettings => format is ImportFormat.AppSettings or ImportFormat.Env;
+    internal bool HoldsSettings => format is ImportFormat.AppSettings or ImportFormat.Env or ImportFormat.Azure;
 
     internal IReadOnlyList<ImportEntry> Entries => entries;
+
+    /// <summary>Settings that are null. A file cannot hold null, so the store must not have them.</summary>
+    internal List<string> NullKeys { get; } = [];
+
+    /// <summary>Settings whose value is not in the input. Their stored value is never pruned.</summary>
+    internal List<string> ExternalKeys { get; } = [];
 
     /// <summary>Keys that cannot be imported. Parsing continues after one, so that the user sees them all at once.</summary>
     internal List<(int Line, string Text)> Problems { get; } = [];
@@ -62,8 +70,11 @@ internal sealed class ImportFile(ImportFormat format)
         + (warning.Value.Count > 1 ? $" (and {warning.Value.Count - 1} more like it)" : ""));
 
     /// <summary>Parses a file, detecting its encoding and, unless given, its format.</summary>
+    /// <param name="input">The file's content.</param>
+    /// <param name="format">The format, or null to detect it.</param>
+    /// <param name="labels">The value of <c>--label</c>.</param>
     /// <exception cref="CommandException">The file is malformed or exceeds a limit.</exception>
-    internal static ImportFile Parse(ReadOnlyMemory<byte> input, ImportFormat? format = null)
+    internal static ImportFile Parse(ReadOnlyMemory<byte> input, ImportFormat? format = null, string? labels = null)
     {
         ReadOnlySpan<byte> text = InputText.Read(input).Span;
         if (text.Trim(" \t\r\n"u8).IsEmpty)
@@ -71,8 +82,21 @@ internal sealed class ImportFile(ImportFormat format)
             throw new CommandException("the input is empty; nothing was written");
         }
 
-        format ??= Detect(text);
+        string? doubt = null;
+        format ??= FormatDetector.Detect(text, out doubt);
+        if (labels is not null && format != ImportFormat.Azure)
+        {
+            throw new CommandException(
+                "--label applies only to an Azure App Configuration export, and the input is not read as one; "
+                + "remove --label, or add --format azure");
+        }
+
         var file = new ImportFile(format.Value);
+        if (doubt is not null)
+        {
+            file.Warn(1, null, doubt);
+        }
+
         switch (format)
         {
             case ImportFormat.AppSettings:
@@ -84,6 +108,9 @@ internal sealed class ImportFile(ImportFormat format)
             case ImportFormat.Consul:
                 ExportParser.ParseConsul(text, file);
                 break;
+            case ImportFormat.Azure:
+                AzureParser.Parse(text, labels, file);
+                break;
             default:
                 ExportParser.ParseEtcd(text, file);
                 break;
@@ -93,7 +120,8 @@ internal sealed class ImportFile(ImportFormat format)
     }
 
     /// <summary>Formats a remark about a key. It never includes the value, which may be a password.</summary>
-    internal static string Describe(int line, string key, string text) => $"line {line}: '{ServerError.Printable(key)}' {text}";
+    internal static string Describe(int line, string? key, string text) =>
+        key is null ? $"line {line}: {text}" : $"line {line}: '{ServerError.Printable(key)}' {text}";
 
     internal static ImportSyntaxException TooManyKeys(int line) =>
         new(line, $"the limit of {KeysMax} keys or {BytesMax >> 20} MiB of key names is exceeded; split the file");
@@ -107,13 +135,20 @@ internal sealed class ImportFile(ImportFormat format)
     internal void AddSetting(int line, string key, string text) =>
         Add(line, key, UnsafeByteOperations.UnsafeWrap(SettingFormat.ValueOf(text)));
 
+    internal void AddNull(int line, string key)
+    {
+        Count(line, key);
+        NullKeys.Add(key);
+        Warn(line, key, "is null or {}, which a file cannot hold; applications get their default or an earlier source's value");
+    }
+
     internal void Reject(int line, string key, string problem)
     {
         Count(line, key);
         Problems.Add((line, Describe(line, key, problem)));
     }
 
-    internal void Warn(int line, string key, string warning) =>
+    internal void Warn(int line, string? key, string warning) =>
         warnings[warning] = warnings.TryGetValue(warning, out var first)
             ? first with { Count = first.Count + 1 }
             : (line, key, 1);
@@ -129,11 +164,4 @@ internal sealed class ImportFile(ImportFormat format)
             throw TooManyKeys(line);
         }
     }
-
-    private static ImportFormat Detect(ReadOnlySpan<byte> text) => text.TrimStart(" \t\r\n"u8) switch
-    {
-        [(byte)'{' or (byte)'[', ..] or [(byte)'/', (byte)'/' or (byte)'*', ..] =>
-            ExportParser.Detect(text) ?? ImportFormat.AppSettings,
-        _ => ImportFormat.Env,
-    };
 }

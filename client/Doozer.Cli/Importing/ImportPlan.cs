@@ -11,12 +11,19 @@ namespace Doozer.Cli.Importing;
 /// <param name="Old">Its current value; null if it does not exist.</param>
 internal sealed record ImportChange(string Path, ByteString Value, ByteString? Old);
 
+/// <summary>A file in the store, as an import read it.</summary>
+/// <param name="Path">The file.</param>
+/// <param name="Value">Its value.</param>
+/// <param name="Revision">Its revision.</param>
+/// <param name="IsDeletable">False for control files, ephemeral files and files outside the directory.</param>
+internal sealed record ExistingFile(string Path, ByteString Value, long Revision, bool IsDeletable);
+
 /// <summary>Compares an input file with the store and decides what to write. It does no I/O.</summary>
 internal sealed class ImportPlan
 {
     private readonly ImportFile file;
     private readonly string prefix;
-    private readonly Dictionary<string, ByteString> stored = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, ExistingFile> stored = new(StringComparer.Ordinal);
     private readonly Dictionary<string, ImportEntry> targets = new(StringComparer.Ordinal);
     private readonly List<(int Line, string Text)> problems;
 
@@ -24,19 +31,21 @@ internal sealed class ImportPlan
     /// <param name="prefix">The directory to import into.</param>
     /// <param name="existing">The files in and above <see cref="ScopeOf"/>.</param>
     /// <param name="valueBytesMax">The cluster's limit for a value.</param>
-    internal ImportPlan(ImportFile file, string prefix, IEnumerable<TreeFile> existing, int valueBytesMax)
+    /// <param name="prune">Whether to delete the files below the prefix that the input does not have.</param>
+    internal ImportPlan(ImportFile file, string prefix, IEnumerable<ExistingFile> existing, int valueBytesMax, bool prune = false)
     {
         (this.file, this.prefix, problems) = (file, prefix, [.. file.Problems]);
-        foreach (TreeFile one in existing)
+        foreach (ExistingFile one in existing)
         {
-            stored[one.Path] = one.Value;
+            stored[one.Path] = one;
         }
 
         PlaceEntries(valueBytesMax);
+        FindDeletions(prune);
         FindOverlaps();
         foreach ((string path, ImportEntry entry) in targets)
         {
-            ByteString? old = stored.GetValueOrDefault(path);
+            ByteString? old = stored.GetValueOrDefault(path)?.Value;
             if (old is null || !IsSame(old, entry.Value))
             {
                 Changes.Add(new(path, entry.Value, old));
@@ -49,6 +58,9 @@ internal sealed class ImportPlan
         [.. problems.OrderBy(problem => problem.Line).Select(problem => problem.Text).Distinct()];
 
     internal List<ImportChange> Changes { get; } = [];
+
+    /// <summary>The files to delete, because their setting is null or they are pruned.</summary>
+    internal List<ExistingFile> Deletions { get; } = [];
 
     /// <summary>The number of keys that already have their value.</summary>
     internal int Unchanged => targets.Count - Changes.Count;
@@ -75,6 +87,24 @@ internal sealed class ImportPlan
         }
 
         return DoozerPath.IsValid(scope) ? scope : prefix;
+    }
+
+    /// <summary>
+    /// Returns the writes in their order. Files that are in the way of a new one are deleted first and all others last, so that
+    /// an import of several transactions lacks as few settings as possible in between.
+    /// </summary>
+    internal List<TreeEdit> ToEdits(bool overwrite)
+    {
+        HashSet<string> newDirectories = [.. Changes.SelectMany(change => AncestorsOf(change.Path))];
+        HashSet<string> oldDirectories = [.. Deletions.SelectMany(old => AncestorsOf(old.Path))];
+        ILookup<bool, TreeEdit> deletions = Deletions.ToLookup(
+            old => newDirectories.Contains(old.Path) || AncestorsOf(old.Path).Any(targets.ContainsKey),
+            old => new TreeEdit(old.Path, null, old.Revision));
+
+        // A path that is still a directory when the conditions are checked does not count as missing.
+        IEnumerable<TreeEdit> writes = Changes.Select(change => new TreeEdit(
+            change.Path, change.Value, overwrite || oldDirectories.Contains(change.Path) ? null : DoozerRevision.Missing));
+        return [.. deletions[true], .. writes, .. deletions[false]];
     }
 
     /// <summary>Returns the directories above a path, nearest first, without the root.</summary>
@@ -136,6 +166,23 @@ internal sealed class ImportPlan
                 Reject(entry, problem);
             }
         }
+    }
+
+    /// <summary>Moves the files to delete out of the stored ones, so that they overlap with nothing.</summary>
+    private void FindDeletions(bool prune)
+    {
+        var nulls = new HashSet<string>(file.NullKeys, StringComparer.OrdinalIgnoreCase);
+        var external = new HashSet<string>(file.ExternalKeys, StringComparer.OrdinalIgnoreCase);
+        foreach (ExistingFile old in stored.Values.Where(old => old.IsDeletable && !targets.ContainsKey(old.Path)))
+        {
+            string key = SettingFormat.KeyOf(prefix, old.Path);
+            if (nulls.Contains(key) || (prune && !external.Contains(key)))
+            {
+                Deletions.Add(old);
+            }
+        }
+
+        Deletions.ForEach(old => stored.Remove(old.Path));
     }
 
     /// <summary>Finds each path that would have to be both a file and a directory.</summary>

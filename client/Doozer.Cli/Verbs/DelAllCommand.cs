@@ -90,9 +90,10 @@ internal sealed class DelAllCommand : Verb
         context.Output.Write(string.Create(CultureInfo.InvariantCulture, $"deleted {deleted} file{plural}{gone}{kept}\n"));
         if (files.Count > 0)
         {
+            string program = context.Options.Program;
             context.Console.WriteError(string.Create(
                 CultureInfo.InvariantCulture,
-                $"to restore them: {context.Options.Program} -r {revision} dump '{context.Path}' | {context.Options.Program} load"));
+                $"to restore them: {program} -r {revision} dump {CommandHint.Quote(context.Path)} | {program} load"));
         }
 
         return ExitCode.Success;

@@ -21,7 +21,7 @@ internal sealed class ImportCommand : Verb
 
     internal override string Arguments => "<file>";
 
-    internal override string Summary => "import appsettings.json, .env, or a Consul or etcd export";
+    internal override string Summary => "import appsettings.json, .env, or an Azure, Consul or etcd export";
 
     internal override string Details => $$"""
         Imports the keys of a local file, or of standard input if <file> is -. The format
@@ -29,13 +29,16 @@ internal sealed class ImportCommand : Verb
 
           doozer import appsettings.json --prefix /config/shop
           doozer import .env --prefix /config/shop
+          az appconfig kv list -n NAME --all | doozer import - --prefix /config/shop --label prod
           consul kv export | doozer import -
           etcdctl get --prefix '' -w json | doozer import -
 
           --prefix PATH  the directory to import into (default /)
-          --format NAME  appsettings, env, consul or etcd, instead of detecting it
+          --format NAME  appsettings, env, azure, consul or etcd, instead of detecting it
+          --label LIST   the labels of an Azure export in rising priority; \0 means no label
           --dry-run      print the differences (- old value, + new value); write nothing
           --overwrite    replace files that have a different value
+          --prune        delete the files below --prefix that the input does not have
 
         Settings get the keys and values that .NET gives them: Prices:Discount, or
         Prices__Discount in .env, becomes /config/shop/Prices/Discount. An application reads
@@ -43,14 +46,15 @@ internal sealed class ImportCommand : Verb
 
           builder.Configuration.AddDoozer("doozer:?ca=127.0.0.1:8046", "/config/shop");
 
-        JSON null and {} are skipped. Variables in .env are not expanded. Values from Consul
-        and etcd are imported byte for byte; etcd keys with a lease are skipped. Characters
-        that a path cannot contain are percent-encoded: 'My Key' becomes My%20Key.
+        JSON null and {} create no file, and delete a stored value with --overwrite. In .env,
+        ${NAME} expands to an earlier variable of the file, never to the environment's. Values
+        from Consul and etcd are imported byte for byte; etcd keys with a lease are skipped.
+        Characters that a path cannot contain are percent-encoded: 'My Key' becomes My%20Key.
 
-        The whole file is checked first, and every problem is listed. An import never
-        deletes. Up to {{BatchWriter.FilesMax}} changes ({{OverwritesMax}} with --overwrite) that total at most the cluster's
-        value limit (1 MiB by default), paths included, are one transaction. A larger import
-        takes several; if it is interrupted, run it again.
+        The whole file is checked first, and every problem is listed. Up to {{BatchWriter.FilesMax}} changes that
+        total at most the cluster's value limit (1 MiB by default), paths included, are one
+        transaction; with --overwrite, {{OverwritesMax}} are, and a deletion counts as two. A larger
+        import takes several; if it is interrupted, run it again.
 
         Limits: {{ImportFile.BytesMax >> 20}} MiB, {{ImportFile.KeysMax}} keys, {{ImportFile.DepthMax}} levels of nesting.
 
@@ -60,7 +64,7 @@ internal sealed class ImportCommand : Verb
         """;
 
     internal override IEnumerable<Option> OptionsOf(Options options) =>
-        [options.Prefix, options.Format, options.DryRun, options.Overwrite];
+        [options.Prefix, options.Format, options.Label, options.DryRun, options.Overwrite, options.Prune];
 
     internal override async Task<int> RunAsync(VerbContext context, CancellationToken cancellationToken)
     {
@@ -69,28 +73,37 @@ internal sealed class ImportCommand : Verb
             : ImportFile.Formats.TryGetValue(name, out ImportFormat known) ? known
             : throw new UsageException(
                 $"{Name}: unknown format \"{name}\": use one of {string.Join(", ", ImportFile.Formats.Keys)}", Name);
-        var file = ImportFile.Parse((await ReadInputAsync(context, cancellationToken)).Memory, format);
+        bool prune = context.Options.Prune;
+        if (prune && prefix == DoozerPath.Root)
+        {
+            throw new UsageException($"{Name}: --prune would delete every application's files; add --prefix PATH", Name);
+        }
+
+        var file = ImportFile.Parse((await ReadInputAsync(context, cancellationToken)).Memory, format, context.Options.Label);
 
         using Session session = await context.OpenSessionAsync(cancellationToken);
         int bytesMax = await session.GetBytesMaxAsync(cancellationToken);
-        List<TreeFile> stored = await ReadStoreAsync(session, ImportPlan.ScopeOf(file, prefix), cancellationToken);
-        var plan = new ImportPlan(file, prefix, stored, bytesMax);
+        string scope = prune ? prefix : ImportPlan.ScopeOf(file, prefix);
+        var plan = new ImportPlan(file, prefix, await ReadStoreAsync(session, scope, cancellationToken), bytesMax, prune);
         Check(context, file, plan);
 
         int replaced = plan.Changes.Count(change => change.Old is not null);
         string counts = $"{plan.Changes.Count - replaced} new, {replaced} changed, {plan.Unchanged} unchanged";
+        if (prune || plan.Deletions.Count > 0)
+        {
+            counts += $", {plan.Deletions.Count} deleted";
+        }
+
         if (context.Options.DryRun)
         {
             await PrintDifferencesAsync(context.Output, plan, cancellationToken);
-            string hint = replaced > 0 && !context.Options.Overwrite ? "; needs --overwrite" : "";
+            string hint = FindConflicts(context.Options, plan).Count > 0 ? "; needs --overwrite" : "";
             context.Output.Write($"dry run for {prefix}: {counts}{hint}\n");
         }
         else
         {
-            await new BatchWriter(session, bytesMax, context.Console).WriteAsync(
-                plan.Changes.ConvertAll(change => new TreeFile(change.Path, change.Value)),
-                context.Options.Overwrite,
-                cancellationToken);
+            await new BatchWriter(session, bytesMax, context.Console)
+                .WriteAsync(plan.ToEdits(context.Options.Overwrite), cancellationToken);
             context.Output.Write($"imported into {prefix}: {counts}\n");
         }
 
@@ -119,23 +132,23 @@ internal sealed class ImportCommand : Verb
     /// <summary>
     /// Reads the files below a directory, or else the file that stands where the directory or an ancestor would be.
     /// </summary>
-    private static async Task<List<TreeFile>> ReadStoreAsync(
+    private static async Task<List<ExistingFile>> ReadStoreAsync(
         Session session, string directory, CancellationToken cancellationToken)
     {
-        var files = new List<TreeFile>();
+        var files = new List<ExistingFile>();
         var snapshot = new SnapshotReader(session, DoozerPath.Combine(directory, "**"), DoozerRevision.Current);
         await foreach (SnapshotFile file in snapshot.ReadFilesAsync(cancellationToken))
         {
-            files.Add(new(file.Path, file.Value));
+            files.Add(new(file.Path, file.Value, file.Revision, IsDeletable: !TreeFile.IsClusterLocal(file)));
         }
 
         foreach (string path in files.Count > 0 ? [] : ImportPlan.AncestorsOf(directory).Prepend(directory))
         {
             // An access token may not cover an ancestor. If that one is a file, the first transaction fails instead.
             var stat = new Request { Verb = DoozerVerb.Stat, Path = path };
-            if (await session.SendAsync(stat, cancellationToken) is { HasErrCode: false, Rev: > 0 })
+            if (await session.SendAsync(stat, cancellationToken) is { HasErrCode: false, Rev: > 0 } found)
             {
-                files.Add(new(path, ByteString.Empty));
+                files.Add(new(path, ByteString.Empty, found.Rev, IsDeletable: false));
             }
         }
 
@@ -157,15 +170,29 @@ internal sealed class ImportCommand : Verb
                 $"the input has {problems.Count} problem{(problems.Count == 1 ? "" : "s")}; nothing was written");
         }
 
-        if (context.Options is { Overwrite: false, DryRun: false }
-            && plan.Changes.FindAll(change => change.Old is not null) is [var first, ..] all)
+        if (context.Options.Prune && file.Entries.Count == 0)
+        {
+            throw new CommandException(
+                "the input has no keys, so --prune would delete every file; nothing was written; "
+                + "check the input, or use 'doozer rm --recursive'");
+        }
+
+        if (!context.Options.DryRun && FindConflicts(context.Options, plan) is [var first, ..] all)
         {
             string more = all.Count > 1 ? $" (and {all.Count - 1} more)" : "";
             throw new CommandException(
-                $"{first.Path} exists with a different value{more}; nothing was written; "
+                $"{first} exists with a different value{more}; nothing was written; "
                 + "--dry-run shows the differences, and --overwrite applies them",
                 ExitCode.RevisionMismatch);
         }
+    }
+
+    /// <summary>Returns the files whose value the plan replaces, with another one or with null, although no option allows it.</summary>
+    private static List<string> FindConflicts(OptionValues options, ImportPlan plan)
+    {
+        IEnumerable<string> replaced = plan.Changes.Where(change => change.Old is not null).Select(change => change.Path);
+        IEnumerable<string> nulled = options.Prune ? [] : plan.Deletions.Select(old => old.Path);
+        return options.Overwrite ? [] : [.. replaced, .. nulled];
     }
 
     private static async Task PrintDifferencesAsync(OutputWriter output, ImportPlan plan, CancellationToken cancellationToken)
@@ -178,6 +205,12 @@ internal sealed class ImportCommand : Verb
             }
 
             DumpFormat.Write(output, $"+ {change.Path}", change.Value.Span);
+            await output.FlushIfLargeAsync(cancellationToken);
+        }
+
+        foreach (ExistingFile old in plan.Deletions)
+        {
+            DumpFormat.Write(output, $"- {old.Path}", old.Value.Span);
             await output.FlushIfLargeAsync(cancellationToken);
         }
     }

@@ -34,7 +34,8 @@ internal sealed class RmCommand : Verb
         string path = VerbContext.DirectoryOf(context.Path, Name);
         if (path == DoozerPath.Root)
         {
-            throw new CommandException("refusing to delete /; to delete every file, run: doozer delall --force '/**'");
+            throw new CommandException(
+                $"refusing to delete /; to delete every file, run: {context.Options.Program} delall --force '/**'");
         }
 
         using Session session = await context.OpenSessionAsync(cancellationToken);

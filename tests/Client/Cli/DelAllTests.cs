@@ -37,7 +37,8 @@ public sealed class DelAllTests : IAsyncLifetime
         long before = _host.Store.Current.Revision.Value;
         CommandResult deleted = await RunAsync("delall", "/app/**");
         Assert.Equal((0, "deleted 100 files; 1 stay, because they vanish with a lease ('doozer lease')\n"), (deleted.ExitCode, deleted.Output));
-        Assert.Equal($"to restore them: doozer -r {before} dump '/app/**' | doozer load\n", deleted.Error);
+        string program = $"doozer -a 'doozer:?ca={_host.Address}'";
+        Assert.Equal($"to restore them: {program} -r {before} dump '/app/**' | {program} load\n", deleted.Error);
         Assert.Equal("/other x\n", (await RunAsync("dump", "/**")).Output);
         Assert.Equal(100, (await RunAsync("-r", $"{before}", "dump", "/app/**")).Output.Count(character => character == '\n'));
 

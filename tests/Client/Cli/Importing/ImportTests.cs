@@ -27,7 +27,7 @@ public sealed class ImportTests : GatewayTest
     [InlineData("utf-8", "// shop\r\n{ \"Db\": { \"Host\": \"ü\", /* old */ }, }")]
     [InlineData("utf-16", "{\r\n\"Db:Host\": \"ü\"}\r\n")]
     [InlineData("utf-16", "# shop\r\n\r\nexport Db__Host = \"ü\" # comment")]
-    [InlineData("utf-16BE", "[{\"key\": \"Db/Host\", \"value\": \"w7w=\"}]")]
+    [InlineData("utf-16BE", "[{\"key\": \"Db/Host\", \"flags\": 0, \"value\": \"w7w=\"}]")]
     public async Task Import_SavedByEditors_MatchesCleanInput(string encoding, string text)
     {
         Encoding format = Encoding.GetEncoding(encoding);
@@ -46,6 +46,12 @@ public sealed class ImportTests : GatewayTest
     [InlineData(@"A=""C:\\temp\\new""", @"C:\temp\new")]
     [InlineData(@"A='C:\Users\tom\new'", @"C:\Users\tom\new")]
     [InlineData("A= # nothing", "")]
+    [InlineData(@"A='Joe\'s corner'", "Joe's corner")]
+    [InlineData(@"A='C:\data\' # comment", @"C:\data\")]
+    [InlineData("A: http://x?y=1", "http://x?y=1")]
+    [InlineData("HTTP_PROXY\nexport B # comment\nA=1", "1")]
+    [InlineData("B=x\nC=\nA=\"${B} ${C:-y} ${C-z}${D-w} \\${B} $B\"", "x y w ${B} $B")]
+    [InlineData("B='${C}'\nA=${B}/1", "${C}/1")]
     [InlineData("A=1\nA=x=y", "x=y")]
     public async Task Import_EnvValue_FollowsItsQuotes(string text, string expected)
     {
@@ -61,10 +67,18 @@ public sealed class ImportTests : GatewayTest
     [InlineData("{}\n{}", "line 2: invalid JSON")]
     [InlineData("{\"a\": \"\\ud800\"}", "line 1: a \\u escape")]
     [InlineData("[1]", "line 1: expected the output of 'consul kv export'")]
-    [InlineData("[{\"key\": \"a\", \"value\": \"hunter2!\"}]", "line 1: 'a' has a value that is not valid Base64")]
+    [InlineData("[{\"key\": \"a\", \"flags\": 0, \"value\": \"hunter2!\"}]", "line 1: 'a' has a value that is not valid Base64")]
+    [InlineData("[{\"key\": \"a\", \"value\": \"hunter2!\"}]", "the format is ambiguous")]
+    [InlineData("[{\"key\": \"Shop:Port\", \"value\": \"8080\"}]", "the format is ambiguous")]
+    [InlineData("{\"items\": [{\"key\": \"a\", \"value\": \"\", \"tags\": {}}], \"@nextLink\": \"/kv\"}", "is incomplete")]
+    [InlineData("hunter2", "neither JSON nor NAME=VALUE")]
+    [InlineData("Db:\n  Password: hunter2", "line 2: an indented 'NAME: VALUE' looks like nested YAML")]
+    [InlineData("A=hunter2$$", "line 1: 'A' contains $$")]
+    [InlineData("A=${PATH}", "not an earlier variable")]
+    [InlineData("A=${hunter2", "has ${ without }")]
     [InlineData("[{\"key\": \"a//b\", \"value\": \"\"}]", "line 1: 'a//b' has an empty name")]
     [InlineData("{\"header\": {\"raft_term\": 2}, \"kvs\": [], \"more\": true}", "line 1: the export is incomplete")]
-    [InlineData("A=1\nhunter2", "line 2: expected NAME=VALUE")]
+    [InlineData("A=1\nhunter2!", "line 2: expected NAME=VALUE")]
     [InlineData("A=1\nB=\"hunter2\nC=3", "line 2: the value of B has no closing \"")]
     [InlineData("A=${B}", "line 1: 'A' contains ${...}")]
     [InlineData("A=\"C:\\temp\"", "line 1: 'A' looks like a Windows path")]
@@ -168,6 +182,100 @@ public sealed class ImportTests : GatewayTest
         };
 
         Assert.Equal((1, "theirs"), ((await ImportAsync("a=ours")).ExitCode, TextAt("/a")));
+    }
+
+    [Theory]
+    [InlineData("""[{"key": "a", "value": "eA=="}]""", "/a")]
+    [InlineData("""{"items": [{"key": "a", "value": "x", "label": "A"}]}""", "/items/0/value")]
+    public async Task Import_AmbiguousButLikelyFormat_WarnsAndNamesTheOption(string text, string path)
+    {
+        CommandResult result = await ImportAsync(text);
+
+        Assert.Equal((0, "x"), (result.ExitCode, TextAt(path)));
+        Assert.Contains("--format azure", result.Error, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Import_NullHidesAStoredValue_NeedsOverwriteAndDeletesIt()
+    {
+        Store.Set("/c/shop/proxy", "http://dev");
+        Store.Set("/c/Db/Host", "db");
+        const string Text = """{"Shop": {"Proxy": null}, "Db": {}}""";
+
+        Assert.Equal((1, "http://dev"), ((await ImportAsync(Text, "--prefix", "/c")).ExitCode, TextAt("/c/shop/proxy")));
+        CommandResult result = await ImportAsync(Text, "--prefix", "/c", "--overwrite");
+
+        Assert.Equal("imported into /c: 0 new, 0 changed, 0 unchanged, 1 deleted\n", result.Output);
+        Assert.Equal((null, "db"), (TextAt("/c/shop/proxy"), TextAt("/c/Db/Host")));
+    }
+
+    [Fact]
+    public async Task Import_Prune_MakesTheDirectoryMatchInOneTransaction()
+    {
+        Array.ForEach(["/c/Flag", "/c/List/0", "/c/Old", "/c/Same", "/cc"], path => Store.Set(path, "1"));
+        const string Text = "Flag__On=2\nList=3\nSame=1";
+        Assert.EndsWith(
+            "- /c/Old 1\ndry run for /c: 2 new, 0 changed, 1 unchanged, 3 deleted\n",
+            (await ImportAsync(Text, "--prefix", "/c", "--prune", "--dry-run")).Output,
+            StringComparison.Ordinal);
+        int transactions = 0;
+        Store.OnWrite = _ =>
+        {
+            transactions++;
+            return Task.FromResult<Orleans.Doozer.Grains.WriteReply?>(null);
+        };
+
+        CommandResult result = await ImportAsync(Text, "--prefix", "/c", "--prune");
+
+        Assert.Equal((0, "", 1), (result.ExitCode, result.Error, transactions));
+        Assert.Equal("/c/Flag/On 2\n/c/List 3\n/c/Same 1\n/cc 1\n", (await RunAsync("dump", "/c**")).Output);
+    }
+
+    [Theory]
+    [InlineData("a=1", "/", 2)]
+    [InlineData("{}", "/c", 2)]
+    [InlineData("a=1", "/c", 1)]
+    public async Task Import_PruneOfRootOrByEmptyInputOrOfAModifiedFile_DeletesNothing(string text, string prefix, int exitCode)
+    {
+        Store.Set("/c/old", "1");
+        Store.OnWrite = _ =>
+        {
+            Store.Set("/c/old", "theirs");
+            return Task.FromResult<Orleans.Doozer.Grains.WriteReply?>(null);
+        };
+
+        Assert.Equal(exitCode, (await ImportAsync(text, "--prefix", prefix, "--prune")).ExitCode);
+        Assert.NotNull(TextAt("/c/old"));
+    }
+
+    [Theory]
+    [InlineData("[ITEMS]")]
+    [InlineData("""{"items": [ITEMS]}""")]
+    public async Task Import_AzureExport_LayersLabelsAndFollowsContentTypes(string envelope)
+    {
+        string text = envelope.Replace("ITEMS", """
+            {"key": "Port", "value": "8080", "label": "prod", "tags": {}},
+            {"key": "Port", "value": "80", "label": null},
+            {"key": "Port", "value": "81", "label": "dev"},
+            {"key": "Db", "value": "{\"Hosts\": [\"a\"]}", "contentType": "application/json"},
+            {"key": "Secret", "value": "{}", "content_type": "application/vnd.microsoft.appconfig.keyvaultref+json"},
+            {"key": ".appconfig.featureflag/A", "value": "{\"id\": \"A\", \"enabled\": true}", "content_type": "FLAG"},
+            {"key": ".appconfig.featureflag/B", "content_type": "FLAG", "value":
+              "{\"id\": \"B\", \"enabled\": true, \"conditions\": {\"client_filters\": [{\"name\": \"P\", \"parameters\": {\"V\": 5}}]}}"},
+            {"key": ".appconfig.featureflag/C", "value": "{\"id\": \"C\", \"variants\": [{\"name\": \"v\"}]}", "content_type": "FLAG"}
+            """.Replace("FLAG", "application/vnd.microsoft.appconfig.ff+json;charset=utf-8", StringComparison.Ordinal), StringComparison.Ordinal);
+        Store.Set("/c/Secret", "kept");
+
+        Assert.Contains(@"3 labels ('\0', 'dev', 'prod')", (await ImportAsync(text)).Error, StringComparison.Ordinal);
+        Assert.Contains("no key with the label 'test'", (await ImportAsync(text, "--label", "test")).Error, StringComparison.Ordinal);
+        Assert.Equal(0, (await ImportAsync(text, "--prefix", "/c", "--label", @"\0,prod", "--prune")).ExitCode);
+        Assert.Equal(
+            [
+                "/c/Db/Hosts/0 a", "/c/FeatureManagement/A True", "/c/FeatureManagement/B/EnabledFor/0/Name P",
+                "/c/FeatureManagement/B/EnabledFor/0/Parameters/V 5", "/c/Port 8080", "/c/Secret kept",
+                "/c/feature_management/feature_flags/0/id C", "/c/feature_management/feature_flags/0/variants/0/name v",
+            ],
+            (await RunAsync("dump", "/c/**")).Output.TrimEnd().Split('\n'));
     }
 
     [Fact]
