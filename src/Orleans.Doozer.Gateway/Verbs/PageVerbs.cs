@@ -30,7 +30,8 @@ internal static class PageVerbs
         var owner = listsLeases && session.Principal.AuthorizeRead(Glob.Parse(call.Path)) is not null
             ? session.Principal.Token
             : null;
-        if (Authorize(call, session.Principal, owner) is { } problem)
+        var problem = Authorize(call, session.Principal, owner);
+        if (problem is not null && !ReadsParent(call, session.Principal))
         {
             return problem;
         }
@@ -50,6 +51,12 @@ internal static class PageVerbs
 
         var path = new PathRequest(
             call.Path, read, call.HasAfter ? call.After : null, call.Limit, call.HasBefore ? call.Before : null);
+        if (problem is not null)
+        {
+            var (status, permitted) = await ParentVerbs.ReadAsync(session, path, isStat: call.Kind == ReadKind.Stat);
+            return Answer(status, permitted);
+        }
+
         switch (call.Kind)
         {
             case ReadKind.File:
@@ -86,6 +93,12 @@ internal static class PageVerbs
         ReadKind.Position => null,
         _ => Unsupported(),
     };
+
+    /// <summary>Determines whether a denied read can be answered with the part of a directory that a token may see.</summary>
+    private static bool ReadsParent(ReadCall call, Principal principal) =>
+        call.Kind is ReadKind.Stat or ReadKind.Names
+        && Enum.IsDefined((ReadConsistency)call.Consistency)
+        && principal.MayReadBelow(call.Path);
 
     private static Response Unsupported() =>
         ErrorResponses.Other("this node's version does not support this kind of READ; upgrade the nodes first");

@@ -36,7 +36,7 @@ internal static class ReadVerbs
         var path = request.Path ?? "";
         if (request.Session.Principal.AuthorizeRead(path)?.ToResponse() is { } refusal)
         {
-            return refusal;
+            return request.Session.Principal.MayReadBelow(path) ? await ParentVerbs.StatAsync(request, path) : refusal;
         }
 
         var stat = (await request.ReadAsync()).Stat(path);
@@ -53,7 +53,7 @@ internal static class ReadVerbs
 
         if (request.Session.Principal.AuthorizeList(path)?.ToResponse() is { } refusal)
         {
-            return refusal;
+            return request.Session.Principal.MayReadBelow(path) ? await ParentVerbs.GetDirAsync(request, path) : refusal;
         }
 
         var view = await request.ReadAsync();

@@ -41,7 +41,17 @@ internal static class Authorizer
         return isAllowed ? null : Deny(principal, "read all of", files.Pattern);
     }
 
-    /// <summary>Requires permission to list a directory.</summary>
+    /// <summary>
+    /// Determines whether an access token may read something below a directory. If it is denied the directory itself, it gets
+    /// the <see cref="PermittedTree"/> instead.
+    /// </summary>
+    public static bool MayReadBelow(this Principal principal, string directory) =>
+        DoozerPath.IsValid(directory) && principal.Readable.Any(pattern => PermittedTree.MayMatchBelow(pattern, directory));
+
+    /// <summary>Determines whether a path is one of an access token's own, which searches and watches may show.</summary>
+    public static bool Covers(this Principal principal, string path) => Matches(principal.Readable, path);
+
+    /// <summary>Requires permission to list every name in a directory.</summary>
     public static Denial? AuthorizeList(this Principal principal, string directory)
     {
         if (principal.Token is null)
