@@ -165,7 +165,8 @@ public sealed class ViewerHost : IAsyncDisposable
             services.AddLogging(logs => logs.AddFilter<OpenTelemetryLoggerProvider>(category: null, LogLevel.None));
         }
 
-        services.AddSingleton<TokenAuthenticator>().AddSingleton<AccessPolicy>().AddSingleton<KnownHosts>();
+        services.AddSingleton<TokenAuthenticator>().AddSingleton<TokenSessions>();
+        services.AddSingleton<AccessPolicy>().AddSingleton<KnownHosts>();
         services.AddSingleton<AuthenticationThrottle>().AddSingleton<AuditTrail>().AddSingleton<SessionRoutes>();
         services.AddSingleton<ReadBarrier>();
         services.AddSingleton<ReadRoutes>().AddSingleton<RecentChanges>().AddSingleton<HistoryRoutes>();

@@ -9,7 +9,7 @@ namespace Orleans.Doozer.Viewer.Access;
 /// permissions. It runs after routing and cookie authentication, and before every route handler.
 /// </summary>
 internal sealed class AccessGuard(
-    RequestDelegate next, AccessPolicy policy, KnownHosts hosts, IAntiforgery antiforgery)
+    RequestDelegate next, AccessPolicy policy, KnownHosts hosts, TokenSessions tokenSessions, IAntiforgery antiforgery)
 {
     private const string BearerScheme = "Bearer ";
 
@@ -32,12 +32,12 @@ internal sealed class AccessGuard(
         }
 
         var bearer = await FindBearerAsync(context);
-        var caller = bearer ?? SessionStore.FindCaller(context.User) ?? policy.Anonymous(context);
-        context.Features.Set(caller);
         var requirement = metadata?.GetMetadata<AccessRequirement>();
+        var caller = bearer ?? await tokenSessions.FindCallerAsync(context, requirement) ?? policy.Anonymous(context);
+        context.Features.Set(caller);
         var lacksSecret = requirement?.Level == AccessLevel.Write && caller.Session is null;
         await RequireSameOriginAsync(context, hasBearer: bearer is not null, lacksSecret);
-        if (caller.Token is not null && requirement is { AcceptsTokens: false })
+        if (requirement?.Accepts(caller) == false)
         {
             throw ViewerException.Forbidden(
                 "token",

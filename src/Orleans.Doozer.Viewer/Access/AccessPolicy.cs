@@ -42,15 +42,7 @@ internal sealed class AccessPolicy(
         : "start the node with DOOZER_SECRET or DOOZER_RWSECRET, then send the header 'Authorization: Bearer SECRET' with that "
             + "secret, or sign in with it in a browser";
 
-    /// <summary>Returns the level that a secret grants. Clients that send wrong secrets are throttled.</summary>
-    public async Task<AccessLevel> CheckSecretAsync(HttpContext context, string? secret)
-    {
-        var level = LevelOf(secret);
-        await ThrottleAsync(context, () => new(level != AccessLevel.None));
-        return level;
-    }
-
-    /// <summary>Authenticates a bearer secret or access token, with the same throttling. Returns null if it is unknown.</summary>
+    /// <summary>Authenticates a secret or an access token. Returns null if it is unknown, and throttles such clients.</summary>
     public async Task<Caller?> IdentifyAsync(HttpContext context, string text)
     {
         var level = LevelOf(text);
@@ -59,20 +51,13 @@ internal sealed class AccessPolicy(
         {
             if (caller is null && await tokens.FindAsync(context, text) is { } token)
             {
-                caller = new(LevelOfToken(token), null) { Secret = text, Token = token };
+                caller = Caller.OfToken(token, text, session: null);
             }
 
             return caller is not null;
         });
         return caller;
     }
-
-    private static AccessLevel LevelOfToken(Principal token) => token switch
-    {
-        { CanWrite: true } => AccessLevel.Write,
-        { CanRead: true } => AccessLevel.Read,
-        _ => AccessLevel.None,
-    };
 
     private async Task ThrottleAsync(HttpContext context, Func<ValueTask<bool>> isValid)
     {

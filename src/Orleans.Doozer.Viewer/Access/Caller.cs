@@ -20,11 +20,23 @@ internal enum AccessLevel
 /// <param name="Session">The session ID, or null without a session.</param>
 internal sealed record Caller(AccessLevel Level, string? Session)
 {
-    /// <summary>Gets the bearer secret or access token of a caller without a session, or null.</summary>
+    /// <summary>Gets the caller's access token, or the bearer secret of a caller without a session, or null.</summary>
     public string? Secret { get; init; }
 
     /// <summary>Gets the permissions of the caller's access token, or null without one.</summary>
     public Principal? Token { get; init; }
+
+    /// <summary>Creates the caller of an access token.</summary>
+    public static Caller OfToken(Principal token, string text, string? session)
+    {
+        var level = token switch
+        {
+            { CanWrite: true } => AccessLevel.Write,
+            { CanRead: true } => AccessLevel.Read,
+            _ => AccessLevel.None,
+        };
+        return new(level, session) { Secret = text, Token = token };
+    }
 }
 
 /// <summary>Endpoint metadata that specifies the access that a route requires.</summary>
@@ -42,7 +54,15 @@ internal sealed record AccessRequirement(AccessLevel Level)
     /// <summary>Open to every access token that can read something: metrics contain no paths or values.</summary>
     public static AccessRequirement ReadMetrics { get; } = new(AccessLevel.Read) { AcceptsTokens = true };
 
+    /// <summary>Requires read access, and accepts an access token only in a session. The route checks each subscription.</summary>
+    public static AccessRequirement Subscribe { get; } = new(AccessLevel.Read) { AcceptsTokenSessions = true };
+
     public bool AcceptsTokens { get; private init; }
+
+    private bool AcceptsTokenSessions { get; init; }
+
+    /// <summary>Determines whether the route accepts the kind of credential that a caller has.</summary>
+    public bool Accepts(Caller caller) => caller.Token is null || AcceptsTokens || (AcceptsTokenSessions && caller.Session is not null);
 }
 
 /// <summary>Endpoint metadata for health probes. They skip authentication and the host name check, because they reveal no store

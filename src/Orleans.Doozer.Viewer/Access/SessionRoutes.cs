@@ -39,7 +39,14 @@ internal sealed class SessionRoutes(
         }
 
         info = info with { Reason = state.Reason, Stores = [.. state.StoreNames] };
-        if (state.Find(StorePrefix.Of(context)) is not { } serving)
+        var serving = state.Find(StorePrefix.Of(context));
+        if (caller.Token is { } token)
+        {
+            info = info with { Token = token.Token, Feeds = [.. FeedAccess.NamesFor(token)], Stores = [.. state.StoreNames.Take(1)] };
+            serving = serving == state.Serving ? serving : null;
+        }
+
+        if (serving is null)
         {
             return info;
         }
@@ -72,20 +79,26 @@ internal sealed class SessionRoutes(
     private async Task<IResult> SignInAsync(HttpContext context)
     {
         var body = await ViewerJson.ReadAsync(context.Request, ViewerJson.Shapes.SignIn);
-        var level = await policy.CheckSecretAsync(context, body.Secret);
-        if (level == AccessLevel.None)
+        var secret = body.Secret ?? "";
+        if (await policy.IdentifyAsync(context, secret) is not { } known)
         {
             var message = policy.SecretsFor(AccessLevel.Read) is { Length: > 0 } names
-                ? $"wrong secret; enter this node's {names}"
+                ? $"wrong secret or unknown access token; enter an access token, or this node's {names}"
                 : "this node has no secret; start it with DOOZER_RWSECRET or DOOZER_ROSECRET";
             throw new ViewerException(StatusCodes.Status401Unauthorized, "signIn", message);
         }
 
-        var principal = SessionStore.CreatePrincipal(level);
+        if (known.Level == AccessLevel.None)
+        {
+            throw ViewerException.Forbidden(
+                "token", "this access token may not read anything; give it permissions with 'doozer access change'");
+        }
+
+        var principal = SessionStore.CreatePrincipal(known.Level, known.Token is null ? null : secret);
         await context.SignInAsync(principal);
         context.User = principal;
-        var caller = SessionStore.FindCaller(principal)!;
-        if (policy.RegisterRevocation(body.Secret!, () => sessions.End(caller.Session!)) is { } registration)
+        var caller = known with { Session = SessionStore.IdOf(principal) };
+        if (known.Token is null && policy.RegisterRevocation(secret, () => sessions.End(caller.Session!)) is { } registration)
         {
             sessions.GetExpiryToken(caller.Session!).Register(registration.Dispose);
         }

@@ -11,26 +11,34 @@ internal sealed class SessionStore(DoozerViewerOptions options, TimeProvider tim
 {
     public const int MaxSessions = 1000;
     private const int IdBytes = 32;
+    private const string TokenClaim = "token";
     private readonly Lock _lock = new();
     private readonly Dictionary<string, Session> _sessions = new(StringComparer.Ordinal);
     private readonly Queue<string> _order = new();
 
     /// <summary>Creates the principal for a new session, with an unguessable ID and an access level.</summary>
-    public static ClaimsPrincipal CreatePrincipal(AccessLevel level)
+    /// <param name="level">The access level at sign-in.</param>
+    /// <param name="token">The access token that was used, if any. It stays on the server.</param>
+    public static ClaimsPrincipal CreatePrincipal(AccessLevel level, string? token = null)
     {
         var name = Convert.ToHexString(RandomNumberGenerator.GetBytes(IdBytes));
         Claim[] claims = [new(ClaimTypes.NameIdentifier, name), new(ClaimTypes.Role, level.ToString())];
-        return new(new ClaimsIdentity(claims, SessionHandler.SchemeName));
+        return new(new ClaimsIdentity(token is null ? claims : [.. claims, new(TokenClaim, token)], SessionHandler.SchemeName));
     }
 
-    /// <summary>Returns the caller of a principal's session, or null without a session.</summary>
+    /// <summary>Returns the caller of a session that was opened with a secret, or null for any other principal.</summary>
     public static Caller? FindCaller(ClaimsPrincipal principal) =>
-        IdOf(principal) is { } name && Enum.TryParse<AccessLevel>(principal.FindFirstValue(ClaimTypes.Role), out var level)
+        IdOf(principal) is { } name
+        && TokenOf(principal) is null
+        && Enum.TryParse<AccessLevel>(principal.FindFirstValue(ClaimTypes.Role), out var level)
             ? new(level, name)
             : null;
 
     /// <summary>Returns a principal's session ID.</summary>
     public static string? IdOf(ClaimsPrincipal principal) => principal.FindFirstValue(ClaimTypes.NameIdentifier);
+
+    /// <summary>Returns the access token with which a session was opened, or null.</summary>
+    public static string? TokenOf(ClaimsPrincipal principal) => principal.FindFirstValue(TokenClaim);
 
     /// <summary>Starts a session.</summary>
     public void Begin(ClaimsPrincipal principal)

@@ -15,9 +15,35 @@ internal static class TokenAuthorization
     public static void RequireRead(this HttpContext context, Glob files) =>
         Require(CallerOf(context).Token?.AuthorizeRead(files));
 
-    /// <exception cref="ViewerException">The token does not allow listing the directory.</exception>
-    public static void RequireList(this HttpContext context, string directory) =>
-        Require(CallerOf(context).Token?.AuthorizeList(directory));
+    /// <summary>
+    /// Authorizes a search. A person's session finds the files that its token may read. A program is refused instead, because it
+    /// could take a partial result for a complete one.
+    /// </summary>
+    /// <returns>The token whose files alone may be shown, or null if all matches may.</returns>
+    /// <exception cref="ViewerException">A bearer token does not allow reading every file that the pattern matches.</exception>
+    public static Principal? RequireSearch(this HttpContext context, Glob files)
+    {
+        var caller = CallerOf(context);
+        if (caller.Token?.AuthorizeRead(files) is not { } denial)
+        {
+            return null;
+        }
+
+        Require(caller.Session is null ? denial : null);
+        return caller.Token;
+    }
+
+    /// <summary>Determines whether a search that is limited to a token's files, or not at all, shows a path.</summary>
+    public static bool Shows(this Principal? token, string path) => token?.Covers(path) ?? true;
+
+    /// <exception cref="ViewerException">The token does not allow reading anything in the directory.</exception>
+    public static void RequireList(this HttpContext context, string directory)
+    {
+        if (CallerOf(context).Token is { } token && !token.MayReadBelow(directory))
+        {
+            Require(token.AuthorizeList(directory));
+        }
+    }
 
     public static Caller CallerOf(HttpContext context) => context.Features.GetRequiredFeature<Caller>();
 

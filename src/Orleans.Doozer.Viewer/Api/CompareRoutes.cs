@@ -15,7 +15,7 @@ internal sealed class CompareRoutes(ViewerNode node, ReadBarrier barrier)
     public void Map(IEndpointRouteBuilder routes) =>
         routes.MapMethods("/api/compare", ApiRouting.ReadMethods, CompareAsync).WithMetadata(AccessRequirement.ReadFiles);
 
-    private async Task<IResult> CompareAsync(HttpContext context, string? path, long? revision, long? since)
+    private async Task<IResult> CompareAsync(HttpContext context, string? path, long? revision, long? since, bool? values)
     {
         var serving = node.Require(context);
         var directory = StoreReader.RequirePath(serving, path ?? DoozerPath.Root);
@@ -34,7 +34,7 @@ internal sealed class CompareRoutes(ViewerNode node, ReadBarrier barrier)
                 serving, $"revision {revision} is no longer in the history, which starts at revision {oldest}");
         }
 
-        var changed = new Dictionary<string, DoozerEntry?>(StringComparer.Ordinal);
+        var changed = new Dictionary<string, ChangedFile>(StringComparer.Ordinal);
         Revision? baseline = revision is { } wanted ? new Revision(wanted) : null;
         var (from, isShort) = await CollectAsync(serving, files, baseline, since, view, changed, context.RequestAborted);
 
@@ -44,19 +44,19 @@ internal sealed class CompareRoutes(ViewerNode node, ReadBarrier barrier)
             .Where(file => !ControlFiles.Contains(file.Key)
                 && view.LeaseOf(file.Key).IsNone
                 && baselineView?.LeaseOf(file.Key).IsNone != false)
-            .Where(file => !IsSame(file.Value, view.GetEntry(file.Key)))
+            .Where(file => !IsSame(file.Value.Was, view.GetEntry(file.Key)))
             .OrderBy(static file => file.Key, StringComparer.Ordinal)
             .ToList();
-        var listed = different.Take(FilesMax).Select(file => Describe(file.Key, file.Value, view.GetEntry(file.Key)));
+        var listed = different.Take(FilesMax).Select(file => Describe(file.Value, view.GetEntry(file.Key), values == true));
         return TypedResults.Json(
             new CompareReply(view.Revision.Value, directory, from.Value, different.Count, isShort ? true : null, [.. listed]),
             ViewerJson.Shapes.CompareReply);
     }
 
-    /// <summary>Collects each changed file's state before its first change.</summary>
+    /// <summary>Collects each changed file's state before its first change, and its last change.</summary>
     /// <returns>The baseline revision, and whether the history starts after the requested time.</returns>
     private static async Task<(Revision From, bool IsShort)> CollectAsync(
-        ServingNode serving, Glob files, Revision? from, long? since, StoreView view, Dictionary<string, DoozerEntry?> changed,
+        ServingNode serving, Glob files, Revision? from, long? since, StoreView view, Dictionary<string, ChangedFile> changed,
         CancellationToken cancellationToken)
     {
         var oldest = serving.Store.Status.OldestRevision;
@@ -71,7 +71,8 @@ internal sealed class CompareRoutes(ViewerNode node, ReadBarrier barrier)
                 if (first is not null || change.Time?.ToUnixTimeMilliseconds() > since)
                 {
                     first ??= new(change.Revision.Value - 1);
-                    changed.TryAdd(change.Path, change.Previous);
+                    var was = changed.TryGetValue(change.Path, out var earlier) ? earlier.Was : change.Previous;
+                    changed[change.Path] = new(was, change);
                 }
             }
         }
@@ -96,9 +97,18 @@ internal sealed class CompareRoutes(ViewerNode node, ReadBarrier barrier)
     private static bool IsSame(DoozerEntry? left, DoozerEntry? right) =>
         left is null ? right is null : right is not null && left.Value.Span.SequenceEqual(right.Value.Span);
 
-    private static FileDifference Describe(string path, DoozerEntry? was, DoozerEntry? now) => new(
-        path,
-        (was, now) switch { (null, _) => "created", (_, null) => "deleted", _ => "changed" },
-        was?.Revision.Value, was?.Value.Length, now?.Revision.Value, now?.Value.Length,
-        now?.Time?.ToUnixTimeMilliseconds(), now?.Author);
+    private static FileDifference Describe(ChangedFile file, DoozerEntry? now, bool includeValues)
+    {
+        var (was, last) = file;
+        return new(
+            last.Path,
+            (was, now) switch { (null, _) => "created", (_, null) => "deleted", _ => "changed" },
+            was?.Revision.Value, was?.Value.Length, now?.Revision.Value, now?.Value.Length,
+            last.Time?.ToUnixTimeMilliseconds(), last.Author, Preview(was), Preview(now));
+
+        ValuePreview? Preview(DoozerEntry? entry) =>
+            includeValues && entry is not null ? ValuePreview.Of(entry.Value.Span, ValuePreview.ListBytes) : null;
+    }
+
+    private readonly record struct ChangedFile(DoozerEntry? Was, DoozerEvent Last);
 }

@@ -22,6 +22,10 @@ internal sealed record SessionInfo
 
     public required string State { get; init; }
 
+    public string? Token { get; init; }
+
+    public IReadOnlyList<string>? Feeds { get; init; }
+
     public string? Reason { get; init; }
 
     public string? Node { get; init; }
@@ -48,11 +52,13 @@ internal sealed record SessionInfo
 internal sealed record SignIn(string? Secret);
 
 /// <summary>A child of a directory. Its kind is <c>file</c>, <c>directory</c> or <c>missing</c>.</summary>
-internal sealed record TreeEntry(string Name, string Kind, long? Revision = null, int? Length = null);
+internal sealed record TreeEntry(
+    string Name, string Kind, long? Revision = null, int? Length = null, string? Encoding = null, string? Value = null,
+    bool? Truncated = null);
 
 internal sealed record TreeReply(long At, string Path, int Count, bool More, IReadOnlyList<TreeEntry> Entries);
 
-internal sealed record FoundFile(string Path, long Revision, int Length);
+internal sealed record FoundFile(string Path, long Revision, int Length, string? Encoding, string? Value, bool? Truncated);
 
 internal sealed record FindReply(long At, string Glob, bool More, string? Next, IReadOnlyList<FoundFile> Files);
 
@@ -93,7 +99,8 @@ internal sealed record LeaseResult(string Lease, int LeftMs);
 
 /// <summary>A file that differs from the baseline. Its change is <c>created</c>, <c>changed</c> or <c>deleted</c>.</summary>
 internal sealed record FileDifference(
-    string Path, string Change, long? WasRevision, int? WasLength, long? Revision, int? Length, long? Time, string? Author);
+    string Path, string Change, long? WasRevision, int? WasLength, long? Revision, int? Length, long? Time, string? Author,
+    ValuePreview? Was, ValuePreview? Now);
 
 internal sealed record CompareReply(long At, string Path, long From, int Count, bool? Short, IReadOnlyList<FileDifference> Files);
 

@@ -3,7 +3,6 @@ using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;
 using Orleans.Doozer.Grains;
 using Orleans.Doozer.KeyStore;
-using Orleans.Doozer.Runtime.Access;
 using Orleans.Doozer.Runtime.Requests;
 using Orleans.Doozer.Security;
 using Orleans.Doozer.Viewer.Access;
@@ -92,10 +91,10 @@ internal sealed class HistoryRoutes(
         var serving = node.Require(context);
         var count = StoreReader.RequireLimit(limit, RecentChanges.DefaultLimit, RecentChanges.MaxLimit);
         var files = glob is null ? null : StoreReader.RequireGlob(glob);
-        context.RequireRead(files ?? Glob.Everything);
+        var token = context.RequireSearch(files ?? Glob.Everything);
         var view = await barrier.ReadLatestAsync(context, serving);
         var atLeast = ReadBarrier.IsStale(context) ? default : view.Revision;
-        var reply = await changes.ReadAsync(serving, files, count, atLeast, view.Revision, context.RequestAborted);
+        var reply = await changes.ReadAsync(serving, files, token, count, atLeast, view.Revision, context.RequestAborted);
         return TypedResults.Json(reply, ViewerJson.Shapes.ChangesReply);
     }
 
@@ -103,7 +102,7 @@ internal sealed class HistoryRoutes(
     {
         var serving = node.Require(context);
         var pattern = StoreReader.RequireGlob(glob ?? Glob.Everything.Pattern);
-        context.RequireRead(pattern);
+        var limitedTo = context.RequireSearch(pattern);
         var count = StoreReader.RequireLimit(limit, EventsPage, EventsMax);
         var timeout = wait is null or (>= 0 and <= WaitMax)
             ? TimeSpan.FromSeconds(wait ?? 0)
@@ -113,16 +112,20 @@ internal sealed class HistoryRoutes(
         var defaultFrom = wait is null ? oldest : at.Next;
         var first = from is { } wanted ? new Revision(Math.Max(wanted, 1)) : defaultFrom;
         var reply = await WaitAsync(serving, pattern.Pattern, first, timeout, count, context.RequestAborted);
-        if (TokenAuthorization.CallerOf(context) is { Token: not null, Secret: { } token })
+        if (TokenAuthorization.CallerOf(context) is { Token: not null, Secret: { } token } caller)
         {
             // The token may have been revoked meanwhile. The local state is at least as new as every event in the reply.
             var rights = tokens.Find(token, serving.Store.Current)
                 ?? throw ViewerException.Forbidden("token", AccessToken.Unknown);
-            TokenAuthorization.Require(rights.AuthorizeRead(pattern));
+            context.Features.Set(caller with { Token = rights });
+            limitedTo = context.RequireSearch(pattern);
         }
 
         var budget = BytesMax;
-        var events = reply.Events.Select(change => EventWriter.Describe(change, ref budget)).ToList();
+        var events = reply.Events
+            .Where(change => limitedTo.Shows(change.Path))
+            .Select(change => EventWriter.Describe(change, ref budget))
+            .ToList();
         var newest = reply.Events.Length > 0 ? Revision.Max(at, reply.Events[^1].Revision) : at;
         return TypedResults.Json(
             new EventsReply(newest.Value, oldest.Value, first.Value, reply.Next.Value, events), ViewerJson.Shapes.EventsReply);

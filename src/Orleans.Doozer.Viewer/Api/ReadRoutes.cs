@@ -3,6 +3,7 @@ using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;
 using Microsoft.Net.Http.Headers;
 using Orleans.Doozer.KeyStore;
+using Orleans.Doozer.Runtime.Access;
 using Orleans.Doozer.Runtime.Requests;
 using Orleans.Doozer.Viewer.Access;
 
@@ -23,54 +24,36 @@ internal sealed class ReadRoutes(ViewerNode node, ReadBarrier barrier)
     }
 
     private async Task<IResult> ListAsync(
-        HttpContext context, string? path, string? after, int? offset, int? limit, long? revision)
+        HttpContext context, string? path, string? after, int? offset, int? limit, long? revision, bool? values)
     {
         var serving = node.Require(context);
         var directory = StoreReader.RequirePath(serving, path ?? DoozerPath.Root);
         context.RequireList(directory);
         var view = await ReadAsync(context, serving, revision);
         var count = StoreReader.RequireLimit(limit, PageEntries, PageEntriesMax);
-        var stat = view.Stat(directory);
-        if (!stat.IsDirectory)
+        if (offset < 0 || (offset is not null && after is not null))
         {
-            throw ViewerException.NotFound(stat.IsFile
-                ? $"{directory} is a file, not a directory"
-                : $"{directory} does not exist at revision {view.Revision}");
+            throw ViewerException.BadRequest("the offset must be 0 or more, and cannot be used together with after");
         }
 
-        if (offset is { } skip)
-        {
-            if (skip < 0 || after is not null)
-            {
-                throw ViewerException.BadRequest("the offset must be 0 or more, and cannot be used together with after");
-            }
-
-            if (skip > 0)
-            {
-                // An offset past the end gives an empty page, because U+FFFF sorts after every name.
-                after = view.TryGetName(directory, skip - 1, out var before) ? before : "\uFFFF";
-            }
-        }
-
-        var page = view.List(directory, after, count);
-        var entries = page.Names.Select(name => StoreReader.Describe(view, directory, name)).ToList();
-        return TypedResults.Json(
-            new TreeReply(view.Revision.Value, directory, stat.Length, page.More, entries), ViewerJson.Shapes.TreeReply);
+        var reader = new DirectoryReader(view, TokenAuthorization.CallerOf(context).Token, values == true);
+        return TypedResults.Json(reader.List(directory, after, offset ?? 0, count), ViewerJson.Shapes.TreeReply);
     }
 
-    private async Task<IResult> FindAsync(HttpContext context, string? glob, string? after, int? limit, long? revision)
+    private async Task<IResult> FindAsync(
+        HttpContext context, string? glob, string? after, int? limit, long? revision, bool? values)
     {
         var serving = node.Require(context);
         var pattern = StoreReader.RequireGlob(glob);
-        context.RequireRead(pattern);
+        var token = context.RequireSearch(pattern);
         var view = await ReadAsync(context, serving, revision);
         var count = StoreReader.RequireLimit(limit, PageEntries, PageEntriesMax);
-        var reply = await SearchAsync(view, pattern, after, count, context.RequestAborted);
+        var reply = await SearchAsync(view, pattern, token, after, count, values == true, context.RequestAborted);
         return TypedResults.Json(reply, ViewerJson.Shapes.FindReply);
     }
 
     private static async Task<FindReply> SearchAsync(
-        StoreView view, Glob glob, string? after, int limit, CancellationToken cancellationToken)
+        StoreView view, Glob glob, Principal? token, string? after, int limit, bool includeValues, CancellationToken cancellationToken)
     {
         var files = new List<FoundFile>();
         var more = false;
@@ -82,7 +65,7 @@ internal sealed class ReadRoutes(ViewerNode node, ReadBarrier barrier)
                 await work.YieldAsync(cancellationToken);
             }
 
-            if (step is not { } file)
+            if (step is not { } file || !token.Shows(file.Path))
             {
                 continue;
             }
@@ -93,7 +76,8 @@ internal sealed class ReadRoutes(ViewerNode node, ReadBarrier barrier)
                 break;
             }
 
-            files.Add(new(file.Path, file.Revision.Value, file.Value.Length));
+            ValuePreview? value = includeValues ? ValuePreview.Of(file.Value.Span, ValuePreview.ListBytes) : null;
+            files.Add(new(file.Path, file.Revision.Value, file.Value.Length, value?.Encoding, value?.Value, value?.Truncated));
         }
 
         return new(view.Revision.Value, glob.Pattern, more, more ? files[^1].Path : null, files);

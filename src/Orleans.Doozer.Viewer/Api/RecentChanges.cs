@@ -1,4 +1,6 @@
+using Orleans.Doozer.Runtime.Access;
 using Orleans.Doozer.Runtime.Requests;
+using Orleans.Doozer.Viewer.Access;
 
 namespace Orleans.Doozer.Viewer.Api;
 
@@ -20,16 +22,19 @@ internal sealed class RecentChanges(TimeProvider time)
     /// <summary>Returns the newest change of each file.</summary>
     /// <param name="serving">The node.</param>
     /// <param name="files">The files to include, or null for all application files.</param>
+    /// <param name="token">The access token whose files alone are included, or null.</param>
     /// <param name="limit">The maximum number of files.</param>
     /// <param name="atLeast">The applied revision that the result must include; an older shared result is not used.</param>
     /// <param name="head">The revision that the request reads; later changes are omitted.</param>
     /// <param name="cancellationToken">Cancels the read.</param>
     public async Task<ChangesReply> ReadAsync(
-        ServingNode serving, Glob? files, int limit, Revision atLeast, Revision head, CancellationToken cancellationToken)
+        ServingNode serving, Glob? files, Principal? token, int limit, Revision atLeast, Revision head,
+        CancellationToken cancellationToken)
     {
-        if (files is not null)
+        if (files is not null || token is not null)
         {
-            return await ScanAsync(serving, head, files.Pattern, static _ => true, limit, cancellationToken);
+            bool IsWanted(string path) => token.Shows(path) && (files is not null || IsAppFile(path));
+            return await ScanAsync(serving, head, (files ?? Glob.Everything).Pattern, IsWanted, limit, cancellationToken);
         }
 
         var all = await _cache

@@ -112,13 +112,4 @@ internal static class StoreReader
             at, file.Path, file.Revision.Value, value.Length, value.Encoding, value.Value, value.Truncated,
             file.Time?.ToUnixTimeMilliseconds(), file.Author);
     }
-
-    /// <summary>Returns the JSON representation of a directory entry in a view.</summary>
-    public static TreeEntry Describe(StoreView view, string directory, string name)
-    {
-        var stat = view.Stat(DoozerPath.Combine(directory, name));
-        return stat.IsDirectory ? new(name, "directory", null, stat.Length)
-            : stat.IsFile ? new(name, "file", stat.Revision.Value, stat.Length)
-            : new(name, "missing");
-    }
 }

@@ -10,7 +10,14 @@ namespace Orleans.Doozer.Viewer.Api;
 /// <param name="Revision">The expected revision, or 0 if the file must not exist.</param>
 /// <param name="Value">The new value, or null to delete the file.</param>
 /// <param name="Lease">The lease to attach the file to.</param>
-internal sealed record FileChange(string Path, long Revision, ReadOnlyMemory<byte>? Value, LeaseId Lease = default);
+internal sealed record FileChange(string Path, long Revision, ReadOnlyMemory<byte>? Value, LeaseId Lease = default)
+{
+    /// <summary>
+    /// Gets whether the path is a directory that earlier changes empty. Conditions are checked before any change, so it has none.
+    /// The write still fails if another file remains in the directory.
+    /// </summary>
+    public bool ReplacesDirectory { get; init; }
+}
 
 /// <summary>Writes files with an atomic compare-and-swap: either all changes are applied, or none.</summary>
 internal static class StoreWriter
@@ -43,7 +50,9 @@ internal static class StoreWriter
     private static DoozerTransaction ToTransaction(
         IReadOnlyList<FileChange> changes, IEnumerable<(string Path, long Revision)> checks)
     {
-        var compares = changes.Select(static change => (change.Path, change.Revision)).Concat(checks)
+        var compares = changes.Where(static change => !change.ReplacesDirectory)
+            .Select(static change => (change.Path, change.Revision))
+            .Concat(checks)
             .Select(static seen => new DoozerCompare(seen.Path, CompareKind.At, new(seen.Revision)));
         var writes = changes.Select(static change => new DoozerWrite(
             change.Value is null ? WriteKind.Delete : WriteKind.Set, change.Path, change.Value ?? default, change.Lease));

@@ -12,6 +12,9 @@ internal readonly record struct ValuePreview(int Length, string Encoding, string
     /// <summary>The preview size for an event.</summary>
     public const int EventBytes = 1024;
 
+    /// <summary>The preview size for a row of a list.</summary>
+    public const int ListBytes = 100;
+
     private const string Text = "text";
     private const string Base64 = "base64";
     private const int MaxRuneBytes = 4;

@@ -155,7 +155,19 @@ internal sealed class WriteRoutes(ViewerNode node)
             changes.Add(new(path, file.Revision, previous?.Value));
         }
 
-        await WriteAllAsync(context, serving, changes, []);
+        await WriteAllAsync(context, serving, DeleteFirst(changes), []);
+    }
+
+    /// <summary>Orders the changes so that a file can replace a directory, and a directory a file.</summary>
+    private static List<FileChange> DeleteFirst(List<FileChange> changes)
+    {
+        var deletions = changes.FindAll(static change => change.Value is null);
+        var writes = changes.Where(static change => change.Value is not null).Select(write => write with
+        {
+            ReplacesDirectory = write.Revision == 0
+                && deletions.Exists(deletion => deletion.Path.StartsWith($"{write.Path}/", StringComparison.Ordinal)),
+        });
+        return [.. deletions, .. writes];
     }
 
     private static async Task WriteAllAsync(

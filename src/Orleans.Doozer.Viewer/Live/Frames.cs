@@ -4,7 +4,7 @@ namespace Orleans.Doozer.Viewer.Live;
 
 /// <summary>Any message that a page can send. http-api.md lists the fields of each message type.</summary>
 internal sealed record PageMessage(
-    string? Type, string? Id, string? Glob, long? From, string? Mode, string[]? Directories, string[]? On);
+    string? Type, string? Id, string? Glob, long? From, string? Mode, string[]? Directories, string[]? On, bool? Values);
 
 internal sealed record StateFrame(string Type, string State, long Revision, long OldestRevision, long Behind);
 

@@ -1,12 +1,13 @@
 using Orleans.Doozer.Grains;
+using Orleans.Doozer.Runtime.Access;
 
 namespace Orleans.Doozer.Viewer.Live;
 
 /// <summary>
 /// A page's position in the store's history. Events are not queued per page; they are read from the history when the page is
-/// ready for more, so a slow page costs only this cursor.
+/// ready for more, so a slow page costs only this cursor. With an access token, it skips the changes of other files.
 /// </summary>
-internal sealed class HistoryCursor(ServingNode serving, string glob, Revision next, TimeProvider time)
+internal sealed class HistoryCursor(ServingNode serving, string glob, Principal? token, Revision next, TimeProvider time)
 {
     private long _caughtUpAt = time.GetTimestamp();
     private long _progressSentAt = time.GetTimestamp();
@@ -48,7 +49,7 @@ internal sealed class HistoryCursor(ServingNode serving, string glob, Revision n
 
         Next = reply.Next;
         MeasureLag();
-        return reply.Events;
+        return token is null ? reply.Events : Array.FindAll(reply.Events, change => token.Covers(change.Path));
     }
 
     /// <summary>Moves the cursor forward or backward.</summary>

@@ -2,6 +2,7 @@ using System.Net.WebSockets;
 using System.Text.Json;
 using System.Threading.Channels;
 using Orleans.Doozer.Grains;
+using Orleans.Doozer.Runtime.Access;
 using Orleans.Doozer.Viewer.Api;
 using Orleans.Doozer.Viewer.Feeds;
 
@@ -12,14 +13,14 @@ namespace Orleans.Doozer.Viewer.Live;
 /// store's current state only after the previous send has completed, so frames never queue up.
 /// </summary>
 internal sealed class LiveConnection(
-    WebSocket socket, ServingNode serving, FeedPump feeds, SessionInfo hello, TimeSpan sendTimeout, TimeProvider time,
-    CancellationToken abort)
+    WebSocket socket, ServingNode serving, FeedPump feeds, SessionInfo hello, Principal? token, Func<bool> isAuthorized,
+    TimeSpan sendTimeout, TimeProvider time, CancellationToken abort)
 {
     private static readonly TimeSpan FrameInterval = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan StateInterval = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan LiveLag = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(5);
-    private readonly Subscriptions _subscriptions = new(serving, time);
+    private readonly Subscriptions _subscriptions = new(serving, token, time);
     private readonly Channel<ErrorFrame> _errors =
         Channel.CreateBounded<ErrorFrame>(new BoundedChannelOptions(16) { FullMode = BoundedChannelFullMode.DropWrite });
 
@@ -175,6 +176,12 @@ internal sealed class LiveConnection(
 
     private async Task SendFrameAsync(byte[] frame)
     {
+        // The check follows the read, so no frame has data from after a revocation. A state frame is due every second.
+        if (!isAuthorized())
+        {
+            throw new OperationCanceledException("the access token was changed or revoked");
+        }
+
         // Canceling a send aborts the socket, so a page that does not read must reconnect.
         using var timeout = CancellationTokenSource.CreateLinkedTokenSource(abort);
         timeout.CancelAfter(sendTimeout);

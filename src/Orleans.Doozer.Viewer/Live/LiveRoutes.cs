@@ -15,7 +15,7 @@ namespace Orleans.Doozer.Viewer.Live;
 internal sealed partial class LiveRoutes(
     DoozerViewerOptions options, ViewerNode node, AccessPolicy policy, SessionStore sessions, SessionRoutes session,
     ClusterFeed cluster, LockFeed locks, PaxosFeed paxos, Series series, TimeProvider time, IHostApplicationLifetime lifetime,
-    ILogger<LiveRoutes> logger)
+    TokenSessions tokenSessions, ILogger<LiveRoutes> logger)
 {
     private const int InvalidMessage = 4400;
     private const int SessionEnded = 4401;
@@ -23,7 +23,8 @@ internal sealed partial class LiveRoutes(
     private static readonly TimeSpan CloseTimeout = TimeSpan.FromSeconds(2);
     private int _sockets;
 
-    public void Map(IEndpointRouteBuilder routes) => routes.MapGet("/api/live", ServeAsync).WithMetadata(AccessRequirement.Read);
+    public void Map(IEndpointRouteBuilder routes) =>
+        routes.MapGet("/api/live", ServeAsync).WithMetadata(AccessRequirement.Subscribe);
 
     private async Task ServeAsync(HttpContext context)
     {
@@ -55,7 +56,8 @@ internal sealed partial class LiveRoutes(
     {
         // The source is not disposed, because the secret may be revoked as the page disconnects. It holds only memory.
         var revoked = new CancellationTokenSource();
-        using var registration = caller.Secret is { } secret ? policy.RegisterRevocation(secret, revoked.Cancel) : null;
+        using var registration =
+            caller is { Session: null, Secret: { } secret } ? policy.RegisterRevocation(secret, revoked.Cancel) : null;
         var sessionEnd = caller.Session is { } name ? sessions.GetExpiryToken(name) : revoked.Token;
         using var socket = await context.WebSockets.AcceptWebSocketAsync();
         using var end = CancellationTokenSource.CreateLinkedTokenSource(
@@ -65,13 +67,15 @@ internal sealed partial class LiveRoutes(
         using var abort = CancellationTokenSource.CreateLinkedTokenSource(context.RequestAborted);
         var feeds = new FeedPump(serving, cluster, locks, paxos, series, time);
         var connection = new LiveConnection(
-            socket, serving, feeds, session.Describe(context, caller, csrf: null), options.SendTimeout, time, abort.Token);
+            socket, serving, feeds, session.Describe(context, caller, csrf: null), caller.Token,
+            () => tokenSessions.IsUnchanged(caller, serving), options.SendTimeout, time, abort.Token);
         var sending = connection.SendAsync(end.Token);
         var receiving = connection.ReceiveAsync();
         await Task.WhenAny(sending, receiving);
         await end.CancelAsync();
+        var hasSamePermissions = tokenSessions.IsUnchanged(caller, serving);
         var code = sessionEnd.IsCancellationRequested ? SessionEnded
-            : serving.Stopped.IsCancellationRequested ? TryAgainLater
+            : serving.Stopped.IsCancellationRequested || !hasSamePermissions ? TryAgainLater
             : lifetime.ApplicationStopping.IsCancellationRequested ? (int)WebSocketCloseStatus.EndpointUnavailable
             : receiving.Exception?.InnerException is JsonException ? InvalidMessage
             : receiving.IsCompletedSuccessfully ? (int)WebSocketCloseStatus.NormalClosure

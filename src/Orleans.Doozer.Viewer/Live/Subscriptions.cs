@@ -1,9 +1,11 @@
 using System.Text.Json;
+using Orleans.Doozer.Runtime.Access;
+using Orleans.Doozer.Viewer.Access;
 
 namespace Orleans.Doozer.Viewer.Live;
 
 /// <summary>The subscriptions of one page. The receiving loop changes them, and the sending loop reads them.</summary>
-internal sealed class Subscriptions(ServingNode serving, TimeProvider time)
+internal sealed class Subscriptions(ServingNode serving, Principal? token, TimeProvider time)
 {
     private const int DirectoriesMax = 500;
     private const int WatchesMax = 8;
@@ -92,9 +94,8 @@ internal sealed class Subscriptions(ServingNode serving, TimeProvider time)
         {
             // Without a start revision, the subscription resumes from the position of the previous one.
             var next = message.From is { } from ? new Revision(Math.Max(from, 1)) : _tree?.Cursor.Next ?? NextRevision;
-            _tree = directories.Length == 0
-                ? null
-                : new TreeSource(serving, new HistoryCursor(serving, Glob.Everything.Pattern, next, time), directories);
+            var cursor = new HistoryCursor(serving, Glob.Everything.Pattern, token, next, time);
+            _tree = directories.Length == 0 ? null : new TreeSource(serving, cursor, directories, token, message.Values == true);
         }
 
         return null;
@@ -129,7 +130,7 @@ internal sealed class Subscriptions(ServingNode serving, TimeProvider time)
 
             var next = message.From is { } from ? new Revision(Math.Max(from, 1)) : NextRevision;
             _watches[id] = new WatchSource(
-                serving, new HistoryCursor(serving, glob.Pattern, next, time), id, isLatestOnly: message.Mode == "latest");
+                serving, new HistoryCursor(serving, glob.Pattern, token, next, time), id, isLatestOnly: message.Mode == "latest");
         }
 
         return null;
@@ -147,31 +148,21 @@ internal sealed class Subscriptions(ServingNode serving, TimeProvider time)
 
     private ErrorFrame? ApplyFeeds(PageMessage message)
     {
-        var feeds = FeedKinds.None;
-        foreach (var name in message.On ?? [])
+        var names = message.On ?? [];
+        if (Array.Exists(names, name => FeedAccess.KindOf(name) == FeedKinds.None))
         {
-            FeedKinds? kind = name switch
-            {
-                "cluster" => FeedKinds.Cluster,
-                "locks" => FeedKinds.Locks,
-                "paxos" => FeedKinds.Paxos,
-                "series" => FeedKinds.Series,
-                _ => null,
-            };
-            if (kind is null)
-            {
-                return Error(null, "badRequest", "the feeds must be cluster, locks, paxos or series");
-            }
-
-            feeds |= kind.Value;
+            return Error(null, "badRequest", "the feeds must be cluster, locks, paxos or series");
         }
 
+        string[] denied = token is null ? [] : [.. names.Except(FeedAccess.NamesFor(token))];
         lock (_lock)
         {
-            _feeds = feeds;
+            _feeds = names.Except(denied).Aggregate(FeedKinds.None, (feeds, name) => feeds | FeedAccess.KindOf(name));
         }
 
-        return null;
+        return denied.Length == 0
+            ? null
+            : Error(null, "token", $"the access token may not read the files behind these feeds: {string.Join(", ", denied)}");
     }
 
     private Revision NextRevision => serving.Store.Current.Revision.Next;

@@ -1,5 +1,5 @@
 using System.Text.Json;
-using Orleans.Doozer.KeyStore;
+using Orleans.Doozer.Runtime.Access;
 using Orleans.Doozer.Viewer.Api;
 
 namespace Orleans.Doozer.Viewer.Live;
@@ -8,12 +8,15 @@ namespace Orleans.Doozer.Viewer.Live;
 /// Sends the current state of entries that changed in or below a page's open directories. Changes to one child are coalesced into
 /// one entry, so the frame size depends on the open directories and not on the write rate.
 /// </summary>
-internal sealed class TreeSource(ServingNode serving, HistoryCursor cursor, IReadOnlyCollection<string> directories) : ISource
+internal sealed class TreeSource(
+    ServingNode serving, HistoryCursor cursor, IReadOnlyCollection<string> directories, Principal? token, bool includeValues)
+    : ISource
 {
     private const int EventsPerRead = 1000;
     private const int ReadsPerFrame = 20;
     private const int EntriesPerDirectory = 200;
     private const int EntriesPerFrame = 2000;
+    private const int ValuesPerFrame = 600;
     private readonly HashSet<string> _directories = new(directories, StringComparer.Ordinal);
 
     public string? Id => null;
@@ -43,7 +46,8 @@ internal sealed class TreeSource(ServingNode serving, HistoryCursor cursor, IRea
 
         cursor.MarkProgressSent();
         var view = serving.Store.Current;
-        var frame = new TreeFrame("tree", cursor.Next.Value, view.Revision.Value, Describe(view, touched));
+        var changes = Describe(new DirectoryReader(view, token, includeValues), touched);
+        var frame = new TreeFrame("tree", cursor.Next.Value, view.Revision.Value, changes);
         return [JsonSerializer.SerializeToUtf8Bytes(frame, ViewerJson.Shapes.TreeFrame)];
     }
 
@@ -70,20 +74,18 @@ internal sealed class TreeSource(ServingNode serving, HistoryCursor cursor, IRea
         }
     }
 
-    private static List<DirectoryChange> Describe(StoreView view, Dictionary<string, HashSet<string>> touched)
+    private List<DirectoryChange> Describe(DirectoryReader reader, Dictionary<string, HashSet<string>> touched)
     {
         var changes = new List<DirectoryChange>();
-        var budget = EntriesPerFrame;
+        var budget = includeValues ? ValuesPerFrame : EntriesPerFrame;
         foreach (var (directory, names) in touched)
         {
-            var stat = view.Stat(directory);
-            var count = stat.IsDirectory ? stat.Length : 0;
             var many = names.Count > EntriesPerDirectory || names.Count > budget;
             budget -= many ? 0 : names.Count;
             IReadOnlyList<TreeEntry>? entries = many
                 ? null
-                : [.. names.Order(StringComparer.Ordinal).Select(name => StoreReader.Describe(view, directory, name))];
-            changes.Add(new(directory, count, many ? true : null, entries));
+                : [.. names.Order(StringComparer.Ordinal).Select(name => reader.Describe(directory, name))];
+            changes.Add(new(directory, reader.Count(directory), many ? true : null, entries));
         }
 
         return changes;

@@ -31,7 +31,7 @@ public sealed class ProgramTests(OneNode one)
         var lease = (await CallAsync(site, HttpMethod.Post, "/api/lease?seconds=30", team)).GetProperty("lease").GetString();
         await CallAsync(site, HttpMethod.Put, $"/api/raw?path={directory}/lock&revision=0&lease={lease}", team, "mine");
 
-        foreach (var address in new[] { "/api/file?path=/other", "/api/raw?path=/other", "/api/history?path=/other", "/api/tree", "/api/find?glob=/**", "/api/events", "/api/changes", "/api/compare?path=/&revision=1", "/api/cluster", "/api/locks" })
+        foreach (var address in new[] { "/api/file?path=/other", "/api/raw?path=/other", "/api/history?path=/other", "/api/tree?path=/other", "/api/find?glob=/**", "/api/events", "/api/changes", "/api/compare?path=/&revision=1", "/api/cluster", "/api/locks" })
         {
             using var refused = await site.GetAsync(address, team);
             await AccessTests.RequireRefusalAsync(refused, HttpStatusCode.Forbidden, "token");

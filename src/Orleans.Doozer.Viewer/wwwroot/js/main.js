@@ -49,7 +49,7 @@ app.router.current.follow((route) => void stage.show(route));
 let rights = '';
 session.current.follow((now) => {
     const before = rights;
-    rights = now ? `${now.access} ${now.signedIn}` : '';
+    rights = now ? `${now.access} ${now.signedIn} ${now.token}` : '';
     if (now?.access === 'none') {
         live.stop();
     } else if (now && rights !== before) {

@@ -10,6 +10,8 @@
  * @property {boolean} canSignIn
  * @property {string} [csrf]
  * @property {'starting' | 'serving' | 'restarting' | 'stopped'} state
+ * @property {string} [token] the name of the session's access token
+ * @property {string[]} [feeds] the feeds that the access token may receive
  * @property {string} [reason]
  * @property {string} [node]
  * @property {string} [store]
@@ -28,6 +30,9 @@
  * @property {number} [revision]
  * @property {number} [length]
  * @property {number} [changedAt]
+ * @property {'text' | 'base64'} [encoding]
+ * @property {string} [value]
+ * @property {boolean} [truncated]
  *
  * @typedef {object} Value
  * @property {number} length
@@ -49,7 +54,7 @@
  * @typedef {{ type: 'events', id: string, next: number, at: number, events: StoreEvent[] }} EventsFrame
  *
  * @typedef {{ at: number, path: string, count: number, more: boolean, entries: Entry[] }} TreeAnswer
- * @typedef {{ path: string, revision: number, length: number, changedAt?: number }} FoundFile
+ * @typedef {{ path: string, revision: number, length: number, changedAt?: number } & Partial<Value>} FoundFile
  * @typedef {{ at: number, glob: string, more: boolean, next?: string, files: FoundFile[] }} FindAnswer
  *
  * @typedef {object} ClusterNode

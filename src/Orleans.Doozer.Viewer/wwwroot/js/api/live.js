@@ -145,7 +145,7 @@ export class Live {
     #sendTree() {
         const { directories, floor, floorUntil } = this.#tree;
         const next = performance.now() < floorUntil ? floor : this.#tree.next;
-        this.socket.send({ type: 'tree', directories, ...(next === undefined ? {} : { from: next }) });
+        this.socket.send({ type: 'tree', directories, values: true, ...(next === undefined ? {} : { from: next }) });
     }
 
     /** @param {string} id */

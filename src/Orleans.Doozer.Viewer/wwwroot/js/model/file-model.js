@@ -114,7 +114,8 @@ export class FileModel {
             if (isAborted(error)) {
                 return null;
             }
-            if (error instanceof ApiError && error.status === 404) {
+            if (error instanceof ApiError && (error.status === 404 || error.code === 'token')) {
+                // An access token may list a directory that leads to its files, although it may not read that path.
                 return this.#loadDirectory(signal);
             }
             this.#set({ kind: 'problem', message: error instanceof Error ? error.message : String(error) });

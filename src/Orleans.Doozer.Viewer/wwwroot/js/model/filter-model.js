@@ -101,7 +101,7 @@ export class FilterModel {
         // Pages of one list belong together: all are of one revision. What changed since then is in the list already, and a page
         // is not taken over it (see #merge).
         const answer = await this.http.get('/api/find', {
-            glob: this.glob, limit: PAGE, after: this.#after || null, revision: this.revision ?? (this.#at || null),
+            glob: this.glob, limit: PAGE, after: this.#after || null, revision: this.revision ?? (this.#at || null), values: 'true',
         }, signal);
         this.#at = answer.at;
         this.more = answer.more;
@@ -128,7 +128,7 @@ export class FilterModel {
     /** @param {import('../types.js').StoreEvent[]} events */
     #take(events) {
         const now = performance.now();
-        for (const { kind, path, revision, length } of events) {
+        for (const { kind, path, revision, length, encoding, value, truncated } of events) {
             const at = this.#indexOf(path);
             const known = this.files[at]?.path === path;
             if (kind === 'delete') {
@@ -138,7 +138,7 @@ export class FilterModel {
                 }
             } else if (kind === 'set') {
                 this.#deleted.delete(path);
-                this.files.splice(at, known ? 1 : 0, { path, revision, length: length ?? 0, changedAt: now });
+                this.files.splice(at, known ? 1 : 0, { path, revision, length: length ?? 0, changedAt: now, encoding, value, truncated });
             }
         }
         if (events.length > 0) {

@@ -237,7 +237,7 @@ export class TreeModel {
         const revision = this.revision ?? (directory.at || null);
         directory.loading = true;
         try {
-            const answer = await this.http.get('/api/tree', { path: directory.path, offset, limit: WINDOW, revision }, signal);
+            const answer = await this.http.get('/api/tree', { path: directory.path, offset, limit: WINDOW, revision, values: 'true' }, signal);
             directory.takePage(answer, offset, performance.now());
         } catch (error) {
             directory.loadAfter = performance.now() + RETRY_MS;

@@ -4,6 +4,7 @@
 import { openDialog } from '../lib/dialog.js';
 import { fill, h, set, setText } from '../lib/dom.js';
 import { visible } from '../lib/visible.js';
+import { canOpen } from './pages.js';
 import { createStatus } from './status.js';
 import { createStoreSelector } from './store-selector.js';
 import { createThemeButton } from './theme-button.js';
@@ -33,6 +34,7 @@ export function createHeader(app, header) {
         fill(cluster, session?.clusterName ? visible(session.clusterName) : '');
         set(cluster, 'title', session?.clusterId ? `Cluster ${session.clusterId}, store ${session.store}, node ${session.node}` : null);
         set(header, 'data-access', session?.access ?? 'none');
+        links.forEach((link, i) => set(link, 'hidden', !canOpen(session, PAGES[i][0])));
         drawAccount(app, account);
     });
 }
@@ -45,7 +47,8 @@ function drawAccount(app, account) {
         return;
     }
     const rights = h('span', { class: 'badge' });
-    setText(rights, session.access === 'write' ? 'read and write' : 'read only');
+    const access = session.access === 'write' ? 'read and write' : 'read only';
+    setText(rights, session.token === undefined ? access : `token:${session.token}`);
     const button = session.signedIn
         ? h('button', { class: 'button small', type: 'button', on: { click: () => void signOut(app) } }, 'Sign out')
         : h('a', { class: 'button small', href: '/signin' }, 'Sign in');

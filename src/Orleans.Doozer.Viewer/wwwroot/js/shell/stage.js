@@ -2,6 +2,7 @@
 // Shows one view at a time. Views are loaded when first seen and kept, so that coming back finds them as they were left.
 
 import { fill, h } from '../lib/dom.js';
+import { canOpen } from './pages.js';
 
 /**
  * @typedef {import('../main.js').App} App
@@ -44,6 +45,10 @@ export class Stage {
         const turn = ++this.#turn;
         // A file's history is a side of its file: same view, other tab.
         const named = route.view === 'history' ? 'tree' : route.view;
+        if (!canOpen(session, named)) {
+            this.app.router.go('/tree', { replace: true });
+            return;
+        }
         const view = await this.#view(session.access === 'none' ? 'signin' : named);
         if (turn !== this.#turn) {
             return;

@@ -57,8 +57,8 @@ export function create(app) {
                 h('code', {}, 'DOOZER_RWSECRET'), ' (read and write) or ', h('code', {}, 'DOOZER_ROSECRET'), ' (read only).'));
             return;
         }
-        fill(form, h('h1', {}, 'Sign in'), h('p', { class: 'quiet' }, 'Enter a secret of this cluster. With the read-write secret you can also edit.'),
-            h('label', {}, 'Secret', secret), note, button);
+        fill(form, h('h1', {}, 'Sign in'), h('p', { class: 'quiet' }, 'Enter your access token, or a secret of this cluster. Changes made with a token carry its name.'),
+            h('label', {}, 'Access token or secret', secret), note, button);
     }
 
     return {

@@ -4,9 +4,8 @@
 import { h, set } from '../../lib/dom.js';
 import { bytes, integer, moment } from '../../lib/format.js';
 import { link } from '../../lib/paths.js';
+import { createPreview } from '../../lib/preview.js';
 import { visible } from '../../lib/visible.js';
-
-const EXCERPT = 160;
 
 export function createEventRow() {
     return h('div', { class: 'event-row' });
@@ -32,9 +31,10 @@ export function renderEventRow(row, event) {
 }
 
 /** @param {import('../../types.js').StoreEvent} event */
-function excerpt({ kind, encoding, value = '', length }) {
+function excerpt(event) {
+    const { kind, encoding, length } = event;
     if (kind !== 'set') {
         return '';
     }
-    return encoding === 'text' ? visible(value.slice(0, EXCERPT).replaceAll('\n', ' ')) : h('span', { class: 'quiet' }, `binary, ${bytes(length)}`);
+    return encoding === 'text' ? createPreview(event.path, event) : h('span', { class: 'quiet' }, `binary, ${bytes(length)}`);
 }

@@ -7,17 +7,17 @@ import { openDialog } from '../../lib/dialog.js';
 import { fill, h } from '../../lib/dom.js';
 import { integer, moment, plural } from '../../lib/format.js';
 import { link, ROOT } from '../../lib/paths.js';
+import { createPreview } from '../../lib/preview.js';
 import { visible } from '../../lib/visible.js';
+import { toRestoreSteps } from '../../model/restore-steps.js';
 import { createDiffView } from './diff-view.js';
 
 /**
  * @typedef {import('../../main.js').App} App
- * @typedef {{ path: string, change: 'created' | 'changed' | 'deleted', wasRevision?: number, revision?: number, time?: number, author?: string }} Difference
+ * @typedef {{ path: string, change: 'created' | 'changed' | 'deleted', wasRevision?: number, wasLength?: number, revision?: number, time?: number, author?: string, was?: import('../../types.js').Value, now?: import('../../types.js').Value }} Difference
  * @typedef {{ at: number, path: string, from: number, count: number, short?: boolean, files: Difference[] }} Comparison
  */
 
-/** One transaction changes at most so many files (http-api.md). */
-const TOGETHER = 64;
 const MINUTE = 60_000;
 const SPANS = [['10 minutes', 10 * MINUTE], ['1 hour', 60 * MINUTE], ['1 day', 1440 * MINUTE], ['1 week', 10_080 * MINUTE]];
 
@@ -75,7 +75,7 @@ export class DirectoryView {
         const now = this.app.health.current.value?.at ?? Date.now();
         try {
             /** @type {Comparison} */
-            const found = await this.app.http.get('/api/compare', { path, ...(span === 0 ? { revision: Number(this.revision.value) } : { since: now - span }) });
+            const found = await this.app.http.get('/api/compare', { path, values: 'true', ...(span === 0 ? { revision: Number(this.revision.value) } : { since: now - span }) });
             if (path === this.#path) {
                 this.#draw(found);
             }
@@ -90,9 +90,9 @@ export class DirectoryView {
         const canWrite = this.app.session.canWrite;
         fill(this.result, short && h('p', { class: 'notice warning' }, 'The history does not go back that far: older changes are missing here.'),
             h('p', { 'data-testid': 'since-summary' }, count === 0 ? 'No differences.' : `${plural(count, 'file')} ${count === 1 ? 'is' : 'are'} different from revision ${integer(from)}.`),
-            canWrite && count > 0 && (count <= TOGETHER
+            canWrite && count > 0 && (count === files.length
                 ? h('button', { type: 'button', class: 'button danger', 'data-testid': 'restore-all', on: { click: () => this.#confirm(found) } }, count === 1 ? 'Restore' : `Restore all ${integer(count)}`)
-                : h('p', { class: 'quiet' }, `One transaction restores at most ${TOGETHER} files. Choose a smaller directory, or single files.`)),
+                : h('p', { class: 'quiet' }, `This page restores at most ${integer(files.length)} files. Choose a smaller directory, or use the command line.`)),
             h('ul', { class: 'differences' }, ...files.map((file) => this.#row(file, from))),
             files.length < count && h('p', { class: 'quiet' }, `and ${plural(count - files.length, 'more file')}`));
     }
@@ -107,7 +107,8 @@ export class DirectoryView {
                 void this.#fillDiff(slot, file, from);
             }
         });
-        return h('li', {}, details);
+        return h('li', {}, details, h('div', { class: 'difference-values' },
+            file.was && createPreview(file.path, file.was), file.was && file.now && h('span', { class: 'quiet' }, 'to'), file.now && createPreview(file.path, file.now)));
     }
 
     /** @param {HTMLElement} slot @param {Difference} file @param {number} from */
@@ -127,15 +128,22 @@ export class DirectoryView {
 
     /** @param {Comparison} found */
     #confirm({ files, from, path }) {
-        const note = h('div', { role: 'alert' });
+        const steps = toRestoreSteps(files, this.app.session.current.value?.maxValueBytes ?? Infinity);
+        const note = h('div', { role: 'alert' }, steps.length > 1 && h('p', { class: 'notice warning' },
+            `This takes ${steps.length} transactions, so applications see a mix of both states until it completes. It stops at the first conflict, and can be repeated.`));
         const button = h('button', { type: 'button', class: 'button danger', 'data-testid': 'confirm-restore-all', on: { click: () => void restore() } }, 'Restore');
         const dialog = openDialog(`Restore ${plural(files.length, 'file')}?`,
-            h('p', {}, 'In one transaction, everything below ', h('code', { class: 'path' }, visible(path)), ` is restored to revision ${integer(from)}. Files that were created since are deleted.`),
+            h('p', {}, steps.length === 1 ? 'In one transaction, everything below ' : 'Everything below ', h('code', { class: 'path' }, visible(path)), ` is restored to revision ${integer(from)}. Files that were created since are deleted.`),
             note, h('div', { class: 'editor-bar' }, button, h('button', { type: 'button', class: 'button', autofocus: true, on: { click: () => dialog.close() } }, 'Cancel')));
         const restore = async () => {
             button.disabled = true;
+            let restored = 0;
             try {
-                const answer = await this.app.http.change('POST', '/api/restore', {}, { revision: from, files: files.map((file) => ({ path: file.path, revision: file.revision ?? 0 })) });
+                let answer;
+                for (const step of steps) {
+                    answer = await this.app.http.change('POST', '/api/restore', {}, { revision: from, files: step });
+                    restored += step.length;
+                }
                 this.app.announcer.say(`Restored in revision ${answer.revision}`);
                 dialog.close();
                 fill(this.result, h('p', { class: 'notice', 'data-testid': 'since-summary' }, `Restored in revision ${integer(answer.revision)}.`));
@@ -143,7 +151,8 @@ export class DirectoryView {
                 if (!(error instanceof ApiError)) {
                     throw error;
                 }
-                fill(note, h('p', { class: 'notice warning' }, visible(`${error.message}. Compare again.`)));
+                fill(note, h('p', { class: 'notice warning' }, visible(restored === 0 ? `${error.message}. Compare again.`
+                    : `${integer(restored)} of ${plural(files.length, 'file')} were restored. The next transaction failed: ${error.message}. Compare again.`)));
             }
         };
     }

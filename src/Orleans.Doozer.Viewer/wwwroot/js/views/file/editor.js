@@ -9,6 +9,7 @@ import { bytes, integer } from '../../lib/format.js';
 import { countHidden, visible } from '../../lib/visible.js';
 import { Writer } from '../../model/writer.js';
 import { createConflictView } from './conflict-view.js';
+import { confirmJson, isJsonDocument } from './json-warning.js';
 
 /**
  * @typedef {import('../../main.js').App} App
@@ -24,6 +25,7 @@ export class Editor {
     /** The revision that a save expects. */
     #revision;
     #noted = '';
+    #wasJson = false;
     notes = h('div', { class: 'value-notes', role: 'status' });
     field = h('textarea', {
         class: 'editor-field code', spellcheck: 'false', 'aria-label': 'New value', 'data-testid': 'editor', dir: 'ltr', on: { input: () => this.#typed() },
@@ -67,7 +69,9 @@ export class Editor {
     static async open(app, file, draft, done) {
         const text = file.truncated ? toText(await app.http.raw(file.path, file.revision)) : file.encoding === 'text' ? file.value : null;
         const fits = text !== null && text.length <= MAX_TEXT && !text.split('\n').some((line) => line.length > MAX_LINE);
-        return new Editor(app, file, fits ? text : null, fits ? draft : undefined, done);
+        const editor = new Editor(app, file, fits ? text : null, fits ? draft : undefined, done);
+        editor.#wasJson = isJsonDocument(text);
+        return editor;
     }
 
     /** @param {string | null} text */
@@ -124,7 +128,7 @@ export class Editor {
 
     async #saveText() {
         const text = this.windows ? this.field.value.replaceAll('\n', '\r\n') : this.field.value;
-        await this.#save({ encoding: 'text', value: text }, text);
+        await this.#saveChecked({ encoding: 'text', value: text }, text);
     }
 
     async #saveFile() {
@@ -138,7 +142,16 @@ export class Editor {
             return;
         }
         const content = new Uint8Array(await chosen.arrayBuffer());
-        await this.#save({ encoding: 'base64', value: toBase64(content) }, toText(content) ?? '');
+        await this.#saveChecked({ encoding: 'base64', value: toBase64(content) }, toText(content) ?? '');
+    }
+
+    /** @param {{ encoding: 'text' | 'base64', value: string }} value @param {string} text */
+    async #saveChecked(value, text) {
+        if (this.#wasJson && !await confirmJson(text)) {
+            this.file.value = '';
+            return;
+        }
+        await this.#save(value, text);
     }
 
     /** @param {{ encoding: 'text' | 'base64', value: string }} value @param {string} mine as text, for a comparison */

@@ -6,6 +6,7 @@ import { toBytes, toText } from '../../lib/bytes.js';
 import { fill, h, set } from '../../lib/dom.js';
 import { bytes, integer, moment } from '../../lib/format.js';
 import { link } from '../../lib/paths.js';
+import { isSecret, previewText } from '../../lib/preview.js';
 import { visible } from '../../lib/visible.js';
 import { createDiffView } from './diff-view.js';
 import { openRestore } from './restore-dialog.js';
@@ -34,6 +35,7 @@ export class HistoryView {
     /** @type {ReturnType<typeof setTimeout> | undefined} */
     #timer;
     #loadedAt = 0;
+    #showSecrets = false;
 
     /** @param {App} app */
     constructor(app) {
@@ -53,6 +55,7 @@ export class HistoryView {
             this.#chosen = this.#base = 0;
             this.#versions = [];
             this.#seen = -1;
+            this.#showSecrets = false;
             this.#loadedAt = 0;
             fill(this.list);
         }
@@ -90,7 +93,8 @@ export class HistoryView {
         fill(this.list, ...this.#versions.map((version) => h('li', {}, h('button', {
             type: 'button', class: 'version', 'aria-pressed': String(version === chosen), on: { click: () => this.#choose(version.revision) },
         }, h('b', {}, integer(version.revision)), h('span', { class: `tag tag-${version.kind}` }, version.kind),
-        h('span', { class: 'quiet' }, version.beforeHistory ? 'before the history starts' : version.kind === 'set' ? bytes(version.length) : ''),
+        h('span', { class: 'preview' }, visible(previewText(this.#path, version, this.#showSecrets))),
+        version.beforeHistory && h('span', { class: 'quiet' }, 'before the history starts'),
         h('span', { class: 'quiet' }, version.time === undefined ? '' : moment(version.time)), h('span', {}, visible(version.author ?? ''))))));
         fill(this.note, this.#versions.length === 0 ? `No changes since revision ${integer(this.#oldest)}, where the history starts.`
             : this.#more ? h('button', { type: 'button', class: 'button small', on: { click: () => void this.#load(this.#versions.at(-1)?.revision) } }, 'Older versions')
@@ -111,6 +115,7 @@ export class HistoryView {
     #choose(revision) {
         const focus = document.activeElement?.closest('.version') !== null;
         this.#chosen = revision === this.#versions[0]?.revision ? 0 : revision;
+        this.#showSecrets = true;
         this.#draw();
         if (focus) {
             this.list.querySelector('[aria-pressed="true"]')?.dispatchEvent(new Event('focus'));
@@ -140,6 +145,11 @@ export class HistoryView {
             }, 'Restore this version'),
             h('a', { class: 'quiet-link', href: link('tree', this.#path, { revision: chosen.revision }) }, 'Show the whole tree at this revision'));
         const path = this.#path;
+        if (!this.#showSecrets && (isSecret(path, base) || isSecret(path, chosen))) {
+            fill(this.diff, h('p', { class: 'empty' }, 'This value looks like a secret. ',
+                h('button', { type: 'button', class: 'button small', on: { click: () => this.#choose(chosen.revision) } }, 'Show the differences')));
+            return;
+        }
         const [before, after] = await Promise.all([this.#text(base), this.#text(chosen)]);
         if (path !== this.#path || chosen !== this.#chosenVersion || base !== this.#baseVersion) {
             return;

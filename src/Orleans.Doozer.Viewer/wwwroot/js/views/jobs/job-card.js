@@ -41,6 +41,7 @@ export class JobCard {
         fill(this.due, 'Due at ', h('code', {}, visible(plan.cron)), ' ', visible(plan.zone), isPaused || !next ? '' : `, next at ${time(next)}`);
         fill(this.now, ...(job.claim === null ? [] : ['Running since ', visible(job.claim)]));
         fill(this.last, ...(!last ? ['It has not run yet.'] : [`The run of ${time(last.turn.due)} `, ...(last.error ? ['failed: ', visible(last.error)] : ['ended well.'])]));
+        set(this.last, 'hidden', !last && job.claim !== null);
         set(this.buttons, 'hidden', !canWrite);
         set(this.run, 'disabled', turn !== undefined);
         setText(this.pause, isPaused ? 'Resume' : 'Pause');

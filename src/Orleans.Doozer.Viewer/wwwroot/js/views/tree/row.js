@@ -4,6 +4,7 @@
 import { h, set, setText } from '../../lib/dom.js';
 import { bytes, integer, plural } from '../../lib/format.js';
 import { icon } from '../../lib/icons.js';
+import { previewText } from '../../lib/preview.js';
 import { visible, visibleText } from '../../lib/visible.js';
 
 /** How long a changed row stays lit. One that changes all the time is lit steadily: nothing ever blinks faster than this. */
@@ -16,6 +17,7 @@ export const LIT_MS = 700;
  * @property {'file' | 'directory' | 'missing'} kind
  * @property {number} [revision]
  * @property {number} [length]
+ * @property {import('../../lib/preview.js').Preview} [preview]
  * @property {number} [changedAt]
  * @property {number} level from 1
  * @property {boolean} [expanded] directories only
@@ -34,6 +36,7 @@ export function createRow() {
             h('span', { class: 'twist', 'aria-hidden': 'true' }, icon('chevron')),
             h('span', { class: 'kind', 'aria-hidden': 'true' }, icon('file'), icon('folder')),
             h('span', { class: 'name' })),
+        h('div', { class: 'cell cell-value preview', role: 'gridcell' }),
         h('div', { class: 'cell cell-revision', role: 'gridcell' }),
         h('div', { class: 'cell cell-size', role: 'gridcell' }));
 }
@@ -59,13 +62,14 @@ export function renderRow(row, index, content) {
     set(row, 'aria-selected', content.selected ? 'true' : 'false');
     set(row, 'aria-expanded', content.expanded === undefined ? null : String(content.expanded));
     set(row, 'aria-busy', content.key === '' ? 'true' : null);
-    const [nameCell, revision, size] = row.children;
+    const [nameCell, value, revision, size] = row.children;
     const name = /** @type {Element} */ (nameCell.lastElementChild);
     if (name.getAttribute('data-name') !== content.name) {
         set(name, 'data-name', content.name);
         set(name, 'title', visibleText(content.name));
         name.replaceChildren(visible(content.name));
     }
+    setText(value, visibleText(previewText(content.key, content.preview, content.selected)));
     setText(revision, content.revision === undefined ? '' : integer(content.revision));
     setText(size, content.key === '' ? '' : content.kind === 'directory' ? plural(content.length ?? 0, 'entry', 'entries') : bytes(content.length));
 }

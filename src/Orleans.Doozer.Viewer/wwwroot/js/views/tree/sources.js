@@ -29,7 +29,7 @@ export function treeSource(model, select, failed) {
             const { entry, directory, depth, open, path, index: position } = model.rowAt(index);
             return {
                 key: entry ? path : '', name: entry?.name ?? '', kind: entry?.kind ?? 'file', revision: entry?.revision, length: entry?.length,
-                changedAt: entry?.changedAt, level: depth + 1, position: position + 1, siblings: directory.entries.count,
+                preview: entry, changedAt: entry?.changedAt, level: depth + 1, position: position + 1, siblings: directory.entries.count,
                 expanded: entry?.kind === 'directory' ? open !== undefined : undefined,
             };
         },
@@ -60,7 +60,7 @@ export function filterSource(model, select) {
         count: () => model.files.length,
         row(index) {
             const { path, revision, length, changedAt } = model.files[index];
-            return { key: path, name: path, kind: 'file', revision, length, changedAt, level: 1, position: index + 1, siblings: model.more ? -1 : model.files.length };
+            return { key: path, name: path, kind: 'file', revision, length, preview: model.files[index], changedAt, level: 1, position: index + 1, siblings: model.more ? -1 : model.files.length };
         },
         want: (_first, last) => model.want(last),
         choose: (index) => select(model.files[index].path),

@@ -32,6 +32,7 @@ export class TreeGrid {
         this.scroller = h('div', { class: 'grid-scroller' }, this.body);
         this.head = h('div', { role: 'rowgroup', class: 'grid-head' }, h('div', { role: 'row', class: 'row head' },
             h('div', { class: 'cell cell-name', role: 'columnheader' }, 'Name'),
+            h('div', { class: 'cell cell-value', role: 'columnheader' }, 'Value'),
             h('div', { class: 'cell cell-revision', role: 'columnheader' }, 'Revision'),
             h('div', { class: 'cell cell-size', role: 'columnheader' }, 'Size')));
         this.element = h('div', {

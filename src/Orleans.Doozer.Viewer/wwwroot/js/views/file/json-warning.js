@@ -1,0 +1,53 @@
+// @ts-check
+// Asks before a JSON document is replaced with text that is not valid JSON.
+
+import { openDialog } from '../../lib/dialog.js';
+import { h } from '../../lib/dom.js';
+import { visible } from '../../lib/visible.js';
+
+/**
+ * Returns the parser's complaint, or null for valid JSON. A byte order mark is ignored, as .NET ignores it.
+ * @param {string} text
+ * @returns {string | null}
+ */
+function findProblem(text) {
+    try {
+        JSON.parse(text.replace(/^\uFEFF/, ''));
+        return null;
+    } catch (error) {
+        if (error instanceof SyntaxError || error instanceof RangeError) {
+            return error.message;
+        }
+        throw error;
+    }
+}
+
+/**
+ * Numbers and words such as true are valid JSON too, but they are ordinary settings.
+ * @param {string | null} text
+ * @returns {boolean}
+ */
+export function isJsonDocument(text) {
+    return text !== null && /^\s*[{[]/.test(text) && findProblem(text) === null;
+}
+
+/**
+ * Resolves to true if the text is valid JSON, or if the user wants to save it anyway.
+ * @param {string} text
+ * @returns {Promise<boolean>}
+ */
+export function confirmJson(text) {
+    const problem = findProblem(text);
+    if (problem === null) {
+        return Promise.resolve(true);
+    }
+    return new Promise((resolve) => {
+        const dialog = openDialog('Save invalid JSON?',
+            h('p', {}, 'The stored value is valid JSON, but the new one is not. Applications that parse it may fail.'),
+            h('p', { class: 'notice warning' }, visible(problem)),
+            h('div', { class: 'editor-bar' },
+                h('button', { type: 'button', class: 'button', autofocus: true, on: { click: () => dialog.close() } }, 'Continue editing'),
+                h('button', { type: 'button', class: 'button danger', on: { click: () => dialog.close('save') } }, 'Save anyway')));
+        dialog.addEventListener('close', () => resolve(dialog.returnValue === 'save'));
+    });
+}

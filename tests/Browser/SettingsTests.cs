@@ -1,0 +1,75 @@
+using Microsoft.Playwright;
+using Orleans.Doozer.Security;
+
+namespace Orleans.Doozer.Viewer.BrowserTests;
+
+/// <summary>Tests the work of a person who edits an application's settings.</summary>
+[Collection(OneBrowser.Name)]
+public sealed class SettingsTests(Browser browser, SharedWritableNode node)
+{
+    [SkippableFact]
+    public async Task Tree_SignedInWithAToken_ShowsItsValuesMasksSecretsAndClosesOnRevocation()
+    {
+        await using var site = await node.VisitAsync(browser);
+        var token = AccessToken.Create("ada", ClusterIdentity.FromSecret(ClusterSecret.Create()));
+        await site.Client.SetAsync(AccessEntry.PathOf("ada"), new AccessEntry(token.Key, [], ["/team/shop/**"], Operates: false).ToString());
+        await site.Client.SetAsync("/team/billing/Rate", "1");
+        await site.Client.SetAsync("/team/shop/Db", "Host=db;Password=hunter2");
+        await site.Client.SetAsync("/team/shop/Discount", "five");
+        var page = await site.OpenSignedInAsync("/tree/team/shop/Discount", token.ToString());
+
+        await Assertions.Expect(page.Row("Discount")).ToContainTextAsync("five");
+        await site.Client.SetAsync("/team/shop/Discount", "ten");
+        await Assertions.Expect(page.Row("Discount")).ToContainTextAsync("ten");
+        await Assertions.Expect(page.GetByRole(AriaRole.Link, new() { Name = "Locks" })).ToBeHiddenAsync();
+        Assert.DoesNotMatch("hunter2|billing", await page.ContentAsync());
+        await page.Row("Db").ClickAsync();
+        await Assertions.Expect(page.Row("Db")).ToContainTextAsync("hunter2");
+        await page.GetByTestId("filter").FillAsync("count");
+        await Assertions.Expect(page.Row("/team/shop/Discount")).ToContainTextAsync("ten");
+
+        await site.Client.DeleteAsync(AccessEntry.PathOf("ada"));
+        await page.GetByTestId("secret").WaitForAsync();
+        Assert.Empty(site.Faults);
+    }
+
+    [SkippableFact]
+    public async Task Restore_MoreFilesThanFitInOneTransaction_WarnsAndRestoresAll()
+    {
+        await using var site = await node.VisitAsync(browser);
+        var good = await site.Client.SetAsync("/rollout/Beta", "true");
+        await site.Client.DeleteAsync("/rollout/Beta");
+        await site.Client.SetManyAsync(70, 10, i => ($"/rollout/Beta/{i}", "user"));
+        var page = await site.OpenSignedInAsync("/tree/rollout", Site.ReadWrite);
+        await page.GetByTestId("since").SelectOptionAsync("0");
+        await page.GetByTestId("since-revision").FillAsync($"{good}");
+        await page.GetByTestId("compare").ClickAsync();
+        await Assertions.Expect(page.Locator(".difference-values").First).ToHaveTextAsync("true");
+
+        await page.GetByTestId("restore-all").ClickAsync();
+        await Assertions.Expect(page.Locator("dialog")).ToContainTextAsync("2 transactions");
+        await page.GetByTestId("confirm-restore-all").ClickAsync();
+
+        await Assertions.Expect(page.GetByTestId("since-summary")).ToContainTextAsync("Restored in revision");
+        Assert.Equal("true", await site.Client.GetAsync("/rollout/Beta"));
+    }
+
+    [SkippableFact]
+    public async Task Save_JsonBecomesInvalid_AsksFirst()
+    {
+        await using var site = await node.VisitAsync(browser);
+        await site.Client.SetAsync("/json/routes", """{"a": 1}""");
+        var page = await site.OpenSignedInAsync("/tree/json/routes", Site.ReadWrite);
+        await page.GetByTestId("edit").ClickAsync();
+        await page.GetByTestId("editor").FillAsync("""{"a": 2""");
+
+        await page.GetByTestId("save").ClickAsync();
+        await page.GetByText("Continue editing").ClickAsync();
+        Assert.Equal("""{"a": 1}""", await site.Client.GetAsync("/json/routes"));
+        await page.GetByTestId("save").ClickAsync();
+        await page.GetByText("Save anyway").ClickAsync();
+
+        await Assertions.Expect(page.Value()).ToContainTextAsync("""{"a": 2""");
+        Assert.Empty(site.Faults);
+    }
+}

@@ -1,0 +1,79 @@
+using System.Net;
+using System.Text.Json;
+using Orleans.Doozer.Security;
+using Orleans.Doozer.Viewer.Tests.Support;
+
+namespace Orleans.Doozer.Viewer.Tests;
+
+[Collection(nameof(OneNode))]
+[Trait(Tier.Name, Tier.Ci)]
+public sealed class TokenSessionTests(OneNode one)
+{
+    private readonly string _root = one.NewDirectory();
+
+    private string Name => $"ada{_root[1..]}";
+
+    [Fact]
+    public async Task Session_OfAToken_ShowsOnlyItsFilesAndEndsWhenItIsRevoked()
+    {
+        await using var site = await SignInAsync();
+        var first = await site.SetAsync($"{_root}/billing/Rate", "hidden");
+        await site.SetAsync($"{_root}/shop/Rate", "5");
+
+        foreach (var address in new[] { $"tree?path={_root}", "find?glob=/**&values=true", "changes", $"events?from={first}" })
+        {
+            AssertShowsOnlyShop(await site.GetJsonAsync($"/api/{address}"));
+        }
+
+        Assert.Equal(1, (await site.GetJsonAsync("/api/tree")).GetProperty("entries").EnumerateArray().Single().GetProperty("length").GetInt32());
+        using var socket = await site.ConnectAsync();
+        await socket.SendAsync(new { type = "tree", directories = new[] { _root, $"{_root}/billing" }, from = first, values = true });
+        AssertShowsOnlyShop(await socket.ReceiveAsync("tree"));
+        await socket.SendAsync(new { type = "watch", id = "all", glob = "/**", from = first });
+        AssertShowsOnlyShop(await socket.ReceiveAsync("events"));
+        await socket.SendAsync(new { type = "feeds", on = new List<string> { "locks" } });
+        Assert.Equal("token", (await socket.ReceiveAsync("error", "locks")).GetProperty("code").GetString());
+        using var foreign = await site.GetAsync($"/api/file?path={_root}/billing/Rate");
+        await AccessTests.RequireRefusalAsync(foreign, HttpStatusCode.Forbidden, "token");
+
+        await site.DeleteAsync(AccessEntry.PathOf(Name));
+
+        Assert.Equal(4401, await socket.ReceiveCloseAsync());
+        Assert.False((await site.GetSessionAsync()).GetProperty("signedIn").GetBoolean());
+    }
+
+    [Fact]
+    public async Task Restore_FileBecameADirectory_PutsTheFileBackInTheTokensName()
+    {
+        await using var site = await SignInAsync();
+        var path = $"{_root}/shop/Beta";
+        var good = await site.SetAsync(path, "true");
+        await site.DeleteAsync(path);
+        var added = await site.SetAsync($"{path}/EnabledFor/0/Name", "AlwaysOn");
+        var files = new[] { new { path, revision = 0L }, new { path = $"{path}/EnabledFor/0/Name", revision = added } };
+        await site.SetAsync($"{path}/Concurrent", "1");
+        using var refused = await site.SendAsync(HttpMethod.Post, "/api/restore", new { revision = good, files });
+        await AccessTests.RequireRefusalAsync(refused, HttpStatusCode.Conflict, "conflict");
+        await site.DeleteAsync($"{path}/Concurrent");
+
+        using var done = await site.SendAsync(HttpMethod.Post, "/api/restore", new { revision = good, files });
+
+        var file = await site.GetJsonAsync($"/api/file?path={path}");
+        Assert.Equal(("true", $"token:{Name}"), (file.GetProperty("value").GetString(), file.GetProperty("author").GetString()));
+    }
+
+    private static void AssertShowsOnlyShop(JsonElement reply)
+    {
+        Assert.Contains("shop", reply.GetRawText(), StringComparison.Ordinal);
+        Assert.DoesNotContain("billing", reply.GetRawText(), StringComparison.Ordinal);
+    }
+
+    private async Task<Site> SignInAsync()
+    {
+        var site = await Site.StartWithSecretsAsync(one.Node);
+        var token = AccessToken.Create(Name, ClusterIdentity.FromSecret(ClusterSecret.Create()));
+        await site.SetAsync(AccessEntry.PathOf(Name), new AccessEntry(token.Key, [], [$"{_root}/shop/**"], Operates: false).ToString());
+        Assert.Equal(HttpStatusCode.OK, await site.SignInAsync(token.ToString()));
+        return site;
+    }
+}
