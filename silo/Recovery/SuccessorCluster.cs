@@ -100,7 +100,8 @@ internal sealed class SuccessorCluster(SiloSettings settings, ReplacedCluster? r
             var microseconds = (DateTimeOffset.UtcNow - DateTimeOffset.UnixEpoch).Ticks / TimeSpan.TicksPerMicrosecond;
             var state = Backup.CreateSuccessor(files, microseconds, genesis, replaced is null ? null : AccessEntry.Directory);
             await journal.SaveFirstStateAsync(name, state, cancellationToken);
-            written.Add(new(name, state.View.FileCount - genesis.Count, state.Revision));
+            var versionLists = state.View.Stat(ControlPaths.VersionedDirectories).IsFile ? 1 : 0;
+            written.Add(new(name, state.View.FileCount - genesis.Count - versionLists, state.Revision));
         }
 
         if (settings.Restore is { } backup)

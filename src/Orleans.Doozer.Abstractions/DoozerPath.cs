@@ -116,6 +116,11 @@ public static class DoozerPath
     /// <summary>Reverses <see cref="Escape(string)"/>.</summary>
     public static string Unescape(string name) => Uri.UnescapeDataString(name);
 
+    /// <summary>Determines whether a path equals <paramref name="directory"/> or lies below it.</summary>
+    internal static bool IsAtOrBelow(string path, string directory) =>
+        path.StartsWith(directory, StringComparison.Ordinal)
+        && (path.Length == directory.Length || directory.Length == 1 || path[directory.Length] == '/');
+
     internal static bool IsNameCharacter(char character) => NameCharacters.Contains(character);
 
     internal static string Shorten(string text) => text.Length <= 64 ? text : text[..64] + "...";

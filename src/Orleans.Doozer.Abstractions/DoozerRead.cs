@@ -12,7 +12,10 @@ public enum ReadConsistency
     /// <summary>Returns the node's local state immediately, which may be stale. The reply includes its revision.</summary>
     Local = 2,
 
-    /// <summary>Sees the store exactly as it was at the given revision, which must still be in the history.</summary>
+    /// <summary>
+    /// Sees the store exactly as it was at the given revision, which must still be in the history. A read within one versioned
+    /// directory may use an older revision, but then omits the ephemeral files that have changed since.
+    /// </summary>
     At = 3,
 }
 

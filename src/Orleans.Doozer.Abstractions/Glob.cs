@@ -60,6 +60,9 @@ public sealed class Glob
     /// <summary>Gets the deepest directory that contains every matching path.</summary>
     public string LiteralDirectory => DoozerPath.Parent(IsLiteral ? Pattern : Pattern[..Pattern.AsSpan().IndexOfAny('*', '?')]);
 
+    /// <summary>Gets the longest path that every match equals or lies below.</summary>
+    internal string Scope => IsLiteral ? Pattern : LiteralDirectory;
+
     /// <summary>Compiles a pattern.</summary>
     /// <exception cref="DoozerBadPathException">The pattern is invalid.</exception>
     public static Glob Parse(string pattern) => TryParse(pattern, out var glob)

@@ -77,8 +77,9 @@ public sealed class StateMachine
     /// </summary>
     public Slot SnapshotCandidate { get; private set; }
 
-    /// <summary>Gets the estimated memory of the files and the remembered requests. Any thread may read it.</summary>
-    public long MemoryBytes => Current.MemoryBytes + ((long)_requests.Window.Count * MemoryCost.RequestBytes);
+    /// <summary>Gets the estimated memory of the files, versions and remembered requests. Any thread may read it.</summary>
+    public long MemoryBytes =>
+        Current.MemoryBytes + Current.VersionBytes + ((long)_requests.Window.Count * MemoryCost.RequestBytes);
 
     /// <summary>The limits.</summary>
     public StateMachineOptions Options { get; }
@@ -304,6 +305,11 @@ public sealed class StateMachine
         if (change is not null)
         {
             view = change.ApplyTo(view, edit);
+            if (VersionUpdate.Of(change, command.Author, view) is { } update)
+            {
+                view = view.With(view.Versions.Apply(update));
+            }
+
             _changes.Add((change, view));
         }
 
@@ -350,7 +356,10 @@ public sealed class StateMachine
         var head = Current.Revision.Value;
         while (_slots.TryFindRetainedAfter(SnapshotCandidate, out var next)
             && (head - next.View.Revision.Value >= Options.History
-                || Options.ExceedsHistoryBytes(head - next.View.Revision.Value, History.LogBytes - next.LogBytes)
+                || Options.ExceedsHistoryBytes(
+                    head - next.View.Revision.Value,
+                    History.LogBytes - next.LogBytes,
+                    Current.Versions.Updates - next.View.Versions.Updates)
                 || Applied - SnapshotCandidate > Options.LogSlots))
         {
             SnapshotCandidate = next.View.Position;

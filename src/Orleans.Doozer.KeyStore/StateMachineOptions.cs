@@ -58,6 +58,7 @@ public sealed record StateMachineOptions
     }
 
     /// <summary>Determines whether some revisions with the given bytes of log exceed a size limit of the history.</summary>
-    internal bool ExceedsHistoryBytes(long revisions, long logBytes) =>
-        logBytes > HistoryBytes || logBytes + (revisions * MemoryCost.RevisionBytes) > HistoryMemoryBytes;
+    internal bool ExceedsHistoryBytes(long revisions, long logBytes, long versionUpdates) =>
+        logBytes > HistoryBytes
+        || logBytes + (revisions * MemoryCost.RevisionBytes) + (versionUpdates * MemoryCost.TrailBytes) > HistoryMemoryBytes;
 }

@@ -27,6 +27,12 @@ internal static class ControlPaths
     /// <summary>One directory per cluster name, with the address of each voter.</summary>
     public const string Addresses = Root + "/ns";
 
+    /// <summary>The file that lists the versioned directories and their limits; see <see cref="VersionList"/>.</summary>
+    public const string VersionedDirectories = Root + "/versions/directories";
+
+    /// <summary>Writing a path to this file removes the versions at and below that path.</summary>
+    public const string PurgedVersions = Root + "/versions/purge";
+
     /// <summary>Determines whether a path is below <see cref="Root"/>.</summary>
     public static bool Contains(string path) => path.StartsWith(Root + "/", StringComparison.Ordinal);
 

@@ -124,6 +124,10 @@ public static class ControlFiles
     public static Command RecordFormat(NodeId self) =>
         Create(NodeFile(self, StoreFormat.FileName), StoreFormat.Newest.ToString(CultureInfo.InvariantCulture));
 
+    /// <summary>Returns the command with which a new store versions <c>/config</c>.</summary>
+    public static Command VersionConfiguration() =>
+        new(null, WriteKind.Set, ControlPaths.VersionedDirectories, VersionList.Default.Encode(), Revision.Missing);
+
     private static Command Create(string path, string text)
     {
         DoozerPath.Require(path);

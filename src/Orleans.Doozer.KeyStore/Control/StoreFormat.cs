@@ -34,8 +34,11 @@ public static class StoreFormat
     /// (<see cref="Heartbeat.OffersLeadership"/>).</summary>
     public const int Placement = 4;
 
+    /// <summary>The first format in which nodes keep the changes of versioned directories, and snapshots contain them.</summary>
+    public const int Versions = VersionList.Format;
+
     /// <summary>The newest format that this version reads.</summary>
-    public const int Newest = Placement;
+    public const int Newest = Versions;
 
     /// <summary>The name of the file below <c>/ctl/node/ID</c>.</summary>
     public const string FileName = NodeFileNames.Format;
@@ -45,6 +48,10 @@ public static class StoreFormat
     /// </summary>
     public static int Of(StoreView view) => ControlFiles.Nodes(view).Where(node => ControlFiles.Address(view, node) is not null)
         .Select(node => Of(view, node)).DefaultIfEmpty(First).Min();
+
+    /// <summary>Determines whether a change to a file can change the store's format.</summary>
+    internal static bool DependsOn(string path) => DoozerPath.IsAtOrBelow(path, ControlPaths.Nodes)
+        && path.AsSpan(path.LastIndexOf('/') + 1) is FileName or NodeFileNames.Address;
 
     /// <summary>Returns the newest format that a node reports it can read.</summary>
     internal static int Of(StoreView view, NodeId node) => Parse(ControlFiles.Text(view, ControlFiles.NodeFile(node, FileName)));

@@ -99,7 +99,7 @@ public sealed class History
     {
         _written++;
         var keepsState = _written % _stride == 0;
-        _ring.Put(record with { LogBytes = LogBytes, Whole = keepsState ? view : null });
+        _ring.Put(record with { LogBytes = LogBytes, Whole = keepsState ? view : null, Trail = view.Versions.Trail });
         return keepsState;
     }
 
@@ -115,7 +115,7 @@ public sealed class History
     internal void Publish(StoreView view)
     {
         var (forgotten, floor) = (_floor, _floor);
-        while (_written - floor > _limit || (floor < _written && IsTooLargeAfter(_ring[floor + 1]!)))
+        while (_written - floor > _limit || (floor < _written && IsTooLargeAfter(_ring[floor + 1]!, view)))
         {
             floor++;
         }
@@ -136,8 +136,8 @@ public sealed class History
         }
     }
 
-    private bool IsTooLargeAfter(HistoryRecord record) =>
-        _options.ExceedsHistoryBytes(_written - record.Revision.Value, LogBytes - record.LogBytes);
+    private bool IsTooLargeAfter(HistoryRecord record, StoreView head) => _options.ExceedsHistoryBytes(
+        _written - record.Revision.Value, LogBytes - record.LogBytes, head.Versions.Updates - (record.Trail?.Updates ?? 0));
 
     private (bool TooLate, Revision Next) Scan<T>(Revision from, int limit, ICollection<T> found, Func<HistoryRecord, T> select)
     {
@@ -187,6 +187,7 @@ public sealed class History
 
         // The source state may have been the head, whose position later slots without changes have advanced since.
         view = view.Position == wanted.Position ? view : view.MoveTo(wanted.Position);
+        view = view.Versions.Trail == wanted.Trail ? view : view.With(new VersionState(wanted.Trail));
         Volatile.Write(ref _rebuilt, view);
         return view;
     }

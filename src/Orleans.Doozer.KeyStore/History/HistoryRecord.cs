@@ -21,6 +21,9 @@ internal record HistoryRecord(
     /// <summary>The bytes of the log up to it (<see cref="History.LogBytes"/>).</summary>
     public long LogBytes { get; init; }
 
+    /// <summary>Gets the trail that rebuilds the versions after it.</summary>
+    public VersionTrail? Trail { get; init; }
+
     /// <summary>Gets the time and author of the change.</summary>
     public virtual Stamp Stamp => File.Stamp;
 
@@ -33,7 +36,11 @@ internal record HistoryRecord(
 
     /// <summary>The record of a state whose change is not known.</summary>
     public static HistoryRecord Start(StoreView view) =>
-        new(DoozerEventKind.Nop, DoozerPath.Root, default, default, view.Revision, view.Position) { Whole = view };
+        new(DoozerEventKind.Nop, DoozerPath.Root, default, default, view.Revision, view.Position)
+        {
+            Whole = view,
+            Trail = view.Versions.Trail,
+        };
 
     /// <summary>
     /// Applies this change to the preceding state, both originally and in a rebuild. <paramref name="edit"/> is the edit number
@@ -41,7 +48,7 @@ internal record HistoryRecord(
     /// </summary>
     public StoreView ApplyTo(StoreView before, uint edit = 0) => Replace(before, Previous, File, Revision, edit);
 
-    /// <summary>Reverts this change. The result is the preceding state, except for its position.</summary>
+    /// <summary>Reverts this change. The result is the preceding state, except for its position and versions.</summary>
     public StoreView UndoIn(StoreView after) => Replace(after, File, Previous, new(Revision.Value - 1), edit: 0);
 
     private StoreView Replace(StoreView view, StoredFile old, StoredFile file, Revision revision, uint edit)
@@ -64,6 +71,7 @@ internal record HistoryRecord(
         return new StoreView(root, revision, Position, files, view.SizeBytes + Size(file) - Size(old), view.Authors)
         {
             MemoryBytes = memory,
+            Versions = view.Versions,
         };
     }
 

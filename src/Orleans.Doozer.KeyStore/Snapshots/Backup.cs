@@ -3,8 +3,8 @@ using Orleans.Doozer.Consensus;
 namespace Orleans.Doozer.KeyStore;
 
 /// <summary>
-/// An operator's copy of a store: a snapshot from which another cluster can also start. It contains the files, but not the
-/// requests, voters or slots of the source cluster.
+/// An operator's copy of a store: a snapshot from which another cluster can also start. It contains the files and
+/// their versions, but not the requests, voters or slots of the source cluster.
 /// </summary>
 public static class Backup
 {
@@ -37,8 +37,12 @@ public static class Backup
     /// Lazily encodes the files that match a glob, with their leases, on any thread. The same files at the same revision
     /// produce the same chunks on every node.
     /// </summary>
-    public static IEnumerable<byte[]> Encode(StoreView view, Glob glob)
+    /// <param name="view">The state.</param>
+    /// <param name="glob">The pattern of the files.</param>
+    /// <param name="withVersions">Whether a backup of all files includes the versions. Other backups never do.</param>
+    public static IEnumerable<byte[]> Encode(StoreView view, Glob glob, bool withVersions = true)
     {
+        view = withVersions ? view : view.With(default(VersionState));
         var options = new StateMachineOptions();
         var files = glob.Pattern == Glob.Everything.Pattern ? view
             : Build(new WalkPlan(glob).Walk(view.Root, null), view.Revision, Slot.Zero, new(view.Authors.Names));
@@ -54,7 +58,7 @@ public static class Backup
 
     /// <summary>
     /// Creates the first state of a new cluster from a backup. It omits <c>/ctl</c> and the ephemeral files, which belonged to
-    /// the old cluster.
+    /// the old cluster. It keeps the list of versioned directories, and their versions under the old revisions.
     /// </summary>
     /// <remarks>
     /// Every file gets a new revision, in the order of the old ones, starting at the Unix time in microseconds plus 100 days.
@@ -69,8 +73,7 @@ public static class Backup
     /// <param name="kept">A directory below <c>/ctl</c> to keep, or null for none.</param>
     public static CapturedState CreateSuccessor(StoreView backup, long microseconds, IReadOnlyList<Command> genesis, string? kept = null)
     {
-        var found = backup.WalkFiles().Where(found => found.File.Lease.IsNone && (!ControlFiles.Contains(found.Path)
-            || (kept is not null && found.Path.StartsWith(kept + "/", StringComparison.Ordinal))));
+        var found = backup.WalkFiles().Where(found => found.File.IsPersistent && IsKept(found.Path));
         long[] order = [.. found.Select(file => file.File.Revision.Value).Order()];
         var clock = microseconds + AheadOfClock;
         var first = clock > backup.Revision.Value ? clock : backup.Revision.Value + LostRevisions;
@@ -78,7 +81,12 @@ public static class Backup
             (file.Path, new StoredFile(file.File.Value.Span, RevisionOf(file.File), default, StampOf(file.File))));
         var slot = FirstSlot(backup.Position, microseconds);
         var store = Build(files, new(first + order.Length), slot, new(backup.Authors.Names));
+        store = store.With(VersionState.Of(backup.Versions.Table.Add(new RevisionGap(backup.Revision, store.Revision))));
         return StateMachine.CreateGenesis(genesis, new(), store, microseconds / 1000).CaptureAt(slot);
+
+        bool IsKept(string path) => !ControlFiles.Contains(path)
+            || path == ControlPaths.VersionedDirectories
+            || (kept is not null && path.StartsWith(kept + "/", StringComparison.Ordinal));
 
         // If an author's id was reused, the new revision would attribute the file to the id's current owner.
         Stamp StampOf(StoredFile file) =>

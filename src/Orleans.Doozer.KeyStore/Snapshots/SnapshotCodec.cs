@@ -13,6 +13,7 @@ public static class SnapshotCodec
 
     private const uint FirstVersion = StoreFormat.First;
     private const uint StampedVersion = StoreFormat.Stamps;
+    private const uint VersionedVersion = StoreFormat.Versions;
 
     /// <summary>
     /// Lazily encodes a state, with the voter configurations known after its slot, into chunks of at most
@@ -36,19 +37,24 @@ public static class SnapshotCodec
         var requests = ReadRequests(reader, header);
         var leased = new List<KeyValuePair<string, StoredFile>>();
         var view = ReadFiles(reader, header, leased);
+        if (header.Version == VersionedVersion)
+        {
+            view = view.With(VersionState.Of(VersionCodec.Decode(reader, header)));
+        }
+
         reader.Finish();
         return new(
             view, header.TimeMs, leased, header.ChainHash, requests, new(header.ForgottenSlot), header.RequestLimit,
             configurations);
     }
 
-    /// <summary>Reads a snapshot's file count and the total size of its paths and values from the header.</summary>
+    /// <summary>Reads a snapshot's file count and the total size of its paths, values and versions from the header.</summary>
     /// <exception cref="InvariantViolationException">The header is invalid.</exception>
     public static (long Files, long Bytes) ReadSize(IEnumerable<byte[]> chunks)
     {
         using var enumerator = chunks.GetEnumerator();
         var header = ReadHeader(new ChunkReader(enumerator));
-        return (header.Files, header.SizeBytes);
+        return (header.Files, header.SizeBytes + header.VersionBytes);
     }
 
     private static IEnumerable<byte[]> EncodeLazily(
@@ -70,7 +76,8 @@ public static class SnapshotCodec
     // One message is reused for all records of a kind, of which there may be millions. Each is written before the next is read.
     private static IEnumerable<IMessage> Records(CapturedState state, IReadOnlyList<ConfigurationChange> configurations)
     {
-        yield return CreateHeader(state, configurations);
+        var versions = state.View.Versions.Table;
+        yield return CreateHeader(state, versions, configurations);
         var row = new SnapshotRequest();
         foreach (var request in state.Requests.Entries)
         {
@@ -94,13 +101,21 @@ public static class SnapshotCodec
                 : (stored.Stamp.Author, "");
             yield return file;
         }
+
+        foreach (var record in versions.IsActive ? VersionCodec.Encode(versions) : [])
+        {
+            yield return record;
+        }
     }
 
-    private static SnapshotHeader CreateHeader(CapturedState state, IReadOnlyList<ConfigurationChange> configurations)
+    private static SnapshotHeader CreateHeader(
+        CapturedState state, VersionTable versions, IReadOnlyList<ConfigurationChange> configurations)
     {
+        var filesVersion = state.IsStamped ? StampedVersion : FirstVersion;
         var header = new SnapshotHeader
         {
-            Version = state.IsStamped ? StampedVersion : FirstVersion,
+            Version = versions.IsActive ? VersionedVersion : filesVersion,
+            VersionBytes = versions.Index.Bytes,
             Slot = state.Slot.Value,
             Revision = state.Revision.Value,
             ChainHash = state.ChainHash,
@@ -135,8 +150,8 @@ public static class SnapshotCodec
     {
         var header = reader.Read(SnapshotHeader.Parser);
         ChunkReader.Require(
-            header.Version is StoreFormat.Legacy or FirstVersion or StampedVersion,
-            $"it has version {header.Version}, but this node reads version {StampedVersion}; upgrade it");
+            header.Version is StoreFormat.Legacy or FirstVersion or StampedVersion or VersionedVersion,
+            $"it has version {header.Version}, but this node reads version {VersionedVersion}; upgrade it");
         ChunkReader.Require(
             header is { Slot: >= 0, Revision: >= 0, Files: >= 0, RequestLimit: > 0 }
             && header.Requests >= 0 && header.Requests <= header.RequestLimit

@@ -6,6 +6,9 @@ namespace Orleans.Doozer.KeyStore;
 /// </summary>
 internal readonly record struct Stamp(long Bits)
 {
+    /// <summary>The highest author id that fits.</summary>
+    public const int MaxAuthor = (1 << AuthorBits) - 1;
+
     private const int AuthorBits = 16;
 
     public Stamp(long timeMs, int author)
@@ -15,5 +18,5 @@ internal readonly record struct Stamp(long Bits)
 
     public long TimeMs => Bits >>> AuthorBits;
 
-    public int Author => (int)(Bits & ((1 << AuthorBits) - 1));
+    public int Author => (int)(Bits & MaxAuthor);
 }

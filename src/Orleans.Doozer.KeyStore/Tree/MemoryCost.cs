@@ -12,6 +12,12 @@ public static class MemoryCost
     /// </summary>
     public const int RevisionBytes = 320;
 
+    /// <summary>
+    /// The additional memory of a revision that changed the versions: its <see cref="VersionTrail"/>, the update, and its part of
+    /// the index nodes that the trail's table retains.
+    /// </summary>
+    internal const int TrailBytes = 512;
+
     /// <summary>The memory of a remembered request, with its part of the index.</summary>
     internal const int RequestBytes = 72;
 
@@ -51,24 +57,27 @@ public static class MemoryCost
     }
 
     /// <summary>Returns an upper bound of a command's <see cref="Growth(StateMachine, Command)"/>, without a lookup.</summary>
-    internal static long MaxGrowth(Command command) => Growth(root: null, command);
+    internal static long MaxGrowth(Command command) => Growth(root: null, versions: null, command);
 
     /// <summary>
-    /// Returns by how much a command would enlarge a store's files. The nodes' own writes and voter changes count as 0, so that
-    /// a full cluster can still get larger nodes. So does a retry of an applied request, which changes nothing.
+    /// Returns by how much a command would enlarge a store's files and versions. The nodes' own writes, voter changes and
+    /// purges count as 0, so that a full cluster can still get larger nodes or free memory. So does a retry of an applied request,
+    /// which changes nothing.
     /// </summary>
     internal static long Growth(StateMachine machine, Command command) =>
-        command.Request is { } id && !machine.Remembers(id) ? Growth(machine.Current.Root, command) : 0;
+        command.Request is { } id && !machine.Remembers(id)
+            ? Growth(machine.Current.Root, machine.Current.Versions.Table, command)
+            : 0;
 
-    private static long Growth(NameMap? root, Command command) =>
-        Math.Max(Growth(root, command.Transaction.Then), Growth(root, command.Transaction.Else));
+    private static long Growth(NameMap? root, VersionTable? versions, Command command) =>
+        Math.Max(Growth(root, versions, command.Transaction.Then), Growth(root, versions, command.Transaction.Else));
 
-    private static long Growth(NameMap? root, DoozerWrite[] writes)
+    private static long Growth(NameMap? root, VersionTable? versions, DoozerWrite[] writes)
     {
         long bytes = 0;
         foreach (var write in writes)
         {
-            if (write.Kind is WriteKind.Nop or WriteKind.Delete || write.Path.Length == 0 || ControlRules.IsVoterSlot(write.Path))
+            if (write.Kind is WriteKind.Nop or WriteKind.Delete || write.Path.Length == 0 || IsAlwaysAdmitted(write.Path))
             {
                 continue;
             }
@@ -77,11 +86,19 @@ public static class MemoryCost
             var path = write.Kind == WriteKind.Append ? write.Path + AppendedName : write.Path;
             var replaced = StoredFile.From(FileTree.Find(root, path, out _, out _));
             var added = OfFile(path, write.Value.Length, write.Lease) + OfMissingDirectories(root, path);
-            bytes += Math.Max(0, added - OfFile(path, replaced));
+            var version = Math.Min(OfVersion(path, replaced), versions?.RoomFor(path) ?? long.MaxValue);
+            bytes += Math.Max(0, added + version - OfFile(path, replaced));
         }
 
         return bytes;
     }
+
+    private static bool IsAlwaysAdmitted(string path) =>
+        ControlRules.IsVoterSlot(path) || path is ControlPaths.PurgedVersions or ControlPaths.VersionedDirectories;
+
+    // This is an upper bound, which assumes a new child and the longest author names.
+    private static long OfVersion(string path, StoredFile replaced) =>
+        VersionedChange.SizeOf(path, replaced.Length, 2 * AuthorName.MaxLength) + ChildVersions.OverheadOf(path);
 
     private static long OfFile(string path, int valueLength, LeaseId lease) =>
         FileBytes + (2L * path.Length) + valueLength + (lease.IsNone ? 0 : EphemeralBytes);

@@ -35,12 +35,18 @@ public sealed class StoreView
     /// <summary>Gets the estimated memory of all files and directories (<see cref="MemoryCost"/>).</summary>
     public long MemoryBytes { get; internal init; }
 
+    /// <summary>Gets the size of the retained versions, which approximates their memory.</summary>
+    public long VersionBytes => Versions.Table.Index.Bytes;
+
     internal static StoreView Empty => new(null, default, Slot.Zero, 0, 0, new(AuthorNames.Empty));
 
     /// <summary>Gets the store's current author table. A name evicted since is therefore missing from old views too.</summary>
     internal AuthorTable Authors { get; }
 
     internal NameMap? Root { get; }
+
+    /// <summary>Gets the retained changes of the versioned directories, as of <see cref="Revision"/>.</summary>
+    internal VersionState Versions { get; init; }
 
     /// <summary>
     /// Reads a file. As in Doozer, the revision is <see cref="Revision.Directory"/> for a directory, and
@@ -153,11 +159,22 @@ public sealed class StoreView
     /// <summary>Returns all files with their leases, in walk order.</summary>
     internal IEnumerable<(string Path, StoredFile File)> WalkFiles() => new WalkPlan(Glob.Everything).Walk(Root, null);
 
+    /// <summary>Returns the file at a path, or the files below it, with their leases, in walk order.</summary>
+    internal IEnumerable<(string Path, StoredFile File)> WalkFiles(string path) => Find(path) switch
+    {
+        null => [],
+        NameMap directory => new WalkPlan(Glob.Everything).Walk(directory, null),
+        var file => [(path, StoredFile.From(file))],
+    };
+
     internal StoreView MoveTo(Slot position) =>
-        new(Root, Revision, position, FileCount, SizeBytes, Authors) { MemoryBytes = MemoryBytes };
+        new(Root, Revision, position, FileCount, SizeBytes, Authors) { MemoryBytes = MemoryBytes, Versions = Versions };
 
     internal StoreView With(AuthorTable authors) =>
-        new(Root, Revision, Position, FileCount, SizeBytes, authors) { MemoryBytes = MemoryBytes };
+        new(Root, Revision, Position, FileCount, SizeBytes, authors) { MemoryBytes = MemoryBytes, Versions = Versions };
+
+    internal StoreView With(VersionState versions) =>
+        new(Root, Revision, Position, FileCount, SizeBytes, Authors) { MemoryBytes = MemoryBytes, Versions = versions };
 
     private object? Find(string path) =>
         string.IsNullOrEmpty(path) || path[0] != '/' || (path.Length > 1 && path[^1] == '/')

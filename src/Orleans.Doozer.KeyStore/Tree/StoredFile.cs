@@ -32,6 +32,9 @@ internal readonly struct StoredFile
 
     public bool Exists => _content is not null;
 
+    /// <summary>Gets whether the file exists and has no lease.</summary>
+    public bool IsPersistent => Exists && !IsBound;
+
     /// <summary>Gets the object that represents the file in the tree.</summary>
     public object Item => _content ?? throw new InvalidOperationException("the entry is not a file");
 

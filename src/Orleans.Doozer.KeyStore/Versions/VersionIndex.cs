@@ -1,0 +1,110 @@
+using System.Collections.Immutable;
+
+namespace Orleans.Doozer.KeyStore;
+
+/// <summary>The retained changes below one child of a versioned directory, oldest first, and their total size.</summary>
+internal sealed record ChildVersions(string Path, VersionFloor Floor, ImmutableSortedSet<VersionedChange> Changes, long Bytes)
+{
+    private static readonly ImmutableSortedSet<VersionedChange> NoChanges =
+        ImmutableSortedSet<VersionedChange>.Empty.WithComparer(Comparer<VersionedChange>.Create(
+            static (left, right) => left.Revision.CompareTo(right.Revision)));
+
+    public ChildVersions(string path, VersionFloor floor)
+        : this(path, floor, NoChanges, 0)
+    {
+    }
+
+    /// <summary>Returns what a child itself counts toward the total. Changing it needs a new store format.</summary>
+    public static long OverheadOf(string path) => 256 + (2L * path.Length);
+}
+
+/// <summary>The immutable set of retained changes, indexed by child, by the child's size and by path.</summary>
+internal sealed record VersionIndex
+{
+    /// <summary>Gets the index without changes.</summary>
+    public static VersionIndex Empty { get; } = new();
+
+    /// <summary>Gets the children by path. A child whose changes are gone stays, because it holds the floor.</summary>
+    public ImmutableSortedDictionary<string, ChildVersions> Children { get; private init; } =
+        ImmutableSortedDictionary.Create<string, ChildVersions>(StringComparer.Ordinal, ReferenceEqualityComparer.Instance);
+
+    /// <summary>Gets the children, smallest first.</summary>
+    public ImmutableSortedSet<ChildVersions> BySize { get; private init; } =
+        ImmutableSortedSet<ChildVersions>.Empty.WithComparer(Comparer<ChildVersions>.Create(static (left, right) =>
+            left.Bytes == right.Bytes ? string.CompareOrdinal(left.Path, right.Path) : left.Bytes.CompareTo(right.Bytes)));
+
+    /// <summary>Gets all changes, ordered by path and then by revision.</summary>
+    public ImmutableSortedSet<VersionedChange> ByPath { get; private init; } =
+        ImmutableSortedSet<VersionedChange>.Empty.WithComparer(Comparer<VersionedChange>.Create(static (left, right) =>
+            left.Path == right.Path ? left.Revision.CompareTo(right.Revision) : string.CompareOrdinal(left.Path, right.Path)));
+
+    /// <summary>Gets the size of all children and changes.</summary>
+    public long Bytes { get; private init; }
+
+    /// <summary>Adds changes to a child, which may be new.</summary>
+    public VersionIndex Add(ChildVersions child, IReadOnlyList<VersionedChange> changes)
+    {
+        var bytes = child.Bytes + changes.Sum(change => change.Bytes);
+        return Put(child with { Changes = child.Changes.Union(changes), Bytes = bytes }) with { ByPath = ByPath.Union(changes) };
+    }
+
+    /// <summary>
+    /// Removes changes from a child, and raises its floor above them. They must be the oldest changes of their files, because a
+    /// change finds its new value in the next one.
+    /// </summary>
+    public VersionIndex Remove(ChildVersions child, IReadOnlyList<VersionedChange> changes)
+    {
+        var floor = changes.Aggregate(child.Floor, (floor, change) => floor.RaiseTo(new(change.Revision, change.TimeMs)));
+        var bytes = child.Bytes - changes.Sum(change => change.Bytes);
+        return Put(new(child.Path, floor, child.Changes.Except(changes), bytes)) with { ByPath = ByPath.Except(changes) };
+    }
+
+    /// <summary>Removes a child with its changes and its floor.</summary>
+    public VersionIndex Drop(ChildVersions child) => this with
+    {
+        Children = Children.Remove(child.Path),
+        BySize = BySize.Remove(child),
+        ByPath = ByPath.Except(child.Changes),
+        Bytes = Bytes - child.Bytes - ChildVersions.OverheadOf(child.Path),
+    };
+
+    /// <summary>Enumerates the changes at or below a path, ordered by path and then by revision.</summary>
+    public IEnumerable<VersionedChange> Within(string path)
+    {
+        var prefix = DoozerPath.Combine(path, "");
+        var below = From(prefix).TakeWhile(change => change.Path.StartsWith(prefix, StringComparison.Ordinal));
+        return From(path).TakeWhile(change => change.Path == path).Concat(below);
+    }
+
+    /// <summary>Returns the last change to a file up to a revision, or null if none is retained.</summary>
+    public VersionedChange? FindLast(string path, Revision revision)
+    {
+        var index = IndexOf(path, revision.Next) - 1;
+        return index >= 0 && ByPath[index].Path == path ? ByPath[index] : null;
+    }
+
+    private IEnumerable<VersionedChange> From(string path)
+    {
+        for (var index = IndexOf(path, default); index < ByPath.Count; index++)
+        {
+            yield return ByPath[index];
+        }
+    }
+
+    private int IndexOf(string path, Revision revision)
+    {
+        var index = ByPath.IndexOf(new(path, revision, null));
+        return index < 0 ? ~index : index;
+    }
+
+    private VersionIndex Put(ChildVersions child)
+    {
+        var old = Children.GetValueOrDefault(child.Path);
+        return this with
+        {
+            Children = Children.SetItem(child.Path, child),
+            BySize = (old is null ? BySize : BySize.Remove(old)).Add(child),
+            Bytes = Bytes + child.Bytes + (old is null ? ChildVersions.OverheadOf(child.Path) : -old.Bytes),
+        };
+    }
+}

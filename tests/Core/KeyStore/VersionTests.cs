@@ -1,0 +1,136 @@
+using static Orleans.Doozer.KeyStore.Tests.Commands;
+
+namespace Orleans.Doozer.KeyStore.Tests;
+
+/// <summary>Tests what versioned directories keep, and for how long.</summary>
+public sealed class VersionTests
+{
+    private const long Hour = 3_600_000;
+    private const string Format = "/ctl/node/A/format";
+    private static readonly Command[] Join = [Set(Format, "5"), Set("/ctl/node/A/addr")];
+    private readonly StateMachine _machine = NewMachine(history: 3000, wholeStates: 150);
+    private long _now = 1_798_804_800_000;
+
+    public VersionTests() => Apply([.. Join, ControlFiles.VersionConfiguration()]);
+
+    [Fact]
+    public void Apply_OlderMember_KeepsNothingUntilItIsUpgraded()
+    {
+        var machine = NewMachine();
+        machine.Apply(Set(Format, "4"), Set("/ctl/node/A/addr"), ControlFiles.VersionConfiguration(), Set("/config/a", "1"));
+        Assert.Equal(0, machine.Current.VersionBytes);
+
+        machine.Apply(Set(Format, "5"), Set("/config/a", "2"));
+        Assert.Equal("1", Assert.Single(new StoreVersions(machine.Current).ChangesIn("/")).Previous!.Text);
+    }
+
+    [Theory]
+    [InlineData(20_000, 1 << 20)]
+    [InlineData(1 << 20, 20_000)]
+    public void Apply_FloodOfOneChild_StaysWithinTheLimitAndLeavesOtherChildren(int childBytes, int totalBytes)
+    {
+        Apply(Set(ControlPaths.VersionedDirectories, $"total={totalBytes}\n/config days=30 bytes={childBytes}"));
+        var first = Apply(Set("/config/a/x"), Set("/config/b/x", "old"));
+        Apply(Set("/config/b/x", "new"));
+        Apply([.. Enumerable.Range(0, 500).Select(i => Set("/config/a/x", $"{i}"))]);
+
+        Assert.InRange(_machine.Current.VersionBytes, 19_000, 21_500);
+        Assert.Equal("old", Past("/config/b", first).GetEntry("/config/b/x")!.Text);
+        Assert.Contains("/config/a", Assert.Throws<DoozerTooLateException>(() => Past("/config", first)).Message);
+    }
+
+    [Fact]
+    public void Apply_TimePasses_RemovesAllButTheLastTenUnlessTheClockJumped()
+    {
+        Apply([.. Enumerable.Range(0, 15).Select(i => Set("/config/a/x", $"{i}")), Set("/config/a/rare")]);
+        _now += 1000 * 24 * Hour;
+        for (var hour = 0; hour < 30 * 24; hour++, _now += Hour)
+        {
+            Apply(Nop());
+        }
+
+        Assert.Equal(16, Changes().Count);
+        Apply(Nop());
+        Assert.Equal(["v", "5", "6", "7", "8", "9", "10", "11", "12", "13", "14"], Changes().Select(change => change.Text));
+    }
+
+    [Fact]
+    public void Apply_Purge_ErasesOnlyThatPathAndRaisesTheFloor()
+    {
+        var first = Apply(Set("/config/a/password", "hunter2"), Set("/config/a/port", "1"));
+        Apply(Set("/config/a/port", "2"), Delete("/config/a/password"), Set(ControlPaths.PurgedVersions, "/config/a/password"));
+
+        Assert.Equal(-1, _machine.CaptureAt(_machine.Applied).Bytes().AsSpan().IndexOf("hunter2"u8));
+        Assert.Throws<DoozerTooLateException>(() => Past("/config/a", first));
+        Assert.Throws<DoozerTooLateException>(() => Past("/config/a/password", first));
+        Assert.Equal("1", Past("/config/a/port", first).GetEntry("/config/a/port")!.Text);
+    }
+
+    [Fact]
+    public void Apply_InvalidListOrEphemeralFile_LeavesTheVersionsUnchanged()
+    {
+        var lease = new LeaseId(7);
+        Apply(Set("/config/a"), Set(ControlPaths.VersionedDirectories, "/config"), Set(lease.Path, "1000 me"));
+        Apply(new Command(null, new DoozerTransaction([], [new(WriteKind.Set, "/config/lock", default, lease)], [])), Delete(lease.Path));
+
+        Assert.Equal("/config/a", Assert.Single(Changes()).Path);
+    }
+
+    [Fact]
+    public void Reconstruct_RandomChanges_MatchesTheHistoryAndEveryBackupResumes()
+    {
+        var random = new Random(1);
+        string[] paths = ["/config/a", "/config/a/x", "/config/a/x/y", "/config/a-b", "/config/b/x", "/other"];
+        var views = new List<StoreView>();
+        for (var i = 0; i < 2500; i++, _now += random.Next(30_000))
+        {
+            var path = paths[random.Next(paths.Length)];
+            Apply((random.Next(2) == 0 ? Delete(path) : Set(path, $"{i}")) with { Author = $"user{i % 3}" });
+            views.Add(_machine.Current);
+        }
+
+        var reloaded = new StoreVersions(Reload(_machine, _machine.Applied).Current);
+        foreach (var view in views.Where((_, index) => index % 97 == 0))
+        {
+            Assert.Equal(Describe(view), Describe(reloaded.Reconstruct("/config", view.Revision)));
+            Assert.True(_machine.History.TryGetView(view.Revision, out var rebuilt));
+            Assert.Equal(Backup.Encode(view, Glob.Everything), Backup.Encode(rebuilt, Glob.Everything));
+        }
+    }
+
+    [Fact]
+    public void CreateSuccessor_Backup_KeepsTheVersionsAndRefusesTheGap()
+    {
+        var first = Apply(Set("/config/a", "1") with { Author = "ann" });
+        var expected = Describe(_machine.Current);
+        var last = Apply(Set("/config/a", "2"));
+        var backup = SnapshotCodec.Decode(Backup.Encode(_machine.Current, Glob.Everything)).View;
+
+        var restored = new StoreVersions(Backup.CreateSuccessor(backup, _now * 1000, Join).View);
+
+        Assert.Equal(expected, Describe(restored.Reconstruct("/config", first)));
+        Assert.Equal(Describe(_machine.Current), Describe(restored.Reconstruct("/config", last)));
+        Assert.Throws<DoozerTooLateException>(() => restored.Reconstruct("/config/a", last.Next));
+    }
+
+    [Fact]
+    public void Growth_OverwriteInVersionedDirectory_CoversThePreviousValue()
+    {
+        var write = Set("/config/a", new string('x', 10_000));
+        Apply(write);
+        var (before, predicted) = (_machine.MemoryBytes, MemoryCost.Growth(_machine, write with { Request = Request(1) }));
+        Apply(write);
+
+        Assert.InRange(_machine.MemoryBytes - before, 10_000, predicted);
+    }
+
+    private static List<string> Describe(StoreView view) =>
+        [.. view.Walk(Glob.Parse("/config/**")).Select(file => $"{file.Show()} {file.TimeMs} {file.Author}")];
+
+    private StoreView Past(string scope, Revision revision) => new StoreVersions(_machine.Current).Reconstruct(scope, revision);
+
+    private List<DoozerEvent> Changes() => [.. new StoreVersions(_machine.Current).ChangesIn("/config")];
+
+    private Revision Apply(params Command[] commands) =>
+        _machine.Apply(_machine.Applied.Next, BatchCodec.Encode([.. commands.Select(CommandCodec.Encode)], _now))[^1].Revision;
+}
