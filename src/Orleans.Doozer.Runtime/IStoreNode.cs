@@ -37,6 +37,15 @@ public interface IStoreNode
     /// <exception cref="DoozerUnavailableException">No majority answered in time.</exception>
     Task<StoreView> ReadAsync(DoozerRead read, CancellationToken cancellationToken);
 
+    /// <summary>
+    /// Reads like <see cref="ReadAsync"/>, for a caller that looks only at <paramref name="scope"/> and the paths below it. If they
+    /// are within one versioned directory, the revision may be older than the history. The view may then lack all other files.
+    /// </summary>
+    /// <exception cref="DoozerTooLateException">The revision is older than the history and the versions.</exception>
+    /// <exception cref="DoozerUnavailableException">No majority answered in time.</exception>
+    Task<StoreView> ReadWithinAsync(string scope, DoozerRead read, CancellationToken cancellationToken) =>
+        ReadAsync(read, cancellationToken);
+
     /// <summary>Creates the id for a write that originates on this node.</summary>
     RequestId NewRequestId();
 

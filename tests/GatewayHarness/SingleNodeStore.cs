@@ -124,6 +124,14 @@ internal sealed class SingleNodeStore : IStoreNode, IStoreNodes
         return Current;
     }
 
+    public Task<StoreView> ReadWithinAsync(string scope, DoozerRead read, CancellationToken cancellationToken)
+    {
+        var versions = new StoreVersions(_machine.Current);
+        return read.Consistency == ReadConsistency.At && read.Revision < _machine.History.Oldest && versions.Covers(scope)
+            ? Task.FromResult(versions.Reconstruct(scope, read.Revision))
+            : ReadAsync(read, cancellationToken);
+    }
+
     public async Task<WriteReply> WriteAsync(WriteRequest request, CancellationToken cancellationToken)
     {
         WritesBegun.Add(1);

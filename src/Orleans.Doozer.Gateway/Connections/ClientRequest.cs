@@ -32,7 +32,8 @@ internal sealed class ClientRequest(Session session, IncomingRequest message, Fu
     /// Returns the state to read. Without a revision, the read is linearizable. With one, it returns the store as of exactly that
     /// revision, waiting for it if necessary. As in the original Doozer, revisions of 0 or less mean 1.
     /// </summary>
-    public async Task<StoreView> ReadAsync()
+    /// <param name="scope">The path at or below which the caller reads; see <c>IStoreNode.ReadWithinAsync</c>.</param>
+    public async Task<StoreView> ReadAsync(string scope = DoozerPath.Root)
     {
         if (!Message.HasRev)
         {
@@ -47,7 +48,7 @@ internal sealed class ClientRequest(Session session, IncomingRequest message, Fu
             await WaitAsync(Glob.Everything.Pattern, revision);
         }
 
-        return await Session.Node.ReadAsync(DoozerRead.At(revision), Session.Aborted);
+        return await Session.Node.ReadWithinAsync(scope, DoozerRead.At(revision), Session.Aborted);
     }
 
     /// <summary>Waits for the first matching change at or after a revision.</summary>

@@ -17,6 +17,7 @@ internal sealed class SnapshotCursor
     private IEnumerator<byte[]>? _chunks;
     private string _pattern = "";
     private Revision _revision;
+    private bool _withVersions;
     private int _next;
 
     /// <summary>Returns the requested chunk, or null if it is past the end, and the snapshot's revision.</summary>
@@ -31,13 +32,13 @@ internal sealed class SnapshotCursor
         {
             var message = request.Message;
             if (_chunks is null || !message.HasRev || message.Rev != _revision.Value
-                || _pattern != glob.Pattern || message.Offset < _next)
+                || _pattern != glob.Pattern || _withVersions != message.Versions || message.Offset < _next)
             {
-                var view = await request.ReadAsync();
+                var view = await request.ReadAsync(glob.Scope);
                 _chunks?.Dispose();
                 await work.YieldAsync(cancellationToken);
-                _chunks = Backup.Encode(view, glob).GetEnumerator();
-                (_pattern, _revision, _next) = (glob.Pattern, view.Revision, 0);
+                _chunks = Backup.Encode(view, glob, message.Versions).GetEnumerator();
+                (_pattern, _revision, _withVersions, _next) = (glob.Pattern, view.Revision, message.Versions, 0);
             }
 
             for (; _next <= message.Offset; _next++)

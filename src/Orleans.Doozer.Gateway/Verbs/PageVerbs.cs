@@ -42,7 +42,7 @@ internal static class PageVerbs
             request.MarkWaiting(1);
         }
 
-        if (call.Kind is ReadKind.Names or ReadKind.Files)
+        if (call.Kind is ReadKind.Names or ReadKind.Files or ReadKind.RevisionAtTime)
         {
             // A page may be slow, and the caller is the reading loop, which must continue with other requests.
             await Task.Yield();
@@ -68,6 +68,8 @@ internal static class PageVerbs
                     ? await session.Reads.WalkAsync(walk, session.Aborted)
                     : await LeaseOwners.ListAsync(session.Reads, walk, owner, session.Aborted);
                 return Answer(files.Status, ToAnswer(files.Entries, files.More));
+            case ReadKind.RevisionAtTime:
+                return Answer(await session.Reads.FindRevisionAsync(Glob.Parse(call.Path), call.TimeMs, session.Aborted), new());
             default:
                 return Answer(await session.Reads.PositionAsync(read, session.Aborted), new());
         }
@@ -80,7 +82,7 @@ internal static class PageVerbs
         ReadKind.File or ReadKind.Stat => principal.AuthorizeRead(call.Path)?.ToResponse(),
         ReadKind.Names => principal.AuthorizeList(call.Path)?.ToResponse(),
         ReadKind.Files when owner is not null => null,
-        ReadKind.Files => GlobArgument.TryParse(call.Path, out var files, out var refusal)
+        ReadKind.Files or ReadKind.RevisionAtTime => GlobArgument.TryParse(call.Path, out var files, out var refusal)
             ? principal.AuthorizeRead(files)?.ToResponse()
             : refusal,
         ReadKind.Position => null,

@@ -24,7 +24,7 @@ internal static class ReadVerbs
             return refusal;
         }
 
-        var content = (await request.ReadAsync()).Get(path);
+        var content = (await request.ReadAsync(path)).Get(path);
         return content.Revision == Revision.Directory
             ? ErrorResponses.Of(DoozerErrorCode.IsDirectory)
             : new() { Rev = content.Revision.Value, Value = UnsafeByteOperations.UnsafeWrap(content.Value) };
@@ -39,7 +39,7 @@ internal static class ReadVerbs
             return refusal;
         }
 
-        var stat = (await request.ReadAsync()).Stat(path);
+        var stat = (await request.ReadAsync(path)).Stat(path);
         return new Response { Len = stat.Length, Rev = stat.Revision.Value }.With(stat.Time, stat.Author);
     }
 
@@ -56,7 +56,7 @@ internal static class ReadVerbs
             return refusal;
         }
 
-        var view = await request.ReadAsync();
+        var view = await request.ReadAsync(path);
         var revision = view.Stat(path).Revision;
         if (revision == Revision.Missing)
         {
@@ -81,7 +81,7 @@ internal static class ReadVerbs
             return refusal;
         }
 
-        var view = await request.ReadAsync();
+        var view = await request.ReadAsync(glob.Scope);
         if (await request.Session.WalkAsync(view, glob, request.Message.Offset) is not { } file)
         {
             return ErrorResponses.Of(DoozerErrorCode.Range);

@@ -67,7 +67,7 @@ internal sealed class MemoryBudget
     /// <summary>Gets whether the runtime's share can hold the buffers that <see cref="SmallBlockPipe"/> avoids.</summary>
     public static bool CoversPooledBuffers => ProcessLimits.Memory >= 1024 * MiB;
 
-    /// <summary>Gets the share of the files and the remembered requests.</summary>
+    /// <summary>Gets the share of the files, their versions and the remembered requests.</summary>
     public long FileBytes { get; }
 
     /// <summary>Gets the sum of all other shares.</summary>
@@ -161,6 +161,7 @@ internal sealed class MemoryBudget
     }
 
     // A node without a disk keeps its snapshot in memory too.
-    private long SizeOf(StateMachine state) =>
-        state.MemoryBytes + (_options.InMemory ? state.Current.SizeBytes + (state.Current.FileCount * EncodedFileBytes) : 0);
+    private long SizeOf(StateMachine state) => state.MemoryBytes + (_options.InMemory ? SnapshotSizeOf(state.Current) : 0);
+
+    private static long SnapshotSizeOf(StoreView view) => view.SizeBytes + (view.FileCount * EncodedFileBytes) + view.VersionBytes;
 }

@@ -126,7 +126,10 @@ internal sealed class NodeAgent(StoreHost host, StoreNode node, StoreHostService
     }
 
     private IReadOnlyList<Command> BootstrapCommands() =>
-        ControlFiles.Genesis(services.Options.ClusterName, host.Self, Address, Environment.MachineName, Version);
+    [
+        .. ControlFiles.Genesis(services.Options.ClusterName, host.Self, Address, Environment.MachineName, Version),
+        ControlFiles.VersionConfiguration(),
+    ];
 
     private async Task RunAsync()
     {

@@ -1,5 +1,6 @@
 using System.Runtime.CompilerServices;
 using Orleans.Doozer.Grains;
+using Orleans.Doozer.KeyStore;
 
 namespace Orleans.Doozer.Runtime.Requests;
 
@@ -48,7 +49,10 @@ public static class ChangeLog
         }
     }
 
-    /// <summary>Returns the newest matching changes before a revision, newest first, and whether there are older ones.</summary>
+    /// <summary>
+    /// Returns the newest matching changes before a revision, newest first, and whether there are older ones. They come from the
+    /// history and from the versioned directories.
+    /// </summary>
     /// <exception cref="DoozerException">The node cannot serve the history.</exception>
     public static async Task<(IReadOnlyList<DoozerEvent> Changes, bool More)> ReadAsync(
         IStoreNode node, string glob, Revision before, int limit, CancellationToken cancellationToken)
@@ -57,8 +61,77 @@ public static class ChangeLog
         var last = new Revision(Math.Min(node.Current.Revision.Value, Math.Max(before.Value, 0) - 1));
 
         // One extra change shows whether there are more.
-        var newest = await ReadRangeAsync(node, glob, node.Status.OldestRevision, last, skipCompacted: true, cancellationToken)
-            .TakeLast(limit + 1).Reverse().ToListAsync(cancellationToken);
+        var recent = await ReadRangeAsync(node, glob, node.Status.OldestRevision, last, skipCompacted: true, cancellationToken)
+            .TakeLast(limit + 1).ToListAsync(cancellationToken);
+        var versions = await ReadVersionsAsync(new(node.Current), Glob.Parse(glob), cancellationToken)
+            .Where(change => change.Revision <= last).ToListAsync(cancellationToken);
+        var newest = recent.UnionBy(versions, change => change.Revision)
+            .OrderByDescending(change => change.Revision).Take(limit + 1).ToList();
         return ([.. newest.Take(limit)], newest.Count > limit);
+    }
+
+    /// <summary>
+    /// Returns a revision at which the matching files were as they were at a time: the one before their first later change, or
+    /// <paramref name="view"/>'s if there is none. For several patterns, use the lowest result.
+    /// </summary>
+    /// <param name="node">The store.</param>
+    /// <param name="view">A recent state of the node.</param>
+    /// <param name="glob">The pattern of the files.</param>
+    /// <param name="timeMs">The store's time, in Unix milliseconds.</param>
+    /// <param name="cancellationToken">Cancels the search.</param>
+    /// <exception cref="DoozerTooLateException">Neither the history nor the versions reach back to that time.</exception>
+    public static async Task<Revision> FindRevisionAsync(
+        IStoreNode node, StoreView view, Glob glob, long timeMs, CancellationToken cancellationToken)
+    {
+        ArgumentNullException.ThrowIfNull(node);
+        ArgumentNullException.ThrowIfNull(view);
+        ArgumentNullException.ThrowIfNull(glob);
+        var versions = new StoreVersions(view);
+        var oldest = node.Status.OldestRevision;
+        var usesHistory = !versions.IsCompleteSince(glob.Scope, timeMs)
+            && await ReachesAsync(node, oldest, view.Revision, timeMs, cancellationToken);
+        var changes = usesHistory
+            ? ReadRangeAsync(node, glob.Pattern, oldest, view.Revision, skipCompacted: true, cancellationToken)
+            : ReadVersionsAsync(versions, glob, cancellationToken);
+        var first = await changes.Where(change => change.TimeMs > timeMs)
+            .MinByAsync(change => change.Revision, cancellationToken: cancellationToken);
+
+        // The history may have been compacted during the scan.
+        var isComplete = usesHistory
+            ? await ReachesAsync(node, node.Status.OldestRevision, view.Revision, timeMs, cancellationToken)
+            : versions.IsCompleteSince(glob.Scope, timeMs);
+        return isComplete
+            ? new(first?.Revision.Value - 1 ?? view.Revision.Value)
+            : throw new DoozerTooLateException(
+                $"the state of {glob.Scope} at that time is not known, because its history and versions start later; "
+                + "choose a later time, or a revision from 'doozer log'");
+    }
+
+    /// <summary>Determines whether the history contains every change after a time.</summary>
+    private static async Task<bool> ReachesAsync(
+        IStoreNode node, Revision oldest, Revision last, long timeMs, CancellationToken cancellationToken)
+    {
+        var first = await ReadRangeAsync(node, Glob.Everything.Pattern, oldest, last, skipCompacted: true, cancellationToken)
+            .FirstOrDefaultAsync(cancellationToken);
+        return first is { TimeMs: > 0 } && first.TimeMs <= timeMs;
+    }
+
+    /// <summary>Enumerates the matching changes of the versioned directories, ordered by path.</summary>
+    private static async IAsyncEnumerable<DoozerEvent> ReadVersionsAsync(
+        StoreVersions versions, Glob glob, [EnumeratorCancellation] CancellationToken cancellationToken)
+    {
+        using var work = new SlowWorkLimiter();
+        foreach (var change in versions.ChangesIn(glob.Scope))
+        {
+            if (work.ShouldYield)
+            {
+                await work.YieldAsync(cancellationToken);
+            }
+
+            if (glob.IsMatch(change.Path))
+            {
+                yield return change;
+            }
+        }
     }
 }

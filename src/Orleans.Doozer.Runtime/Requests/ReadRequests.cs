@@ -61,7 +61,7 @@ internal sealed class ReadRequests(IStoreNode node, TimeProvider time)
             return new WalkReply(invalid, [], false);
         }
 
-        var (status, view) = await ReadAsync(request.Read, null, cancellationToken).ConfigureAwait(false);
+        var (status, view) = await ReadWithinAsync(glob.Scope, request.Read, cancellationToken).ConfigureAwait(false);
         if (view is null)
         {
             return new WalkReply(status, [], false);
@@ -96,21 +96,38 @@ internal sealed class ReadRequests(IStoreNode node, TimeProvider time)
     }
 
     public async Task<ReadStatus> PositionAsync(DoozerRead read, CancellationToken cancellationToken) =>
-        (await ReadAsync(read, null, cancellationToken).ConfigureAwait(false)).Status with { Cluster = node.Status.ClusterId };
+        (await ReadAsync(read, DoozerPath.Root, cancellationToken).ConfigureAwait(false)).Status
+            with { Cluster = node.Status.ClusterId };
 
-    private async Task<(ReadStatus Status, StoreView? View)> ReadAsync(
-        DoozerRead read, string? path, CancellationToken cancellationToken)
+    /// <summary>Finds a revision at which the matching files were as they were at a time.</summary>
+    public async Task<ReadStatus> FindRevisionAsync(Glob glob, long timeMs, CancellationToken cancellationToken)
     {
-        if (path is not null && DoozerPath.Describe(path) is { } problem)
+        try
         {
-            return (new ReadStatus(DoozerErrorCode.BadPath, problem, default, 0), null);
+            var view = await node.ReadAsync(DoozerRead.Linearizable, cancellationToken).ConfigureAwait(false);
+            var revision = await ChangeLog.FindRevisionAsync(node, view, glob, timeMs, cancellationToken).ConfigureAwait(false);
+            return new(DoozerErrorCode.None, null, revision, view.Position.Value);
         }
+        catch (DoozerException exception)
+        {
+            return new(exception.Code, exception.Message, default, 0);
+        }
+    }
 
+    private Task<(ReadStatus Status, StoreView? View)> ReadAsync(
+        DoozerRead read, string path, CancellationToken cancellationToken) =>
+        DoozerPath.Describe(path) is { } problem
+            ? Task.FromResult<(ReadStatus, StoreView?)>((new(DoozerErrorCode.BadPath, problem, default, 0), null))
+            : ReadWithinAsync(path, read, cancellationToken);
+
+    private async Task<(ReadStatus Status, StoreView? View)> ReadWithinAsync(
+        string scope, DoozerRead read, CancellationToken cancellationToken)
+    {
         try
         {
             // The store has its own deadline for the other consistency levels, and a token would cost each read a registration.
             var view = read.Consistency is ReadConsistency.At or ReadConsistency.AtLeast
-                ? await ReadRevisionAsync(read, cancellationToken).ConfigureAwait(false)
+                ? await ReadRevisionAsync(scope, read, cancellationToken).ConfigureAwait(false)
                 : await node.ReadAsync(read, CancellationToken.None).ConfigureAwait(false);
             return (new ReadStatus(DoozerErrorCode.None, null, view.Revision, view.Position.Value), view);
         }
@@ -124,19 +141,19 @@ internal sealed class ReadRequests(IStoreNode node, TimeProvider time)
     /// Reads a revision, and waits while this node is behind. A revision that the whole cluster has not reached came from a
     /// different store and may never be reached, so the read fails.
     /// </summary>
-    private async Task<StoreView> ReadRevisionAsync(DoozerRead read, CancellationToken cancellationToken)
+    private async Task<StoreView> ReadRevisionAsync(string scope, DoozerRead read, CancellationToken cancellationToken)
     {
         using var timeout = new CancellationTokenSource(RevisionTimeout, time);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, cancellationToken);
         try
         {
-            return await node.ReadAsync(read, either.Token).ConfigureAwait(false);
+            return await node.ReadWithinAsync(scope, read, either.Token).ConfigureAwait(false);
         }
         catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
         {
             var newest = await node.ReadAsync(DoozerRead.Linearizable, cancellationToken).ConfigureAwait(false);
             return newest.Revision >= read.Revision
-                ? await node.ReadAsync(read, cancellationToken).ConfigureAwait(false)
+                ? await node.ReadWithinAsync(scope, read, cancellationToken).ConfigureAwait(false)
                 : throw new DoozerTooLateException(
                     $"this store has no revision {read.Revision}: its latest is {newest.Revision}. "
                     + "If the revision came from an earlier reply, the cluster has been bootstrapped again since then. "

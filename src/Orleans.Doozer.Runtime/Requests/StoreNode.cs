@@ -15,6 +15,7 @@ internal sealed class StoreNode(StoreHost host, StoreHostServices services, Audi
     private readonly LeaseForwarder _leases = new(host, services);
     private readonly WatchReader _watches = new(host, services.Time);
     private readonly StatusReader _status = new(host, services);
+    private readonly VersionReader _versions = new(services.Time);
     private readonly Guid _client = Guid.NewGuid();
     private readonly CachedQuery<long> _leaderLimit = new(TimeSpan.FromSeconds(1), services.Time);
     private long _sequence;
@@ -38,13 +39,16 @@ internal sealed class StoreNode(StoreHost host, StoreHostServices services, Audi
     public RequestId NewRequestId() =>
         new(_client, Interlocked.Increment(ref _sequence), host.Machine?.Current.Position.Value ?? 0);
 
-    public async Task<StoreView> ReadAsync(DoozerRead read, CancellationToken cancellationToken)
+    public Task<StoreView> ReadAsync(DoozerRead read, CancellationToken cancellationToken) =>
+        ReadWithinAsync(DoozerPath.Root, read, cancellationToken);
+
+    public async Task<StoreView> ReadWithinAsync(string scope, DoozerRead read, CancellationToken cancellationToken)
     {
         var started = services.Time.GetTimestamp();
         var outcome = DoozerErrorCode.None;
         try
         {
-            return await ReadCoreAsync(read, cancellationToken).ConfigureAwait(false);
+            return await ReadCoreAsync(scope, read, cancellationToken).ConfigureAwait(false);
         }
         catch (DoozerException exception)
         {
@@ -142,7 +146,7 @@ internal sealed class StoreNode(StoreHost host, StoreHostServices services, Audi
         }
     }
 
-    private async Task<StoreView> ReadCoreAsync(DoozerRead read, CancellationToken cancellationToken)
+    private async Task<StoreView> ReadCoreAsync(string scope, DoozerRead read, CancellationToken cancellationToken)
     {
         switch (read.Consistency)
         {
@@ -152,7 +156,7 @@ internal sealed class StoreNode(StoreHost host, StoreHostServices services, Audi
                 await WaitForAsync(read.Revision, cancellationToken);
                 return Current;
             case ReadConsistency.At:
-                return await ReadAtAsync(read.Revision, cancellationToken);
+                return await ReadAtAsync(scope, read.Revision, cancellationToken);
             default:
                 _ = Machine;
                 await host.Reads.WaitAsync(cancellationToken).ConfigureAwait(false);
@@ -160,13 +164,19 @@ internal sealed class StoreNode(StoreHost host, StoreHostServices services, Audi
         }
     }
 
-    private async Task<StoreView> ReadAtAsync(Revision revision, CancellationToken cancellationToken)
+    private async Task<StoreView> ReadAtAsync(string scope, Revision revision, CancellationToken cancellationToken)
     {
         // As in the original Doozer, a revision below 1 is treated as 1.
         var at = revision < new Revision(1) ? new Revision(1) : revision;
         await WaitForAsync(at, cancellationToken);
-        return Machine.History.TryGetView(at, out var view)
-            ? view
+        if (Machine.History.TryGetView(at, out var view))
+        {
+            return view;
+        }
+
+        var versions = new StoreVersions(Current);
+        return versions.Covers(scope)
+            ? await _versions.ReadAsync(versions, scope, at, cancellationToken)
             : throw new DoozerTooLateException(
                 $"revision {at} is no longer in the history, which starts at revision {Machine.History.Oldest}");
     }

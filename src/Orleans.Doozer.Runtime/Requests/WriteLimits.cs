@@ -1,3 +1,4 @@
+using System.Text;
 using Orleans.Doozer.Grains;
 
 namespace Orleans.Doozer.Runtime.Requests;
@@ -52,6 +53,15 @@ internal static class WriteLimits
         ? null
         : $"the {(values == 1 ? "value has" : "values total")} {bytes} bytes; at most {limit} are allowed (MaxValueBytes)";
 
+    private static string? DescribeVersionWrite(DoozerWrite write) => write switch
+    {
+        { Kind: not WriteKind.Set } => null,
+        { Path: ControlPaths.PurgedVersions } => DoozerPath.Describe(Encoding.UTF8.GetString(write.Value.Span)),
+        { Path: not ControlPaths.VersionedDirectories } => null,
+        { Lease.IsNone: false } => "the expiry of its lease would erase all versions; write it without a lease",
+        _ => VersionList.TryParse(write.Value.Span, out _, out var problem) ? null : problem,
+    };
+
     private static (DoozerErrorCode Error, string Detail)? Describe(DoozerWrite[] writes, DoozerOptions options)
     {
         long bytes = 0;
@@ -67,6 +77,11 @@ internal static class WriteLimits
             if (write.Kind != WriteKind.Nop && DoozerPath.Describe(write.Path, options.MaxPathLength) is { } problem)
             {
                 return (DoozerErrorCode.BadPath, problem);
+            }
+
+            if (DescribeVersionWrite(write) is { } invalid)
+            {
+                return (DoozerErrorCode.Other, $"cannot write {write.Path}: {invalid}");
             }
 
             bytes += write.Value.Length;

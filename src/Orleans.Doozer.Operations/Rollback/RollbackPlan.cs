@@ -1,0 +1,108 @@
+namespace Orleans.Doozer.Operations.Rollback;
+
+/// <summary>A file in the current state or in the state to return to.</summary>
+internal sealed record RollbackFile(string Path, ReadOnlyMemory<byte> Value, Revision Revision, bool IsEphemeral = false);
+
+/// <summary>One write of a rollback.</summary>
+/// <param name="Path">The file's path.</param>
+/// <param name="Current">The file now, or null if the rollback creates it.</param>
+/// <param name="Target">The file to restore, or null if the rollback deletes it.</param>
+internal sealed record RollbackChange(string Path, RollbackFile? Current, RollbackFile? Target)
+{
+    /// <summary>
+    /// Gets the condition that fails if the file was changed concurrently. For a file to create, it also holds while the path is
+    /// a directory, or is below a file, that earlier writes of the rollback delete. If something else is in the way, the write
+    /// itself fails (<see cref="RollbackPlan.IsConflict"/>).
+    /// </summary>
+    public DoozerCompare Condition =>
+        Current is null ? new(Path, CompareKind.NotNewer, Revision.Missing) : new(Path, CompareKind.At, Current.Revision);
+
+    public DoozerWrite Write => Target is null ? new(WriteKind.Delete, Path) : new(WriteKind.Set, Path, Target.Value);
+}
+
+/// <summary>The writes that return some files to an earlier state, for the CLI, the web UI and the HTTP API alike.</summary>
+/// <param name="Changes">The writes. Deletions come first, so that a file can replace a directory, and the reverse.</param>
+/// <param name="Blocked">The files that are not restored, because an ephemeral file is in their place.</param>
+internal sealed record RollbackPlan(IReadOnlyList<RollbackChange> Changes, IReadOnlyList<string> Blocked)
+{
+    /// <summary>The most files in one transaction. Each needs a condition and a write.</summary>
+    public const int FilesPerTransaction = DoozerTransaction.MaxParts / 2;
+
+    /// <summary>Returns the patterns that together match a path and everything below it.</summary>
+    public static string[] PatternsOf(string path) =>
+        path == DoozerPath.Root ? [Glob.Everything.Pattern] : [path, DoozerPath.Combine(path, "**")];
+
+    /// <summary>
+    /// Compares two states of the same paths. Control files and current ephemeral files are left alone. A file that was ephemeral
+    /// counts as missing, because a restored copy would never expire.
+    /// </summary>
+    public static RollbackPlan Create(IEnumerable<RollbackFile> current, IEnumerable<RollbackFile> target)
+    {
+        var now = ByPath(current);
+        var then = ByPath(target.Where(file => !file.IsEphemeral));
+        var ephemeral = now.Values.Where(file => file.IsEphemeral).Select(file => file.Path).ToHashSet(StringComparer.Ordinal);
+        var occupied = ephemeral.SelectMany(SelfAndAncestors).ToHashSet(StringComparer.Ordinal);
+        var changes = now.Values
+            .Where(file => !file.IsEphemeral && !then.ContainsKey(file.Path))
+            .Select(file => new RollbackChange(file.Path, file, null))
+            .ToList();
+        var blocked = new List<string>();
+        foreach (var file in then.Values)
+        {
+            var existing = now.GetValueOrDefault(file.Path);
+            if (occupied.Contains(file.Path) || SelfAndAncestors(file.Path).Any(ephemeral.Contains))
+            {
+                blocked.Add(file.Path);
+            }
+            else if (existing is null || !existing.Value.Span.SequenceEqual(file.Value.Span))
+            {
+                changes.Add(new(file.Path, existing, file));
+            }
+        }
+
+        return new(changes, blocked);
+    }
+
+    /// <summary>Determines whether a transaction of a plan failed because the files are not as the plan expected.</summary>
+    public static bool IsConflict(DoozerErrorCode error) =>
+        error is DoozerErrorCode.RevisionMismatch or DoozerErrorCode.IsDirectory or DoozerErrorCode.NotDirectory;
+
+    /// <summary>
+    /// Divides the changes into as few transactions as the limits allow. The caller commits them in order, and stops at the first
+    /// that fails. A new plan then contains only the remaining changes.
+    /// </summary>
+    /// <param name="maxBytes">The nodes' <c>MaxValueBytes</c>.</param>
+    public IReadOnlyList<DoozerTransaction> ToTransactions(long maxBytes)
+    {
+        var batches = new List<List<RollbackChange>>();
+        long bytes = 0;
+        foreach (var change in Changes)
+        {
+            // Long paths would exceed the room that a frame has beyond the value limit. The condition repeats the path.
+            var size = change.Write.Value.Length + (2L * change.Path.Length);
+            if (batches.Count == 0 || batches[^1].Count == FilesPerTransaction || bytes + size > maxBytes)
+            {
+                batches.Add([]);
+                bytes = 0;
+            }
+
+            batches[^1].Add(change);
+            bytes += size;
+        }
+
+        return batches.ConvertAll(batch => new DoozerTransaction(
+            [.. batch.Select(change => change.Condition)], [.. batch.Select(change => change.Write)], []));
+    }
+
+    private static SortedDictionary<string, RollbackFile> ByPath(IEnumerable<RollbackFile> files) => new(
+        files.Where(file => !ControlPaths.Contains(file.Path)).ToDictionary(file => file.Path, StringComparer.Ordinal),
+        StringComparer.Ordinal);
+
+    private static IEnumerable<string> SelfAndAncestors(string path)
+    {
+        for (; path != DoozerPath.Root; path = DoozerPath.Parent(path))
+        {
+            yield return path;
+        }
+    }
+}
