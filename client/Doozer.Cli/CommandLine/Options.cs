@@ -47,6 +47,14 @@ internal sealed class Options
 
     internal Option<string?> Keep { get; } = Value("--keep");
 
+    internal Option<string?> To { get; } = Value("--to");
+
+    internal Option<string?> Days { get; } = Value("--days");
+
+    internal Option<string?> Size { get; } = Value("--size");
+
+    internal Option<string?> Total { get; } = Value("--total");
+
     internal Option<bool> Overwrite { get; } = Flag("--overwrite");
 
     internal Option<bool> DryRun { get; } = Flag("--dry-run");
@@ -82,6 +90,10 @@ internal sealed class Options
         Store = parsed.GetValue(Store) is { } store ? ParseStore(store, verb) : null,
         AllStores = parsed.GetValue(AllStores),
         Keep = parsed.GetValue(Keep) is { } keep ? ParseKeep(keep, verb) : null,
+        To = parsed.GetValue(To),
+        Days = ParseLimit(parsed, Days, verb),
+        Size = ParseLimit(parsed, Size, verb),
+        Total = ParseLimit(parsed, Total, verb),
         Json = parsed.GetValue(Json),
         Force = parsed.GetValue(Force),
         HasTimeout = parsed.GetValue(Timeout) is not null,
@@ -119,6 +131,13 @@ internal sealed class Options
         int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out int count) && count > 0
             ? count
             : throw new UsageException($"bad --keep \"{text}\": give the number of backups to keep, at least 1", verb);
+
+    private static long? ParseLimit(ParseResult parsed, Option<string?> option, string verb) => parsed.GetValue(option) switch
+    {
+        null => null,
+        var text when int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out int limit) => limit,
+        var text => throw new UsageException($"bad {option.Name} \"{text}\": give a whole number without a unit", verb),
+    };
 
     private static int ParseSlot(string text, string verb) =>
         int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out int slot)
@@ -162,6 +181,18 @@ internal sealed record OptionValues(string Uri, string? BootUri, long Revision, 
 
     /// <summary>The number of backups to keep in a directory; null to write one named file.</summary>
     internal int? Keep { get; init; }
+
+    /// <summary>The revision or time to roll back to.</summary>
+    internal string? To { get; init; }
+
+    /// <summary>The age limit of a versioned directory; null to keep it.</summary>
+    internal long? Days { get; init; }
+
+    /// <summary>The size limit of each child of a versioned directory, in MiB; null to keep it.</summary>
+    internal long? Size { get; init; }
+
+    /// <summary>The size limit of all versions, in MiB; null to keep it.</summary>
+    internal long? Total { get; init; }
 
     internal bool Json { get; init; }
 

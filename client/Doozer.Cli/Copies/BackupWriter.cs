@@ -52,7 +52,7 @@ internal sealed class BackupWriter(VerbContext context, DoozerUri uri)
         string store, Session? connected, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
         using Session? own = connected is null ? Open(uri with { Store = store }) : null;
-        var copy = new SnapshotReader(connected ?? own!, "/**", context.Options.Revision);
+        var copy = new SnapshotReader(connected ?? own!, "/**", context.Options.Revision) { WithVersions = true };
         long shown = context.Console.Time.GetTimestamp();
         long bytes = 0;
         await foreach (ByteString chunk in copy.ReadChunksAsync(cancellationToken))

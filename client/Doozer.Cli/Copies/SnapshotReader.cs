@@ -17,6 +17,9 @@ internal sealed class SnapshotReader(Session session, string glob, long revision
     /// <summary>The snapshot's header, which is available after the first chunk.</summary>
     internal SnapshotHeader Header { get; private set; } = new();
 
+    /// <summary>Whether a snapshot of all files includes the versions. <see cref="ReadFilesAsync"/> cannot read those.</summary>
+    internal bool WithVersions { get; init; }
+
     /// <summary>Streams the chunks. Their concatenation is a backup file.</summary>
     internal async IAsyncEnumerable<ByteString> ReadChunksAsync([EnumeratorCancellation] CancellationToken cancellationToken)
     {
@@ -70,6 +73,11 @@ internal sealed class SnapshotReader(Session session, string glob, long revision
     private async Task<Response> FetchChunkAsync(int number, long at, CancellationToken cancellationToken)
     {
         var request = new Request { Verb = DoozerVerb.Snapshot, Path = glob, Offset = number };
+        if (WithVersions)
+        {
+            request.Versions = true;
+        }
+
         if (at != DoozerRevision.Current)
         {
             request.Rev = at;

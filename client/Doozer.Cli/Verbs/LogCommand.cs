@@ -26,8 +26,9 @@ internal sealed class LogCommand : Verb
           <time> <rev> <set|del> <len> <path> <author>
 
         {StampText.Help}
-        The log covers the node's retained history. If a file's last change is older, that
-        change is printed. With -r, changes after that revision are omitted.
+        The log covers the node's retained history and the versioned directories. If a
+        file's last change is older, that change is printed. With -r, changes after that
+        revision are omitted.
 
         The exit code is 3 if there are no changes.
 
@@ -37,7 +38,7 @@ internal sealed class LogCommand : Verb
     {
         using Session session = await context.OpenSessionAsync(cancellationToken);
         long newest = await context.GetRevisionAsync(session, cancellationToken);
-        var printed = new HashSet<long>();
+        var printed = new HashSet<string>(StringComparer.Ordinal);
         var request = new Request { Verb = DoozerVerb.History, Path = context.Path, Offset = PageChanges, Rev = newest };
         for (bool more = true; more;)
         {
@@ -48,7 +49,7 @@ internal sealed class LogCommand : Verb
                     : (change.Flags & DoozerFlag.Set) != 0 ? "set"
                     : "nop";
                 Print(context.Output, change.Rev, kind, change.Len, change.Path, change.TimeMs, change.Author);
-                printed.Add(change.Rev);
+                printed.Add(change.Path);
                 request.Rev = change.Rev - 1;
             }
 
@@ -69,13 +70,13 @@ internal sealed class LogCommand : Verb
 
     /// <summary>Prints each file's last change if it is older than the history, using the file's metadata.</summary>
     private static async Task PrintOlderAsync(
-        VerbContext context, Session session, long newest, HashSet<long> printed, CancellationToken cancellationToken)
+        VerbContext context, Session session, long newest, HashSet<string> printed, CancellationToken cancellationToken)
     {
         var older = new List<(long Revision, int Length, string Path, long TimeMs, string Author)>();
         var snapshot = new SnapshotReader(session, context.Path, DoozerRevision.Current);
         await foreach (SnapshotFile file in snapshot.ReadFilesAsync(cancellationToken))
         {
-            if (file.Revision <= newest && printed.Add(file.Revision))
+            if (file.Revision <= newest && printed.Add(file.Path))
             {
                 older.Add((file.Revision, file.Value.Length, file.Path, file.TimeMs, file.AuthorName));
             }

@@ -13,9 +13,9 @@ internal abstract class Verb
         new DelCommand(), new DelAllCommand(), new DumpCommand(), new ElectCommand(), new ExportCommand(), new FindCommand(),
         new GetCommand(), new HelpCommand(), new ImportCommand(), new JobCommand(), new JobsCommand(), new LeaderCommand(),
         new LeaseCommand(), new LoadCommand(), new LockCommand(), new LocksCommand(), new LogCommand(), new LsCommand(),
-        new MembersCommand(), new NopCommand(), new PutCommand(), new RevCommand(), new RmCommand(), new SecretCommand(),
-        new SelfCommand(), new SetCommand(), new StatCommand(), new StatusCommand(), new TouchCommand(), new TxnCommand(),
-        new WaitCommand(), new WatchCommand(),
+        new MembersCommand(), new NopCommand(), new PutCommand(), new RevCommand(), new RmCommand(), new RollbackCommand(),
+        new SecretCommand(), new SelfCommand(), new SetCommand(), new StatCommand(), new StatusCommand(), new TouchCommand(),
+        new TxnCommand(), new VersionsCommand(), new WaitCommand(), new WatchCommand(),
     ];
 
     internal abstract string Name { get; }

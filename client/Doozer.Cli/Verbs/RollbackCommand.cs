@@ -1,0 +1,168 @@
+using System.CommandLine;
+using Doozer.Cli.Calls;
+using Doozer.Cli.CommandLine;
+using Doozer.Cli.Copies;
+using Google.Protobuf;
+using Orleans.Doozer;
+using Orleans.Doozer.Operations.Rollback;
+using Orleans.Doozer.Protocol;
+using Orleans.Doozer.Protocol.Wire;
+
+namespace Doozer.Cli.Verbs;
+
+/// <summary><c>doozer rollback</c></summary>
+internal sealed class RollbackCommand : Verb
+{
+    internal override string Name => "rollback";
+
+    internal override string Arguments => "<path>";
+
+    internal override string Summary => "return a file or directory to an earlier state";
+
+    internal override IEnumerable<string> Synonyms => ["revert", "undo"];
+
+    internal override string Details => """
+        Makes <path> and the files below it exactly what they were, and prints each change.
+        Files that were created since are deleted. Ephemeral files and /ctl are left alone.
+
+          doozer rollback /config/shop --to 15m
+
+          --to TARGET  a revision, a time such as 2026-05-04T12:30:00Z, or an age such as
+                       15m, 2h or 3d; required
+          --dry-run    print the changes and write nothing
+          --force      allow several transactions, or the path /
+
+        Up to 64 files change in one transaction. A larger rollback is not atomic. If a file
+        is modified concurrently, it is kept, the command stops, and the exit code is 1.
+
+        The target must be in the history, or <path> in a directory of 'doozer versions'.
+
+        """;
+
+    internal override IEnumerable<Option> OptionsOf(Options options) => [options.To, options.DryRun, options.Force];
+
+    internal override async Task<int> RunAsync(VerbContext context, CancellationToken cancellationToken)
+    {
+        string path = RequirePath(context);
+        if (!RollbackTarget.TryParse(context.Options.To ?? "", context.Console.Time.GetUtcNow(), out RollbackTarget? target))
+        {
+            throw new UsageException($"{Name}: --to needs {RollbackTarget.Forms}", Name);
+        }
+
+        using Session session = await context.OpenSessionAsync(cancellationToken);
+        (RollbackPlan plan, long from, long to) = await new RollbackReader(session, path).PlanAsync(target, cancellationToken);
+        foreach (string blocked in plan.Blocked)
+        {
+            context.Console.WriteError($"{blocked} is not restored, because an ephemeral file is in its place");
+        }
+
+        if (plan.Changes.Count == 0)
+        {
+            context.Console.WriteError($"{path} needs no change to match revision {to}");
+            return ExitCode.Success;
+        }
+
+        IReadOnlyList<DoozerTransaction> transactions = plan.ToTransactions(await session.GetBytesMaxAsync(cancellationToken));
+        if (context.Options.DryRun)
+        {
+            Print(context.Output, plan.Changes);
+            context.Console.WriteError(
+                $"dry run: nothing was changed; transactions needed for revision {to}: {transactions.Count}");
+            return ExitCode.Success;
+        }
+
+        if (transactions.Count > 1 && !context.Options.Force)
+        {
+            throw new CommandException(
+                $"nothing was changed: {plan.Changes.Count} files need {transactions.Count} transactions, and applications would "
+                + "see the states between them; choose a smaller directory, or add --force");
+        }
+
+        await CommitAsync(context, session, plan, transactions, to, cancellationToken);
+        context.Console.WriteError($"rolled {path} back to revision {to}; to undo that, run the command with --to {from}");
+        return ExitCode.Success;
+    }
+
+    private string RequirePath(VerbContext context)
+    {
+        string path = VerbContext.DirectoryOf(context.Path, Name);
+        if (DoozerPath.IsAtOrBelow(path, ControlPaths.Root))
+        {
+            throw new CommandException("files below /ctl are reserved for the cluster, and cannot be rolled back");
+        }
+
+        return path == DoozerPath.Root && context.Options is { Force: false, DryRun: false }
+            ? throw new UsageException($"{Name}: / contains every application's files; to roll them all back, add --force", Name)
+            : path;
+    }
+
+    private static async Task CommitAsync(
+        VerbContext context, Session session, RollbackPlan plan, IReadOnlyList<DoozerTransaction> transactions, long to,
+        CancellationToken cancellationToken)
+    {
+        int done = 0;
+        foreach (DoozerTransaction transaction in transactions)
+        {
+            try
+            {
+                await CommitAsync(session, transaction, cancellationToken);
+            }
+            catch (CommandException exception) when (exception is not OutcomeUnknownException)
+            {
+                throw new CommandException(
+                    $"{exception.Message}; {done} of {plan.Changes.Count} files were rolled back; "
+                    + $"to continue, check 'doozer log' and run the command again with --to {to}",
+                    exception.ExitCode);
+            }
+
+            Print(context.Output, plan.Changes.Skip(done).Take(transaction.Then.Length));
+            done += transaction.Then.Length;
+        }
+    }
+
+    private static async Task CommitAsync(Session session, DoozerTransaction transaction, CancellationToken cancellationToken)
+    {
+        var call = new TransactionCall
+        {
+            Compares =
+            {
+                transaction.If.Select(compare =>
+                    new TransactionCompare { Path = compare.Path, Kind = (int)compare.Kind, Revision = compare.Revision.Value }),
+            },
+            Then =
+            {
+                transaction.Then.Select(write => new TransactionWrite
+                {
+                    Path = write.Path,
+                    Kind = (int)write.Kind,
+                    Value = UnsafeByteOperations.UnsafeWrap(write.Value),
+                }),
+            },
+        };
+        try
+        {
+            if (!(await session.CommitAsync(call, null, cancellationToken)).Succeeded)
+            {
+                throw new CommandException("a file was modified concurrently", ExitCode.RevisionMismatch);
+            }
+        }
+        catch (ServerErrorException exception) when (RollbackPlan.IsConflict((DoozerErrorCode)exception.Reason))
+        {
+            throw new CommandException("a file or directory is in the place of a file to restore", ExitCode.RevisionMismatch);
+        }
+    }
+
+    private static void Print(OutputWriter output, IEnumerable<RollbackChange> changes)
+    {
+        foreach (RollbackChange change in changes)
+        {
+            string action = change switch
+            {
+                { Target: null } => "delete",
+                { Current: null } => "create",
+                _ => "change",
+            };
+            output.Write($"{action} {change.Path}\n");
+        }
+    }
+}

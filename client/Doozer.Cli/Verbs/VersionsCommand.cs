@@ -1,0 +1,173 @@
+using System.CommandLine;
+using System.Globalization;
+using Doozer.Cli.Calls;
+using Doozer.Cli.CommandLine;
+using Google.Protobuf;
+using Orleans.Doozer;
+using Orleans.Doozer.Protocol;
+using Orleans.Doozer.Protocol.Wire;
+
+namespace Doozer.Cli.Verbs;
+
+/// <summary><c>doozer versions</c></summary>
+internal sealed class VersionsCommand : Verb
+{
+    internal override string Name => "versions";
+
+    internal override string Arguments => "[add|remove|purge <path>]";
+
+    internal override string Summary => "choose the directories that keep their own history";
+
+    internal override string Details => """
+        A versioned directory keeps its changes for 'doozer log', -r and 'doozer rollback',
+        whatever is written elsewhere. Without arguments, the command prints the list.
+
+          add <path>     version a directory, or change its limits
+          remove <path>  stop versioning a directory, and erase its versions
+          purge <path>   erase the versions of a file or directory; its files stay
+
+          --days N     the age limit (default 30); each file's last ten versions are exempt
+          --size MIB   the limit for each child, such as /config/shop (default 4)
+          --total MIB  the limit for all versioned directories together (default 32)
+          --force      required for remove and purge, and to lower a limit
+
+        """;
+
+    internal override int ArgumentsMin => 0;
+
+    internal override int ArgumentsMax => 2;
+
+    internal override IEnumerable<Option> OptionsOf(Options options) =>
+        [options.Days, options.Size, options.Total, options.Force];
+
+    internal override async Task<int> RunAsync(VerbContext context, CancellationToken cancellationToken)
+    {
+        if (context.Arguments is not ([] or ["add" or "remove" or "purge", _]))
+        {
+            throw new UsageException($"{Name}: usage: doozer {Usage}", Name);
+        }
+
+        if (context.Arguments is not ["add", _] && context.Options is not { Days: null, Size: null, Total: null })
+        {
+            throw new UsageException($"{Name}: only 'add' accepts --days, --size and --total", Name);
+        }
+
+        string? path = context.Arguments is [_, var text] ? VerbContext.DirectoryOf(text, Name) : null;
+        using Session session = await context.OpenSessionAsync(cancellationToken);
+        if (path is not null && context.Path == "purge")
+        {
+            await PurgeAsync(context, session, path, cancellationToken);
+            return ExitCode.Success;
+        }
+
+        (VersionList list, long revision) = await ReadAsync(session, cancellationToken);
+        if (path is not null)
+        {
+            list = context.Path == "add" ? Add(context, list, path) : Remove(context, list, path);
+            ByteString encoded = ByteString.CopyFrom(list.Encode());
+            await WriteAsync(session, ControlPaths.VersionedDirectories, encoded, revision, cancellationToken);
+        }
+
+        context.Output.Write(list.Encode());
+        await WarnOfOldNodesAsync(context, session, cancellationToken);
+        return ExitCode.Success;
+    }
+
+    private static async Task<(VersionList List, long Revision)> ReadAsync(Session session, CancellationToken cancellationToken)
+    {
+        Response file = await session.ReadAsync(
+            new Request { Verb = DoozerVerb.Get, Path = ControlPaths.VersionedDirectories }, cancellationToken);
+        if (file.Rev == DoozerRevision.Missing)
+        {
+            return (VersionList.Empty, file.Rev);
+        }
+
+        return VersionList.TryParse(file.Value.Span, out VersionList? list, out string? problem)
+            ? (list, file.Rev)
+            : throw new CommandException(
+                $"{ControlPaths.VersionedDirectories} is invalid: {problem}; correct it with 'doozer put'");
+    }
+
+    private VersionList Add(VerbContext context, VersionList list, string path)
+    {
+        VersionedDirectory? old = list.Directories.FirstOrDefault(directory => directory.Path == path);
+        VersionedDirectory added = old ?? new(path);
+        added = added with { Days = context.Options.Days ?? added.Days, Bytes = context.Options.Size << 20 ?? added.Bytes };
+        var changed = new VersionList(
+            old is null ? list.Directories.Add(added) : list.Directories.Replace(old, added),
+            context.Options.Total << 20 ?? list.TotalBytes);
+        if (changed.DescribeProblem() is { } problem)
+        {
+            throw new CommandException(problem);
+        }
+
+        bool lowersTotal = changed.TotalBytes < list.TotalBytes && !list.Directories.IsEmpty;
+        if (lowersTotal || added.Days < old?.Days || added.Bytes < old?.Bytes)
+        {
+            RequireForce(context, "a lower limit");
+        }
+
+        return changed;
+    }
+
+    private VersionList Remove(VerbContext context, VersionList list, string path)
+    {
+        VersionedDirectory old = list.Directories.FirstOrDefault(directory => directory.Path == path)
+            ?? throw new CommandException($"{path} is not in the list that 'doozer versions' prints", ExitCode.NoFile);
+        RequireForce(context, "remove");
+        return list with { Directories = list.Directories.Remove(old) };
+    }
+
+    private async Task PurgeAsync(VerbContext context, Session session, string path, CancellationToken cancellationToken)
+    {
+        (VersionList list, _) = await ReadAsync(session, cancellationToken);
+        if (list.Find(path) is null && !list.Directories.Any(directory => DoozerPath.IsAtOrBelow(directory.Path, path)))
+        {
+            throw new CommandException(
+                $"{path} has no versions; 'doozer versions' lists the versioned directories", ExitCode.NoFile);
+        }
+
+        RequireForce(context, "purge");
+        await WriteAsync(session, ControlPaths.PurgedVersions, ByteString.CopyFromUtf8(path), null, cancellationToken);
+        context.Console.WriteError(
+            $"purged the versions of {path}; its old values remain in earlier backups, and in the history until it is compacted");
+    }
+
+    private void RequireForce(VerbContext context, string action)
+    {
+        if (!context.Options.Force)
+        {
+            throw new UsageException($"{Name}: {action} erases versions permanently; to do that, add --force", Name);
+        }
+    }
+
+    private static async Task WriteAsync(
+        Session session, string path, ByteString value, long? expected, CancellationToken cancellationToken)
+    {
+        var call = new TransactionCall();
+        call.Then.Add(new TransactionWrite { Kind = (int)WriteKind.Set, Path = path, Value = value });
+        if (expected is { } revision)
+        {
+            call.Compares.Add(new TransactionCompare { Path = path, Kind = (int)CompareKind.At, Revision = revision });
+        }
+
+        if (!(await session.CommitAsync(call, path, cancellationToken)).Succeeded)
+        {
+            throw new CommandException("the list was modified concurrently; run the command again", ExitCode.RevisionMismatch);
+        }
+    }
+
+    private static async Task WarnOfOldNodesAsync(VerbContext context, Session session, CancellationToken cancellationToken)
+    {
+        List<Response> members = await session.ListAsync(ControlPaths.NodeFile("*", NodeFileNames.Address), cancellationToken);
+        List<Response> formats = await session.ListAsync(ControlPaths.NodeFile("*", NodeFileNames.Format), cancellationToken);
+        IEnumerable<string> upgraded = formats
+            .Where(file => int.TryParse(file.Value.Span, CultureInfo.InvariantCulture, out int format)
+                && format >= VersionList.Format)
+            .Select(file => DoozerPath.Parent(file.Path));
+        if (members.Select(file => DoozerPath.Parent(file.Path)).Except(upgraded).Any())
+        {
+            context.Console.WriteError("no versions are kept yet, because some nodes run an older version; upgrade all nodes");
+        }
+    }
+}

@@ -1,0 +1,94 @@
+using Doozer.Cli.Tests.Support;
+using Orleans.Doozer.Gateway.Tests.Support;
+using Orleans.Doozer.Grains;
+
+namespace Doozer.Cli.Tests;
+
+/// <summary>Tests <c>doozer rollback</c> and <c>doozer versions</c> against a real gateway.</summary>
+public sealed class RollbackTests : IAsyncLifetime
+{
+    private GatewayHost _host = null!;
+
+    private SingleNodeStore Store => _host.Store;
+
+    public async Task InitializeAsync()
+    {
+        _host = await GatewayHost.StartAsync();
+        Store.WallMs = new DateTimeOffset(2026, 6, 1, 12, 0, 0, TimeSpan.Zero).ToUnixTimeMilliseconds();
+        Store.Set($"/ctl/node/{SingleNodeStore.SelfId}/format", "5");
+        Assert.Equal("total=33554432\n/config days=30 bytes=4194304\n", (await RunAsync("versions", "add", "/config")).Output);
+    }
+
+    public async Task DisposeAsync() => await _host.DisposeAsync();
+
+    [Theory]
+    [InlineData(null)]
+    [InlineData("2026-06-01T14:01+02:00")]
+    public async Task Rollback_TargetLeftTheHistory_RestoresDeletionsAndAFileThatBecameADirectory(string? time)
+    {
+        Store.Set("/config/shop/Port", "1");
+        long target = Store.Set("/config/shop/Beta", "true");
+        string expected = (await RunAsync("dump", "/config/**")).Output;
+        Store.WallMs += 120_000;
+        Store.Set("/config/shop/Port", "2");
+        Store.Delete("/config/shop/Beta");
+        Store.Set("/config/shop/Beta/Name", "AlwaysOn");
+        for (int i = 0; i < 1100; i++)
+        {
+            Store.Nop();
+        }
+
+        CommandResult dry = await RunAsync("rollback", "/config/shop", "--to", time ?? $"{target}", "--dry-run");
+        CommandResult real = await RunAsync("rollback", "/config/shop", "--to", time ?? $"{target}");
+
+        Assert.Equal("delete /config/shop/Beta/Name\ncreate /config/shop/Beta\nchange /config/shop/Port\n", dry.Output);
+        Assert.Equal((0, dry.Output), (real.ExitCode, real.Output));
+        Assert.Equal(expected, (await RunAsync("dump", "/config/**")).Output);
+        Assert.Equal(0, (await RunAsync("versions", "purge", "/config/shop/Port", "--force")).ExitCode);
+        Assert.Equal(2, (await RunAsync("rollback", "/config/shop", "--to", time ?? $"{target}")).ExitCode);
+    }
+
+    [Fact]
+    public async Task Rollback_SeveralTransactions_NeedsForceStopsAtAConflictAndCanBeRerun()
+    {
+        string target = $"{Store.Set("/config/keep", "1")}";
+        for (int i = 100; i < 200; i++)
+        {
+            Store.Set($"/config/{i}", "surplus");
+        }
+
+        Assert.Contains("--force", (await RunAsync("rollback", "/config", "--to", target)).Error, StringComparison.Ordinal);
+        Store.OnWrite = _ =>
+        {
+            Store.Set("/config/199", "concurrent");
+            return Task.FromResult<WriteReply?>(null);
+        };
+        CommandResult stopped = await RunAsync("rollback", "/config", "--to", target, "--force");
+        Store.OnWrite = null;
+
+        Assert.Equal((1, "concurrent"), (stopped.ExitCode, Store.Current.GetEntry("/config/199")!.Text));
+        Assert.Contains("64 of 100", stopped.Error, StringComparison.Ordinal);
+        Assert.Equal(0, (await RunAsync("rollback", "/config", "--to", target)).ExitCode);
+        Assert.Equal("keep\n", (await RunAsync("ls", "/config")).Output);
+    }
+
+    [Theory]
+    [InlineData("versions purge /config", "--force")]
+    [InlineData("versions remove /config", "--force")]
+    [InlineData("versions add /config --days 1", "--force")]
+    [InlineData("versions add /config/shop", "overlaps")]
+    [InlineData("rollback /config --to 2026-06-01T12:00", "with a zone")]
+    [InlineData("rollback /config --to 1000", "no revision 1000")]
+    public async Task Command_DangerousOrInvalid_IsRefusedAndChangesNothing(string command, string message)
+    {
+        var before = Store.Current.Revision;
+
+        CommandResult result = await RunAsync(command.Split(' '));
+
+        Assert.Equal((2, before), (result.ExitCode, Store.Current.Revision));
+        Assert.Contains(message, result.Error, StringComparison.Ordinal);
+    }
+
+    private Task<CommandResult> RunAsync(params string[] arguments) =>
+        CommandRun.OfAsync(["-a", $"doozer:?ca={_host.Address}", .. arguments]);
+}
