@@ -55,6 +55,33 @@ public sealed class SettingsTests(Browser browser, SharedWritableNode node)
     }
 
     [SkippableFact]
+    public async Task Restore_VersionedDirectoryAfterTheHistoryHasMovedOn_ShowsAuthorsAndUndoesTheChange()
+    {
+        await using var site = await Site.StartAsync(browser, readWrite: Site.ReadWrite, options: ["--memory", "--history", "20"]);
+        await site.Client.SetAsync("/config/shop/Discount", "five");
+        var good = await site.Client.SetAsync("/config/shop/Host", "db");
+        await site.Client.SetAsync("/config/shop/Discount", "fifty", "mallory");
+        await site.Client.SetAsync("/config/shop/Added", "1");
+        await site.Client.DeleteAsync("/config/shop/Host");
+        await site.Client.SetManyAsync(100, 20, i => ($"/other/{i}", "x"));
+        var page = await site.OpenSignedInAsync("/history/config/shop/Discount", Site.ReadWrite);
+        await Assertions.Expect(page.GetByTestId("versions").Locator(".preview")).ToHaveTextAsync(["fifty", "five"]);
+
+        await site.GoLiveAsync(page, "/tree/config/shop");
+        await page.GetByTestId("since").SelectOptionAsync("0");
+        await page.GetByTestId("since-revision").FillAsync($"{good}");
+        await page.GetByTestId("compare").ClickAsync();
+        await Assertions.Expect(page.Locator(".differences li")).ToContainTextAsync(["Added", "mallory", "Host"]);
+        await page.GetByTestId("restore-all").ClickAsync();
+        await page.GetByTestId("confirm-restore-all").ClickAsync();
+
+        await Assertions.Expect(page.GetByTestId("since-summary")).ToContainTextAsync("Restored in revision");
+        Assert.Equal(
+            ["", "five", "db"],
+            await Task.WhenAll("Added Discount Host".Split(' ').Select(name => site.Client.GetAsync($"/config/shop/{name}"))));
+    }
+
+    [SkippableFact]
     public async Task Save_JsonBecomesInvalid_AsksFirst()
     {
         await using var site = await node.VisitAsync(browser);

@@ -70,7 +70,8 @@ internal sealed record FileVersion(
     long Revision, string Kind, int? Length = null, string? Encoding = null, string? Value = null, bool? Truncated = null,
     bool? BeforeHistory = null, long? Time = null, string? Author = null);
 
-internal sealed record HistoryReply(long At, string Path, long Oldest, bool More, IReadOnlyList<FileVersion> Versions);
+internal sealed record HistoryReply(
+    long At, string Path, long Oldest, bool More, IReadOnlyList<FileVersion> Versions, bool? Versioned);
 
 internal sealed record EventInfo(
     long Revision, string Kind, string Path, int? Length = null, string? Encoding = null, string? Value = null,
@@ -102,6 +103,7 @@ internal sealed record FileDifference(
     string Path, string Change, long? WasRevision, int? WasLength, long? Revision, int? Length, long? Time, string? Author,
     ValuePreview? Was, ValuePreview? Now);
 
-internal sealed record CompareReply(long At, string Path, long From, int Count, bool? Short, IReadOnlyList<FileDifference> Files);
+internal sealed record CompareReply(
+    long At, string Path, long From, int Count, bool? Short, IReadOnlyList<FileDifference> Files, IReadOnlyList<string>? Blocked);
 
 internal sealed record WriteResult(long Revision);

@@ -51,7 +51,8 @@ internal sealed class HistoryRoutes(
         }
 
         var beforeHistory = first?.Revision.Value < before ? first : null;
-        return new(view.Revision.Value, path, oldest.Value, more, Describe(changes, beforeHistory));
+        bool? isVersioned = new StoreVersions(view).Covers(path) ? true : null;
+        return new(view.Revision.Value, path, oldest.Value, more, Describe(changes, beforeHistory), isVersioned);
     }
 
     private static List<FileVersion> Describe(IEnumerable<DoozerEvent> newestFirst, DoozerEntry? beforeHistory)

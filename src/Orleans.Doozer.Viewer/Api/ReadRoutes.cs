@@ -29,7 +29,7 @@ internal sealed class ReadRoutes(ViewerNode node, ReadBarrier barrier)
         var serving = node.Require(context);
         var directory = StoreReader.RequirePath(serving, path ?? DoozerPath.Root);
         context.RequireList(directory);
-        var view = await ReadAsync(context, serving, revision);
+        var view = await ReadAsync(context, serving, directory, revision);
         var count = StoreReader.RequireLimit(limit, PageEntries, PageEntriesMax);
         if (offset < 0 || (offset is not null && after is not null))
         {
@@ -46,7 +46,7 @@ internal sealed class ReadRoutes(ViewerNode node, ReadBarrier barrier)
         var serving = node.Require(context);
         var pattern = StoreReader.RequireGlob(glob);
         var token = context.RequireSearch(pattern);
-        var view = await ReadAsync(context, serving, revision);
+        var view = await ReadAsync(context, serving, pattern.Scope, revision);
         var count = StoreReader.RequireLimit(limit, PageEntries, PageEntriesMax);
         var reply = await SearchAsync(view, pattern, token, after, count, values == true, context.RequestAborted);
         return TypedResults.Json(reply, ViewerJson.Shapes.FindReply);
@@ -99,7 +99,7 @@ internal sealed class ReadRoutes(ViewerNode node, ReadBarrier barrier)
             entityTag: new EntityTagHeaderValue($"\"{file.Revision}\""));
     }
 
-    private async Task<StoreView> ReadAsync(HttpContext context, ServingNode serving, long? revision)
+    private async Task<StoreView> ReadAsync(HttpContext context, ServingNode serving, string scope, long? revision)
     {
         if (revision is not { } wanted)
         {
@@ -107,7 +107,7 @@ internal sealed class ReadRoutes(ViewerNode node, ReadBarrier barrier)
         }
 
         await barrier.WaitForRevisionAsync(context, serving, wanted);
-        return await StoreReader.ReadAsync(serving, wanted, context.RequestAborted);
+        return await StoreReader.ReadAsync(serving, scope, wanted, context.RequestAborted);
     }
 
     private async Task<(DoozerEntry File, long At)> ReadFileAsync(HttpContext context, string? path, long? revision)

@@ -7,9 +7,10 @@ namespace Orleans.Doozer.Viewer.Api;
 /// <summary>Validates read parameters and reads the state that a request specifies.</summary>
 internal static class StoreReader
 {
-    /// <summary>Returns the store as of a revision that this node has applied.</summary>
+    /// <summary>Returns at least a path and everything below it, as of a revision that this node has applied.</summary>
     /// <exception cref="ViewerException">The revision has been compacted or does not exist yet.</exception>
-    public static async Task<StoreView> ReadAsync(ServingNode serving, long wanted, CancellationToken cancellationToken)
+    public static async Task<StoreView> ReadAsync(
+        ServingNode serving, string scope, long wanted, CancellationToken cancellationToken)
     {
         var current = serving.Store.Current;
         if (wanted == current.Revision.Value)
@@ -24,7 +25,7 @@ internal static class StoreReader
 
         try
         {
-            return await serving.Store.ReadAsync(DoozerRead.At(new(wanted)), cancellationToken);
+            return await serving.Store.ReadWithinAsync(scope, DoozerRead.At(new(wanted)), cancellationToken);
         }
         catch (DoozerTooLateException exception)
         {
@@ -45,7 +46,7 @@ internal static class StoreReader
     {
         try
         {
-            var view = await ReadAsync(serving, revision, cancellationToken);
+            var view = await ReadAsync(serving, path, revision, cancellationToken);
             return (view.GetEntry(path), view.LeaseOf(path));
         }
         catch (ViewerException refusal) when (refusal.Status == StatusCodes.Status410Gone)

@@ -1,5 +1,6 @@
 using Microsoft.AspNetCore.Http;
 using Orleans.Doozer.Grains;
+using Orleans.Doozer.Operations.Rollback;
 using Orleans.Doozer.Runtime.Access;
 using Orleans.Doozer.Viewer.Access;
 
@@ -10,28 +11,23 @@ namespace Orleans.Doozer.Viewer.Api;
 /// <param name="Revision">The expected revision, or 0 if the file must not exist.</param>
 /// <param name="Value">The new value, or null to delete the file.</param>
 /// <param name="Lease">The lease to attach the file to.</param>
-internal sealed record FileChange(string Path, long Revision, ReadOnlyMemory<byte>? Value, LeaseId Lease = default)
-{
-    /// <summary>
-    /// Gets whether the path is a directory that earlier changes empty. Conditions are checked before any change, so it has none.
-    /// The write still fails if another file remains in the directory.
-    /// </summary>
-    public bool ReplacesDirectory { get; init; }
-}
+internal sealed record FileChange(string Path, long Revision, ReadOnlyMemory<byte>? Value, LeaseId Lease = default);
 
 /// <summary>Writes files with an atomic compare-and-swap: either all changes are applied, or none.</summary>
 internal static class StoreWriter
 {
-    /// <summary>Applies <paramref name="changes"/> if their files and those in <paramref name="checks"/> have the expected
-    /// revisions. Once submitted, the write continues even if the client disconnects.</summary>
+    /// <summary>Commits the result of <see cref="ToTransaction"/>.</summary>
+    public static Task<long?> WriteAsync(
+        HttpContext context, ServingNode serving, IReadOnlyList<FileChange> changes,
+        IReadOnlyList<(string Path, long Revision)> checks) => WriteAsync(context, serving, ToTransaction(changes, checks));
+
+    /// <summary>Commits a transaction. Once submitted, the write continues even if the client disconnects.</summary>
     /// <returns>The new revision, or null if there was a conflict and nothing was changed.</returns>
     /// <exception cref="ViewerException">The write was rejected.</exception>
-    public static async Task<long?> WriteAsync(
-        HttpContext context, ServingNode serving, IReadOnlyList<FileChange> changes,
-        IReadOnlyList<(string Path, long Revision)> checks)
+    public static async Task<long?> WriteAsync(HttpContext context, ServingNode serving, DoozerTransaction transaction)
     {
         var token = TokenAuthorization.CallerOf(context).Token;
-        var request = CreateRequest(context, serving, token?.Token, ToTransaction(changes, checks));
+        var request = CreateRequest(context, serving, token?.Token, transaction);
         if (token is not null)
         {
             (request, var denial) = await token.AuthorizeAsync(request, serving.Store, context.RequestAborted);
@@ -42,17 +38,16 @@ internal static class StoreWriter
         return reply.Error switch
         {
             DoozerErrorCode.None => reply.Revision.Value,
-            DoozerErrorCode.RevisionMismatch or DoozerErrorCode.IsDirectory or DoozerErrorCode.NotDirectory => null,
+            var error when RollbackPlan.IsConflict(error) => null,
             var error => throw ViewerException.From(error, reply.Detail),
         };
     }
 
-    private static DoozerTransaction ToTransaction(
+    /// <summary>Creates a transaction that requires the expected revisions of the changed and the checked files.</summary>
+    public static DoozerTransaction ToTransaction(
         IReadOnlyList<FileChange> changes, IEnumerable<(string Path, long Revision)> checks)
     {
-        var compares = changes.Where(static change => !change.ReplacesDirectory)
-            .Select(static change => (change.Path, change.Revision))
-            .Concat(checks)
+        var compares = changes.Select(static change => (change.Path, change.Revision)).Concat(checks)
             .Select(static seen => new DoozerCompare(seen.Path, CompareKind.At, new(seen.Revision)));
         var writes = changes.Select(static change => new DoozerWrite(
             change.Value is null ? WriteKind.Delete : WriteKind.Set, change.Path, change.Value ?? default, change.Lease));

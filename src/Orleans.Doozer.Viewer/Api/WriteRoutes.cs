@@ -2,6 +2,7 @@ using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;
 using Orleans.Doozer.KeyStore;
+using Orleans.Doozer.Operations.Rollback;
 using Orleans.Doozer.Viewer.Access;
 
 namespace Orleans.Doozer.Viewer.Api;
@@ -95,7 +96,7 @@ internal sealed class WriteRoutes(ViewerNode node)
         }
 
         checks.ForEach(static check => RequireValidRevision(check.Revision));
-        await WriteAllAsync(context, serving, changes, checks);
+        await WriteAllAsync(context, serving, StoreWriter.ToTransaction(changes, checks));
     }
 
     private static FileChange Parse(ServingNode serving, ChangeBody? change)
@@ -134,7 +135,7 @@ internal sealed class WriteRoutes(ViewerNode node)
             await serving.Store.ReadAsync(DoozerRead.Linearizable, context.RequestAborted);
         }
 
-        var changes = new List<FileChange>();
+        var changes = new List<RollbackChange>();
         foreach (var file in files)
         {
             var path = StoreReader.RequirePath(serving, file?.Path);
@@ -152,36 +153,27 @@ internal sealed class WriteRoutes(ViewerNode node)
                 throw ViewerException.NotFound($"{path} did not exist at revision {body.Revision}, and does not exist now");
             }
 
-            changes.Add(new(path, file.Revision, previous?.Value));
+            RollbackFile? current = file.Revision == 0 ? null : new(path, default, new(file.Revision));
+            changes.Add(new(path, current, previous is null ? null : new(path, previous.Value, previous.Revision)));
         }
 
-        await WriteAllAsync(context, serving, DeleteFirst(changes), []);
+        // Deletions come first, so that a file can replace a directory, and the reverse.
+        var ordered = changes.OrderBy(static change => change.Target is not null).ToList();
+        await WriteAllAsync(
+            context, serving, new([.. ordered.Select(change => change.Condition)], [.. ordered.Select(change => change.Write)], []));
     }
 
-    /// <summary>Orders the changes so that a file can replace a directory, and a directory a file.</summary>
-    private static List<FileChange> DeleteFirst(List<FileChange> changes)
+    private static async Task WriteAllAsync(HttpContext context, ServingNode serving, DoozerTransaction transaction)
     {
-        var deletions = changes.FindAll(static change => change.Value is null);
-        var writes = changes.Where(static change => change.Value is not null).Select(write => write with
-        {
-            ReplacesDirectory = write.Revision == 0
-                && deletions.Exists(deletion => deletion.Path.StartsWith($"{write.Path}/", StringComparison.Ordinal)),
-        });
-        return [.. deletions, .. writes];
-    }
-
-    private static async Task WriteAllAsync(
-        HttpContext context, ServingNode serving, List<FileChange> changes, List<(string Path, long Revision)> checks)
-    {
-        if (await StoreWriter.WriteAsync(context, serving, changes, checks) is { } revision)
+        if (await StoreWriter.WriteAsync(context, serving, transaction) is { } revision)
         {
             await AnswerAsync(context, revision);
             return;
         }
 
         var view = await serving.Store.ReadAsync(DoozerRead.Linearizable, context.RequestAborted);
-        var conflicts = changes.Select(static change => (change.Path, change.Revision)).Concat(checks)
-            .Where(expected => view.Stat(expected.Path).Revision.Value != expected.Revision)
+        var conflicts = transaction.If
+            .Where(expected => view.Stat(expected.Path).Revision != expected.Revision)
             .Select(static expected => expected.Path)
             .Take(5)
             .ToList();

@@ -142,7 +142,7 @@ public sealed class DelAllTests : IAsyncLifetime
     [InlineData(3, "/a is a directory; for the files in it write '/a/**'\n", "dump", "/a")]
     [InlineData(3, "/ is a directory; for the files in it write '/**'\n", "dump", "/")]
     [InlineData(2, "Error: /a is a directory; for the files in it write '/a/**'\n", "delall", "/a")]
-    [InlineData(2, "Error: /a is a directory; to delete the files in it: doozer delall '/a/**'\n", "del", "/a", "-1")]
+    [InlineData(2, "Error: /a is a directory; to delete the files in it: doozer -a 'URI' delall '/a/**'\n", "del", "/a", "-1")]
     [InlineData(2, "No such file or directory: /a/**; 'find' takes the path of a directory, and lists all below it\n", "find", "/a/**")]
     public async Task Directory_WhereFilesAreExpected_PrintsAHint(int exitCode, string error, params string[] args)
     {
@@ -150,7 +150,7 @@ public sealed class DelAllTests : IAsyncLifetime
 
         CommandResult result = await RunAsync(args);
 
-        Assert.Equal((exitCode, "", error), (result.ExitCode, result.Output, result.Error));
+        Assert.Equal((exitCode, "", error), (result.ExitCode, result.Output, result.Error.Replace($"doozer:?ca={_host.Address}", "URI", StringComparison.Ordinal)));
     }
 
     [Fact]

@@ -44,7 +44,7 @@
  * @typedef {Value & Stamp & { at: number, path: string, revision: number }} FileAnswer
  *
  * @typedef {{ revision: number, kind: 'set' | 'delete', beforeHistory?: boolean } & Stamp & Partial<Value>} Version
- * @typedef {{ at: number, path: string, oldest: number, more: boolean, versions: Version[] }} HistoryAnswer
+ * @typedef {{ at: number, path: string, oldest: number, more: boolean, versions: Version[], versioned?: boolean }} HistoryAnswer
  *
  * @typedef {{ revision: number, kind: 'set' | 'delete' | 'nop', path: string, previous?: number, changes?: number }
  *     & Stamp & Partial<Value>} StoreEvent

@@ -15,11 +15,11 @@ import { createDiffView } from './diff-view.js';
 /**
  * @typedef {import('../../main.js').App} App
  * @typedef {{ path: string, change: 'created' | 'changed' | 'deleted', wasRevision?: number, wasLength?: number, revision?: number, time?: number, author?: string, was?: import('../../types.js').Value, now?: import('../../types.js').Value }} Difference
- * @typedef {{ at: number, path: string, from: number, count: number, short?: boolean, files: Difference[] }} Comparison
+ * @typedef {{ at: number, path: string, from: number, count: number, short?: boolean, blocked?: string[], files: Difference[] }} Comparison
  */
 
 const MINUTE = 60_000;
-const SPANS = [['10 minutes', 10 * MINUTE], ['1 hour', 60 * MINUTE], ['1 day', 1440 * MINUTE], ['1 week', 10_080 * MINUTE]];
+const SPANS = [['10 minutes', 10 * MINUTE], ['1 hour', 60 * MINUTE], ['1 day', 1440 * MINUTE], ['1 week', 10_080 * MINUTE], ['30 days', 43_200 * MINUTE]];
 
 export class DirectoryView {
     #path = '';
@@ -86,13 +86,14 @@ export class DirectoryView {
 
     /** @param {Comparison} found */
     #draw(found) {
-        const { files, count, from, short } = found;
+        const { files, count, from, short, blocked } = found;
         const canWrite = this.app.session.canWrite;
         fill(this.result, short && h('p', { class: 'notice warning' }, 'The history does not go back that far: older changes are missing here.'),
+            blocked && h('p', { class: 'notice warning' }, 'These files cannot be restored, because an ephemeral file is in their place: ', visible(blocked.join(', '))),
             h('p', { 'data-testid': 'since-summary' }, count === 0 ? 'No differences.' : `${plural(count, 'file')} ${count === 1 ? 'is' : 'are'} different from revision ${integer(from)}.`),
             canWrite && count > 0 && (count === files.length
                 ? h('button', { type: 'button', class: 'button danger', 'data-testid': 'restore-all', on: { click: () => this.#confirm(found) } }, count === 1 ? 'Restore' : `Restore all ${integer(count)}`)
-                : h('p', { class: 'quiet' }, `This page restores at most ${integer(files.length)} files. Choose a smaller directory, or use the command line.`)),
+                : h('p', { class: 'quiet' }, `This page restores at most ${integer(files.length)} files. Choose a smaller directory, or use 'doozer rollback'.`)),
             h('ul', { class: 'differences' }, ...files.map((file) => this.#row(file, from))),
             files.length < count && h('p', { class: 'quiet' }, `and ${plural(count - files.length, 'more file')}`));
     }

@@ -28,6 +28,7 @@ export class HistoryView {
     #versions = [];
     #more = false;
     #oldest = 0;
+    #versioned = false;
     /** The version looked at; 0: the newest. */
     #chosen = 0;
     /** What it is compared with; 0: the version before it. */
@@ -79,6 +80,7 @@ export class HistoryView {
             this.#versions = before === undefined ? joined(answer.versions, this.#versions) : [...this.#versions, ...answer.versions];
             this.#more = before === undefined && this.#versions.length > answer.versions.length ? this.#more : answer.more;
             this.#oldest = answer.oldest;
+            this.#versioned = answer.versioned === true;
             this.#draw();
         } catch (error) {
             if (!(error instanceof ApiError)) {
@@ -98,7 +100,7 @@ export class HistoryView {
         h('span', { class: 'quiet' }, version.time === undefined ? '' : moment(version.time)), h('span', {}, visible(version.author ?? ''))))));
         fill(this.note, this.#versions.length === 0 ? `No changes since revision ${integer(this.#oldest)}, where the history starts.`
             : this.#more ? h('button', { type: 'button', class: 'button small', on: { click: () => void this.#load(this.#versions.at(-1)?.revision) } }, 'Older versions')
-                : `The history starts at revision ${integer(this.#oldest)}.`);
+                : this.#versioned ? 'This file is in a versioned directory. These are all of its retained versions.' : `The history starts at revision ${integer(this.#oldest)}.`);
         void this.#drawDiff();
     }
 
