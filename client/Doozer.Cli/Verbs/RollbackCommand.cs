@@ -2,8 +2,8 @@ using System.CommandLine;
 using Doozer.Cli.Calls;
 using Doozer.Cli.CommandLine;
 using Doozer.Cli.Copies;
-using Google.Protobuf;
 using Orleans.Doozer;
+using Orleans.Doozer.Grains;
 using Orleans.Doozer.Operations.Rollback;
 using Orleans.Doozer.Protocol;
 using Orleans.Doozer.Protocol.Wire;
@@ -122,23 +122,8 @@ internal sealed class RollbackCommand : Verb
 
     private static async Task CommitAsync(Session session, DoozerTransaction transaction, CancellationToken cancellationToken)
     {
-        var call = new TransactionCall
-        {
-            Compares =
-            {
-                transaction.If.Select(compare =>
-                    new TransactionCompare { Path = compare.Path, Kind = (int)compare.Kind, Revision = compare.Revision.Value }),
-            },
-            Then =
-            {
-                transaction.Then.Select(write => new TransactionWrite
-                {
-                    Path = write.Path,
-                    Kind = (int)write.Kind,
-                    Value = UnsafeByteOperations.UnsafeWrap(write.Value),
-                }),
-            },
-        };
+        // The session assigns the request id.
+        TransactionCall call = TcpMessages.ToCall(new WriteRequest(default, transaction));
         try
         {
             if (!(await session.CommitAsync(call, null, cancellationToken)).Succeeded)

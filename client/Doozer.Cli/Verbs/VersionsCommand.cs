@@ -60,6 +60,7 @@ internal sealed class VersionsCommand : Verb
             return ExitCode.Success;
         }
 
+        await WarnOfOldNodesAsync(context, session, cancellationToken);
         (VersionList list, long revision) = await ReadAsync(session, cancellationToken);
         if (path is not null)
         {
@@ -69,7 +70,6 @@ internal sealed class VersionsCommand : Verb
         }
 
         context.Output.Write(list.Encode());
-        await WarnOfOldNodesAsync(context, session, cancellationToken);
         return ExitCode.Success;
     }
 

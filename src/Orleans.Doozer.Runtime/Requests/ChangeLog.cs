@@ -111,9 +111,10 @@ public static class ChangeLog
     private static async Task<bool> ReachesAsync(
         IStoreNode node, Revision oldest, Revision last, long timeMs, CancellationToken cancellationToken)
     {
+        // A store's first changes have no time.
         var first = await ReadRangeAsync(node, Glob.Everything.Pattern, oldest, last, skipCompacted: true, cancellationToken)
-            .FirstOrDefaultAsync(cancellationToken);
-        return first is { TimeMs: > 0 } && first.TimeMs <= timeMs;
+            .Where(change => change.TimeMs > 0).FirstOrDefaultAsync(cancellationToken);
+        return first?.TimeMs <= timeMs;
     }
 
     /// <summary>Enumerates the matching changes of the versioned directories, ordered by path.</summary>

@@ -1,6 +1,7 @@
 using Doozer.Cli.Tests.Support;
 using Orleans.Doozer.Gateway.Tests.Support;
 using Orleans.Doozer.Grains;
+using Orleans.Doozer.Operations.Rollback;
 
 namespace Doozer.Cli.Tests;
 
@@ -87,6 +88,19 @@ public sealed class RollbackTests : IAsyncLifetime
 
         Assert.Equal((2, before), (result.ExitCode, Store.Current.Revision));
         Assert.Contains(message, result.Error, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void Plan_EphemeralAndControlFiles_AreLeftAlone()
+    {
+        var plan = RollbackPlan.Create(
+            [At("/a", isEphemeral: true), At("/b/lock", isEphemeral: true), At("/ctl/new")],
+            [At("/a/x"), At("/b"), At("/c", isEphemeral: true), At("/ctl/old"), At("/d")]);
+
+        Assert.Equal("/d", Assert.Single(plan.Changes).Path);
+        Assert.Equal(["/a/x", "/b"], plan.Blocked);
+
+        static RollbackFile At(string path, bool isEphemeral = false) => new(path, default, new(1), isEphemeral);
     }
 
     private Task<CommandResult> RunAsync(params string[] arguments) =>
