@@ -26,7 +26,7 @@ internal sealed class Checker
         _kept = new(world.Options.State, snapshot.Revision.Value);
         Loyalty = new(world);
         Rebalancing = new(world);
-        _slots.Add(new([], snapshot.ChainHash, snapshot.Revision.Value, new Slot(1)));
+        _slots.Add(new([], snapshot.ChainHash, snapshot.Revision.Value, new Slot(1), snapshot.View.VersionBytes));
     }
 
     public Model Model { get; }
@@ -227,6 +227,9 @@ internal sealed class Checker
         SimFailure.Require(
             node.Replica.Voters!.Equals(Configuration(applied.Next)), "configuration",
             $"node {node.Index} has voters {node.Replica.Voters} for slot {applied.Next}, not {Configuration(applied.Next)}");
+        SimFailure.Require(
+            machine.Current.VersionBytes == expected.VersionBytes,
+            "versions", $"node {node.Index} retains other versions than the log produces after slot {applied}");
         _kept.Require(node, machine);
     }
 
@@ -264,7 +267,7 @@ internal sealed class Checker
         SimFailure.Require(
             _machine.Current.Revision.Value == Model.Revision,
             "state machine", $"the revision differs from the model after slot {entry.Slot}");
-        _slots.Add(new(entry.Batch, _machine.ChainHash, Model.Revision, entry.Slot));
+        _slots.Add(new(entry.Batch, _machine.ChainHash, Model.Revision, entry.Slot, _machine.Current.VersionBytes));
         if (_configurations.FindIndex(change => change.From == entry.Slot) is var replaced and > 0)
         {
             VotersReplaced?.Invoke(_configurations[replaced - 1].Configuration);
@@ -282,5 +285,5 @@ internal sealed class Checker
         }
     }
 
-    private sealed record AppliedSlot(byte[] Batch, ulong ChainHash, long Revision, Slot Slot);
+    private sealed record AppliedSlot(byte[] Batch, ulong ChainHash, long Revision, Slot Slot, long VersionBytes);
 }

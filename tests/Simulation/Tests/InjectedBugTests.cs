@@ -61,6 +61,7 @@ public class InjectedBugTests
     [InlineData(nameof(InjectedBug.LogNotRetainedForCopy), 20)]
     [InlineData(nameof(InjectedBug.DiskBacklogIgnored), 100)]
     [InlineData(nameof(InjectedBug.HungDiskNotReported), 150)]
+    [InlineData(nameof(InjectedBug.SnapshotOmitsVersions), 20)]
     public void Checkers_InjectedBug_CaughtWithinSeeds(string name, int seeds, int firstSeed = 1)
     {
         var bug = Enum.Parse<InjectedBug>(name);

@@ -27,6 +27,7 @@ internal sealed class Reader
         {
             world.History.Read(path, Check(world, node, path, floor, view), calledUs);
             CheckPast(world, node, path);
+            VersionChecker.Require(world.Checker.Model, node, path, view);
             done();
         });
     }

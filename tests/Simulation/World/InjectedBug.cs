@@ -159,4 +159,7 @@ internal enum InjectedBug
 
     /// <summary>The host does not report that a sync has not completed.</summary>
     HungDiskNotReported,
+
+    /// <summary>A snapshot omits the versions of the versioned directories.</summary>
+    SnapshotOmitsVersions,
 }

@@ -24,6 +24,11 @@ internal sealed class SnapshotHost(World world, SimNode node, DeterministicRando
         {
             state = WithoutLastBatch(state.Slot);
         }
+        else if (world.InjectedBug == InjectedBug.SnapshotOmitsVersions)
+        {
+            var files = state.View.With(default(VersionState));
+            state = new(files, state.TimeMs, state.Authors, state.ChainHash, state.Requests, state.RequestLimit);
+        }
 
         // The bytes are encoded on demand, as the runtime does outside the store.
         var slot = state.Slot;

@@ -129,6 +129,12 @@ internal sealed class World
             commands.Add(Set($"/ctl/cal/{i}", ""));
         }
 
+        // Versions enlarge every snapshot, so only some runs have them.
+        if (Seed % 10 == 7 || InjectedBug == InjectedBug.SnapshotOmitsVersions)
+        {
+            commands.Add(VersionChecker.Enable);
+        }
+
         var state = Options.ForReplica(0).State;
         var machine = StateMachine.CreateGenesis(commands, state);
         var voters = new ConfigurationChange(new Slot(1), new VotingConfiguration(Nodes.Select(node => node.Id)));
