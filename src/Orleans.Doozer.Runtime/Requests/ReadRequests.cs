@@ -96,8 +96,10 @@ internal sealed class ReadRequests(IStoreNode node, TimeProvider time)
     }
 
     public async Task<ReadStatus> PositionAsync(DoozerRead read, CancellationToken cancellationToken) =>
-        (await ReadAsync(read, DoozerPath.Root, cancellationToken).ConfigureAwait(false)).Status
-            with { Cluster = node.Status.ClusterId };
+        (await ReadAsync(read, DoozerPath.Root, cancellationToken).ConfigureAwait(false)).Status with
+        {
+            Cluster = node.Status.ClusterId,
+        };
 
     /// <summary>Finds a revision at which the matching files were as they were at a time.</summary>
     public async Task<ReadStatus> FindRevisionAsync(Glob glob, long timeMs, CancellationToken cancellationToken)
