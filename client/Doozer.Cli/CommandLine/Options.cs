@@ -47,6 +47,14 @@ internal sealed class Options
 
     internal Option<string?> Keep { get; } = Value("--keep");
 
+    internal Option<string?> To { get; } = Value("--to");
+
+    internal Option<string?> Days { get; } = Value("--days");
+
+    internal Option<string?> Size { get; } = Value("--size");
+
+    internal Option<string?> Total { get; } = Value("--total");
+
     internal Option<bool> Overwrite { get; } = Flag("--overwrite");
 
     internal Option<bool> DryRun { get; } = Flag("--dry-run");
@@ -54,6 +62,10 @@ internal sealed class Options
     internal Option<string?> Prefix { get; } = Value("--prefix");
 
     internal Option<string?> Format { get; } = Value("--format");
+
+    internal Option<string?> Label { get; } = Value("--label");
+
+    internal Option<bool> Prune { get; } = Flag("--prune");
 
     internal Option<bool> Recursive { get; } = Flag("--recursive");
 
@@ -82,6 +94,10 @@ internal sealed class Options
         Store = parsed.GetValue(Store) is { } store ? ParseStore(store, verb) : null,
         AllStores = parsed.GetValue(AllStores),
         Keep = parsed.GetValue(Keep) is { } keep ? ParseKeep(keep, verb) : null,
+        To = parsed.GetValue(To),
+        Days = ParseLimit(parsed, Days, verb),
+        Size = ParseLimit(parsed, Size, verb),
+        Total = ParseLimit(parsed, Total, verb),
         Json = parsed.GetValue(Json),
         Force = parsed.GetValue(Force),
         HasTimeout = parsed.GetValue(Timeout) is not null,
@@ -94,6 +110,10 @@ internal sealed class Options
         DryRun = parsed.GetValue(DryRun),
         Prefix = parsed.GetValue(Prefix),
         Format = parsed.GetValue(Format),
+        Label = parsed.GetValue(Label),
+        Prune = parsed.GetValue(Prune),
+        HasUri = NotEmpty(parsed.GetValue(Uri)) is not null,
+        HasBootUri = NotEmpty(parsed.GetValue(BootUri)) is not null,
         Recursive = parsed.GetValue(Recursive),
         Long = parsed.GetValue(Long),
         Slot = parsed.GetValue(Slot) is { } slot ? ParseSlot(slot, verb) : null,
@@ -119,6 +139,13 @@ internal sealed class Options
         int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out int count) && count > 0
             ? count
             : throw new UsageException($"bad --keep \"{text}\": give the number of backups to keep, at least 1", verb);
+
+    private static long? ParseLimit(ParseResult parsed, Option<string?> option, string verb) => parsed.GetValue(option) switch
+    {
+        null => null,
+        var text when int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out int limit) => limit,
+        var text => throw new UsageException($"bad {option.Name} \"{text}\": give a whole number without a unit", verb),
+    };
 
     private static int ParseSlot(string text, string verb) =>
         int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out int slot)
@@ -154,14 +181,32 @@ internal sealed record OptionValues(string Uri, string? BootUri, long Revision, 
     /// <summary>The store to use; null for the one that the port serves by default.</summary>
     internal string? Store { get; init; }
 
-    /// <summary>The start of a suggested command, which must use the same store as this one.</summary>
-    internal string Program => Store is null ? "doozer" : $"doozer --store {Store}";
+    /// <summary>The start of a suggested command, which must use the same cluster and store as this one.</summary>
+    internal string Program => CommandHint.ProgramOf(this);
+
+    /// <summary>Distinguishes <c>-a</c> from the variable and the default.</summary>
+    internal bool HasUri { get; init; }
+
+    /// <summary>Distinguishes <c>-b</c> from the variable.</summary>
+    internal bool HasBootUri { get; init; }
 
     /// <summary>Back up every store.</summary>
     internal bool AllStores { get; init; }
 
     /// <summary>The number of backups to keep in a directory; null to write one named file.</summary>
     internal int? Keep { get; init; }
+
+    /// <summary>The revision or time to roll back to.</summary>
+    internal string? To { get; init; }
+
+    /// <summary>The age limit of a versioned directory; null to keep it.</summary>
+    internal long? Days { get; init; }
+
+    /// <summary>The size limit of each child of a versioned directory, in MiB; null to keep it.</summary>
+    internal long? Size { get; init; }
+
+    /// <summary>The size limit of all versions, in MiB; null to keep it.</summary>
+    internal long? Total { get; init; }
 
     internal bool Json { get; init; }
 
@@ -196,6 +241,12 @@ internal sealed record OptionValues(string Uri, string? BootUri, long Revision, 
 
     /// <summary>The format of the file to import; null to detect it.</summary>
     internal string? Format { get; init; }
+
+    /// <summary>The labels to import from an Azure App Configuration export; null if the export has only one.</summary>
+    internal string? Label { get; init; }
+
+    /// <summary>Delete the files that the imported file does not have.</summary>
+    internal bool Prune { get; init; }
 
     /// <summary>Delete a directory with everything below it.</summary>
     internal bool Recursive { get; init; }

@@ -30,7 +30,8 @@ internal static class PageVerbs
         var owner = listsLeases && session.Principal.AuthorizeRead(Glob.Parse(call.Path)) is not null
             ? session.Principal.Token
             : null;
-        if (Authorize(call, session.Principal, owner) is { } problem)
+        var problem = Authorize(call, session.Principal, owner);
+        if (problem is not null && !ReadsParent(call, session.Principal))
         {
             return problem;
         }
@@ -42,7 +43,7 @@ internal static class PageVerbs
             request.MarkWaiting(1);
         }
 
-        if (call.Kind is ReadKind.Names or ReadKind.Files)
+        if (call.Kind is ReadKind.Names or ReadKind.Files or ReadKind.RevisionAtTime)
         {
             // A page may be slow, and the caller is the reading loop, which must continue with other requests.
             await Task.Yield();
@@ -50,6 +51,12 @@ internal static class PageVerbs
 
         var path = new PathRequest(
             call.Path, read, call.HasAfter ? call.After : null, call.Limit, call.HasBefore ? call.Before : null);
+        if (problem is not null)
+        {
+            var (status, permitted) = await ParentVerbs.ReadAsync(session, path, isStat: call.Kind == ReadKind.Stat);
+            return Answer(status, permitted);
+        }
+
         switch (call.Kind)
         {
             case ReadKind.File:
@@ -68,6 +75,8 @@ internal static class PageVerbs
                     ? await session.Reads.WalkAsync(walk, session.Aborted)
                     : await LeaseOwners.ListAsync(session.Reads, walk, owner, session.Aborted);
                 return Answer(files.Status, ToAnswer(files.Entries, files.More));
+            case ReadKind.RevisionAtTime:
+                return Answer(await session.Reads.FindRevisionAsync(Glob.Parse(call.Path), call.TimeMs, session.Aborted), new());
             default:
                 return Answer(await session.Reads.PositionAsync(read, session.Aborted), new());
         }
@@ -80,12 +89,18 @@ internal static class PageVerbs
         ReadKind.File or ReadKind.Stat => principal.AuthorizeRead(call.Path)?.ToResponse(),
         ReadKind.Names => principal.AuthorizeList(call.Path)?.ToResponse(),
         ReadKind.Files when owner is not null => null,
-        ReadKind.Files => GlobArgument.TryParse(call.Path, out var files, out var refusal)
+        ReadKind.Files or ReadKind.RevisionAtTime => GlobArgument.TryParse(call.Path, out var files, out var refusal)
             ? principal.AuthorizeRead(files)?.ToResponse()
             : refusal,
         ReadKind.Position => null,
         _ => Unsupported(),
     };
+
+    /// <summary>Determines whether a denied read can be answered with the part of a directory that a token may see.</summary>
+    private static bool ReadsParent(ReadCall call, Principal principal) =>
+        call.Kind is ReadKind.Stat or ReadKind.Names
+        && Enum.IsDefined((ReadConsistency)call.Consistency)
+        && principal.MayReadBelow(call.Path);
 
     private static Response Unsupported() =>
         ErrorResponses.Other("this node's version does not support this kind of READ; upgrade the nodes first");

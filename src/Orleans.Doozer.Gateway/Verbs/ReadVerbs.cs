@@ -24,7 +24,7 @@ internal static class ReadVerbs
             return refusal;
         }
 
-        var content = (await request.ReadAsync()).Get(path);
+        var content = (await request.ReadAsync(path)).Get(path);
         return content.Revision == Revision.Directory
             ? ErrorResponses.Of(DoozerErrorCode.IsDirectory)
             : new() { Rev = content.Revision.Value, Value = UnsafeByteOperations.UnsafeWrap(content.Value) };
@@ -36,10 +36,10 @@ internal static class ReadVerbs
         var path = request.Path ?? "";
         if (request.Session.Principal.AuthorizeRead(path)?.ToResponse() is { } refusal)
         {
-            return refusal;
+            return request.Session.Principal.MayReadBelow(path) ? await ParentVerbs.StatAsync(request, path) : refusal;
         }
 
-        var stat = (await request.ReadAsync()).Stat(path);
+        var stat = (await request.ReadAsync(path)).Stat(path);
         return new Response { Len = stat.Length, Rev = stat.Revision.Value }.With(stat.Time, stat.Author);
     }
 
@@ -53,10 +53,10 @@ internal static class ReadVerbs
 
         if (request.Session.Principal.AuthorizeList(path)?.ToResponse() is { } refusal)
         {
-            return refusal;
+            return request.Session.Principal.MayReadBelow(path) ? await ParentVerbs.GetDirAsync(request, path) : refusal;
         }
 
-        var view = await request.ReadAsync();
+        var view = await request.ReadAsync(path);
         var revision = view.Stat(path).Revision;
         if (revision == Revision.Missing)
         {
@@ -81,7 +81,7 @@ internal static class ReadVerbs
             return refusal;
         }
 
-        var view = await request.ReadAsync();
+        var view = await request.ReadAsync(glob.Scope);
         if (await request.Session.WalkAsync(view, glob, request.Message.Offset) is not { } file)
         {
             return ErrorResponses.Of(DoozerErrorCode.Range);

@@ -1,5 +1,6 @@
 using Microsoft.AspNetCore.Http;
 using Orleans.Doozer.Grains;
+using Orleans.Doozer.Operations.Rollback;
 using Orleans.Doozer.Runtime.Access;
 using Orleans.Doozer.Viewer.Access;
 
@@ -15,16 +16,18 @@ internal sealed record FileChange(string Path, long Revision, ReadOnlyMemory<byt
 /// <summary>Writes files with an atomic compare-and-swap: either all changes are applied, or none.</summary>
 internal static class StoreWriter
 {
-    /// <summary>Applies <paramref name="changes"/> if their files and those in <paramref name="checks"/> have the expected
-    /// revisions. Once submitted, the write continues even if the client disconnects.</summary>
+    /// <summary>Commits the result of <see cref="ToTransaction"/>.</summary>
+    public static Task<long?> WriteAsync(
+        HttpContext context, ServingNode serving, IReadOnlyList<FileChange> changes,
+        IReadOnlyList<(string Path, long Revision)> checks) => WriteAsync(context, serving, ToTransaction(changes, checks));
+
+    /// <summary>Commits a transaction. Once submitted, the write continues even if the client disconnects.</summary>
     /// <returns>The new revision, or null if there was a conflict and nothing was changed.</returns>
     /// <exception cref="ViewerException">The write was rejected.</exception>
-    public static async Task<long?> WriteAsync(
-        HttpContext context, ServingNode serving, IReadOnlyList<FileChange> changes,
-        IReadOnlyList<(string Path, long Revision)> checks)
+    public static async Task<long?> WriteAsync(HttpContext context, ServingNode serving, DoozerTransaction transaction)
     {
         var token = TokenAuthorization.CallerOf(context).Token;
-        var request = CreateRequest(context, serving, token?.Token, ToTransaction(changes, checks));
+        var request = CreateRequest(context, serving, token?.Token, transaction);
         if (token is not null)
         {
             (request, var denial) = await token.AuthorizeAsync(request, serving.Store, context.RequestAborted);
@@ -35,12 +38,13 @@ internal static class StoreWriter
         return reply.Error switch
         {
             DoozerErrorCode.None => reply.Revision.Value,
-            DoozerErrorCode.RevisionMismatch or DoozerErrorCode.IsDirectory or DoozerErrorCode.NotDirectory => null,
+            var error when RollbackPlan.IsConflict(error) => null,
             var error => throw ViewerException.From(error, reply.Detail),
         };
     }
 
-    private static DoozerTransaction ToTransaction(
+    /// <summary>Creates a transaction that requires the expected revisions of the changed and the checked files.</summary>
+    public static DoozerTransaction ToTransaction(
         IReadOnlyList<FileChange> changes, IEnumerable<(string Path, long Revision)> checks)
     {
         var compares = changes.Select(static change => (change.Path, change.Revision)).Concat(checks)

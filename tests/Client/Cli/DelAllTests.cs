@@ -37,7 +37,8 @@ public sealed class DelAllTests : IAsyncLifetime
         long before = _host.Store.Current.Revision.Value;
         CommandResult deleted = await RunAsync("delall", "/app/**");
         Assert.Equal((0, "deleted 100 files; 1 stay, because they vanish with a lease ('doozer lease')\n"), (deleted.ExitCode, deleted.Output));
-        Assert.Equal($"to restore them: doozer -r {before} dump '/app/**' | doozer load\n", deleted.Error);
+        string program = $"doozer -a 'doozer:?ca={_host.Address}'";
+        Assert.Equal($"to restore them: {program} -r {before} dump '/app/**' | {program} load\n", deleted.Error);
         Assert.Equal("/other x\n", (await RunAsync("dump", "/**")).Output);
         Assert.Equal(100, (await RunAsync("-r", $"{before}", "dump", "/app/**")).Output.Count(character => character == '\n'));
 
@@ -141,7 +142,7 @@ public sealed class DelAllTests : IAsyncLifetime
     [InlineData(3, "/a is a directory; for the files in it write '/a/**'\n", "dump", "/a")]
     [InlineData(3, "/ is a directory; for the files in it write '/**'\n", "dump", "/")]
     [InlineData(2, "Error: /a is a directory; for the files in it write '/a/**'\n", "delall", "/a")]
-    [InlineData(2, "Error: /a is a directory; to delete the files in it: doozer delall '/a/**'\n", "del", "/a", "-1")]
+    [InlineData(2, "Error: /a is a directory; to delete the files in it: doozer -a 'URI' delall '/a/**'\n", "del", "/a", "-1")]
     [InlineData(2, "No such file or directory: /a/**; 'find' takes the path of a directory, and lists all below it\n", "find", "/a/**")]
     public async Task Directory_WhereFilesAreExpected_PrintsAHint(int exitCode, string error, params string[] args)
     {
@@ -149,7 +150,7 @@ public sealed class DelAllTests : IAsyncLifetime
 
         CommandResult result = await RunAsync(args);
 
-        Assert.Equal((exitCode, "", error), (result.ExitCode, result.Output, result.Error));
+        Assert.Equal((exitCode, "", error), (result.ExitCode, result.Output, result.Error.Replace($"doozer:?ca={_host.Address}", "URI", StringComparison.Ordinal)));
     }
 
     [Fact]
