@@ -39,8 +39,8 @@ public class NodeBehind : DispatchProxy
 
     protected override object? Invoke(MethodInfo? targetMethod, object?[]? args)
     {
-        var read = (DoozerRead)args![0]!;
+        var read = (DoozerRead)args![^2]!;
         _isUpToDate |= read.Consistency == ReadConsistency.Linearizable;
-        return _isUpToDate ? Task.FromResult(Newest) : new TaskCompletionSource<StoreView>().Task.WaitAsync((CancellationToken)args[1]!);
+        return _isUpToDate ? Task.FromResult(Newest) : new TaskCompletionSource<StoreView>().Task.WaitAsync((CancellationToken)args[^1]!);
     }
 }
