@@ -52,8 +52,10 @@ public sealed class DoozerClient : IDoozer, ILockStore, IAsyncDisposable, IDispo
     internal DoozerClient(
         Func<IGrainFactory> grains, DoozerClientOptions? options, ClusterConnection connection, TimeProvider? time,
         IAsyncDisposable? ownedResource = null, ILoggerFactory? loggers = null)
-        : this(checkedOptions => new OrleansTransport(grains, checkedOptions), options, connection, time, ownedResource, loggers) =>
+        : this(checkedOptions => new OrleansTransport(grains, checkedOptions), options, connection, time, ownedResource, loggers)
+    {
         Grains = grains;
+    }
 
     /// <param name="open">Creates the transport, which is used once <paramref name="connection"/> is open.</param>
     /// <param name="options">The options, or null for the defaults.</param>

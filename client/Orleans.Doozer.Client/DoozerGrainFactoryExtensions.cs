@@ -10,12 +10,13 @@ public static class DoozerGrainFactoryExtensions
         new DoozerClient(grains, new DoozerClientOptions { Store = store });
 
     /// <summary>
-    /// Waits until the client is connected, and returns the grain factory of its Orleans connection. With it, an application can use
-    /// the cluster's directory grains and <see cref="DirectorySubscriber"/> without an Orleans client of its own.
+    /// Waits until the client is connected, and returns the grain factory of its Orleans connection. With it, an application can
+    /// use the cluster's directory grains and <see cref="DirectorySubscriber"/> without an Orleans client of its own.
     /// </summary>
     /// <exception cref="NotSupportedException">The client does not use the Orleans transport.</exception>
     /// <exception cref="DoozerUnavailableException">The cluster did not answer within the request timeout.</exception>
-    public static async Task<IGrainFactory> GetGrainFactoryAsync(this IDoozer doozer, CancellationToken cancellationToken = default)
+    public static async Task<IGrainFactory> GetGrainFactoryAsync(
+        this IDoozer doozer, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(doozer);
         if (doozer is not DoozerClient { Grains: { } grains })

@@ -57,7 +57,8 @@ public sealed class DirectoryDeliveryTests(OverOrleans shared) : IClassFixture<O
     {
         foreach (var names in Enumerable.Range(0, 1100).Chunk(100))
         {
-            await names.Aggregate(shared.Client.Transaction(), (all, name) => all.Set($"{_directory}/{name}.json", "x")).CommitAsync();
+            await names.Aggregate(shared.Client.Transaction(), (all, name) => all.Set($"{_directory}/{name}.json", "x"))
+                .CommitAsync();
         }
 
         await shared.Client.CreateAsync(_directory + "/other", default);
@@ -72,7 +73,8 @@ public sealed class DirectoryDeliveryTests(OverOrleans shared) : IClassFixture<O
     [Fact]
     public async Task Subscriber_CursorIsTooLate_StartsAgainWithTheFiles()
     {
-        await using var cluster = await TestCluster.StartAsync(1, options => options.ConfigureNode = (_, node) => node.History = 5);
+        await using var cluster = await TestCluster.StartAsync(
+            1, options => options.ConfigureNode = (_, node) => node.History = 5);
         var first = await cluster.Client.CreateAsync("/d/a", default);
         await Task.WhenAll(Enumerable.Range(0, 10).Select(_ => cluster.Client.NopAsync()));
 

@@ -28,6 +28,7 @@ public sealed class DirectorySubscriber(IGrainFactory grains, string path, Revis
     // Whether the subscriber has no usable cursor, and the store's next revision when it last verified the cluster.
     private bool _needsStart;
     private Revision _start;
+    private DoozerTooLateException? _tooLate;
 
     /// <summary>Creates a subscriber without a cursor, which starts at the store's current revision.</summary>
     /// <param name="grains">The grain factory of an Orleans client or silo.</param>
@@ -63,8 +64,8 @@ public sealed class DirectorySubscriber(IGrainFactory grains, string path, Revis
         RunCoreAsync(null, handler, cancellationToken);
 
     /// <summary>
-    /// Runs like <see cref="RunAsync(Func{IReadOnlyList{DoozerEvent}, Task}, CancellationToken)"/>, but starts with the directory's
-    /// files if there is no cursor. It also starts again with the files whenever the cursor is too late.
+    /// Runs like <see cref="RunAsync(Func{IReadOnlyList{DoozerEvent}, Task}, CancellationToken)"/>, but starts with the
+    /// directory's files if there is no cursor. It also starts again with the files whenever the cursor is too late.
     /// </summary>
     /// <param name="reset">Receives all matching files at one revision. They replace everything that was handled before.</param>
     /// <param name="handler">Receives the later changes.</param>
@@ -83,6 +84,12 @@ public sealed class DirectorySubscriber(IGrainFactory grains, string path, Revis
         ArgumentNullException.ThrowIfNull(grains);
         ArgumentNullException.ThrowIfNull(handler);
         DoozerPath.Require(path);
+        if (reset is null && _tooLate is not null)
+        {
+            // An earlier run lost the cursor, and only the files can replace the missed changes.
+            throw _tooLate;
+        }
+
         if (Interlocked.Exchange(ref _isRunning, 1) == 1)
         {
             throw new InvalidOperationException("This subscriber is already running; create one for each handler.");
@@ -97,11 +104,12 @@ public sealed class DirectorySubscriber(IGrainFactory grains, string path, Revis
                 try
                 {
                     // Orleans creates object references only outside a grain's turn.
-                    await Task.Run(() => ObserveAsync(reset, handler, cancellationToken), cancellationToken).ConfigureAwait(false);
+                    await Task.Run(() => ObserveAsync(reset, handler, cancellationToken), cancellationToken)
+                        .ConfigureAwait(false);
                 }
                 catch (DoozerTooLateException exception) when (reset is not null && !_isInHandler)
                 {
-                    (LastError, _needsStart, _cluster) = (exception, true, null);
+                    (LastError, _tooLate, _needsStart, _cluster) = (exception, exception, true, null);
                     _rejected.Clear();
                 }
 
@@ -233,7 +241,9 @@ public sealed class DirectorySubscriber(IGrainFactory grains, string path, Revis
         ? cluster
         : throw new DoozerUnavailableException("the node has not joined a cluster yet; try again later");
 
-    /// <summary>Collects a page of files, and passes them all on after the last. Returns whether the subscription continues.</summary>
+    /// <summary>
+    /// Collects a page of files, and passes them all on after the last. Returns whether the subscription continues.
+    /// </summary>
     private async Task<bool> CollectAsync(
         DirectoryChanges batch, List<DoozerEntry> files, Func<IReadOnlyList<DoozerEntry>, Task> reset)
     {
@@ -258,7 +268,7 @@ public sealed class DirectorySubscriber(IGrainFactory grains, string path, Revis
         LastError = null;
         _isInHandler = true;
         await reset([.. files]).ConfigureAwait(false);
-        (_isInHandler, _needsStart) = (false, false);
+        (_isInHandler, _needsStart, _tooLate) = (false, false, null);
         files.Clear();
         Volatile.Write(ref _cursor, batch.Next.Value);
         return true;

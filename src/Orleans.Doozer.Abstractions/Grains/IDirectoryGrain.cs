@@ -75,8 +75,8 @@ public sealed record SubscribeRequest([property: Id(0)] Guid Id, [property: Id(1
     public TimeSpan Heartbeat { get; init; } = DefaultHeartbeat;
 
     /// <summary>
-    /// Gets whether the subscription starts with the matching files (<see cref="DirectoryChanges.Files"/>), followed by every later
-    /// change. The files include all changes before <see cref="From"/>, which need not be in the history.
+    /// Gets whether the subscription starts with the matching files (<see cref="DirectoryChanges.Files"/>), followed by every
+    /// later change. The files include all changes before <see cref="From"/>, which need not be in the history.
     /// </summary>
     [Id(4)]
     public bool IncludeFiles { get; init; }

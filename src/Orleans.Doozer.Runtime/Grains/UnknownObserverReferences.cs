@@ -6,8 +6,9 @@ using Orleans.Metadata;
 namespace Orleans.Doozer.Runtime.Grains;
 
 /// <summary>
-/// Reads a reference to a client's object as an <see cref="IDirectoryObserver"/> if this silo does not know its interface. Orleans
-/// sends the interface that the client created the reference with, which may be derived from that one. It asks this provider last.
+/// Reads a reference to a client's object as an <see cref="IDirectoryObserver"/> if this silo does not know its interface.
+/// Orleans sends the interface that the client created the reference with, which may be derived from that one. It asks this
+/// provider last.
 /// </summary>
 internal sealed class UnknownObserverReferences(IServiceProvider services, GrainInterfaceTypeResolver interfaces)
     : IGrainReferenceActivatorProvider, IGrainReferenceActivator

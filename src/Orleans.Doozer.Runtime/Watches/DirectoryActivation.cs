@@ -22,7 +22,9 @@ internal sealed class DirectoryActivation(DirectoryTree tree, string path, Actio
 
     public string Path => path;
 
-    /// <summary>Gets or sets the subtree after the last complete batch, or null if it is unknown. The tree's lock guards it.</summary>
+    /// <summary>
+    /// Gets or sets the subtree after the last complete batch, or null if it is unknown. The tree's lock guards it.
+    /// </summary>
     public Subtree? Files { get; set; }
 
     /// <summary>Gets whether the previous turn used up its time slice, so that the next one must yield first.</summary>
@@ -48,7 +50,9 @@ internal sealed class DirectoryActivation(DirectoryTree tree, string path, Actio
             return batch.Through;
         }
 
-        var (changes, through) = batch.Changes is null ? ReadPage(directory, from, batch.Through) : (batch.Changes, batch.Through);
+        var (changes, through) = batch.Changes is null
+            ? ReadPage(directory, from, batch.Through)
+            : (batch.Changes, batch.Through);
         if (through > _passedOn)
         {
             tree.PassOn(directory, changes, through == batch.Through ? batch.Files : null);
@@ -119,7 +123,9 @@ internal sealed class DirectoryActivation(DirectoryTree tree, string path, Actio
         return directory;
     }
 
-    /// <summary>Reads the subtree's changes in one page of the history, and returns the last revision that the page covers.</summary>
+    /// <summary>
+    /// Reads the subtree's changes in one page of the history, and returns the last revision that the page covers.
+    /// </summary>
     private (List<DoozerEvent> Changes, Revision Through) ReadPage(WatchedDirectory directory, Revision from, Revision through)
     {
         var history = tree.Machine.History;

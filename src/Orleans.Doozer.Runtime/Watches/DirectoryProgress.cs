@@ -8,8 +8,8 @@ internal readonly record struct Progress(Revision Revision, WatchedDirectory? Sl
 }
 
 /// <summary>
-/// Computes how far directories have come. An idle directory is at its parent's revision, so quiet watches advance without a grain
-/// call. A parent acknowledges a batch only after its children have queued their parts. The tree's lock guards it.
+/// Computes how far directories have come. An idle directory is at its parent's revision, so quiet watches advance without a
+/// grain call. A parent acknowledges a batch only after its children have queued their parts. The tree's lock guards it.
 /// </summary>
 internal sealed class DirectoryProgress(DirectoryTable directories)
 {
@@ -34,7 +34,9 @@ internal sealed class DirectoryProgress(DirectoryTable directories)
     /// <summary>Returns the progress of a directory, which its ancestors limit.</summary>
     public Progress Of(WatchedDirectory directory) => LimitByAncestors(new(Routed, null), directory.Path).LimitBy(directory);
 
-    /// <summary>Returns the lowest progress of the directories above a subscriber's globs. No other directory delays it.</summary>
+    /// <summary>
+    /// Returns the lowest progress of the directories above a subscriber's globs. No other directory delays it.
+    /// </summary>
     public Progress Of(Subscriber subscriber)
     {
         var progress = new Progress(Routed, null);
@@ -59,7 +61,8 @@ internal sealed class DirectoryProgress(DirectoryTable directories)
 
     // The character '0' follows '/', so the range contains the patterns that start with the directory.
     private static bool HasPatternBelow(SortedSet<string> patterns, string directory) => directory == DoozerPath.Root
-        || (patterns.GetViewBetween(directory + '/', directory + '0').Min is { } first && DirectoryTable.IsBelow(first, directory));
+        || (patterns.GetViewBetween(directory + '/', directory + '0').Min is { } first
+            && DirectoryTable.IsBelow(first, directory));
 
     private Progress LimitByAncestors(Progress progress, string path)
     {

@@ -54,7 +54,9 @@ internal sealed class DirectoryQueue(MemoryAccount memory)
         return _sending is { } batch ? new(batch.From, batch.Through, batch.Buffer?.Changes) { Files = batch.Files } : null;
     }
 
-    /// <summary>Returns the first revision of a batch that is not applied yet, or null if the batch is not the current one.</summary>
+    /// <summary>
+    /// Returns the first revision of a batch that is not applied yet, or null if the batch is not the current one.
+    /// </summary>
     public Revision? FindStart(ChangeBatch batch) =>
         batch.From == _sending?.From && batch.Through == _sending.Through ? Revision.Max(batch.From, _applied.Next) : null;
 

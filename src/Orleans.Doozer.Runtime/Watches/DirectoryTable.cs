@@ -15,6 +15,8 @@ internal sealed class DirectoryTable(MemoryBudget memory)
 
     public Dictionary<string, WatchedDirectory>.ValueCollection All => _directories.Values;
 
+    public IReadOnlyCollection<WatchedDirectory> Unwatched => _unwatched;
+
     /// <summary>
     /// Determines whether a path is below a directory. "/" counts as below the root, because it is the path of a no-op.
     /// </summary>
@@ -95,18 +97,15 @@ internal sealed class DirectoryTable(MemoryBudget memory)
         }
     }
 
-    /// <summary>Retires the directories that had no subscription and no use since the previous call.</summary>
-    public void RetireUnused()
+    /// <summary>Retires a directory if it has no subscription, and was not used since the previous call.</summary>
+    public void RetireIfUnused(WatchedDirectory directory)
     {
-        foreach (var directory in _unwatched.ToArray())
+        if (directory.Unwatched?.List is not null && !directory.WasUsed)
         {
-            if (!directory.WasUsed)
-            {
-                TryRetire(directory);
-            }
-
-            directory.WasUsed = false;
+            TryRetire(directory);
         }
+
+        directory.WasUsed = false;
     }
 
     /// <summary>Returns the length of the next deeper directory on a path, or -1 if there is none.</summary>

@@ -11,7 +11,9 @@ internal sealed partial class DirectoryTree
     /// <summary>Binds an activation to its directory. Returns null if the budget has no room for that directory.</summary>
     /// <param name="activation">The activation.</param>
     /// <param name="isUse">Whether a client called the grain, which keeps it active.</param>
-    /// <param name="changed">The subscriptions that were added or removed since the last call, or all for a new activation.</param>
+    /// <param name="changed">
+    /// The subscriptions that were added or removed since the last call, or all for a new activation.
+    /// </param>
     public WatchedDirectory? Load(DirectoryActivation activation, bool isUse, out HashSet<Subscription>? changed)
     {
         lock (_lock)
@@ -139,7 +141,9 @@ internal sealed partial class DirectoryTree
         }
     }
 
-    /// <summary>Records a failed call of a directory's grain. Streams that wait for an unreachable one move to another node.</summary>
+    /// <summary>
+    /// Records a failed call of a directory's grain. Streams that wait for an unreachable one move to another node.
+    /// </summary>
     public void ReportFailure(WatchedDirectory directory, bool isUnreachable)
     {
         lock (_lock)

@@ -19,6 +19,7 @@ internal sealed partial class DirectoryTree : IDisposable
     private const int WatchBytes = 2048;
     private const int GlobCharacterBytes = 8;
     private readonly Lock _lock = new();
+    private readonly HashSet<WatchedDirectory> _staleIndexes = [];
     private readonly Func<StateMachine?> _machine;
     private readonly DirectoryTable _directories;
     private readonly DirectoryProgress _progress;
@@ -116,6 +117,11 @@ internal sealed partial class DirectoryTree : IDisposable
             Services.Memory.Watches.Release(MemoryOf(subscription.Glob));
             directory.Toggle(subscription);
             _directories.Touch(directory);
+            if (directory.HasStaleIndex)
+            {
+                _staleIndexes.Add(directory);
+            }
+
             subscriber.Patterns.Remove(subscription.Glob.Pattern);
             subscriber.WaitFor(null);
             subscriber.Wake();
@@ -142,7 +148,9 @@ internal sealed partial class DirectoryTree : IDisposable
         }
     }
 
-    /// <summary>Wakes all watches to notice a failure. The thread pool does it, so the caller does not pay for their number.</summary>
+    /// <summary>
+    /// Wakes all watches to notice a failure. The thread pool does it, so the caller does not pay for their number.
+    /// </summary>
     public void WakeAll()
     {
         if (Interlocked.Exchange(ref _isWakeQueued, 1) == 0)
@@ -163,11 +171,20 @@ internal sealed partial class DirectoryTree : IDisposable
     /// <summary>Retires the directories that were unused since the previous sweep, and deactivates their grains.</summary>
     public void Sweep()
     {
+        WatchedDirectory[] candidates;
         lock (_lock)
         {
-            _directories.RetireUnused();
-            foreach (var directory in _directories.All)
+            candidates = [.. _directories.Unwatched, .. _staleIndexes];
+            _staleIndexes.Clear();
+        }
+
+        // The replica's step needs the lock too, so it is released after each directory.
+        foreach (var directory in candidates.Distinct())
+        {
+            lock (_lock)
             {
+                _directories.RetireIfUnused(directory);
+
                 // Only a call updates the index, so a quiet directory would keep its removed subscriptions.
                 if (directory.HasStaleIndex && directory.Subscriptions.Count > 0)
                 {

@@ -76,7 +76,8 @@ internal sealed class ObserverDelivery(
             _ = _owner?.Stop.CancelAsync();
         }
 
-        _ = running.ContinueWith(_ => _stream.Close(), default, TaskContinuationOptions.ExecuteSynchronously, TaskScheduler.Default);
+        _ = running.ContinueWith(
+            _ => _stream.Close(), default, TaskContinuationOptions.ExecuteSynchronously, TaskScheduler.Default);
     }
 
     private async Task RunAsync(Task previous, DirectoryActivation activation, CancellationToken stop)

@@ -14,8 +14,8 @@ internal readonly record struct Delivery(DoozerEvent[] Events, Revision Next, Ta
 }
 
 /// <summary>
-/// The cursor of one long poll, stream or observer. It merges the changes that its directories deliver into log order. A subscriber
-/// that resumes, or whose buffer overflows, reads the history until it has caught up.
+/// The cursor of one long poll, stream or observer. It merges the changes that its directories deliver into log order. A
+/// subscriber that resumes, or whose buffer overflows, reads the history until it has caught up.
 /// </summary>
 /// <param name="next">The first revision of interest.</param>
 /// <param name="memory">The account of the buffers.</param>
@@ -84,7 +84,9 @@ internal sealed class Subscriber(Revision next, MemoryAccount memory)
         }
     }
 
-    /// <summary>Prepares for a glob that starts at a revision. Its directory delivers only the changes after the routed ones.</summary>
+    /// <summary>
+    /// Prepares for a glob that starts at a revision. Its directory delivers only the changes after the routed ones.
+    /// </summary>
     /// <param name="from">The first revision of interest.</param>
     /// <param name="reached">The revision that the directories of the other globs have reached.</param>
     /// <param name="routed">The last revision that the replica has passed on.</param>
@@ -153,7 +155,9 @@ internal sealed class Subscriber(Revision next, MemoryAccount memory)
         }
     }
 
-    /// <summary>Asks a directory for a wake-up after its batch, instead of the previous one. The caller holds the tree's lock.</summary>
+    /// <summary>
+    /// Asks a directory for a wake-up after its batch, instead of the previous one. The caller holds the tree's lock.
+    /// </summary>
     public void WaitFor(WatchedDirectory? directory)
     {
         _awaited?.Waiters?.Remove(this);

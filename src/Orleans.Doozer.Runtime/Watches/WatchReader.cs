@@ -4,8 +4,8 @@ using Orleans.Doozer.Runtime.Replication;
 namespace Orleans.Doozer.Runtime.Watches;
 
 /// <summary>
-/// Serves one long poll. It resumes from the history at the requested revision, and then waits for its directory. No state is kept
-/// between replies, so any node can continue the watch without losing or duplicating an event.
+/// Serves one long poll. It resumes from the history at the requested revision, and then waits for its directory. No state is
+/// kept between replies, so any node can continue the watch without losing or duplicating an event.
 /// </summary>
 internal sealed class WatchReader(StoreHost host, TimeProvider time)
 {
@@ -37,7 +37,8 @@ internal sealed class WatchReader(StoreHost host, TimeProvider time)
         }
     }
 
-    private async Task<WatchReply> WaitAsync(Glob glob, Revision from, int limit, TimeSpan wait, CancellationToken cancellationToken)
+    private async Task<WatchReply> WaitAsync(
+        Glob glob, Revision from, int limit, TimeSpan wait, CancellationToken cancellationToken)
     {
         var started = time.GetTimestamp();
         var subscriber = host.Directories.CreateSubscriber(from);
@@ -59,7 +60,8 @@ internal sealed class WatchReader(StoreHost host, TimeProvider time)
                     continue;
                 }
 
-                // A local variable for the state would keep it in memory while the watch waits, even after a snapshot replaced it.
+                // A local variable for the state would keep it in memory while the watch waits, even after a snapshot replaced
+                // it.
                 var status = HistoryRange.StatusOf(host.RequiredMachine);
                 if (isLast || delivery.Events.Length > 0)
                 {
@@ -80,12 +82,15 @@ internal sealed class WatchReader(StoreHost host, TimeProvider time)
         }
     }
 
-    /// <summary>Reads a range of the history. After <paramref name="wait"/>, the reply reports how far the scan has come.</summary>
+    /// <summary>
+    /// Reads a range of the history. After <paramref name="wait"/>, the reply reports how far the scan has come.
+    /// </summary>
     private async Task<WatchReply> ScanAsync(
         Glob glob, Revision from, Revision through, int limit, TimeSpan? wait, CancellationToken cancellationToken)
     {
         using var deadline = new CancellationTokenSource(wait ?? Timeout.InfiniteTimeSpan, time);
-        using var canceled = cancellationToken.UnsafeRegister(static source => ((CancellationTokenSource)source!).Cancel(), deadline);
+        using var canceled = cancellationToken.UnsafeRegister(
+            static source => ((CancellationTokenSource)source!).Cancel(), deadline);
         var machine = host.RequiredMachine;
         var range = await HistoryRange.ReadAsync(machine, from, through, limit, path => glob.IsMatch(path), time, deadline.Token);
         cancellationToken.ThrowIfCancellationRequested();

@@ -22,7 +22,9 @@ internal sealed class WatchStream
 
     /// <param name="host">The store.</param>
     /// <param name="time">The clock.</param>
-    /// <param name="start">A revision that no glob of the stream starts before. A lagging node skips the changes up to it.</param>
+    /// <param name="start">
+    /// A revision that no glob of the stream starts before. A lagging node skips the changes up to it.
+    /// </param>
     public WatchStream(StoreHost host, TimeProvider time, Revision start = default)
     {
         (_host, _time, _lastRequest) = (host, time, time.GetTimestamp());

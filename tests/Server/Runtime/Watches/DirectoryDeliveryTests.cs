@@ -64,7 +64,8 @@ public sealed class DirectoryDeliveryTests
         {
             // The smallest heap has room for four directories and about twenty buffered changes.
             var random = new Random(seed);
-            using var harness = new DirectoryHarness(heap: random.Next(2) == 0 ? 400_000 : 1L << 30, options: new() { MaxWatchers = 99 });
+            var heap = random.Next(2) == 0 ? 400_000 : 1L << 30;
+            using var harness = new DirectoryHarness(heap: heap, options: new() { MaxWatchers = 99 });
             new RandomRun(harness, random, bug).Execute();
         }
 

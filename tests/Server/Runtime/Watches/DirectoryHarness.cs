@@ -79,7 +79,8 @@ internal sealed class DirectoryHarness : IDirectoryGrains, IDisposable
 
     public void Apply(IEnumerable<(WriteKind Kind, string Path)> writes)
     {
-        var commands = writes.Select(write => CommandCodec.Encode(new Command(null, write.Kind, write.Path, default, Revision.Clobber)));
+        var commands = writes.Select(
+            write => CommandCodec.Encode(new Command(null, write.Kind, write.Path, default, Revision.Clobber)));
         Machine.Apply(Machine.Applied.Next, BatchCodec.Encode([.. commands]));
         Tree.RouteAppliedChanges();
     }
