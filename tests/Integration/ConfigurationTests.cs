@@ -53,6 +53,22 @@ public abstract class ConfigurationTests(SharedCluster shared) : IDisposable
     }
 
     [Fact]
+    public async Task Settings_TransactionSpansSeveralPagesOfTheWatch_ChangeTogether()
+    {
+        string[] keys = ["A", "B", "C", "D", "E"];
+        await using var client = new DoozerClient(shared.Cluster.ClusterClient, new() { PageSize = 1 });
+        using var settings = Build(client, _ => { });
+        var counts = new ConcurrentQueue<int>();
+        using var registration = ChangeToken.OnChange(
+            settings.GetReloadToken, () => counts.Enqueue(keys.Count(key => settings[key] is not null)));
+
+        await keys.Aggregate(shared.Client.Transaction(), (all, key) => all.Set($"{_directory}/{key}", "x")).CommitAsync();
+
+        await shared.Cluster.UntilAsync(() => counts.Contains(keys.Length), "the settings were not reloaded");
+        Assert.DoesNotContain(counts, count => count > 0 && count < keys.Length);
+    }
+
+    [Fact]
     public async Task Settings_OneIsUnreadable_DoesNotBlockTheNextChange()
     {
         using var settings = Build(shared.Client, _ => { });

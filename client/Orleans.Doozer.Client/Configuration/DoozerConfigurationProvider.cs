@@ -193,7 +193,7 @@ internal sealed class DoozerConfigurationProvider(DoozerConfigurationSource sour
     private async Task ApplyChangesAsync(IDoozer doozer)
     {
         var glob = DoozerPath.Combine(source.Directory, "**");
-        await foreach (var state in doozer.FollowAsync(glob, _stop.Token).ConfigureAwait(false))
+        await foreach (var state in doozer.FollowTransactionsAsync(glob, _stop.Token).ConfigureAwait(false))
         {
             var settings = SettingFiles.Read(source.Directory, state.Files.Values, WarnOnce);
             if (settings.Count == 0 && !_initialLoad.Task.IsCompleted)

@@ -8,13 +8,26 @@ public static class FollowExtensions
     /// <summary>
     /// Streams the state of all files that match a glob, initially and after each change. The stream survives outages of the
     /// cluster. It rereads the files if the history it needs is no longer retained or the store was replaced. Changes that occur
-    /// while the caller processes a state are delivered together.
+    /// while the caller processes a state are delivered together. A watch delivers a backlog in pages, so a state can contain
+    /// only the first part of a transaction; the next state then follows at once.
     /// </summary>
     /// <param name="doozer">The store.</param>
     /// <param name="glob">The pattern, such as <c>/config/shop/**</c>.</param>
     /// <param name="cancellationToken">Cancels the enumeration.</param>
-    public static async IAsyncEnumerable<DoozerState> FollowAsync(
-        this IDoozer doozer, string glob, [EnumeratorCancellation] CancellationToken cancellationToken = default)
+    public static IAsyncEnumerable<DoozerState> FollowAsync(
+        this IDoozer doozer, string glob, CancellationToken cancellationToken = default) =>
+        FollowCoreAsync(doozer, glob, rereads: false, cancellationToken);
+
+    /// <summary>
+    /// Streams like <see cref="FollowAsync"/>, but never yields a part of a transaction. A change does not show where its
+    /// transaction ends, so each state is read at the store's current revision.
+    /// </summary>
+    internal static IAsyncEnumerable<DoozerState> FollowTransactionsAsync(
+        this IDoozer doozer, string glob, CancellationToken cancellationToken) =>
+        FollowCoreAsync(doozer, glob, rereads: true, cancellationToken);
+
+    private static async IAsyncEnumerable<DoozerState> FollowCoreAsync(
+        IDoozer doozer, string glob, bool rereads, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
         ArgumentNullException.ThrowIfNull(doozer);
         var state = DoozerState.Empty;
@@ -46,8 +59,24 @@ public static class FollowExtensions
                         next = events.MoveNextAsync().AsTask();
                     }
 
-                    state = state.Apply(changes);
-                    yield return state;
+                    if (changes[^1].Revision <= state.Revision)
+                    {
+                        continue;
+                    }
+
+                    var later = rereads
+                        ? await ReadAsync(doozer, glob, state, cancellationToken).ConfigureAwait(false)
+                        : state.Apply(changes);
+                    if (later is null)
+                    {
+                        break;
+                    }
+
+                    state = later;
+                    if (state.Changes.Count > 0)
+                    {
+                        yield return state;
+                    }
                 }
             }
             finally
