@@ -7,7 +7,7 @@ namespace Orleans.Doozer.ClientSimulation;
 [Trait(Tier.Name, Tier.Ci)]
 public sealed class InjectedBugTests
 {
-    private const int Seeds = 20;
+    private const int Seeds = 40;
 
     // The check that must catch each bug, and a part of its message.
     private static readonly Dictionary<InjectedBug, (string Check, string Violation)> Expected = new()

@@ -158,7 +158,7 @@ public sealed class CommandLineTests
             [
                 "access", "add", "backup", "bench", "completion", "del", "delall", "dump", "elect", "export", "find", "get", "help",
                 "import", "job", "jobs", "leader", "lease", "load", "lock", "locks", "log", "ls", "members", "nop", "put", "rev", "rm",
-                "secret", "self", "set", "stat", "status", "touch", "txn", "wait", "watch",
+                "rollback", "secret", "self", "set", "stat", "status", "touch", "txn", "versions", "wait", "watch",
             ],
             Verb.All.Select(verb => verb.Name));
 

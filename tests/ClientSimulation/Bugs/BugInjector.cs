@@ -71,8 +71,9 @@ internal sealed class BugInjector(InjectedBug bug)
     public LeaseRequest Apply(LeaseRequest request) =>
         bug == InjectedBug.ClaimNotRenewed ? request with { Prolong = false } : request;
 
-    public WatchRequest Apply(WatchRequest request) =>
-        bug == InjectedBug.WatchResumesOneRevisionEarly && WatchUser.Globs.Contains(request.Glob)
+    // At the start of the history, an earlier revision would cause a rejection instead of a duplicate.
+    public WatchRequest Apply(WatchRequest request, Revision oldest) =>
+        bug == InjectedBug.WatchResumesOneRevisionEarly && WatchUser.Globs.Contains(request.Glob) && request.From > oldest
             ? request with { From = new(request.From.Value - 1) }
             : request;
 

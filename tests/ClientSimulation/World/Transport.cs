@@ -62,7 +62,7 @@ internal sealed class Transport(World world, Machine client, BugInjector bugs) :
             await to.Reads.PositionAsync(DoozerRead.Local, default)));
 
         public Task<WatchReply> Wait(WatchRequest request, CancellationToken cancellationToken) =>
-            Call(to => to.Store.WatchAsync(bugs.Apply(request), default));
+            Call(to => to.Store.WatchAsync(bugs.Apply(request, to.Store.Status.OldestRevision), default));
 
         public Task<WatchStreamChanged> Change(WatchStreamChange change) => Call(to =>
         {
