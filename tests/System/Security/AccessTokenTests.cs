@@ -30,7 +30,8 @@ public sealed class AccessTokenTests(PrivateNode shared)
         Assert.Contains(Denied, await Ask(DoozerVerb.Set, "/config/shop"), StringComparison.Ordinal);
         Assert.Contains(Denied, await Ask(DoozerVerb.Get, "/other"), StringComparison.Ordinal);
         Assert.Contains(Denied, await Ask(DoozerVerb.Stat, "/other"), StringComparison.Ordinal);
-        Assert.Contains(Denied, await Ask(DoozerVerb.GetDirectory, "/"), StringComparison.Ordinal);
+        Assert.Empty(await Ask(DoozerVerb.GetDirectory, "/"));
+        Assert.Contains(Denied, await Ask(DoozerVerb.GetDirectory, "/ctl"), StringComparison.Ordinal);
         Assert.Contains(Denied, await Ask(DoozerVerb.GetDirectory, "/other/"), StringComparison.Ordinal);
         Assert.Contains(Denied, await Ask(DoozerVerb.Walk, "/**"), StringComparison.Ordinal);
         Assert.Contains(Denied, await Ask(DoozerVerb.Wait, "/**"), StringComparison.Ordinal);
