@@ -41,9 +41,11 @@ public sealed class SettingsTests(Browser browser, SharedWritableNode node)
         await site.Client.DeleteAsync("/rollout/Beta");
         await site.Client.SetManyAsync(70, 10, i => ($"/rollout/Beta/{i}", "user"));
         var page = await site.OpenSignedInAsync("/tree/rollout", Site.ReadWrite);
-        await page.GetByTestId("since").SelectOptionAsync("0");
-        await page.GetByTestId("since-revision").FillAsync($"{good}");
-        await page.GetByTestId("compare").ClickAsync();
+        await page.GetByTestId("show-log").ClickAsync();
+        await page.GetByRole(AriaRole.Button, new() { Name = "Show earlier changes" }).ClickAsync();
+        var deletion = page.GetByTestId("directory-log").Locator("li", new() { Has = page.Locator(".tag-delete") });
+        await deletion.GetByRole(AriaRole.Button, new() { Name = "Preview undo from here" }).ClickAsync();
+        await Assertions.Expect(page.GetByTestId("since-revision")).ToHaveValueAsync($"{good}");
         await Assertions.Expect(page.Locator(".difference-values").First).ToHaveTextAsync("true");
 
         await page.GetByTestId("restore-all").ClickAsync();

@@ -60,8 +60,8 @@ internal sealed class VersionsCommand : Verb
             return ExitCode.Success;
         }
 
-        await WarnOfOldNodesAsync(context, session, cancellationToken);
         (VersionList list, long revision) = await ReadAsync(session, cancellationToken);
+        await WarnOfOldNodesAsync(context, session, cancellationToken);
         if (path is not null)
         {
             list = context.Path == "add" ? Add(context, list, path) : Remove(context, list, path);

@@ -25,6 +25,7 @@ internal sealed class HistoryRoutes(
         routes.MapMethods("/api/history", ApiRouting.ReadMethods, HistoryAsync).WithMetadata(AccessRequirement.ReadFiles);
         routes.MapMethods("/api/events", ApiRouting.ReadMethods, EventsAsync).WithMetadata(AccessRequirement.ReadFiles);
         routes.MapMethods("/api/changes", ApiRouting.ReadMethods, ChangesAsync).WithMetadata(AccessRequirement.ReadFiles);
+        routes.MapMethods("/api/log", ApiRouting.ReadMethods, LogAsync).WithMetadata(AccessRequirement.ReadFiles);
     }
 
     private async Task<IResult> HistoryAsync(HttpContext context, string? path, int? limit, long? before)
@@ -96,6 +97,21 @@ internal sealed class HistoryRoutes(
         var view = await barrier.ReadLatestAsync(context, serving);
         var atLeast = ReadBarrier.IsStale(context) ? default : view.Revision;
         var reply = await changes.ReadAsync(serving, files, token, count, atLeast, view.Revision, context.RequestAborted);
+        return TypedResults.Json(reply, ViewerJson.Shapes.ChangesReply);
+    }
+
+    private async Task<IResult> LogAsync(HttpContext context, string? path, int? limit, long? before)
+    {
+        var serving = node.Require(context);
+        var files = Glob.Parse(DoozerPath.Combine(StoreReader.RequirePath(serving, path), "**"));
+        context.RequireRead(files);
+        var count = StoreReader.RequireLimit(limit, VersionsPage, VersionsMax);
+        var view = await barrier.ReadLatestAsync(context, serving);
+        var end = new Revision(Math.Min(before ?? long.MaxValue, view.Revision.Next.Value));
+        var (found, _) = await ChangeLog.ReadAsync(serving.Store, files.Pattern, end, count, context.RequestAborted);
+        var budget = BytesMax;
+        var events = found.Select(change => EventWriter.Describe(change, ref budget)).ToList();
+        var reply = new ChangesReply(view.Revision.Value, serving.Store.Status.OldestRevision.Value, events);
         return TypedResults.Json(reply, ViewerJson.Shapes.ChangesReply);
     }
 

@@ -28,7 +28,7 @@ const http = new Http();
 const session = new SessionState(http);
 const live = new Live(http, session);
 /** @type {App} */
-const app = { http, session, live, health: new Health(live), router: new Router(), drafts: new Drafts(), announcer: new Announcer(element('announcer')) };
+const app = { http, session, live, health: new Health(live, session), router: new Router(), drafts: new Drafts(), announcer: new Announcer(element('announcer')) };
 
 /** @param {string} id */
 function element(id) {

@@ -15,14 +15,19 @@ export class Health {
     silent = new Signal(false);
     #heard = 0;
 
-    /** @param {import('./live.js').Live} live */
-    constructor(live) {
+    /** @param {import('./live.js').Live} live @param {import('./session.js').SessionState} session */
+    constructor(live, session) {
         live.feed('cluster', (frame) => {
             this.#heard = performance.now();
             this.silent.value = false;
             this.current.value = frame;
         });
         setInterval(() => {
+            // An access token may not receive this feed, so its silence means nothing.
+            if (session.current.value?.feeds?.includes('cluster') === false) {
+                this.#heard = 0;
+                this.current.value = null;
+            }
             // A page in the background hears less often.
             this.silent.value = !document.hidden && this.#heard > 0 && performance.now() - this.#heard > SILENCE_MS;
         }, 500);

@@ -96,6 +96,9 @@ class EventsView {
             if (glob !== this.#glob) {
                 return;
             }
+            if (revision !== undefined && revision < oldest) {
+                this.#take(this.log.addGap(`Changes before revision ${integer(oldest)} are no longer in the history`));
+            }
             this.#watch(Math.max(oldest, Math.min(at + 1, revision ?? at - BEGIN)));
             this.#draw();
         } catch (error) {

@@ -11,6 +11,7 @@ import { createPreview } from '../../lib/preview.js';
 import { visible } from '../../lib/visible.js';
 import { toRestoreSteps } from '../../model/restore-steps.js';
 import { createDiffView } from './diff-view.js';
+import { DirectoryLog } from './directory-log.js';
 
 /**
  * @typedef {import('../../main.js').App} App
@@ -38,6 +39,8 @@ export class DirectoryView {
     /** @param {App} app */
     constructor(app) {
         this.app = app;
+        this.log = new DirectoryLog(app, (revision) => this.#compareWith(revision));
+        this.element.append(this.log.element);
         fill(this.since, ...SPANS.map(([name, time]) => h('option', { value: time }, `${name} ago`)), h('option', { value: 0 }, 'revision'));
         this.since.addEventListener('change', () => this.#choose());
         this.#choose();
@@ -49,6 +52,7 @@ export class DirectoryView {
             this.#path = path;
             this.#revision = revision;
             fill(this.result);
+            this.log.reset(path);
             if (revision !== null) {
                 this.since.value = '0';
                 this.revision.value = String(revision);
@@ -65,6 +69,15 @@ export class DirectoryView {
     /** @param {Event} event */
     #submit(event) {
         event.preventDefault();
+        void this.#compare();
+    }
+
+    /** @param {number} revision */
+    #compareWith(revision) {
+        this.since.value = '0';
+        this.revision.value = String(revision);
+        this.#choose();
+        this.revision.focus();
         void this.#compare();
     }
 
@@ -147,6 +160,7 @@ export class DirectoryView {
                 }
                 this.app.announcer.say(`Restored in revision ${answer.revision}`);
                 dialog.close();
+                this.log.reset(path);
                 fill(this.result, h('p', { class: 'notice', 'data-testid': 'since-summary' }, `Restored in revision ${integer(answer.revision)}.`));
             } catch (error) {
                 if (!(error instanceof ApiError)) {

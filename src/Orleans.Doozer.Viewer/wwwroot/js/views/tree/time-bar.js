@@ -74,7 +74,13 @@ export class TimeBar {
 
     #typed() {
         const value = Math.round(Number(this.field.value));
-        this.#pick(Number.isFinite(value) && value > 0 && value < this.#newest ? Math.max(this.#oldest, value) : null);
+        if (value > 0 && value < this.#oldest) {
+            this.field.setCustomValidity(`The history starts at revision ${integer(this.#oldest)}. For an earlier state of a versioned directory, open it and compare.`);
+            this.field.reportValidity();
+            return;
+        }
+        this.field.setCustomValidity('');
+        this.#pick(Number.isFinite(value) && value > 0 && value < this.#newest ? value : null);
     }
 
     /** @param {number} by */
