@@ -12,7 +12,8 @@ public sealed class SettingsTests(Browser browser, SharedWritableNode node)
     {
         await using var site = await node.VisitAsync(browser);
         var token = AccessToken.Create("ada", ClusterIdentity.FromSecret(ClusterSecret.Create()));
-        await site.Client.SetAsync(AccessEntry.PathOf("ada"), new AccessEntry(token.Key, [], ["/team/shop/**"], Operates: false).ToString());
+        var entry = new AccessEntry(token.Key, [], ["/team/shop/**"], Operates: false).ToString();
+        await site.Client.SetAsync(AccessEntry.PathOf("ada"), entry);
         await site.Client.SetAsync("/team/billing/Rate", "1");
         await site.Client.SetAsync("/team/shop/Db", "Host=db;Password=hunter2");
         await site.Client.SetAsync("/team/shop/Discount", "five");
@@ -31,6 +32,16 @@ public sealed class SettingsTests(Browser browser, SharedWritableNode node)
         await site.Client.DeleteAsync(AccessEntry.PathOf("ada"));
         await page.GetByTestId("secret").WaitForAsync();
         Assert.Empty(site.Faults);
+
+        // The time on the sign-in page must not leave a warning that the node is unreachable.
+        await page.Clock.InstallAsync();
+        await page.ReloadAsync();
+        await page.GetByTestId("secret").FillAsync(token.ToString());
+        await page.Clock.RunForAsync(5000);
+        await site.Client.SetAsync(AccessEntry.PathOf("ada"), entry);
+        await page.GetByTestId("secret").PressAsync("Enter");
+        await Assertions.Expect(page.GetByTestId("status")).ToHaveAttributeAsync("data-phase", "live");
+        await Assertions.Expect(page.GetByTestId("standing")).ToBeHiddenAsync();
     }
 
     [SkippableFact]
@@ -44,7 +55,7 @@ public sealed class SettingsTests(Browser browser, SharedWritableNode node)
         await page.GetByTestId("show-log").ClickAsync();
         await page.GetByRole(AriaRole.Button, new() { Name = "Show earlier changes" }).ClickAsync();
         var deletion = page.GetByTestId("directory-log").Locator("li", new() { Has = page.Locator(".tag-delete") });
-        await deletion.GetByRole(AriaRole.Button, new() { Name = "Preview undo from here" }).ClickAsync();
+        await deletion.GetByRole(AriaRole.Button, new() { Name = "Preview undoing this and later changes" }).ClickAsync();
         await Assertions.Expect(page.GetByTestId("since-revision")).ToHaveValueAsync($"{good}");
         await Assertions.Expect(page.Locator(".difference-values").First).ToHaveTextAsync("true");
 

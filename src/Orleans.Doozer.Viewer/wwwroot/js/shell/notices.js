@@ -51,6 +51,8 @@ export function createNotices(app, element) {
             const lasts = frame.since === undefined ? 0 : frame.at - frame.since;
             const since = frame.standing !== 'good' && lasts > LONG_MS ? ` (for ${about(lasts)})` : '';
             put(frame.standing, frame.sentence + since, frame.nextStep, frame.standing !== 'good');
+        } else {
+            put('', '');
         }
     }
 

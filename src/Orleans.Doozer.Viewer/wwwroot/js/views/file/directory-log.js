@@ -18,7 +18,7 @@ export class DirectoryLog {
 
     list = h('ul', { class: 'differences', 'data-testid': 'directory-log' });
     footer = h('div');
-    element = h('div', { class: 'since-result' }, this.list, this.footer);
+    element = h('div', { class: 'since-result' }, h('h3', {}, 'Changes, newest first'), this.list, this.footer);
 
     /**
      * @param {import('../../main.js').App} app
@@ -72,8 +72,8 @@ export class DirectoryLog {
         const compare = () => this.compare(change.revision - 1);
         return h('li', {},
             h('div', {}, h('span', { class: `tag tag-${change.kind}` }, change.kind), ' ', h('code', {}, visible(change.path)),
-                h('span', { class: 'quiet' }, ` revision ${integer(change.revision)}${time} `, visible(change.author ?? ''))),
+                h('span', { class: 'quiet' }, ` revision ${integer(change.revision)},${time} `, visible(change.author ?? ''))),
             h('div', { class: 'difference-values' }, change.kind === 'set' && createPreview(change.path, change),
-                h('button', { type: 'button', class: 'button small', on: { click: compare } }, 'Preview undo from here')));
+                h('button', { type: 'button', class: 'button small', on: { click: compare } }, 'Preview undoing this and later changes')));
     }
 }
