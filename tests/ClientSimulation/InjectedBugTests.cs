@@ -7,7 +7,10 @@ namespace Orleans.Doozer.ClientSimulation;
 [Trait(Tier.Name, Tier.Ci)]
 public sealed class InjectedBugTests
 {
-    private const int Seeds = 40;
+    private const int Seeds = 20;
+
+    // An early resume shows only in a watch that reads the history right after a matching change, which is rare.
+    private const int SeedsForEarlyResume = 40;
 
     // The check that must catch each bug, and a part of its message.
     private static readonly Dictionary<InjectedBug, (string Check, string Violation)> Expected = new()
@@ -29,7 +32,7 @@ public sealed class InjectedBugTests
 
     // One process runs all bugs, because starting it takes longer than catching a bug.
     private static readonly Lazy<Task<(int ExitCode, string Output)>> Sweep =
-        new(() => SimulationProcess.RunAsync($"--seeds {Seeds} --bug {string.Join(' ', Names)}"));
+        new(() => SimulationProcess.RunAsync($"--seeds {SeedsForEarlyResume} --bug {string.Join(' ', Names)}"));
 
     public static TheoryData<string> Bugs => [.. Names];
 
@@ -39,9 +42,11 @@ public sealed class InjectedBugTests
     {
         var (exitCode, output) = await Sweep.Value;
 
-        var failure = Regex.Match(output, $@"with {bug}: seed \d+ failed in (?<check>\w+) at (?<violation>.*)");
+        var failure = Regex.Match(output, $@"with {bug}: seed (?<seed>\d+) failed in (?<check>\w+) at (?<violation>.*)");
         var (check, violation) = Expected[Enum.Parse<InjectedBug>(bug)];
-        Assert.True(failure.Success, $"no check caught {bug} within {Seeds} seeds:\n{output}");
+        var seeds = bug == nameof(InjectedBug.WatchResumesOneRevisionEarly) ? SeedsForEarlyResume : Seeds;
+        var isCaught = int.TryParse(failure.Groups["seed"].Value, out var seed) && seed <= seeds;
+        Assert.True(isCaught, $"no check caught {bug} within {seeds} seeds:\n{output}");
         Assert.True(failure.Groups["check"].Value == check, $"{check} did not catch {bug} first: {failure.Value}");
         Assert.Contains(violation, failure.Groups["violation"].Value, StringComparison.Ordinal);
         Assert.Equal(1, exitCode);
