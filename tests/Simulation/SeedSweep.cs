@@ -41,7 +41,7 @@ internal sealed class SeedSweep(
         workers.ForEach(worker => worker.Join());
         if (_broken is not null)
         {
-            throw new InvalidOperationException("a run threw an unexpected exception", _broken);
+            throw _broken;
         }
 
         output.WriteLine(Figures());
@@ -59,18 +59,18 @@ internal sealed class SeedSweep(
 
     private void Work()
     {
-        try
+        while (Take() is { } seed)
         {
-            while (Take() is { } seed)
+            try
             {
                 Report(run(seed));
             }
-        }
-        catch (Exception problem)
-        {
-            lock (_lock)
+            catch (Exception problem)
             {
-                _broken ??= problem;
+                lock (_lock)
+                {
+                    _broken ??= new InvalidOperationException($"seed {seed} threw an unexpected exception", problem);
+                }
             }
         }
     }

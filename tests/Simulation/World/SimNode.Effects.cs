@@ -63,9 +63,10 @@ internal sealed partial class SimNode : IReplicaHost
 
     void IReplicaHost.CompleteRead(long reader)
     {
-        if (_reads.Remove(reader, out var completed))
+        // If the same step discarded the state to load a snapshot, the runtime reports that the node is unavailable.
+        if (_reads.Remove(reader, out var completed) && Replica!.Machine is { } machine)
         {
-            completed(Replica!.Machine!.Current);
+            completed(machine.Current);
         }
     }
 
