@@ -98,7 +98,8 @@ internal sealed class SuccessorCluster(SiloSettings settings, ReplacedCluster? r
         {
             var genesis = CreateGenesis(identity.Self, files);
             var microseconds = (DateTimeOffset.UtcNow - DateTimeOffset.UnixEpoch).Ticks / TimeSpan.TicksPerMicrosecond;
-            var state = Backup.CreateSuccessor(files, microseconds, genesis, replaced is null ? null : AccessEntry.Directory);
+            string[] kept = replaced is null ? [] : [AccessEntry.Directory, ControlPaths.TokenLimits];
+            var state = Backup.CreateSuccessor(files, microseconds, genesis, kept);
             await journal.SaveFirstStateAsync(name, state, cancellationToken);
             var versionLists = state.View.Stat(ControlPaths.VersionedDirectories).IsFile ? 1 : 0;
             written.Add(new(name, state.View.FileCount - genesis.Count - versionLists, state.Revision));

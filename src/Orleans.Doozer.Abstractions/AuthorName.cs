@@ -15,6 +15,9 @@ internal static class AuthorName
     /// <summary>Returns the author name for the holder of an access token.</summary>
     public static string OfToken(string name) => Sanitize(TokenPrefix + name)!;
 
+    /// <summary>Determines whether a name is that of an access token.</summary>
+    public static bool IsOfToken(string name) => name.StartsWith(TokenPrefix, StringComparison.Ordinal);
+
     /// <summary>Returns the author name for a web UI user who is known only by address.</summary>
     public static string OfWebUi(string address) => Sanitize(WebUiPrefix + address)!;
 
@@ -39,8 +42,7 @@ internal static class AuthorName
     public static bool IsValidInLog(string name) => name.Length is > 0 and <= MaxLength
         && !name.AsSpan().ContainsAnyInRange('\0', '\u001F') && !name.AsSpan().ContainsAnyInRange('\u007F', '\u009F');
 
-    private static bool HasReservedPrefix(string name) =>
-        name.StartsWith(TokenPrefix, StringComparison.Ordinal) || name.StartsWith(WebUiPrefix, StringComparison.Ordinal);
+    private static bool HasReservedPrefix(string name) => IsOfToken(name) || name.StartsWith(WebUiPrefix, StringComparison.Ordinal);
 
     /// <summary>
     /// Trims and truncates a name, and replaces characters that could alter a terminal's or page's output. Returns null if the

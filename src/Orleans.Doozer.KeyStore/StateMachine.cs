@@ -288,7 +288,7 @@ public sealed class StateMachine
         foreach (var (change, state) in _changes)
         {
             Leases.Apply(change);
-            _authors.Replace(change.Previous, change.File);
+            _authors.Replace(change.Path, change.Previous, change.File);
             if (History.Add(change, state))
             {
                 BeginEdit();

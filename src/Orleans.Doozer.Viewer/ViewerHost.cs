@@ -170,7 +170,7 @@ public sealed class ViewerHost : IAsyncDisposable
         services.AddSingleton<AuthenticationThrottle>().AddSingleton<AuditTrail>().AddSingleton<SessionRoutes>();
         services.AddSingleton<ReadBarrier>();
         services.AddSingleton<ReadRoutes>().AddSingleton<RecentChanges>().AddSingleton<HistoryRoutes>();
-        services.AddSingleton<WriteRoutes>().AddSingleton<LeaseRoutes>().AddSingleton<CompareRoutes>();
+        services.AddSingleton<WriteRoutes>().AddSingleton<LeaseRoutes>().AddSingleton<CompareRoutes>().AddSingleton<TokenRoutes>();
         services.AddSingleton<ClusterFeed>().AddSingleton<LockFeed>().AddSingleton<PaxosFeed>().AddSingleton<Series>();
         services.AddSingleton<FeedRoutes>().AddSingleton<LiveRoutes>();
         services.AddSingleton<EmbeddedFiles>().AddSingleton<PageRoutes>();
@@ -197,6 +197,7 @@ public sealed class ViewerHost : IAsyncDisposable
         services.GetRequiredService<HistoryRoutes>().Map(app);
         services.GetRequiredService<WriteRoutes>().Map(app);
         services.GetRequiredService<LeaseRoutes>().Map(app);
+        services.GetRequiredService<TokenRoutes>().Map(app);
         services.GetRequiredService<CompareRoutes>().Map(app);
         services.GetRequiredService<FeedRoutes>().Map(app);
         services.GetRequiredService<LiveRoutes>().Map(app);

@@ -15,6 +15,7 @@ root.Subcommands.Add(PageCommand.Create());
 root.Subcommands.Add(StoresCommand.Create());
 root.Subcommands.Add(ScaleCommand.Create());
 root.Subcommands.Add(GrowthCommand.Create());
+root.Subcommands.Add(QuotaCommand.Create());
 root.Subcommands.Add(ProvidersCommand.Create());
 root.Subcommands.Add(MicroCommand.Create());
 var parsed = root.Parse(args);

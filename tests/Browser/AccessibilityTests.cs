@@ -5,7 +5,11 @@ namespace Orleans.Doozer.Viewer.BrowserTests;
 [Collection(OneBrowser.Name)]
 public sealed class AccessibilityTests(Browser browser, SharedNode node)
 {
-    private static readonly string[] Views = ["/", "/tree/app/x", "/history/app/x", "/events", "/locks", "/jobs", "/cluster", "/paxos", "/charts", "/signin"];
+    private static readonly string[] Views =
+    [
+        "/", "/tree/app/x", "/history/app/x", "/events", "/locks", "/jobs", "/services", "/tokens", "/cluster", "/paxos", "/charts",
+        "/signin",
+    ];
 
     [SkippableFact]
     public async Task Tree_KeyboardOnly_ExpandsMovesAndSelects()

@@ -217,7 +217,8 @@ internal sealed class Session : IDisposable
         caller.Dispose();
     }
 
-    private static ServerErrorException TooOld(string feature) =>
+    /// <summary>Creates the error for a feature that the node lacks.</summary>
+    internal static ServerErrorException TooOld(string feature) =>
         new(ServerError.UnknownVerb, $"the node is too old for {feature}; update doozerd");
 
     private static int BytesMaxOf(StatusReport report) => report.HasMaxValueBytes ? report.MaxValueBytes : DefaultMaxValueBytes;

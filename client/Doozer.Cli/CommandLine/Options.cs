@@ -79,6 +79,10 @@ internal sealed class Options
 
     internal Option<bool> Operates { get; } = Flag("--operate");
 
+    internal Option<string?> Quota { get; } = Value("--quota");
+
+    internal Option<string?> Rate { get; } = Value("--rate");
+
     internal BenchOptions Bench { get; } = new();
 
     /// <summary>The global options.</summary>
@@ -121,6 +125,7 @@ internal sealed class Options
             new("", parsed.GetValue(Reads) ?? [], parsed.GetValue(Writes) ?? [], parsed.GetValue(Operates)),
             parsed.GetValue(Services) ?? [],
             verb),
+        Limits = LimitChange.Parse(parsed.GetValue(Quota), parsed.GetValue(Rate), verb),
         Bench = verb == "bench" ? (Bench.ReadLoad(parsed), defaults => Bench.ReadWatches(parsed, defaults)) : null,
     };
 
@@ -259,6 +264,9 @@ internal sealed record OptionValues(string Uri, string? BootUri, long Revision, 
 
     /// <summary>The permissions for an access token. The key is not set yet.</summary>
     internal AccessEntry Access { get; init; } = new("", [], [], false);
+
+    /// <summary>The limits for an access token; null to keep them.</summary>
+    internal LimitChange? Limits { get; init; }
 
     /// <summary>The settings of <c>bench</c>, and a function that applies the watch options to a workload's defaults.</summary>
     internal (LoadSettings Load, Func<WatchSettings, WatchSettings> Watches)? Bench { get; init; }

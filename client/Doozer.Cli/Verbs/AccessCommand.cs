@@ -15,9 +15,9 @@ internal sealed class AccessCommand : Verb
 {
     internal override string Name => "access";
 
-    internal override string Arguments => "[add|change|renew|remove <name>]";
+    internal override string Arguments => "[usage | add|change|limit|renew|remove <name>]";
 
-    internal override string Summary => "list, create or revoke access tokens";
+    internal override string Summary => "list, create, limit or revoke access tokens";
 
     internal override string Details => """
         An access token grants access to part of the store without the cluster secret.
@@ -42,6 +42,12 @@ internal sealed class AccessCommand : Verb
         Example:
           doozer access add shop --for shop
 
+        'limit' changes a token's limits, and 'add' accepts the same options. 'usage' lists
+        the limits, and the size of the files that each token wrote last.
+
+          --quota SIZE  limit that size, as in 100MiB or 1GB; 'none' removes the limit
+          --rate N      limit the changes per second at each node; 'none' removes the limit
+
         'renew' prints a new token with the same name and permissions. The previous token
         remains valid until you renew again or remove the name. Renew tokens while you rotate
         the cluster secret: a token authenticates the cluster by the secrets that it was
@@ -58,12 +64,12 @@ internal sealed class AccessCommand : Verb
     internal override int ArgumentsMax => 2;
 
     internal override IEnumerable<Option> OptionsOf(Options options) =>
-        [options.Services, options.Reads, options.Writes, options.Operates];
+        [options.Services, options.Reads, options.Writes, options.Operates, options.Quota, options.Rate];
 
     internal override async Task<int> RunAsync(VerbContext context, CancellationToken cancellationToken)
     {
         string action = context.Arguments.ElementAtOrDefault(0) ?? "";
-        if (context.Arguments.Count == 1 || action is not ("" or "add" or "change" or "renew" or "remove"))
+        if ((action, context.Arguments.Count) is not (("", 0) or ("usage", 1) or ("add" or "change" or "limit" or "renew" or "remove", 2)))
         {
             throw new UsageException($"{Name}: wrong arguments, usage: doozer {Usage}", Name);
         }
@@ -83,13 +89,30 @@ internal sealed class AccessCommand : Verb
             throw new UsageException(message, Name);
         }
 
+        LimitChange? limits = context.Options.Limits;
+        if (action == "limit" && limits is null)
+        {
+            throw new UsageException($"{Name}: specify the limits: --quota SIZE or --rate N", Name);
+        }
+
+        if (action is not ("add" or "limit") && limits is not null)
+        {
+            throw new UsageException($"{Name}: limits apply only to 'add' and 'limit'", Name);
+        }
+
         DoozerUri uri = await context.FindClusterAsync(cancellationToken);
         using var session = new Session(uri, context.Console);
         string name = context.Arguments.ElementAtOrDefault(1) ?? "";
         switch (action)
         {
             case "add":
-                context.Output.Write(await AddAsync(session, uri.Identity, name, rights, cancellationToken) + "\n");
+                context.Output.Write(await AddAsync(session, uri.Identity, name, rights, limits, cancellationToken) + "\n");
+                break;
+            case "limit":
+                await LimitAsync(session, name, limits!, cancellationToken);
+                break;
+            case "usage":
+                context.Output.Write(await AccessLimits.ListUsageAsync(session, cancellationToken));
                 break;
             case "change":
                 await CheckAsync(session, rights, cancellationToken);
@@ -108,7 +131,21 @@ internal sealed class AccessCommand : Verb
                 break;
         }
 
+        if (limits is not null)
+        {
+            await AccessLimits.WarnOfOldNodesAsync(session, context.Console, cancellationToken);
+        }
+
         return ExitCode.Success;
+    }
+
+    private static async Task LimitAsync(Session session, string name, LimitChange limits, CancellationToken cancellationToken)
+    {
+        List<Change> files = await FindAsync(session, name, cancellationToken);
+        if (!await AccessLimits.TryChangeAsync(session, name, files[0].Path, limits, cancellationToken))
+        {
+            throw ConcurrentChange();
+        }
     }
 
     private static async Task PrintNoticesAsync(Session session, CliConsole console, CancellationToken cancellationToken)
@@ -120,12 +157,14 @@ internal sealed class AccessCommand : Verb
     }
 
     private static async Task<AccessToken> AddAsync(
-        Session session, ClusterIdentity? cluster, string name, AccessEntry rights, CancellationToken cancellationToken)
+        Session session, ClusterIdentity? cluster, string name, AccessEntry rights, LimitChange? limits,
+        CancellationToken cancellationToken)
     {
         AccessToken token = Create(name, cluster);
         await CheckAsync(session, rights, cancellationToken);
         var creation = new Change(AccessEntry.PathOf(name), DoozerRevision.Missing, rights with { Key = token.Key });
-        if (!await TryCommitAsync(session, [creation], KnownKeyWrites(token), cancellationToken))
+        TransactionWrite[] limitWrites = limits is null ? [] : [AccessLimits.WriteOf(name, limits.Values)];
+        if (!await TryCommitAsync(session, [creation], [.. KnownKeyWrites(token), .. limitWrites], cancellationToken))
         {
             throw new CommandException(
                 "an access token with this name already exists; use another name, 'change', 'renew' or 'remove'",
@@ -181,7 +220,8 @@ internal sealed class AccessCommand : Verb
         }
 
         IEnumerable<TransactionWrite> forgotten = change is not null ? [] : files.Select(file => file.Entry?.Key).OfType<string>()
-            .Select(key => new TransactionWrite { Kind = (int)WriteKind.Delete, Path = KnownKeys.PathOf(key) });
+            .Select(key => new TransactionWrite { Kind = (int)WriteKind.Delete, Path = KnownKeys.PathOf(key) })
+            .Append(AccessLimits.WriteOf(name, TokenLimits.None));
         List<Change> changes = files.ConvertAll(file => file with { Entry = change?.Invoke(file.Entry!) });
         if (!await TryCommitAsync(session, changes, forgotten, cancellationToken))
         {

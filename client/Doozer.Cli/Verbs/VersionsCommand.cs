@@ -1,6 +1,6 @@
 using System.CommandLine;
-using System.Globalization;
 using Doozer.Cli.Calls;
+using Doozer.Cli.Cluster;
 using Doozer.Cli.CommandLine;
 using Google.Protobuf;
 using Orleans.Doozer;
@@ -159,13 +159,7 @@ internal sealed class VersionsCommand : Verb
 
     private static async Task WarnOfOldNodesAsync(VerbContext context, Session session, CancellationToken cancellationToken)
     {
-        List<Response> members = await session.ListAsync(ControlPaths.NodeFile("*", NodeFileNames.Address), cancellationToken);
-        List<Response> formats = await session.ListAsync(ControlPaths.NodeFile("*", NodeFileNames.Format), cancellationToken);
-        IEnumerable<string> upgraded = formats
-            .Where(file => int.TryParse(file.Value.Span, CultureInfo.InvariantCulture, out int format)
-                && format >= VersionList.Format)
-            .Select(file => DoozerPath.Parent(file.Path));
-        if (members.Select(file => DoozerPath.Parent(file.Path)).Except(upgraded).Any())
+        if (await NodeFormats.IsAnyBelowAsync(session, VersionList.Format, cancellationToken))
         {
             context.Console.WriteError("no versions are kept yet, because some nodes run an older version; upgrade all nodes");
         }

@@ -27,6 +27,9 @@ internal static class ControlPaths
     /// <summary>One directory per cluster name, with the address of each voter.</summary>
     public const string Addresses = Root + "/ns";
 
+    /// <summary>One file per access token that has limits; see <see cref="Doozer.TokenLimits"/>.</summary>
+    public const string TokenLimits = Root + "/quota";
+
     /// <summary>The file that lists the versioned directories and their limits; see <see cref="VersionList"/>.</summary>
     public const string VersionedDirectories = Root + "/versions/directories";
 

@@ -4,11 +4,12 @@ using Orleans.Doozer.Gateway.Connections;
 using Orleans.Doozer.Gateway.Protocol;
 using Orleans.Doozer.KeyStore;
 using Orleans.Doozer.Protocol;
+using Orleans.Doozer.Runtime.Access;
 using Orleans.Doozer.Runtime.Diagnostics;
 
 namespace Orleans.Doozer.Gateway.Verbs;
 
-/// <summary>Handles REV, SELF and ACCESS, which need no permission, and STATUS and ROUTE.</summary>
+/// <summary>Handles REV, SELF and ACCESS, which need no permission, and STATUS, ROUTE and USAGE.</summary>
 internal static class NodeVerbs
 {
     private const int MembersMax = 64;
@@ -87,6 +88,30 @@ internal static class NodeVerbs
         }
 
         return Task.FromResult(new Response { Value = answer.ToByteString() });
+    }
+
+    /// <summary>Returns the limits and the usage of the access tokens whose entries the client may read.</summary>
+    public static async Task<Response> UsageAsync(ClientRequest request)
+    {
+        var view = await request.Session.Node.ReadAsync(DoozerRead.Linearizable, request.Session.Aborted);
+        var answer = new UsageAnswer { Tokens = { TokenUsage.List(view, request.Session.Principal).Select(ToState) } };
+        return new() { Value = answer.ToByteString() };
+    }
+
+    private static TokenState ToState(TokenUsage token)
+    {
+        var state = new TokenState { Name = token.Name, Bytes = token.Bytes };
+        if (token.Limits.Quota is { } quota)
+        {
+            state.Quota = quota;
+        }
+
+        if (token.Limits.Rate is { } rate)
+        {
+            state.Rate = rate;
+        }
+
+        return state;
     }
 
     /// <summary>Lists the node addresses, so that one response shows which of a client's addresses may lead elsewhere.</summary>

@@ -27,6 +27,7 @@ internal static class VerbTable
         [DoozerVerb.Access] = new(VerbAccess.Anonymous, NodeVerbs.AccessAsync) { PreventsStoreSwitch = false },
         [DoozerVerb.Route] = new(VerbAccess.Read, NodeVerbs.RouteAsync) { IsLocal = Always, PreventsStoreSwitch = false },
         [DoozerVerb.Status] = new(VerbAccess.Read, NodeVerbs.StatusAsync) { IsLocal = Always },
+        [DoozerVerb.Usage] = new(VerbAccess.Read, NodeVerbs.UsageAsync),
         [DoozerVerb.Get] = new(VerbAccess.Read, ReadVerbs.GetAsync) { IsLocal = HasRevision },
         [DoozerVerb.Stat] = new(VerbAccess.Read, ReadVerbs.StatAsync) { IsLocal = HasRevision },
         [DoozerVerb.GetDirectory] = new(VerbAccess.Read, ReadVerbs.GetDirAsync) { IsLocal = HasRevision },

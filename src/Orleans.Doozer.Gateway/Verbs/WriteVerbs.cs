@@ -31,7 +31,7 @@ internal static class WriteVerbs
     {
         var session = request.Session;
         var (authorized, denial) = await session.Principal.AuthorizeAsync(write, session.Node, session.Aborted);
-        return denial?.ToResponse() ?? respond(await session.Node.WriteAsync(authorized, CancellationToken.None));
+        return denial?.ToResponse() ?? respond(await session.Principal.SubmitAsync(authorized, session.Node));
     }
 
     /// <summary>Checks that the client has any write permission and that the node has joined. Returns null if so.</summary>

@@ -70,8 +70,9 @@ public static class Backup
     /// <param name="backup">The backup, or a surviving node's state.</param>
     /// <param name="microseconds">The Unix time in microseconds.</param>
     /// <param name="genesis">The new cluster's bootstrap commands.</param>
-    /// <param name="kept">A directory below <c>/ctl</c> to keep, or null for none.</param>
-    public static CapturedState CreateSuccessor(StoreView backup, long microseconds, IReadOnlyList<Command> genesis, string? kept = null)
+    /// <param name="kept">The directories below <c>/ctl</c> to keep.</param>
+    public static CapturedState CreateSuccessor(
+        StoreView backup, long microseconds, IReadOnlyList<Command> genesis, params string[] kept)
     {
         var found = backup.WalkFiles().Where(found => found.File.IsPersistent && IsKept(found.Path));
         long[] order = [.. found.Select(file => file.File.Revision.Value).Order()];
@@ -86,7 +87,7 @@ public static class Backup
 
         bool IsKept(string path) => !ControlFiles.Contains(path)
             || path == ControlPaths.VersionedDirectories
-            || (kept is not null && path.StartsWith(kept + "/", StringComparison.Ordinal));
+            || Array.Exists(kept, directory => DoozerPath.IsAtOrBelow(path, directory));
 
         // If an author's id was reused, the new revision would attribute the file to the id's current owner.
         Stamp StampOf(StoredFile file) =>

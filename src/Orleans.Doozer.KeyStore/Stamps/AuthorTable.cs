@@ -1,3 +1,5 @@
+using System.Collections.Immutable;
+using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
 
 namespace Orleans.Doozer.KeyStore;
@@ -17,6 +19,8 @@ internal sealed class AuthorTable
     private readonly Dictionary<string, int> _numbers = new(StringComparer.Ordinal);       // only ever looked up by key
     private readonly List<int> _files = [int.MaxValue];     // file counts by id; 0 means no author
     private readonly List<Revision> _since = [default];     // copied from _names, because every write needs it
+    private readonly List<StrongBox<long>> _bytes = [new()];    // the size of the files, by id
+    private ImmutableDictionary<string, StrongBox<long>> _bytesByName = ImmutableDictionary<string, StrongBox<long>>.Empty;
     private AuthorNames _names;
 
     /// <summary>Creates a table from names whose files have not been counted yet.</summary>
@@ -27,16 +31,28 @@ internal sealed class AuthorTable
         {
             _files.Add(0);
             _since.Add(author.Since);
+            _bytes.Add(new());
             _numbers[author.Name] = _files.Count - 1;
+            PublishBytes(author.Name, _bytes[^1]);
         }
     }
 
     /// <summary>Copies another table.</summary>
     public AuthorTable(AuthorTable other)
-        : this(other.Names) =>
+        : this(other.Names)
+    {
         other._files.CopyTo(CollectionsMarshal.AsSpan(_files));
+        for (var number = 1; number < _bytes.Count; number++)
+        {
+            _bytes[number].Value = other._bytes[number].Value;
+        }
+    }
 
     public AuthorNames Names => Volatile.Read(ref _names);
+
+    /// <summary>Returns the size of the files that an access token wrote last, given its author name.</summary>
+    public long BytesOf(string name) =>
+        Volatile.Read(ref _bytesByName).TryGetValue(name, out var bytes) ? Volatile.Read(ref bytes.Value) : 0;
 
     /// <summary>
     /// Returns the id of a name, or 0 for null. A newly assigned id applies from revision <paramref name="next"/> on.
@@ -58,14 +74,18 @@ internal sealed class AuthorTable
         {
             _files.Add(0);
             _since.Add(next);
+            _bytes.Add(new());
         }
         else
         {
-            _numbers.Remove(_names.List[number - 1].Name);
-            (_files[number], _since[number]) = (0, next);
+            var evicted = _names.List[number - 1].Name;
+            _numbers.Remove(evicted);
+            Volatile.Write(ref _bytesByName, _bytesByName.Remove(evicted));
+            (_files[number], _since[number], _bytes[number]) = (0, next, new());
         }
 
         _numbers.Add(name, number);
+        PublishBytes(name, _bytes[number]);
         Volatile.Write(ref _names, _names.With(number, new(name, next)));
         return number;
     }
@@ -80,19 +100,28 @@ internal sealed class AuthorTable
         return _numbers.ContainsKey(name) || _files.Count <= MaxAuthors ? GetOrAssignId(name, default) : 0;
     }
 
-    /// <summary>Updates the file counts when one file replaces another. Either may be missing.</summary>
-    public void Replace(StoredFile before, StoredFile after)
+    /// <summary>Updates the counts and sizes when one file replaces another. Either may be missing.</summary>
+    public void Replace(string path, StoredFile before, StoredFile after)
     {
-        Count(before, -1);
-        Count(after, 1);
+        Count(path, before, -1);
+        Count(path, after, 1);
     }
 
-    private void Count(StoredFile file, int change)
+    private void PublishBytes(string name, StrongBox<long> bytes)
+    {
+        if (AuthorName.IsOfToken(name))
+        {
+            Volatile.Write(ref _bytesByName, _bytesByName.SetItem(name, bytes));
+        }
+    }
+
+    private void Count(string path, StoredFile file, int change)
     {
         var number = file.Stamp.Author;
         if (number > 0 && _since[number] <= file.Revision)
         {
             _files[number] += change;
+            _bytes[number].Value += change * TokenLimits.SizeOf(path, file.Length);
         }
     }
 

@@ -62,6 +62,11 @@ public sealed class StoreView
     /// <summary>The file at a path; null when there is none.</summary>
     public DoozerEntry? GetEntry(string path) => StoredFile.From(Find(path)).ToEntry(path, Authors.Names);
 
+    /// <summary>
+    /// Returns the usage of an access token, given its author name. It is that of the store's current state, even in an old view.
+    /// </summary>
+    public long BytesOf(string author) => Authors.BytesOf(author);
+
     /// <summary>Returns a file's lease, or none if the file is missing or is not ephemeral.</summary>
     public LeaseId LeaseOf(string path) => StoredFile.From(Find(path)).Lease;
 

@@ -38,7 +38,7 @@ internal sealed class TreeBuilder(AuthorTable authors)
         RequireOrder(path, path);
         _open[^1].Entries.Add(new(path, file.Item));
         _last = path;
-        authors.Replace(default, file);
+        authors.Replace(path, default, file);
         FileCount++;
         SizeBytes += path.Length + file.Length;
         _memoryBytes += MemoryCost.OfFile(path, file);

@@ -25,6 +25,7 @@ internal static class DoozerVerb
     internal const int Watch = 1006;
     internal const int Follow = 1007;
     internal const int History = 1008;
+    internal const int Usage = 1009;
 }
 
 /// <summary>Revision numbers that have a special meaning.</summary>

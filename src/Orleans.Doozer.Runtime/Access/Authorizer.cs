@@ -117,6 +117,12 @@ internal static class Authorizer
         return await LeaseOwners.ClaimAsync(token, request, node, cancellationToken);
     }
 
+    /// <summary>Submits a write that <see cref="AuthorizeAsync"/> allowed. It continues even if the caller disconnects.</summary>
+    public static Task<WriteReply> SubmitAsync(this Principal? principal, WriteRequest request, IStoreNode node) =>
+        principal?.Token is { } token && node is IInternalStoreNode store
+            ? store.WriteAsTokenAsync(token, request)
+            : node.WriteAsync(request, CancellationToken.None);
+
     private static Denial? AuthorizeChange(Principal principal, DoozerWrite write) => write.Kind switch
     {
         WriteKind.Nop => null,
@@ -141,6 +147,14 @@ internal static class Authorizer
 
     private static bool Matches(Glob[] patterns, string path) => patterns.Any(pattern => pattern.IsMatch(path));
 
-    private static Denial Deny(Principal principal, string action, string path) =>
-        Denial.Forbidden(principal.Token is { } token ? $"the access token '{token}' lacks permission to {action} {path}" : null);
+    private static Denial Deny(Principal principal, string action, string path)
+    {
+        if (principal.Token is not { } token)
+        {
+            return Denial.Forbidden();
+        }
+
+        var instead = AllowedNames.Describe(action == "write" ? principal.Writable : principal.Readable, path);
+        return Denial.Forbidden($"the access token '{token}' lacks permission to {action} {path}{instead}");
+    }
 }

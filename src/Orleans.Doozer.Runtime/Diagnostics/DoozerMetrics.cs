@@ -1,5 +1,6 @@
 using System.Diagnostics.Metrics;
 using Orleans.Doozer.Consensus;
+using Orleans.Doozer.Runtime.Access;
 using Orleans.Doozer.Runtime.Requests;
 
 namespace Orleans.Doozer.Runtime.Diagnostics;
@@ -47,6 +48,7 @@ public sealed class DoozerMetrics : IDisposable
     private readonly Counter<long> _watchEvents;
     private readonly Counter<long> _leaderChanges;
     private readonly Counter<long> _rejected;
+    private readonly Counter<long> _limitedWrites;
     private volatile Func<IEnumerable<NodeStatus>>? _stores;
     private volatile Func<long?>? _freeBytes;
 
@@ -71,6 +73,11 @@ public sealed class DoozerMetrics : IDisposable
         _leaderChanges = Meter.CreateCounter<long>("doozer.leader.changes",
             description: "Leader or ballot changes observed by this node.");
         _rejected = Meter.CreateCounter<long>("doozer.ballots.rejected", description: "Rejections of this node's ballots.");
+        _limitedWrites = Meter.CreateCounter<long>("doozer.token.writes.limited",
+            description: "Writes that this node delayed or rejected because of an access token's limits.");
+        TokenGauge("doozer.token.bytes", "Bytes of the files that an access token wrote last.", token => token.Bytes);
+        TokenGauge("doozer.token.bytes.max", "The storage quota of an access token, in bytes.", token => token.Limits.Quota);
+        TokenGauge("doozer.token.rate.max", "The changes per second that an access token may make.", token => token.Limits.Rate);
         Gauge("doozer.store.revision", "The latest revision on this node.", status => status.Revision.Value);
         Gauge("doozer.store.revision.oldest", "The oldest revision in the history.", status => status.OldestRevision.Value);
         Gauge("doozer.store.files", "Files in the store.", status => status.Files);
@@ -123,6 +130,9 @@ public sealed class DoozerMetrics : IDisposable
     /// <summary>Gets or sets the function that returns a store's health monitor.</summary>
     internal Func<string, ClusterHealthMonitor>? HealthOf { get; set; }
 
+    /// <summary>Gets or sets the source of the access tokens' gauges.</summary>
+    internal Func<IEnumerable<TokenUsage>>? Tokens { get; set; }
+
     /// <summary>Sets the source of the store gauges. Pass null while no store is open.</summary>
     internal void ObserveStores(Func<IEnumerable<NodeStatus>>? stores) => _stores = stores;
 
@@ -141,6 +151,8 @@ public sealed class DoozerMetrics : IDisposable
 
     internal void RecordRejection() => _rejected.Add(1);
 
+    internal void RecordTokenLimit(string token, string reason) => _limitedWrites.Add(1, new("token", token), new("reason", reason));
+
     private static KeyValuePair<string, object?> Outcome(DoozerErrorCode error) =>
         new(OutcomeTag, error == DoozerErrorCode.None ? OutcomeOk : error.ToString());
 
@@ -155,6 +167,12 @@ public sealed class DoozerMetrics : IDisposable
     private void Gauge(string name, string description, Func<NodeStatus, long> read) => Meter.CreateObservableGauge(
         name,
         () => (_stores?.Invoke() ?? []).Select(status => Measure(status.Store, read(status))),
+        description: description);
+
+    private void TokenGauge(string name, string description, Func<TokenUsage, long?> read) => Meter.CreateObservableGauge(
+        name,
+        () => (Tokens?.Invoke() ?? []).Where(token => read(token) is not null)
+            .Select(token => new Measurement<long>(read(token)!.Value, new KeyValuePair<string, object?>("token", token.Name))),
         description: description);
 
     /// <summary>

@@ -137,6 +137,9 @@ internal sealed class MemoryBudget
     /// <summary>Returns the share of the journal's unwritten data. It is static because the journal opens first.</summary>
     public static long BacklogOf(long heap) => Math.Clamp(heap / 32, 4 * MiB, 64 * MiB);
 
+    /// <summary>Creates the part of <see cref="PendingWrites"/> for the writes that wait for one access token's limits.</summary>
+    public MemoryAccount CreateTokenAccount() => new(PendingBytes / 4, PendingWrites);
+
     /// <summary>Counts a store's state, while it has one, toward <see cref="FileBytes"/>. Stores open one at a time.</summary>
     public void Track(Func<StateMachine?> machine) => _machines = [.. _machines, machine];
 

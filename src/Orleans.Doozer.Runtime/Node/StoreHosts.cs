@@ -106,6 +106,7 @@ internal sealed class StoreHosts : IStoreNodes, IStoreInspectors, ILifecyclePart
     public async ValueTask DisposeAsync()
     {
         _metrics.ObserveStores(null);
+        _metrics.Tokens = null;
         foreach (var host in _hosts.Values)
         {
             _fault.Reported -= host.Stop;
@@ -153,6 +154,7 @@ internal sealed class StoreHosts : IStoreNodes, IStoreInspectors, ILifecyclePart
         _metrics.IsMissing = voter => voter != Self && (_locator.Find(voter.Value) is null || _hooks?.IsUnresponsive(voter) == true);
         _metrics.HealthOf = store => GetInspector(store).Health;
         _metrics.ObserveStores(() => _nodes.Values.Select(node => node.Status));
+        _metrics.Tokens = () => _nodes.Values.Where(node => node.HasJoined).SelectMany(node => TokenUsage.List(node.Current));
     }
 
     private async Task<(StoreHost Host, bool Bootstraps)> OpenWithinMemoryAsync(

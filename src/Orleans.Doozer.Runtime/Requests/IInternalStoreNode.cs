@@ -1,3 +1,4 @@
+using Orleans.Doozer.Grains;
 using Orleans.Doozer.Runtime.Watches;
 
 namespace Orleans.Doozer.Runtime.Requests;
@@ -14,4 +15,7 @@ internal interface IInternalStoreNode
     /// Determines whether the store may have the given size. A node with less memory than the leader uses the leader's limit.
     /// </summary>
     ValueTask<bool> HasRoomAsync(long bytes);
+
+    /// <summary>Submits an authorized write of an access token, within the token's rate and quota.</summary>
+    Task<WriteReply> WriteAsTokenAsync(string token, WriteRequest request);
 }

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using Orleans.Doozer.Consensus;
 using Orleans.Doozer.Grains;
 using Orleans.Doozer.KeyStore;
@@ -18,6 +19,7 @@ internal sealed class StoreNode(StoreHost host, StoreHostServices services, Audi
     private readonly VersionReader _versions = new(services.Time);
     private readonly Guid _client = Guid.NewGuid();
     private readonly CachedQuery<long> _leaderLimit = new(TimeSpan.FromSeconds(1), services.Time);
+    private readonly ConcurrentDictionary<string, TokenLimiter> _limiters = new(StringComparer.Ordinal);
     private long _sequence;
 
     public string Store => host.Store;
@@ -101,6 +103,14 @@ internal sealed class StoreNode(StoreHost host, StoreHostServices services, Audi
             : reply;
     }
 
+    public Task<WriteReply> WriteAsTokenAsync(string token, WriteRequest request)
+    {
+        var limits = HasJoined ? TokenUsage.LimitsOf(Current, token) : TokenLimits.None;
+        return limits == TokenLimits.None
+            ? WriteAsync(request, CancellationToken.None)
+            : _limiters.GetOrAdd(token, CreateLimiter).WriteAsync(request, limits);
+    }
+
     /// <summary>
     /// Writes a file without a client's request id (<see cref="Command.Request"/>), if the file is not newer than
     /// <paramref name="expected"/>. A lost call is retried, so a revision mismatch may be caused by this write's first attempt.
@@ -125,6 +135,9 @@ internal sealed class StoreNode(StoreHost host, StoreHostServices services, Audi
         services.Metrics.RecordWatchEvents(reply.Events.Length);
         return reply;
     }
+
+    private TokenLimiter CreateLimiter(string token) =>
+        new(token, this, services.Memory.CreateTokenAccount(), services.Metrics, services.Time, services.Options.RequestTimeout);
 
     private async Task<long> QueryLimitAsync(LeaderView leader)
     {
@@ -181,7 +194,8 @@ internal sealed class StoreNode(StoreHost host, StoreHostServices services, Audi
                 $"revision {at} is no longer in the history, which starts at revision {Machine.History.Oldest}");
     }
 
-    private async Task WaitForAsync(Revision revision, CancellationToken cancellationToken)
+    /// <summary>Waits until this node has applied a revision.</summary>
+    internal async Task WaitForAsync(Revision revision, CancellationToken cancellationToken)
     {
         while (true)
         {

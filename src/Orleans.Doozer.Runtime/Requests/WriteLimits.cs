@@ -53,10 +53,12 @@ internal static class WriteLimits
         ? null
         : $"the {(values == 1 ? "value has" : "values total")} {bytes} bytes; at most {limit} are allowed (MaxValueBytes)";
 
-    private static string? DescribeVersionWrite(DoozerWrite write) => write switch
+    private static string? DescribeControlWrite(DoozerWrite write) => write switch
     {
         { Kind: not WriteKind.Set } => null,
         { Path: ControlPaths.PurgedVersions } => DoozerPath.Describe(Encoding.UTF8.GetString(write.Value.Span)),
+        _ when write.Path.StartsWith(ControlPaths.TokenLimits + "/", StringComparison.Ordinal) =>
+            TokenLimits.Parse(write.Value.Span) is null ? TokenLimits.Syntax : null,
         { Path: not ControlPaths.VersionedDirectories } => null,
         { Lease.IsNone: false } => "the expiry of its lease would erase all versions; write it without a lease",
         _ => VersionList.TryParse(write.Value.Span, out _, out var problem) ? null : problem,
@@ -79,7 +81,7 @@ internal static class WriteLimits
                 return (DoozerErrorCode.BadPath, problem);
             }
 
-            if (DescribeVersionWrite(write) is { } invalid)
+            if (DescribeControlWrite(write) is { } invalid)
             {
                 return (DoozerErrorCode.Other, $"cannot write {write.Path}: {invalid}");
             }

@@ -53,7 +53,13 @@ public static class DoozerServerExtensions
             provider.GetRequiredService<ViewerNode>(),
             new DoozerViewerOptions { Cluster = provider.GetRequiredService<NodeSettings>().Identity },
             TimeProvider.System));
-        return builder.Add(Check("live", HealthCheck.LiveRoute)).Add(Check("ready", HealthCheck.ReadyRoute));
+        HealthCheckRegistration[] checks = [Check("live", HealthCheck.LiveRoute), Check("ready", HealthCheck.ReadyRoute)];
+        foreach (var check in checks)
+        {
+            builder.Add(check).Services.AddSingleton(new ClusterHealthCheck(check.Name));
+        }
+
+        return builder;
 
         static HealthCheckRegistration Check(string tag, string route) => new(
             $"doozer-{tag}",

@@ -98,6 +98,10 @@ internal sealed record RestoreBody([property: JsonRequired] long Revision, SeenF
 
 internal sealed record LeaseResult(string Lease, int LeftMs);
 
+internal sealed record TokenRow(string Name, long Bytes, long? Quota, long? Rate);
+
+internal sealed record TokensReply(IReadOnlyList<TokenRow> Tokens);
+
 /// <summary>A file that differs from the baseline. Its change is <c>created</c>, <c>changed</c> or <c>deleted</c>.</summary>
 internal sealed record FileDifference(
     string Path, string Change, long? WasRevision, int? WasLength, long? Revision, int? Length, long? Time, string? Author,

@@ -34,7 +34,7 @@ internal static class StoreWriter
             TokenAuthorization.Require(denial);
         }
 
-        var reply = await serving.Store.WriteAsync(request, CancellationToken.None);
+        var reply = await token.SubmitAsync(request, serving.Store);
         return reply.Error switch
         {
             DoozerErrorCode.None => reply.Revision.Value,

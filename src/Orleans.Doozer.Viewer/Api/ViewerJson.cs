@@ -24,6 +24,7 @@ namespace Orleans.Doozer.Viewer.Api;
 [JsonSerializable(typeof(TransactionBody))]
 [JsonSerializable(typeof(RestoreBody))]
 [JsonSerializable(typeof(LeaseResult))]
+[JsonSerializable(typeof(TokensReply))]
 [JsonSerializable(typeof(CompareReply))]
 [JsonSerializable(typeof(WriteBody))]
 [JsonSerializable(typeof(WriteResult))]

@@ -8,7 +8,10 @@ namespace Orleans.Doozer.Viewer.Pages;
 internal sealed class PageRoutes(EmbeddedFiles files)
 {
     private static readonly string[] Views =
-        ["/", "/tree/{**path}", "/events", "/history/{**path}", "/locks", "/jobs", "/cluster", "/paxos", "/charts", "/signin"];
+    [
+        "/", "/tree/{**path}", "/events", "/history/{**path}", "/locks", "/jobs", "/services", "/tokens", "/cluster", "/paxos",
+        "/charts", "/signin",
+    ];
 
     public void Map(IEndpointRouteBuilder routes)
     {

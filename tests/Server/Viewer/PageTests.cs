@@ -16,6 +16,8 @@ public sealed class PageTests(OneNode one)
     [InlineData("/events")]
     [InlineData("/locks")]
     [InlineData("/jobs")]
+    [InlineData("/services")]
+    [InlineData("/tokens")]
     [InlineData("/cluster")]
     [InlineData("/paxos")]
     [InlineData("/charts")]

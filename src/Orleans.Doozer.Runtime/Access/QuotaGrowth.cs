@@ -1,0 +1,35 @@
+using Orleans.Doozer.KeyStore;
+
+namespace Orleans.Doozer.Runtime.Access;
+
+/// <summary>Computes what a transaction adds to its author's usage. Either branch may run, so the larger one counts.</summary>
+internal static class QuotaGrowth
+{
+    /// <summary>Returns the size of the written files, which bounds the growth in every state of the store.</summary>
+    public static long Max(DoozerTransaction transaction) =>
+        Math.Max(transaction.Then.Sum(SizeOf), transaction.Else.Sum(SizeOf));
+
+    /// <summary>Returns the growth in one state of the store.</summary>
+    public static long In(StoreView view, DoozerTransaction transaction, string author) =>
+        Math.Max(In(view, transaction.Then, author), In(view, transaction.Else, author));
+
+    private static long In(StoreView view, DoozerWrite[] writes, string author)
+    {
+        // A file that shrinks offsets no other, because concurrent transactions could all claim the same space.
+        var appended = writes.Where(static write => write.Kind == WriteKind.Append).Sum(SizeOf);
+        var lastWrites = writes.Where(static write => write.Kind is WriteKind.Set or WriteKind.Delete)
+            .Reverse()
+            .DistinctBy(static write => write.Path);
+        return appended + lastWrites.Sum(write => Math.Max(0, SizeOf(write) - OwnedSize(view, write.Path, author)));
+    }
+
+    private static long OwnedSize(StoreView view, string path, string author) =>
+        view.Stat(path) is { IsFile: true } file && file.Author == author ? TokenLimits.SizeOf(path, file.Length) : 0;
+
+    private static long SizeOf(DoozerWrite write) => write.Kind switch
+    {
+        WriteKind.Set => TokenLimits.SizeOf(write.Path, write.Value.Length),
+        WriteKind.Append => TokenLimits.SizeOf(DoozerWrite.AppendedPath(write.Path, default), write.Value.Length),
+        _ => 0,
+    };
+}

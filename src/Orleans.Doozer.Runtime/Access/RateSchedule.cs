@@ -1,0 +1,37 @@
+namespace Orleans.Doozer.Runtime.Access;
+
+/// <summary>
+/// Spaces out changes to a rate, with the generic cell rate algorithm. It reads no clock and is not thread-safe.
+/// </summary>
+internal sealed class RateSchedule
+{
+    /// <summary>The longest delay of a write. Clients do not retry a rejection, so a write is delayed first.</summary>
+    public static readonly TimeSpan MaxDelay = TimeSpan.FromMilliseconds(500);
+
+    private static readonly TimeSpan Burst = TimeSpan.FromSeconds(1);
+
+    // The time at which all admitted changes are paid for.
+    private TimeSpan _paidAt;
+
+    /// <summary>
+    /// Returns how long a write must wait, or null if that exceeds <see cref="MaxDelay"/>. Its own changes delay only later
+    /// writes, so a transaction that is larger than the rate can pass.
+    /// </summary>
+    public TimeSpan? TryReserve(TimeSpan now, int changes, long rate)
+    {
+        var start = _paidAt > now ? _paidAt : now;
+        var delay = start - now - Burst;
+        if (delay > MaxDelay)
+        {
+            return null;
+        }
+
+        _paidAt = start + CostOf(changes, rate);
+        return delay > TimeSpan.Zero ? delay : TimeSpan.Zero;
+    }
+
+    /// <summary>Returns reserved changes that were not made.</summary>
+    public void Refund(int changes, long rate) => _paidAt -= CostOf(changes, rate);
+
+    private static TimeSpan CostOf(int changes, long rate) => new(changes * TimeSpan.TicksPerSecond / rate);
+}

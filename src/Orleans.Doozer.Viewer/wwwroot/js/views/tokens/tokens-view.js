@@ -1,0 +1,65 @@
+// @ts-check
+// The access tokens, with their limits and their usage.
+
+import { arrange } from '../../lib/arrange.js';
+import { fill, h, set, setText } from '../../lib/dom.js';
+import { bytes, plural } from '../../lib/format.js';
+import { visible } from '../../lib/visible.js';
+import { PolledPage } from '../polled-page.js';
+
+/** @typedef {{ name: string, bytes: number, quota?: number, rate?: number }} Token */
+
+const NEARLY_FULL = 0.9;
+
+class TokenCard {
+    name = h('h2', {});
+    warning = h('span', { class: 'lock-waiting' });
+    usage = h('p', { 'data-testid': 'token-usage' });
+    meter = h('meter', { class: 'quota', 'aria-label': 'Used part of the quota', high: NEARLY_FULL, optimum: 0 });
+    rate = h('p', { class: 'lock-published' });
+    element = h('article', { class: 'card lock', 'data-testid': 'token' },
+        h('div', { class: 'lock-head' }, this.name, this.warning), this.usage, this.meter, this.rate);
+
+    /** @param {Token} token */
+    draw({ name, bytes: used, quota, rate }) {
+        const share = shareOf(used, quota);
+        fill(this.name, visible(name));
+        setText(this.warning, share >= NEARLY_FULL ? `${Math.floor(share * 100)}% of the quota` : '');
+        setText(this.usage, quota === undefined ? `Uses ${bytes(used)}, without a quota.` : `Uses ${bytes(used)} of ${bytes(quota)}.`);
+        set(this.meter, 'hidden', quota === undefined);
+        set(this.meter, 'value', share);
+        setText(this.rate, rate === undefined ? 'No rate limit.' : `At most ${plural(rate, 'change')} per second at each node.`);
+    }
+}
+
+/**
+ * @param {number} used
+ * @param {number | undefined} quota
+ * @returns {number}
+ */
+function shareOf(used, quota) {
+    if (quota === undefined) {
+        return 0;
+    }
+    return quota === 0 ? 1 : used / quota;
+}
+
+/**
+ * @param {import('../../main.js').App} app
+ * @returns {PolledPage}
+ */
+export function create(app) {
+    /** @type {Map<string, TokenCard>} */
+    const cards = new Map();
+    const page = new PolledPage('Access tokens', async (signal) => {
+        /** @type {{ tokens: Token[] }} */
+        const { tokens } = await app.http.get('/api/tokens', {}, signal);
+        arrange(page.content, cards, tokens, (token) => token.name, () => new TokenCard(), (card, token) => card.draw(token));
+        if (tokens.length === 0) {
+            fill(page.summary, 'There are no access tokens. ', h('code', {}, 'doozer access add NAME --for NAME'), ' creates one.');
+            return;
+        }
+        fill(page.summary, `${plural(tokens.length, 'token')}. `, h('code', {}, 'doozer access limit'), ' changes the limits.');
+    });
+    return page;
+}

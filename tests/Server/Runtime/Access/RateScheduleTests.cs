@@ -1,0 +1,46 @@
+using Orleans.Doozer.Runtime.Access;
+
+namespace Orleans.Doozer.Runtime.Tests.Access;
+
+public sealed class RateScheduleTests
+{
+    private const int Rate = 100;
+    private readonly RateSchedule _schedule = new();
+
+    [Fact]
+    public void TryReserve_ManyWritesAtOnce_AdmitsABurstThenDelaysThenRejects()
+    {
+        var delays = Enumerable.Range(0, 200).Select(_ => _schedule.TryReserve(TimeSpan.Zero, 1, Rate)).ToList();
+
+        Assert.All(delays[..101], delay => Assert.Equal(TimeSpan.Zero, delay));
+        Assert.Equal(Enumerable.Range(1, 50).Select(step => (TimeSpan?)TimeSpan.FromMilliseconds(10 * step)), delays[101..151]);
+        Assert.All(delays[151..], delay => Assert.Null(delay));
+    }
+
+    [Fact]
+    public void TryReserve_AfterALongPause_HasSavedOnlyOneBurst()
+    {
+        var admitted = Enumerable.Range(0, 1000).Count(_ => _schedule.TryReserve(TimeSpan.FromHours(1), 1, Rate) is not null);
+
+        Assert.Equal(151, admitted);
+    }
+
+    [Fact]
+    public void TryReserve_TransactionLargerThanTheRate_PassesAndBlocksLaterWrites()
+    {
+        Assert.Equal(TimeSpan.Zero, _schedule.TryReserve(TimeSpan.Zero, 128, rate: 1));
+
+        Assert.Null(_schedule.TryReserve(TimeSpan.FromSeconds(126), 1, rate: 1));
+        Assert.Equal(TimeSpan.Zero, _schedule.TryReserve(TimeSpan.FromSeconds(127), 1, rate: 1));
+    }
+
+    [Fact]
+    public void Refund_ChangesWereNotMade_FreesTheirTime()
+    {
+        _schedule.TryReserve(TimeSpan.Zero, 128, rate: 1);
+
+        _schedule.Refund(127, rate: 1);
+
+        Assert.Equal(TimeSpan.Zero, _schedule.TryReserve(TimeSpan.Zero, 1, rate: 1));
+    }
+}
