@@ -4,7 +4,7 @@ namespace Orleans.Doozer.ClientSimulation;
 
 public sealed class ClientSimulationTests
 {
-    private const string FaultScenarios = "PartitionedHolder LostProbe JobStaleClock JobFailover JobDaylightSaving";
+    private const string FaultScenarios = "PartitionedHolder LostProbe LostQuorum JobStaleClock JobFailover JobDaylightSaving";
 
     [Fact]
     public Task Scenarios_WithTheFirstSeeds_Pass() => SweepAsync($"--scenario Mixed {FaultScenarios} --seeds 2");

@@ -35,18 +35,16 @@ public sealed class UnreachableClusterTests
     {
         var time = new FakeTimeProvider();
         await using var unreachable = DoozerClient.Connect(UnreachableCluster.Uri);
-        using var known = new KnownEndpoints(
-            unreachable, NullLogger<KnownEndpoints>.Instance, time,
-            describeHost: (name, _) => Task.FromResult(name == "shop" ? "Name or service not known" : null));
+        using var known = new KnownEndpoints(unreachable, NullLogger<KnownEndpoints>.Instance, time);
         var first = FindAsync(known, "example.org");
         Assert.False(first.IsCompleted);
         time.Advance(TimeSpan.FromSeconds(5));
         Assert.Empty((await first.WaitAsync(TestTimes.Hang)).Endpoints);
 
         Assert.True(FindAsync(known, "example.net").IsCompletedSuccessfully);
-        var unknown = await Assert.ThrowsAsync<HttpRequestException>(() => FindAsync(known, "shop"));
-        Assert.StartsWith("Cannot resolve the service 'shop' through the cluster: ", unknown.Message, StringComparison.Ordinal);
-        Assert.Contains(UnreachableCluster.Address, unknown.Message, StringComparison.Ordinal);
+        var unknown = known.DescribeMissing("shop");
+        Assert.StartsWith("Cannot resolve the service 'shop' through the cluster: ", unknown, StringComparison.Ordinal);
+        Assert.Contains(UnreachableCluster.Address, unknown, StringComparison.Ordinal);
     }
 
     [Fact]

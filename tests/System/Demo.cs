@@ -40,11 +40,11 @@ internal sealed class Demo(TextWriter output, CancellationToken stop)
         Tell($"shop 1: {sales[0]}; shop 2: {sales[1]}");
 
         Print("Locks: shops 1 and 2 want to import at the same time. One may.");
-        var imports = await Task.WhenAll(_shops.Take(2).Select(shop => shop.PostAsync("import", stop)));
+        var imports = await Task.WhenAll(_shops.Take(2).Select(shop => shop.PostAsync("shop/import", stop)));
         Tell($"shop 1: {imports[0]}; shop 2: {imports[1]}");
 
         Print("Jobs: one shop writes the nightly report at two. You want it now. The shop that begins is killed with kill -9 in the middle of it.");
-        await RunAsync(cluster, "jobs", "run", "nightly-report");
+        await RunAsync(cluster, "jobs", "run", "shop/report");
         var writer = await FindWriterAsync("one shop");
         _shops[writer].Kill();
         var next = await FindWriterAsync("another shop", writer);

@@ -5,7 +5,7 @@ namespace Orleans.Doozer;
 
 /// <summary>Keeps an application's settings in sync with the files of a directory.</summary>
 internal sealed class DoozerConfigurationProvider(DoozerConfigurationSource source, Func<IDoozer> connect)
-    : ConfigurationProvider, IDisposable
+    : ConfigurationProvider, IClusterWorker, IDisposable
 {
     private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan HostStartTimeout = TimeSpan.FromMilliseconds(500);
@@ -19,13 +19,42 @@ internal sealed class DoozerConfigurationProvider(DoozerConfigurationSource sour
         source.LastCopy is { } path ? new(path, new(source.Directory, source.Addresses), source.Warn) : null;
 
     private readonly HashSet<string> _reportedWarnings = [];
-    private bool _isFollowing;
+    private volatile IDoozer? _client;
+    private volatile string? _problem;
+
+    /// <summary>Returns the providers in a configuration, including those of chained configurations.</summary>
+    public static IEnumerable<DoozerConfigurationProvider> FindAll(IConfiguration? configuration) =>
+        ((configuration as IConfigurationRoot)?.Providers ?? []).SelectMany(provider => provider switch
+        {
+            DoozerConfigurationProvider own => [own],
+            ChainedConfigurationProvider chained => FindAll(chained.Configuration),
+            _ => Enumerable.Empty<DoozerConfigurationProvider>(),
+        });
+
+    public async Task<string?> FindProblemAsync(CancellationToken cancellationToken)
+    {
+        var problem = _problem;
+        try
+        {
+            // A watch waits through an outage without an error, and this client may use another cluster than the application.
+            if (problem is null && _client is { } client && !_stop.IsCancellationRequested)
+            {
+                await client.RevisionAsync(cancellationToken: cancellationToken).ConfigureAwait(false);
+            }
+        }
+        catch (DoozerException exception)
+        {
+            problem = exception.Message;
+        }
+
+        return problem is null ? null : $"the settings below {source.Directory} may be stale: {problem}";
+    }
 
     /// <inheritdoc/>
     /// <exception cref="DoozerUnavailableException">The cluster did not answer, and there is no last copy.</exception>
     public override void Load()
     {
-        if (_isFollowing)
+        if (_client is not null)
         {
             // The application is reloading its whole configuration. The watch already keeps this provider up to date.
             return;
@@ -37,7 +66,7 @@ internal sealed class DoozerConfigurationProvider(DoozerConfigurationSource sour
         }
 
         var doozer = connect();
-        _isFollowing = true;
+        (_client, _problem) = (doozer, "they have not been loaded yet");
         _ = Task.Run(() => FollowAsync(doozer));
 
         // .NET loads configuration synchronously, so the calling thread has to block.
@@ -167,6 +196,8 @@ internal sealed class DoozerConfigurationProvider(DoozerConfigurationSource sour
                 }
                 catch (Exception exception) when (!_stop.IsCancellationRequested)
                 {
+                    _problem = exception.Message;
+
                     // Until the initial settings are loaded, an error fails the startup.
                     if (!_initialLoad.TrySetException(exception))
                     {
@@ -204,7 +235,7 @@ internal sealed class DoozerConfigurationProvider(DoozerConfigurationSource sour
 
             lock (_lock)
             {
-                Data = settings;
+                (Data, _problem) = (settings, null);
                 _initialLoad.TrySetResult();
             }
 

@@ -20,7 +20,7 @@ internal sealed class LastValidOptionsFactory<
 }
 
 /// <summary>The last valid value of all protected options, and which of them currently have an invalid configuration.</summary>
-internal sealed partial class LastValidOptions(ILogger<LastValidOptions> logger)
+internal sealed partial class LastValidOptions(ILogger<LastValidOptions> logger) : IClusterWorker
 {
     private readonly ConcurrentDictionary<Key, object> _values = [];
     private readonly ConcurrentDictionary<Key, string> _errors = [];
@@ -28,6 +28,8 @@ internal sealed partial class LastValidOptions(ILogger<LastValidOptions> logger)
     /// <summary>Names the options that use an earlier value. It omits the errors, which may quote secret values.</summary>
     public string? DescribeRejected() => _errors.IsEmpty ? null
         : $"invalid configuration for {string.Join(", ", _errors.Keys)}; using the last valid value (the log has the details)";
+
+    public Task<string?> FindProblemAsync(CancellationToken cancellationToken) => Task.FromResult(DescribeRejected());
 
     public TOptions Create<TOptions>(string name, Func<string, TOptions> create)
         where TOptions : class

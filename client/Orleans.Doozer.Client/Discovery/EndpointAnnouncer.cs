@@ -5,31 +5,41 @@ using Microsoft.Extensions.Options;
 namespace Orleans.Doozer;
 
 /// <summary>A service name and its address. A null address stands for the server's listen addresses.</summary>
-internal sealed record Announcement(string Service, Uri? Address);
+internal sealed record Announcement(string Service, Uri? Address, AnnouncementOptions Options);
 
-/// <summary>Keeps this process's addresses registered in the store while its server is listening.</summary>
+/// <summary>Announces this process while its server is listening and, optionally, while it is healthy.</summary>
 internal sealed partial class EndpointAnnouncer(
     Announcement announcement,
     IDoozer doozer,
     IServiceProvider services,
     IOptions<DoozerClientOptions> options,
     ILogger<EndpointAnnouncer> logger,
-    IHostApplicationLifetime? application = null)
-    : BackgroundService, IHostedLifecycleService
+    IHostApplicationLifetime? application = null,
+    TimeProvider? time = null)
+    : BackgroundService, IHostedLifecycleService, IClusterWorker
 {
-    private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(5);
     private readonly string _service = announcement.Service;
+    private readonly EndpointRegistration _registration =
+        new(announcement.Service, doozer, options.Value, time ?? TimeProvider.System, logger);
 
-    // The path is reused after a lost lease, so that clients do not discover this process twice.
-    private readonly string _path =
-        DoozerPath.Combine(ServiceFiles.DirectoryOf(announcement.Service), Guid.NewGuid().ToString("N"));
+    private InstanceHealth? _health;
 
-    public override Task StartAsync(CancellationToken cancellationToken) =>
-        announcement.Address is null && ServiceAddress.FindServer(services) is null
-            ? throw new InvalidOperationException(
+    public override Task StartAsync(CancellationToken cancellationToken)
+    {
+        if (announcement.Address is null && ServiceAddress.FindServer(services) is null)
+        {
+            throw new InvalidOperationException(
                 "This application has no web server whose address could be announced. Specify the address: "
-                + $"AnnounceDoozerEndpoint(\"{_service}\", new Uri(\"http://10.0.0.7:5000\")).")
-            : base.StartAsync(cancellationToken);
+                + $"AnnounceDoozerEndpoint(\"{_service}\", new Uri(\"http://10.0.0.7:5000\")).");
+        }
+
+        if (announcement.Options.WithdrawWhenUnhealthy)
+        {
+            _health = new(services, announcement.Options, time ?? TimeProvider.System);
+        }
+
+        return base.StartAsync(cancellationToken);
+    }
 
     public Task StartingAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
@@ -39,6 +49,9 @@ internal sealed partial class EndpointAnnouncer(
     public Task StoppingAsync(CancellationToken cancellationToken) => StopAsync(cancellationToken);
 
     public Task StoppedAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
+    public Task<string?> FindProblemAsync(CancellationToken cancellationToken) =>
+        Task.FromResult(_registration.Problem is { } problem ? $"the service '{_service}' is not announced: {problem}" : null);
 
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
@@ -54,73 +67,73 @@ internal sealed partial class EndpointAnnouncer(
             : ServiceAddress.GetServerAddresses(ServiceAddress.FindServer(services)!);
         if (addresses.Count == 0)
         {
-            LogWaiting(_service, "its server has no address that clients can call");
+            _registration.Report("its server has no address that clients can call");
             return;
         }
 
         if (!Uri.TryCreate($"http://{_service}/", UriKind.Absolute, out var uri)
             || !uri.Host.Equals(_service, StringComparison.OrdinalIgnoreCase))
         {
-            LogWaiting(_service, "the name is not a valid host name; use letters, digits, '-' and '.'");
+            _registration.Report("the name is not a valid host name; use letters, digits, '-' and '.'");
         }
 
-        string? lastError = null;
-        while (!ending.IsCancellationRequested)
-        {
-            try
-            {
-                await AnnounceAsync(addresses, ending.Token).ConfigureAwait(false);
-            }
-            catch (Exception exception)
-                when (exception is DoozerUnavailableException or DoozerOutcomeUnknownException or DoozerTooLateException)
-            {
-                // The client logs the outage. If the store was replaced, the next iteration announces the addresses there.
-            }
-            catch (DoozerException exception)
-            {
-                if (lastError != exception.Message)
-                {
-                    LogWaiting(_service, lastError = exception.Message);
-                }
-
-                await Task.Delay(RetryDelay, ending.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            }
-            catch (OperationCanceledException) when (ending.IsCancellationRequested)
-            {
-                return;
-            }
-        }
-    }
-
-    /// <summary>
-    /// Registers the addresses until this process stops serving, its lease is lost, or another client changes the files.
-    /// </summary>
-    private async Task AnnounceAsync(IReadOnlyList<Uri> addresses, CancellationToken stopping)
-    {
-        var lease = await doozer.TakeLeaseAsync(options.Value.LeaseTime, stopping).ConfigureAwait(false);
-        await using var ending = lease.ConfigureAwait(false);
-        var transaction = doozer.Transaction();
-        for (var i = 0; i < addresses.Count; i++)
-        {
-            transaction.Set(i == 0 ? _path : $"{_path}-{i}", addresses[i].OriginalString, lease.Id);
-        }
-
-        var announced = await transaction.CommitAsync(stopping).ConfigureAwait(false);
-        LogAnnounced(_service, string.Join(", ", addresses));
-        using var stoppedOrLost = CancellationTokenSource.CreateLinkedTokenSource(stopping, lease.Lost);
         try
         {
-            await doozer.WaitAsync(_path + "*", announced.Revision.Next, stoppedOrLost.Token).ConfigureAwait(false);
+            var announcing = _health is null
+                ? _registration.KeepAsync(addresses, ending.Token)
+                : FollowHealthAsync(_health, addresses, ending.Token);
+            await announcing.ConfigureAwait(false);
         }
-        catch (OperationCanceledException) when (stoppedOrLost.IsCancellationRequested)
+        catch (OperationCanceledException) when (ending.IsCancellationRequested)
         {
-            // Either the process is stopping, or the lease was lost and the caller retries with a new one.
+            // The application is stopping, and the addresses are withdrawn.
         }
     }
 
-    [LoggerMessage(1, LogLevel.Information, "Announced the service '{Service}' at {Address}.")]
-    private partial void LogAnnounced(string service, string address);
+    private async Task FollowHealthAsync(InstanceHealth health, IReadOnlyList<Uri> addresses, CancellationToken stop)
+    {
+        string? reported = null;
+        while (true)
+        {
+            var failure = await health.FindFailureAsync(stop).ConfigureAwait(false);
+            if (failure is null)
+            {
+                reported = null;
+                failure = await AnnounceUntilFailureAsync(health, addresses, stop).ConfigureAwait(false);
+            }
 
-    [LoggerMessage(2, LogLevel.Warning, "Clients cannot discover this process as '{Service}': {Reason}")]
-    private partial void LogWaiting(string service, string reason);
+            if (failure != reported)
+            {
+                LogWithdrawn(_service, failure);
+                reported = failure;
+            }
+
+            await health.PauseAsync(stop).ConfigureAwait(false);
+        }
+    }
+
+    private async Task<string> AnnounceUntilFailureAsync(InstanceHealth health, IReadOnlyList<Uri> addresses, CancellationToken stop)
+    {
+        using var withdrawal = new CancellationTokenSource();
+        var keeping = _registration.KeepAsync(addresses, withdrawal.Token);
+        try
+        {
+            string? failure = null;
+            while (failure is null)
+            {
+                await health.PauseAsync(stop).ConfigureAwait(false);
+                failure = await health.FindFailureAsync(stop).ConfigureAwait(false);
+            }
+
+            return failure;
+        }
+        finally
+        {
+            await withdrawal.CancelAsync().ConfigureAwait(false);
+            await keeping.ConfigureAwait(false);
+        }
+    }
+
+    [LoggerMessage(3, LogLevel.Warning, "This process is withdrawn from the service '{Service}' until it is healthy: {Reason}")]
+    private partial void LogWithdrawn(string service, string reason);
 }

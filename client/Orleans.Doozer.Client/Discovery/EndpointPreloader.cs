@@ -4,7 +4,7 @@ using Microsoft.Extensions.Hosting;
 namespace Orleans.Doozer;
 
 /// <summary>Loads all service addresses at startup, because the first call to a service may happen during an outage.</summary>
-internal sealed class EndpointPreloader(IServiceProvider services) : IHostedService
+internal sealed class EndpointPreloader(IServiceProvider services) : IHostedService, IClusterWorker
 {
     public Task StartAsync(CancellationToken cancellationToken)
     {
@@ -18,4 +18,7 @@ internal sealed class EndpointPreloader(IServiceProvider services) : IHostedServ
     }
 
     public Task StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
+    public Task<string?> FindProblemAsync(CancellationToken cancellationToken) => Task.FromResult(
+        services.GetRequiredService<KnownEndpoints>().Error is { } error ? $"services cannot be discovered: {error}" : null);
 }

@@ -11,6 +11,8 @@ namespace Orleans.Doozer;
 internal sealed class EndpointProvider(KnownEndpoints cache, string service, string? endpoint, IReadOnlyList<string> schemes)
     : IServiceEndpointProvider
 {
+    private bool _hadAddresses;
+
     public async ValueTask PopulateAsync(IServiceEndpointBuilder endpoints, CancellationToken cancellationToken)
     {
         if (endpoints.Endpoints.Count > 0)
@@ -28,11 +30,12 @@ internal sealed class EndpointProvider(KnownEndpoints cache, string service, str
             addresses = [.. all[service].Where(address => address.Scheme == endpoint)];
         }
 
-        if (addresses.Count == 0)
+        if (addresses.Count == 0 && _hadAddresses)
         {
-            await cache.RequireHostAsync(service, cancellationToken).ConfigureAwait(false);
+            cache.LogNoInstance(service);
         }
 
+        _hadAddresses = addresses.Count > 0;
         var scheme = schemes.FirstOrDefault(scheme => addresses.Any(address => address.Scheme == scheme));
         foreach (var address in addresses.Where(address => schemes.Count == 0 || address.Scheme == scheme))
         {

@@ -1,6 +1,4 @@
 using System.Diagnostics.CodeAnalysis;
-using System.Net;
-using System.Net.Sockets;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 using Microsoft.Extensions.Primitives;
@@ -16,8 +14,7 @@ internal sealed partial class KnownEndpoints(
     IDoozer doozer,
     ILogger<KnownEndpoints> logger,
     TimeProvider? time = null,
-    IOptions<ServiceDiscoveryOptions>? options = null,
-    Func<string, CancellationToken, Task<string?>>? describeHost = null)
+    IOptions<ServiceDiscoveryOptions>? options = null)
     : IServiceEndpointProviderFactory, IDisposable
 {
     // This wait lets an application that starts together with its cluster find its services on the first attempt.
@@ -30,9 +27,13 @@ internal sealed partial class KnownEndpoints(
     private Task? _loaded;
     private Task? _initialWait;
     private bool _isLoaded;
+    private volatile string? _error;
 
     /// <summary>Gets whether the addresses have been loaded from the cluster at least once.</summary>
     public bool IsLoaded => Volatile.Read(ref _isLoaded);
+
+    /// <summary>Gets why the cluster rejected the last attempt to load the addresses, or null if it did not.</summary>
+    public string? Error => _error;
 
     public bool TryCreateProvider(ServiceEndpointQuery query, [NotNullWhen(true)] out IServiceEndpointProvider? provider)
     {
@@ -55,23 +56,18 @@ internal sealed partial class KnownEndpoints(
         }
     }
 
-    /// <summary>
-    /// Verifies that a name is a DNS host name if the services have not been loaded yet. If it is not, the error names the
-    /// cluster as the cause instead of the name.
-    /// </summary>
-    /// <exception cref="HttpRequestException">
-    /// The name cannot be resolved. An HTTP call throws the same type for an unknown host, so existing retry policies apply.
-    /// </exception>
-    public async Task RequireHostAsync(string service, CancellationToken cancellationToken)
+    /// <summary>Returns why a name has no address in the cluster, or null if it has one.</summary>
+    public string? DescribeMissing(string service)
     {
-        if (!IsLoaded
-            && await (describeHost ?? DescribeHostAsync)(service, cancellationToken).ConfigureAwait(false) is { } problem)
+        if (!IsLoaded)
         {
-            var reason = doozer is DoozerClient client ? client.UnavailableReason : "it has not answered yet";
-            throw new HttpRequestException(
-                HttpRequestError.NameResolutionError, $"Cannot resolve the service '{service}' through the cluster: {reason}. "
-                    + $"There is no host of that name either: {problem}");
+            var reason = _error ?? (doozer as DoozerClient)?.UnavailableReason ?? "it has not answered yet";
+            return $"Cannot resolve the service '{service}' through the cluster: {reason}";
         }
+
+        return Volatile.Read(ref _addresses).Contains(service)
+            ? null
+            : $"No instance of a service '{service}' is announced in the cluster";
     }
 
     /// <summary>Starts watching the addresses if necessary. The task completes when they are first loaded.</summary>
@@ -92,22 +88,16 @@ internal sealed partial class KnownEndpoints(
 
     public void Dispose() => _stop.Cancel();
 
-    private static async Task<string?> DescribeHostAsync(string name, CancellationToken cancellationToken)
-    {
-        try
-        {
-            await Dns.GetHostAddressesAsync(name, cancellationToken).ConfigureAwait(false);
-            return null;
-        }
-        catch (SocketException exception)
-        {
-            return exception.Message;
-        }
-    }
-
     /// <summary>Waits until the addresses are loaded, up to a timeout that starts with the first lookup.</summary>
     private Task WaitForInitialLoadAsync()
     {
+        // YARP resolves its destinations before the host starts, and so before an Orleans client can connect. The change token
+        // tells it when the addresses have arrived.
+        if (!IsLoaded && doozer is DoozerClient client && client.Connection.IsUnstarted())
+        {
+            return Task.CompletedTask;
+        }
+
         lock (_lock)
         {
             return _initialWait ??= WaitAsync(EnsureLoadedAsync());
@@ -125,7 +115,6 @@ internal sealed partial class KnownEndpoints(
 
     private async Task FollowAsync(TaskCompletionSource loaded)
     {
-        string? lastError = null;
         while (!_stop.IsCancellationRequested)
         {
             try
@@ -134,7 +123,7 @@ internal sealed partial class KnownEndpoints(
                 {
                     Apply(state);
                     loaded.TrySetResult();
-                    lastError = null;
+                    _error = null;
                 }
             }
             catch (OperationCanceledException) when (_stop.IsCancellationRequested)
@@ -143,10 +132,12 @@ internal sealed partial class KnownEndpoints(
             }
             catch (DoozerException exception)
             {
-                if (lastError != exception.Message)
+                if (_error != exception.Message)
                 {
-                    LogUnknown(lastError = exception.Message);
+                    LogUnknown(exception.Message);
                 }
+
+                _error = exception.Message;
 
                 await Task.Delay(RetryDelay, time ?? TimeProvider.System, _stop.Token)
                     .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
@@ -170,6 +161,9 @@ internal sealed partial class KnownEndpoints(
     private static ILookup<string, Uri> ParseAddresses(IEnumerable<DoozerEntry> files) => files
         .Where(file => Uri.TryCreate(file.Text, UriKind.Absolute, out var address) && ServiceAddress.FindProblem(address) is null)
         .ToLookup(file => ServiceFiles.NameOf(file.Path), file => new Uri(file.Text), StringComparer.OrdinalIgnoreCase);
+
+    [LoggerMessage(3, LogLevel.Warning, "The service '{Service}' has no instance left: all have stopped, or withdrawn as unhealthy.")]
+    public partial void LogNoInstance(string service);
 
     [LoggerMessage(2, LogLevel.Warning,
         "Service endpoints have not been loaded from the cluster yet. Until then, http://NAME resolves to the host of that "

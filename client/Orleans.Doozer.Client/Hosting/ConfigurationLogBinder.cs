@@ -17,27 +17,12 @@ internal sealed class ConfigurationLogBinder(IServiceProvider services) : IHoste
 
     private Task SetLoggerAsync(ILogger? logger)
     {
-        foreach (var provider in Find(services.GetService<IConfiguration>()))
+        foreach (var provider in DoozerConfigurationProvider.FindAll(services.GetService<IConfiguration>()))
         {
             provider.SetLogger(logger);
         }
 
         return Task.CompletedTask;
-    }
-
-    private static IEnumerable<DoozerConfigurationProvider> Find(IConfiguration? configuration)
-    {
-        if (configuration is not IConfigurationRoot root)
-        {
-            return [];
-        }
-
-        return root.Providers.SelectMany(provider => provider switch
-        {
-            DoozerConfigurationProvider own => [own],
-            ChainedConfigurationProvider chained => Find(chained.Configuration),
-            _ => Enumerable.Empty<DoozerConfigurationProvider>(),
-        });
     }
 }
 

@@ -1,4 +1,5 @@
 using System.Diagnostics.CodeAnalysis;
+using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Hosting;
@@ -53,7 +54,15 @@ public static class DoozerHostingExtensions
     /// <c>http://_admin.shop</c>.
     /// </param>
     public static IServiceCollection AnnounceDoozerEndpoint(this IServiceCollection services, string service) =>
-        services.Announce(new(service, null));
+        services.Announce(service, null, _ => { });
+
+    /// <summary>Registers this process's web server addresses for service discovery, with options.</summary>
+    /// <param name="services">The application's services.</param>
+    /// <param name="service">The service's name, such as <c>shop</c>.</param>
+    /// <param name="configure">Configures the announcement, for example to follow the application's health checks.</param>
+    public static IServiceCollection AnnounceDoozerEndpoint(
+        this IServiceCollection services, string service, Action<AnnouncementOptions> configure) =>
+        services.Announce(service, null, configure);
 
     /// <summary>
     /// Registers an explicit address for service discovery, such as that of a proxy or port forward, or the host name in the
@@ -63,19 +72,38 @@ public static class DoozerHostingExtensions
     /// <param name="service">The service's name, such as <c>shop</c>.</param>
     /// <param name="address">The address that clients call, such as <c>http://10.0.0.7:5000</c>.</param>
     /// <exception cref="ArgumentException">Clients cannot call the address.</exception>
-    public static IServiceCollection AnnounceDoozerEndpoint(this IServiceCollection services, string service, Uri address)
+    public static IServiceCollection AnnounceDoozerEndpoint(this IServiceCollection services, string service, Uri address) =>
+        services.AnnounceDoozerEndpoint(service, address, _ => { });
+
+    /// <summary>Registers an explicit address for service discovery, with options.</summary>
+    /// <param name="services">The application's services.</param>
+    /// <param name="service">The service's name, such as <c>shop</c>.</param>
+    /// <param name="address">The address that clients call, such as <c>http://10.0.0.7:5000</c>.</param>
+    /// <param name="configure">Configures the announcement, for example to follow the application's health checks.</param>
+    /// <exception cref="ArgumentException">Clients cannot call the address.</exception>
+    public static IServiceCollection AnnounceDoozerEndpoint(
+        this IServiceCollection services, string service, Uri address, Action<AnnouncementOptions> configure)
     {
         ArgumentNullException.ThrowIfNull(address);
         return ServiceAddress.FindProblem(address) is { } problem
             ? throw new ArgumentException(
                 $"Clients cannot reach '{address}': {problem}. Omit the address to announce the server's own, or specify the "
                 + "one that clients use.", nameof(address))
-            : services.Announce(new(service, address));
+            : services.Announce(service, address, configure);
     }
 
-    private static IServiceCollection Announce(this IServiceCollection services, Announcement announcement)
+    private static IServiceCollection Announce(
+        this IServiceCollection services, string service, Uri? address, Action<AnnouncementOptions> configure)
     {
-        ArgumentException.ThrowIfNullOrEmpty(announcement.Service, "service");
+        ArgumentException.ThrowIfNullOrEmpty(service);
+        ArgumentNullException.ThrowIfNull(configure);
+        var announcement = new Announcement(service, address, new());
+        configure(announcement.Options);
+        if (announcement.Options.HealthCheckInterval is { Ticks: <= 0 } or { Days: > 0 })
+        {
+            throw new ArgumentException("HealthCheckInterval must be positive and less than a day.", nameof(configure));
+        }
+
         return services.AddWorker(provider => ActivatorUtilities.CreateInstance<EndpointAnnouncer>(
             provider, announcement, Prerequisites.RequireClient(provider, nameof(AnnounceDoozerEndpoint))));
     }
@@ -89,12 +117,15 @@ public static class DoozerHostingExtensions
         .AddSingleton(provider => ActivatorUtilities.CreateInstance<KnownEndpoints>(
             provider, Prerequisites.RequireClient(provider, nameof(AddDoozerEndpoints))))
         .AddSingleton<IServiceEndpointProviderFactory>(provider => provider.GetRequiredService<KnownEndpoints>())
+        .ConfigureHttpClientDefaults(http => http.AddHttpMessageHandler(provider => new UnknownServiceHandler(provider)))
         .AddWorker(provider => new EndpointPreloader(provider));
 
     /// <summary>
     /// Adds a health check that verifies that the cluster has a quorum. If the application can run without the cluster for a
-    /// while, pass <see cref="HealthStatus.Degraded"/> as <paramref name="failure"/>. The check is also degraded while options
-    /// configured with <c>KeepLastValid</c> have an invalid configuration.
+    /// while, pass <see cref="HealthStatus.Degraded"/> as <paramref name="failure"/>. The check is degraded, with the reason,
+    /// while a job, an election, an announcement, discovery or the settings cannot work, for example because an access token
+    /// lacks a permission or has exhausted its quota. It is also degraded while options configured with <c>KeepLastValid</c> have
+    /// an invalid configuration.
     /// </summary>
     public static IHealthChecksBuilder AddDoozer(
         this IHealthChecksBuilder builder, string name = "doozer", HealthStatus? failure = null,
@@ -106,11 +137,25 @@ public static class DoozerHostingExtensions
         {
             Timeout = Timeout.InfiniteTimeSpan,
         };
+        builder.Services.AddSingleton(new ClusterHealthCheck(name));
         return builder.Add(check);
 
         IHealthCheck Create(IServiceProvider provider) => new DoozerHealthCheck(
-            () => Prerequisites.RequireClient(provider, "AddHealthChecks().AddDoozer"),
-            limit,
-            provider.GetService<LastValidOptions>());
+            () => Prerequisites.RequireClient(provider, "AddHealthChecks().AddDoozer"), limit, FindWorkers(provider));
+    }
+
+    // This is an iterator, so that an error in creating a service fails only the check that enumerates it.
+    private static IEnumerable<IClusterWorker> FindWorkers(IServiceProvider provider)
+    {
+        IEnumerable<object?> candidates =
+        [
+            provider.GetService<LastValidOptions>(),
+            .. DoozerConfigurationProvider.FindAll(provider.GetService<IConfiguration>()),
+            .. provider.GetServices<IHostedService>(),
+        ];
+        foreach (var worker in candidates.OfType<IClusterWorker>())
+        {
+            yield return worker;
+        }
     }
 }

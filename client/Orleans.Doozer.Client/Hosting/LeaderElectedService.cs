@@ -26,10 +26,23 @@ internal sealed partial class LeaderElectedService<
     ILogger<T> logger,
     IHostApplicationLifetime? application = null,
     TimeProvider? time = null)
-    : BackgroundService
+    : BackgroundService, IClusterWorker
     where T : class, IHostedService
 {
     private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(5);
+
+    private readonly Lazy<WriteProbe> _probe = new(() => new(
+        doozer,
+        [
+            new(WriteKind.Set, LockFile.LeaderPathOf(election)),
+            new(WriteKind.Append, LockFile.PathOf(LockQueueFiles.ElectionPrefix + election)),
+        ],
+        time ?? TimeProvider.System));
+
+    public async Task<string?> FindProblemAsync(CancellationToken cancellationToken) =>
+        await _probe.Value.FindProblemAsync(cancellationToken).ConfigureAwait(false) is { } problem
+            ? $"this process cannot become the leader of '{election}': {problem}"
+            : null;
 
     public override Task StartAsync(CancellationToken cancellationToken)
     {

@@ -4,8 +4,9 @@ using Microsoft.Extensions.Diagnostics.HealthChecks;
 namespace Orleans.Doozer;
 
 /// <summary>
-/// Reports jobs that failed in their last run, are late or have another process's schedule, and an unreachable cluster, which
-/// stops all jobs. The result is at worst degraded, because an application with a failed job can still serve requests.
+/// Reports jobs that failed in their last run, are late or have another process's schedule, and a cluster that is
+/// unreachable or rejects the jobs' writes. The result is at worst degraded, because an application with a failed job can still
+/// serve requests.
 /// </summary>
 internal sealed class JobHealthCheck(IServiceProvider services) : IHealthCheck
 {
@@ -19,11 +20,11 @@ internal sealed class JobHealthCheck(IServiceProvider services) : IHealthCheck
             return HealthCheckResult.Healthy("this application has no jobs");
         }
 
-        var cluster = await new DoozerHealthCheck(services.GetRequiredService<IDoozer>, DoozerHealthCheck.DefaultTimeout)
+        var cluster = await new DoozerHealthCheck(services.GetRequiredService<IDoozer>, DoozerHealthCheck.DefaultTimeout, jobs)
             .CheckHealthAsync(context, cancellationToken).ConfigureAwait(false);
         var (late, failed) = jobs.FindProblems();
         var problems = new[] { cluster }.Where(result => result.Status != HealthStatus.Healthy)
-            .Select(result => $"no job can start: {result.Description}")
+            .Select(result => result.Description)
             .Concat(jobs.IsStartOverdue ? ["no job can start: the application has not finished starting"] : [])
             .Concat(late.Where(job => job.Delay > Tolerance).Select(job => $"{job.Job} is late by {FormatDelay(job.Delay)}"))
             .Concat(jobs.FindReplanned().Select(job => $"{job.Job} has the schedule {job.Plan}, set by another process"))

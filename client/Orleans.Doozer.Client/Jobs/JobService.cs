@@ -17,7 +17,7 @@ internal sealed partial class JobService(
     IHostApplicationLifetime? application = null,
     IHostEnvironment? environment = null,
     TimeProvider? clock = null)
-    : BackgroundService
+    : BackgroundService, IClusterWorker
 {
     private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(5);
 
@@ -36,9 +36,11 @@ internal sealed partial class JobService(
     private readonly JobScheduler _scheduler = new(
         all.ToDictionary(job => job.Directory, job => job.Plan),
         new Random((clock ?? TimeProvider.System).GetTimestamp().GetHashCode()),
-        environment?.ApplicationName);
+        environment?.ApplicationName,
+        environment?.EnvironmentName);
     private readonly StoreClock _storeClock = new(doozer.GetTimeAsync, clock ?? TimeProvider.System);
-    private readonly HashSet<string> _loggedShared = [];
+    private readonly WriteProbe _probe = new(doozer, [.. all.SelectMany(WritesOf)], clock ?? TimeProvider.System);
+    private readonly HashSet<(string Name, string Other)> _loggedShared = [];
     private readonly HashSet<(string Name, JobPlan Plan)> _loggedReplanned = [];
     private readonly Lock _lock = new();
     private int _running;
@@ -66,6 +68,11 @@ internal sealed partial class JobService(
             return [.. _scheduler.FindReplanned().Select(job => (_jobs[job.Name].Name, job.Plan))];
         }
     }
+
+    public async Task<string?> FindProblemAsync(CancellationToken cancellationToken) =>
+        await _probe.FindProblemAsync(cancellationToken).ConfigureAwait(false) is { } problem
+            ? $"a job cannot run in this process: {problem}"
+            : null;
 
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
@@ -111,6 +118,9 @@ internal sealed partial class JobService(
         await Task.WhenAll(_runs).ConfigureAwait(false);
     }
 
+    private static DoozerWrite[] WritesOf(ScheduledJob job) =>
+        [new(WriteKind.Set, JobFiles.ClaimOf(job.Directory)), new(WriteKind.Set, JobFiles.StateOf(job.Directory))];
+
     private async Task<bool> WaitForStartAsync(CancellationToken stop)
     {
         var started = ApplicationStart.WaitAsync(application, stop);
@@ -147,7 +157,7 @@ internal sealed partial class JobService(
             }
             catch (DoozerException exception)
             {
-                LogCannotWork(exception.Message);
+                LogCannotRun(_jobs[name].Name, exception.Message);
                 await Task.Delay(RetryDelay, _clock, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             }
         }
@@ -170,11 +180,12 @@ internal sealed partial class JobService(
             {
                 LogCannotRead(change.Path, problem);
             }
-        }
 
-        foreach (var (shared, other) in _scheduler.FindShared().Where(job => _loggedShared.Add(job.Name)))
-        {
-            LogShared(_jobs[shared].Name, environment!.ApplicationName, other);
+            // The next change may already replace the other application's name.
+            foreach (var (shared, other) in _scheduler.FindShared().Where(_loggedShared.Add))
+            {
+                LogShared(_jobs[shared].Name, _scheduler.Origin, other);
+            }
         }
 
         foreach (var (job, plan) in _scheduler.FindReplanned().Where(_loggedReplanned.Add))
@@ -199,20 +210,26 @@ internal sealed partial class JobService(
             {
                 // The write counts as rejected until the response shows that it succeeded.
                 Post(() => _scheduler.RecordRejection(write.Name, now));
+                await WriteAsync(write, meter, stop).ConfigureAwait(false);
             }
-
-            switch (step)
+            else if (step is JobStep.Wait wait)
             {
-                case JobStep.Save save:
-                    await SaveAsync(save, stop).ConfigureAwait(false);
-                    break;
-                case JobStep.Run run:
-                    await ClaimAndRunAsync(run, meter, stop).ConfigureAwait(false);
-                    break;
-                case JobStep.Wait { Until: var until }:
-                    await WaitForUpdateAsync(until - now, stop).ConfigureAwait(false);
-                    break;
+                await WaitForUpdateAsync(wait.Until - now, stop).ConfigureAwait(false);
             }
+        }
+    }
+
+    private async Task WriteAsync(JobStep.Write write, JobMeter meter, CancellationToken stop)
+    {
+        try
+        {
+            var writing = write is JobStep.Run run ? ClaimAndRunAsync(run, meter, stop) : SaveAsync((JobStep.Save)write, stop);
+            await writing.ConfigureAwait(false);
+        }
+        catch (DoozerException exception) when (exception is not (DoozerUnavailableException or DoozerOutcomeUnknownException))
+        {
+            // The scheduler suspends only this job, so a job that is denied does not delay the others.
+            LogCannotRun(_jobs[write.Name].Name, exception.Message);
         }
     }
 
@@ -309,6 +326,9 @@ internal sealed partial class JobService(
     [LoggerMessage(1, LogLevel.Warning, "This process cannot run its jobs; retrying: {Reason}")]
     private partial void LogCannotWork(string reason);
 
+    [LoggerMessage(10, LogLevel.Warning, "This process cannot run the job '{Job}'; retrying: {Reason}")]
+    private partial void LogCannotRun(string job, string reason);
+
     [LoggerMessage(2, LogLevel.Warning, "Cannot read {Path}, so only other processes run this job: {Reason}")]
     private partial void LogCannotRead(string path, string reason);
 
@@ -321,8 +341,8 @@ internal sealed partial class JobService(
     private partial void LogReplanned(string job, JobPlan @new, JobPlan own);
 
     [LoggerMessage(5, LogLevel.Warning,
-        "The applications {Own} and {Other} both have a job '{Job}', so each run happens in only one of them. Rename the job in "
-        + "one application, unless both do the same work.")]
+        "The applications {Own} and {Other} both have a job '{Job}', so each run happens in only one of them. Give the job a "
+        + "different name in each, unless both do the same work.")]
     private partial void LogShared(string job, string own, string other);
 
     [LoggerMessage(7, LogLevel.Warning,

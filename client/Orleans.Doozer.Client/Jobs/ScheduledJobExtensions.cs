@@ -98,12 +98,13 @@ public static class ScheduledJobExtensions
 
     /// <summary>
     /// Adds a health check that is degraded, and never unhealthy, if a job of this process failed in its last run, is more than a
-    /// minute late or has another process's schedule, or if the cluster is unreachable.
+    /// minute late or has another process's schedule, or if the cluster is unreachable or would reject a job's writes.
     /// </summary>
     public static IHealthChecksBuilder AddDoozerJobs(
         this IHealthChecksBuilder builder, string name = "doozer-jobs", IEnumerable<string>? tags = null)
     {
         ArgumentNullException.ThrowIfNull(builder);
+        builder.Services.AddSingleton(new ClusterHealthCheck(name));
         return builder.Add(new(name, provider => new JobHealthCheck(provider), HealthStatus.Degraded, tags));
     }
 }

@@ -15,20 +15,23 @@ internal sealed class Lease : IDoozerLease
     private readonly TimeProvider _time;
     private readonly TimeSpan _ttl;
     private readonly Revision _granted;
+    private readonly bool _expiresLocally;
     private readonly CancellationTokenSource _lost;
     private readonly CancellationTokenSource _stop = new();
     private readonly Task<bool> _renewing;
 
     /// <summary>
     /// Starts renewing a granted lease. <paramref name="granted"/> is the revision of its file, and <paramref name="sent"/> is
-    /// the timestamp at which it was requested.
+    /// the timestamp at which it was requested. A lease that protects no exclusive work can do without
+    /// <paramref name="expiresLocally"/>; it is then lost only when the store reports so.
     /// </summary>
-    public Lease(IDoozer doozer, LeaseId id, Revision granted, TimeSpan ttl, long sent, TimeProvider time)
+    public Lease(
+        IDoozer doozer, LeaseId id, Revision granted, TimeSpan ttl, long sent, TimeProvider time, bool expiresLocally = true)
     {
-        (_doozer, Id, _granted, _ttl, _time) = (doozer, id, granted, ttl, time);
+        (_doozer, Id, _granted, _ttl, _time, _expiresLocally) = (doozer, id, granted, ttl, time, expiresLocally);
         _lost = new(Timeout.InfiniteTimeSpan, time);
         Lost = _lost.Token;
-        _lost.CancelAfter(RemainingSince(sent));
+        ScheduleExpiry(sent);
         _renewing = RenewAsync(sent);
     }
 
@@ -41,9 +44,10 @@ internal sealed class Lease : IDoozerLease
 
     /// <summary>Requests a lease. If the wait is canceled, a lease that is granted later is revoked immediately.</summary>
     public static async Task<Lease> AcquireAsync(
-        IDoozer doozer, TimeSpan ttl, string owner, TimeProvider time, CancellationToken cancellationToken)
+        IDoozer doozer, TimeSpan ttl, string owner, TimeProvider time, CancellationToken cancellationToken,
+        bool expiresLocally = true)
     {
-        var pending = GrantAsync(doozer, ttl, owner, time);
+        var pending = GrantAsync(doozer, ttl, owner, time, expiresLocally);
         try
         {
             return await pending.WaitAsync(cancellationToken).ConfigureAwait(false);
@@ -90,7 +94,7 @@ internal sealed class Lease : IDoozerLease
         }
     }
 
-    private static async Task<Lease> GrantAsync(IDoozer doozer, TimeSpan ttl, string owner, TimeProvider time)
+    private static async Task<Lease> GrantAsync(IDoozer doozer, TimeSpan ttl, string owner, TimeProvider time, bool expiresLocally)
     {
         while (true)
         {
@@ -102,10 +106,12 @@ internal sealed class Lease : IDoozerLease
                 .CommitAsync().ConfigureAwait(false);
             if (granted.Succeeded && time.GetElapsedTime(sent) < ttl * UsableTtlFraction)
             {
-                return new Lease(doozer, id, granted.Revision, ttl, sent, time);
+                return new Lease(doozer, id, granted.Revision, ttl, sent, time, expiresLocally);
             }
         }
     }
+
+    private void ScheduleExpiry(long sent) => _lost.CancelAfter(_expiresLocally ? RemainingSince(sent) : Timeout.InfiniteTimeSpan);
 
     /// <summary>
     /// Deletes the lease as soon as the store responds. After an outage, the new leader would otherwise restart the full TTL, and
@@ -163,7 +169,7 @@ internal sealed class Lease : IDoozerLease
                     return true;
                 }
 
-                _lost.CancelAfter(RemainingSince(sent));
+                ScheduleExpiry(sent);
             }
             catch (DoozerException exception) when (exception.Code == DoozerErrorCode.AccessDenied)
             {

@@ -7,7 +7,7 @@ internal static class Import
 {
     public static async Task<IResult> RunAsync(IDoozer doozer, CancellationToken stopping)
     {
-        await using var held = await doozer.TryAcquireLockAsync("import", TimeSpan.Zero, stopping);
+        await using var held = await doozer.TryAcquireLockAsync("shop/import", TimeSpan.Zero, stopping);
         if (held is null)
         {
             return Results.Conflict("another shop is importing");

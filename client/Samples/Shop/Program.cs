@@ -5,8 +5,8 @@ var cluster = builder.Configuration["cluster"] ?? "doozer:?ca=127.0.0.1:8046";
 
 builder.Configuration.AddDoozer(cluster, "/config/shop");                       // live configuration
 builder.Services.AddDoozerClient(cluster);                                      // registers IDoozer
-builder.Services.AddScheduledJob<NightlyReport>("nightly-report", "0 2 * * *"); // at least once, on one instance
-builder.Services.AddLeaderElectedService<StockWatch>("stock-watch");            // runs on one instance at a time
+builder.Services.AddScheduledJob<NightlyReport>("shop/report", "0 2 * * *");    // at least once, on one instance
+builder.Services.AddLeaderElectedService<StockWatch>("shop/stock");             // runs on one instance at a time
 builder.Services.AnnounceDoozerEndpoint("shop");                                // registers this instance
 builder.Services.AddServiceDiscovery().AddDoozerEndpoints();                    // resolves http://shop
 builder.Services.AddHealthChecks().AddDoozer().AddDoozerJobs();

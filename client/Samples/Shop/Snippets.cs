@@ -21,7 +21,7 @@ internal static class Snippets
     /// <summary>Runs the code in the braces in one process at a time.</summary>
     public static async Task ReportAsync(IDoozer doozer, CancellationToken stopping)
     {
-        await using (var held = await doozer.AcquireLockAsync("nightly-report", stopping))
+        await using (var held = await doozer.AcquireLockAsync("shop/report", stopping))
         {
             await CreateReportAsync(held.Lost);
         }
@@ -31,23 +31,23 @@ internal static class Snippets
     public static async Task LockAsync(IDoozer doozer, string address)
     {
         // Null if the lock is held. TimeSpan.Zero does not wait.
-        await using var import = await doozer.TryAcquireLockAsync("import", TimeSpan.Zero);
+        await using var import = await doozer.TryAcquireLockAsync("shop/import", TimeSpan.Zero);
 
-        // A reader lock. A writer calls AcquireLockAsync("prices").
-        await using var prices = await doozer.AcquireLockAsync(LockTarget.Shared("prices"));
+        // A reader lock. A writer calls AcquireLockAsync("shop/prices").
+        await using var prices = await doozer.AcquireLockAsync(LockTarget.Shared("shop/prices"));
 
         // At most five holders. A semaphore is independent of a lock with the same name.
-        await using var printer = await doozer.AcquireLockAsync(LockTarget.Semaphore("printer", 5));
+        await using var printer = await doozer.AcquireLockAsync(LockTarget.Semaphore("shop/printer", 5));
 
         // Completes when this process is the leader, and publishes its address.
-        await using var leading = await doozer.CampaignAsync("scheduler", Encoding.UTF8.GetBytes(address));
+        await using var leading = await doozer.CampaignAsync("shop/scheduler", Encoding.UTF8.GetBytes(address));
 
         // All locks or null. Dispose each one.
-        var accounts = await doozer.TryAcquireLocksAsync(["account-1", "account-2"], TimeSpan.FromSeconds(5));
+        var accounts = await doozer.TryAcquireLocksAsync(["shop/account-1", "shop/account-2"], TimeSpan.FromSeconds(5));
 
         // An ephemeral file, deleted when its lease expires.
         await using var lease = await doozer.TakeLeaseAsync(TimeSpan.FromSeconds(10));
-        await doozer.Transaction().Set("/present/me", address, lease.Id).CommitAsync();
+        await doozer.Transaction().Set("/shop/present/me", address, lease.Id).CommitAsync();
 
         foreach (var account in accounts ?? [])
         {
@@ -58,7 +58,7 @@ internal static class Snippets
     /// <summary>Schedules a method as a job, with every option set.</summary>
     public static void AddJob(WebApplicationBuilder builder)
     {
-        builder.Services.AddScheduledJob("prices", "*/5 8-18 * * MON-FRI", ReadPricesAsync, job =>
+        builder.Services.AddScheduledJob("shop/prices", "*/5 8-18 * * MON-FRI", ReadPricesAsync, job =>
         {
             job.TimeZone = "Europe/Berlin";                     // default: UTC
             job.StartWithin = TimeSpan.FromMinutes(5);          // skip a run that would start later
@@ -80,6 +80,24 @@ internal static class Snippets
     public static void KeepValidOptions(WebApplicationBuilder builder)
     {
         builder.Services.AddOptions<ShopOptions>().BindConfiguration("Shop").ValidateDataAnnotations().KeepLastValid();
+    }
+
+    /// <summary>Gives each environment its own names and settings.</summary>
+    public static void ShareACluster(WebApplicationBuilder builder, string cluster)
+    {
+        var name = $"shop-{builder.Environment.EnvironmentName.ToLowerInvariant()}";    // shop-staging
+        builder.Services.AddScheduledJob<NightlyReport>($"{name}/report", "0 2 * * *");
+        builder.Services.AddLeaderElectedService<StockWatch>($"{name}/stock");
+        builder.Services.AnnounceDoozerEndpoint(name);
+
+        builder.Configuration.AddDoozer(cluster, "/config/shop");
+        builder.Configuration.AddDoozer(cluster, $"/config/{name}");
+    }
+
+    /// <summary>Announces the instance only while it is healthy.</summary>
+    public static void AnnounceWhileHealthy(WebApplicationBuilder builder)
+    {
+        builder.Services.AnnounceDoozerEndpoint("shop", options => options.WithdrawWhenUnhealthy = true);
     }
 
     private static Task ReadPricesAsync(ScheduledRun run, CancellationToken stopping) =>

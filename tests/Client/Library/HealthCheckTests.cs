@@ -40,7 +40,7 @@ public sealed class HealthCheckTests
         var (status, description) = await CheckAsync();
 
         Assert.Equal(HealthStatus.Degraded, status);
-        Assert.StartsWith("no job can start: the cluster does not answer: ", description, StringComparison.Ordinal);
+        Assert.StartsWith("the cluster does not answer: ", description, StringComparison.Ordinal);
     }
 
     private async Task<(HealthStatus Status, string? Description)> CheckAsync()

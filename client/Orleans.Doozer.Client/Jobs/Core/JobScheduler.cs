@@ -9,7 +9,9 @@ namespace Orleans.Doozer;
 /// <param name="application">
 /// The application's name, used to detect another application's job of the same name. Null disables the check.
 /// </param>
-internal sealed class JobScheduler(IReadOnlyDictionary<string, JobPlan> plans, Random random, string? application = null)
+/// <param name="environment">The application's environment, used in the same way.</param>
+internal sealed class JobScheduler(
+    IReadOnlyDictionary<string, JobPlan> plans, Random random, string? application = null, string? environment = null)
 {
     /// <summary>The maximum random delay before a process claims a run.</summary>
     public static readonly TimeSpan MaxJitter = TimeSpan.FromMilliseconds(250);
@@ -18,6 +20,9 @@ internal sealed class JobScheduler(IReadOnlyDictionary<string, JobPlan> plans, R
     private static readonly TimeSpan WatchTimeout = TimeSpan.FromSeconds(5);
     private readonly Dictionary<string, Job> _jobs = plans.ToDictionary(plan => plan.Key, plan => new Job(plan.Key, plan.Value));
     private DateTimeOffset _now;
+
+    /// <summary>Gets this process's application and environment, as <see cref="FindShared"/> describes those of others.</summary>
+    public string Origin => Describe(application, environment);
 
     /// <summary>Applies a write to one of a job's files.</summary>
     /// <returns>The reason why this process can no longer run the job, or null if it can.</returns>
@@ -158,12 +163,13 @@ internal sealed class JobScheduler(IReadOnlyDictionary<string, JobPlan> plans, R
     public IEnumerable<(string Name, string Error)> FindFailed() =>
         from job in _jobs.Values let error = job.State?.Last?.Error where error is not null select (job.Name, error);
 
-    /// <summary>Returns the jobs that another application also registers. Each run happens in only one of the two.</summary>
+    /// <summary>
+    /// Returns the jobs that another application or environment also registers. Each run happens in only one of the two.
+    /// </summary>
     public IEnumerable<(string Name, string Application)> FindShared() =>
         from job in _jobs.Values
-        let other = job.State?.Application
-        where application is not null && other is not null && other != application
-        select (job.Name, other);
+        where application is not null && job.State?.Application is not null && IsOfAnother(job.State)
+        select (job.Name, Describe(job.State!.Application, job.State.Environment));
 
     /// <summary>
     /// Returns the jobs whose plan was replaced by a process that started later. That process may have exited: a deployment that
@@ -173,6 +179,18 @@ internal sealed class JobScheduler(IReadOnlyDictionary<string, JobPlan> plans, R
         from job in _jobs.Values
         where job.IsPlanStored && job.SeenRevision >= job.AwaitedRevision && job.State is not null && job.State.Plan != job.Plan
         select (job.Name, job.State!.Plan);
+
+    private static string Describe(string? application, string? environment) =>
+        environment is null ? $"{application}" : $"{application} ({environment})";
+
+    // .NET compares the names of environments without regard to case.
+    private bool HasOwnEnvironment(JobState state) =>
+        string.Equals(state.Environment, environment, StringComparison.OrdinalIgnoreCase);
+
+    private bool IsOfAnother(JobState state) =>
+        state.Application != application || (state.Environment is not null && !HasOwnEnvironment(state));
+
+    private JobState Sign(JobState state) => state with { Application = application, Environment = environment };
 
     private (Job Job, bool IsState)? Find(string path, long revision)
     {
@@ -205,21 +223,20 @@ internal sealed class JobScheduler(IReadOnlyDictionary<string, JobPlan> plans, R
     {
         if (job.State is null)
         {
-            var created = JobRules.Create(job.Plan, job.OwnSchedule, now) with { Application = application };
-            return new(job.Name, job.Revision, created, null);
+            return new(job.Name, job.Revision, Sign(JobRules.Create(job.Plan, job.OwnSchedule, now)), null);
         }
 
         if (!job.IsPlanStored && job.State.Plan != job.Plan)
         {
             return JobRules.Replace(job.State, job.Schedule, job.Plan, job.OwnSchedule, now) is { } state
-                ? new(job.Name, job.Revision, state with { Application = application }, job.State.Plan)
+                ? new(job.Name, job.Revision, Sign(state), job.State.Plan)
                 : null;
         }
 
-        if (!job.IsPlanStored && application is not null && job.State.Application != application)
+        if (!job.IsPlanStored && application is not null && (job.State.Application != application || !HasOwnEnvironment(job.State)))
         {
             // This write is how an application that is already running learns that another one has the same job.
-            return new(job.Name, job.Revision, job.State with { Application = application }, null);
+            return new(job.Name, job.Revision, Sign(job.State), null);
         }
 
         job.IsPlanStored = true;

@@ -22,6 +22,9 @@ internal sealed record JobState
     /// <summary>The application of the process that started last; null when an earlier version wrote the state.</summary>
     public string? Application { get; init; }
 
+    /// <summary>The environment of that application, such as <c>Production</c>; null if it is unknown.</summary>
+    public string? Environment { get; init; }
+
     /// <summary>The first due time that no run covers; null when there is none or it has not been computed yet.</summary>
     public DateTimeOffset? Next { get; init; }
 

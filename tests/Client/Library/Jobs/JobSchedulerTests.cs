@@ -136,6 +136,22 @@ public sealed class JobSchedulerTests
         Assert.IsType<JobStep.Wait>(shop.Next(Ten, true));
     }
 
+    [Theory]
+    [InlineData("Production", "Staging", "Shop (Production)")]
+    [InlineData("Production", "PRODUCTION", null)]
+    [InlineData(null, "Production", null)]
+    public void FindShared_SameApplication_ReportsOnlyAnotherEnvironment(string? first, string second, string? reported)
+    {
+        var created = Assert.IsType<JobStep.Save>(NewScheduler("Shop", environment: first).Next(Ten, true)).State;
+        var later = NewScheduler("Shop", environment: second);
+
+        See(later, created);
+
+        Assert.Equal(reported, later.FindShared().SingleOrDefault().Application);
+        var announced = (later.Next(Ten, true) as JobStep.Save)?.State ?? created;
+        Assert.Equal(second, announced.Environment, ignoreCase: true);
+    }
+
     /// <summary>A version that is rolled back leaves its schedule behind.</summary>
     [Fact]
     public void Plan_ReplacedByAProcessThatStartedLater_IsReportedToTheEarlierOneOnly()
@@ -223,8 +239,8 @@ public sealed class JobSchedulerTests
         Assert.IsType<JobStep.Wait>(board.Next(Ten, true));
     }
 
-    private static JobScheduler NewScheduler(string application, string? cron = null) =>
-        new(new Dictionary<string, JobPlan> { [Name] = AtTwo with { Cron = cron ?? AtTwo.Cron } }, new Random(1), application);
+    private static JobScheduler NewScheduler(string application, string? cron = null, string? environment = null) => new(
+        new Dictionary<string, JobPlan> { [Name] = AtTwo with { Cron = cron ?? AtTwo.Cron } }, new Random(1), application, environment);
 
     private (JobScheduler Board, JobState State) Start(JobPlan plan)
     {

@@ -1,0 +1,47 @@
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Diagnostics.HealthChecks;
+
+namespace Orleans.Doozer;
+
+/// <summary>Polls the health checks that decide whether this instance is announced.</summary>
+internal sealed class InstanceHealth(IServiceProvider services, AnnouncementOptions options, TimeProvider time)
+{
+    // This is the default of .NET's health check publishers.
+    private static readonly TimeSpan CheckTimeout = TimeSpan.FromSeconds(30);
+
+    private readonly HashSet<string> _ignored = [.. services.GetServices<ClusterHealthCheck>().Select(check => check.Name)];
+    private readonly HealthCheckService _checks = services.GetService<HealthCheckService>() ?? throw new InvalidOperationException(
+        $"{nameof(AnnouncementOptions.WithdrawWhenUnhealthy)} needs health checks, and this application has none. "
+        + "Add services.AddHealthChecks(), with the checks that an instance must pass to receive calls.");
+
+    /// <summary>Runs the checks, and returns which of them failed, or null if none did.</summary>
+    public async Task<string?> FindFailureAsync(CancellationToken cancellationToken)
+    {
+        using var timeout = new CancellationTokenSource(CheckTimeout, time);
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, cancellationToken);
+        try
+        {
+            // A check may ignore its cancellation token.
+            var report = await _checks.CheckHealthAsync(Counts, either.Token).WaitAsync(either.Token).ConfigureAwait(false);
+            string[] failed = [.. report.Entries.Where(IsUnhealthy).Select(entry => entry.Key)];
+            return failed.Length == 0 ? null : $"these health checks fail: {string.Join(", ", failed)}";
+        }
+        catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
+        {
+            return $"the health checks did not complete within {CheckTimeout.TotalSeconds} s";
+        }
+        catch (Exception exception) when (exception is not OperationCanceledException)
+        {
+            // The service passes on an exception from a check's constructor, which must not stop the application.
+            return $"the health checks cannot run: {exception.Message}";
+        }
+    }
+
+    /// <summary>Waits for the next run of the checks.</summary>
+    public Task PauseAsync(CancellationToken cancellationToken) => Task.Delay(options.HealthCheckInterval, time, cancellationToken);
+
+    private static bool IsUnhealthy(KeyValuePair<string, HealthReportEntry> entry) => entry.Value.Status == HealthStatus.Unhealthy;
+
+    private bool Counts(HealthCheckRegistration check) =>
+        !_ignored.Contains(check.Name) && options.HealthCheckPredicate?.Invoke(check) != false;
+}

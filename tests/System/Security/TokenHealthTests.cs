@@ -1,0 +1,141 @@
+using Microsoft.Extensions.Configuration;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Diagnostics.HealthChecks;
+using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
+
+namespace Orleans.Doozer.SystemTests;
+
+/// <summary>Tests the limits of access tokens, and the health of an application whose token prevents its work.</summary>
+[Collection(PrivateTests.Name)]
+[Trait(Tier.Name, Tier.Ci)]
+public sealed class TokenHealthTests(PrivateNode shared)
+{
+    private const string Never = "0 0 29 2 *";
+    private readonly string _name = $"app{Guid.NewGuid():N}";
+
+    [Fact]
+    public async Task Health_NamesAreDenied_IsDegradedAndListsTheAllowedNames()
+    {
+        using var host = await StartAsync(await AddTokenAsync(), "other");
+
+        await UntilReportedAsync(
+            host,
+            HealthStatus.Degraded,
+            $"a job cannot run in this process: .*it allows the job names '{_name}', '{_name}/\\*'",
+            $"cannot become the leader of 'other': .*it allows the election names '{_name}'",
+            $"the service 'other' is not announced: .*it allows the service names '{_name}'");
+        Assert.Equal(HealthStatus.Degraded, (await CheckAsync(host, "doozer-jobs")).Status);
+    }
+
+    [Fact]
+    public async Task Health_QuotaIsExhausted_IsDegradedAndNamesTheRemedy()
+    {
+        using var host = await StartAsync(await AddTokenAsync("--quota", "0"), _name);
+
+        var remedy = $"[^;]*quota of 0 bytes; nothing was changed; [^;]*'doozer access limit {_name} --quota SIZE'";
+        await UntilReportedAsync(
+            host, HealthStatus.Degraded, $"a job cannot run{remedy}", $"cannot become the leader{remedy}", $"not announced{remedy}");
+    }
+
+    [Fact]
+    public async Task Health_PermissionsAreWithdrawnAndThenTheToken_ReportsEach()
+    {
+        using var host = await StartAsync(await AddTokenAsync(), _name);
+        await UntilReportedAsync(host, HealthStatus.Healthy);
+
+        await AsOperatorAsync("access", "change", _name, "--read", "/other/**");
+        await UntilReportedAsync(
+            host,
+            HealthStatus.Degraded,
+            $"the settings below /config/{_name} may be stale: permission denied",
+            "services cannot be discovered: permission denied",
+            "is not announced: permission denied");
+
+        await AsOperatorAsync("access", "remove", _name);
+        await UntilReportedAsync(host, HealthStatus.Unhealthy, "taken back");
+        Assert.Equal(HealthStatus.Degraded, (await CheckAsync(host, "doozer-jobs")).Status);
+    }
+
+    [Fact]
+    public async Task Access_LimitsAreChangedOneByOne_ShowsThemWithTheUsageUntilTheTokenIsRemoved()
+    {
+        var token = await AddTokenAsync("--quota", "10MiB");
+        await AsOperatorAsync("access", "limit", _name, "--rate", "1");
+        await using var client = DoozerClient.Connect(shared.Node.Uri, new() { Identity = new() { Token = token } });
+        var path = $"/keys/{_name}/a";
+        var transaction = client.Transaction();
+        for (var change = 0; change < DoozerTransaction.MaxParts; change++)
+        {
+            transaction.Set(path, new byte[2048 - TokenLimits.SizeOf(path, 0)]);
+        }
+
+        await transaction.CommitAsync();
+
+        var rejection = await Assert.ThrowsAsync<DoozerException>(() => client.CreateAsync(path + "2", ""));
+        Assert.Contains($"'{_name}' exceeds its rate of 1 changes per second", rejection.Message, StringComparison.Ordinal);
+        Assert.Matches($"\n{_name} +2KiB +10MiB +1\n", await AsOperatorAsync("access", "usage"));
+
+        await AsOperatorAsync("access", "limit", _name, "--rate", "none");
+        await client.DeleteAsync(path, Revision.Clobber);
+        Assert.Matches($"\n{_name} +0B +10MiB +none\n", await AsOperatorAsync("access", "usage"));
+
+        await AsOperatorAsync("access", "remove", _name);
+        await AddTokenAsync();
+        Assert.Matches($"\n{_name} +0B +none +none\n", await AsOperatorAsync("access", "usage"));
+    }
+
+    private static async Task<HealthReportEntry> CheckAsync(IHost host, string name) =>
+        (await host.Services.GetRequiredService<HealthCheckService>().CheckHealthAsync(check => check.Name == name)).Entries[name];
+
+    private static async Task UntilReportedAsync(IHost host, HealthStatus status, params string[] patterns)
+    {
+        using var timeout = new CancellationTokenSource(TestTimes.Hang);
+        HealthReportEntry entry = default;
+        await Wait.UntilAsync(
+            async () =>
+            {
+                entry = await CheckAsync(host, "doozer");
+                return timeout.IsCancellationRequested || (entry.Status == status && patterns.All(IsReported));
+            },
+            "the health check has a result",
+            TestTimes.Hang * 2);
+        Assert.All(patterns, pattern => Assert.Matches(pattern, entry.Description));
+        Assert.Equal(status, entry.Status);
+
+        bool IsReported(string pattern) => System.Text.RegularExpressions.Regex.IsMatch(entry.Description ?? "", pattern);
+    }
+
+    private async Task<IHost> StartAsync(string token, string workName)
+    {
+        var builder = Host.CreateApplicationBuilder();
+        builder.Logging.ClearProviders();
+        var client = DoozerClient.Connect(shared.Node.Uri, new() { Identity = new() { Token = token } });
+        builder.Configuration.AddDoozer(client, $"/config/{_name}", source => source.Report = _ => { });
+        builder.Services.AddSingleton<IDoozer>(_ => client)
+            .AddScheduledJob(workName, Never, (_, _) => Task.CompletedTask)
+            .AddLeaderElectedService<IdleService>(workName)
+            .AnnounceDoozerEndpoint(workName, new Uri("http://10.0.0.7"))
+            .AddDoozerEndpoints()
+            .AddHealthChecks().AddDoozer(timeout: TestTimes.Hang).AddDoozerJobs();
+        var host = builder.Build();
+        await host.StartAsync();
+        return host;
+    }
+
+    private async Task<string> AddTokenAsync(params string[] limits) =>
+        (await AsOperatorAsync(["access", "add", _name, "--for", _name, .. limits])).Trim();
+
+    private async Task<string> AsOperatorAsync(params string[] arguments)
+    {
+        var environment = new Dictionary<string, string> { ["DOOZER_SECRET_FILE"] = shared.SecretFile };
+        var result = await Programs.RunAsync(Programs.Doozer, arguments, uri: shared.Node.Uri, environment: environment);
+        Assert.True(result.ExitCode == 0, result.Error);
+        return result.Output;
+    }
+
+    private sealed class IdleService : BackgroundService
+    {
+        protected override Task ExecuteAsync(CancellationToken stoppingToken) => Task.CompletedTask;
+    }
+}
